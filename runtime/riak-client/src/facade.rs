@@ -87,7 +87,8 @@ impl Riak {
         let config = to.into_config()?;
         let riak = Self::over(config.build()?);
         riak.call.connect().await?;
-        if config.nodes.iter().all(|node| is_http_port(node.port())) {
+        // The test for HTTP opens a socket of its own, which would bypass a custom connector.
+        if !config.has_custom_connector() && config.nodes.iter().all(|node| is_http_port(node.port())) {
             riak.fail_if_http(&config).await?;
         }
         config.discovery.start(&riak.call, &config.nodes);

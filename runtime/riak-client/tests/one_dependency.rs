@@ -3,6 +3,7 @@
 //! Invariant: this file imports nothing from the runtime crate directly.
 #![cfg(all(feature = "client", feature = "server"))]
 
+use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
@@ -14,7 +15,7 @@ use riak_client::riak_services::{RiakKvServer, RiakKvService};
 use riak_client::server::{ErrorReply, Failure, Replies, Server, ServerConfig, serve_connection};
 use riak_client::{
     Balance, Call, CallError, CallExt, CallOptions, Candidate, ClientConfig, Cluster, Connection, ConnectionConfig,
-    ConnectionError, DecodeErrorKind, DecodeLimits, LeastLoaded, Node, NotSent, Riak,
+    ConnectionError, DecodeErrorKind, DecodeLimits, InvalidConfig, LeastLoaded, Node, NotSent, Riak,
 };
 
 /// Serves an object at each key except `missing`. The value is the key.
@@ -91,6 +92,42 @@ fn a_cluster_is_put_together_from_a_connector_and_a_balance() {
         let results = riak.bulk().get_many(["a", "missing"].map(get)).all().await;
         assert!(results[0].is_ok() && results[1].is_err());
     });
+}
+
+#[test]
+fn a_custom_connector_makes_all_connections() {
+    run(async {
+        let connector = Arc::new(InProcessConnector::default());
+        let config = ClientConfig::new([Node::new("one", 1)]).custom_connector(connector.clone());
+        let clients =
+            [Riak::connect(&config).await.unwrap(), Riak::lazy(&config).unwrap(), Riak::over(config.build().unwrap())];
+        for riak in &clients {
+            assert_eq!(riak.kv().get(&get("alice")).await.unwrap().content[0].value, "alice");
+        }
+        assert_eq!(connector.0.load(Ordering::Relaxed), 3);
+    });
+}
+
+#[test]
+fn settings_that_a_custom_connector_would_ignore_are_refused() {
+    for (url, field) in [
+        ("riak://one?connect_timeout=1s", "connection"),
+        #[cfg(feature = "tls-no-provider")]
+        ("riak://alice:secret@one?tls=full", "user"),
+    ] {
+        let config = url.parse::<ClientConfig>().unwrap().custom_connector(Arc::new(InProcessConnector::default()));
+        assert_eq!(Riak::lazy(config).unwrap_err(), InvalidConfig::IgnoredByConnector(field));
+    }
+}
+
+#[test]
+fn a_configuration_with_a_custom_connector_keeps_its_traits() {
+    fn assert_equals_clone(config: &(impl Clone + Eq + Send + Sync + Unpin + UnwindSafe + RefUnwindSafe)) {
+        assert!(config.clone() == *config);
+    }
+    let config = || ClientConfig::new([]).custom_connector(Arc::new(InProcessConnector::default()));
+    assert_equals_clone(&config());
+    assert_ne!(config(), config());
 }
 
 #[test]

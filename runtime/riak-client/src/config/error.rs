@@ -63,6 +63,9 @@ pub enum InvalidConfig {
     /// A certificate or key cannot be used.
     #[cfg(feature = "tls-no-provider")]
     Tls(TlsError),
+    /// This field of the configuration is set, but a [custom connector](crate::ClientConfig::custom_connector) replaces
+    /// it.
+    IgnoredByConnector(&'static str),
 }
 
 impl From<InvalidNode> for InvalidConfig {
@@ -140,6 +143,11 @@ impl fmt::Display for InvalidConfig {
             }
             #[cfg(feature = "tls-no-provider")]
             Self::Tls(error) => error.fmt(f),
+            Self::IgnoredByConnector(field) => write!(
+                f,
+                "`ClientConfig::{field}` is set, but has no effect with a custom connector: move it into the connector, \
+                 for example with `std::mem::take(&mut config.{field})`"
+            ),
         }
     }
 }

@@ -6,6 +6,7 @@
 
 #[cfg(feature = "tls-no-provider")]
 mod credentials;
+mod custom_connector;
 mod discovery;
 mod error;
 mod options;
@@ -28,6 +29,7 @@ pub use error::InvalidConfig;
 pub use options::{PARAMETERS, Parameter};
 pub use secret::Secret;
 
+use self::custom_connector::CustomConnector;
 use crate::riak_kv::RpbGetReq;
 use crate::riak_services::RpbPingReq;
 
@@ -92,6 +94,7 @@ pub struct ClientConfig {
     pub cluster: ClusterConfig,
     /// The source of the list of nodes once the client has connected. Off by default.
     pub discovery: Discovery,
+    custom_connector: Option<CustomConnector>,
 }
 
 impl ClientConfig {
@@ -145,15 +148,60 @@ impl ClientConfig {
         self
     }
 
-    /// Creates the connector for these settings: plain TCP, or TLS with authentication.
+    /// Makes all connections with this connector, for example through a tunnel or with another TLS library. Pools,
+    /// retries, pings, probes and discovery work as with any other connection.
+    ///
+    /// The connector replaces the settings `user`, `password`, `tls` and `connection`. They have to keep their
+    /// defaults, so that none of them is ignored: move them into the connector.
+    ///
+    /// ```
+    /// use std::sync::Arc;
+    /// use riak_client::client::TcpConnector;
+    /// use riak_client::{ClientConfig, Riak};
+    ///
+    /// let mut config: ClientConfig = "riak://riak-1.example.com?timeout=2s&connect_timeout=1s".parse()?;
+    /// let connector = TcpConnector::new(std::mem::take(&mut config.connection));
+    /// let riak = Riak::lazy(config.custom_connector(Arc::new(connector)))?;
+    /// # Ok::<(), riak_client::InvalidConfig>(())
+    /// ```
+    #[must_use]
+    pub fn custom_connector(mut self, connector: Arc<dyn Connector>) -> Self {
+        self.custom_connector = Some(CustomConnector(connector));
+        self
+    }
+
+    pub(crate) fn has_custom_connector(&self) -> bool {
+        self.custom_connector.is_some()
+    }
+
+    /// Returns the first field that is set although only the built-in connectors use it.
+    fn setting_of_built_in_connector(&self) -> Option<&'static str> {
+        let fields = [
+            ("user", self.user.is_some()),
+            ("password", self.password != Secret::default()),
+            #[cfg(feature = "tls-no-provider")]
+            ("tls", self.tls.is_some()),
+            ("connection", self.connection != ConnectionConfig::default()),
+        ];
+        fields.into_iter().find_map(|(name, is_set)| is_set.then_some(name))
+    }
+
+    /// Returns the connector for these settings: plain TCP, TLS with authentication, or the
+    /// [custom connector](Self::custom_connector).
     ///
     /// Reads the files with certificates.
     ///
     /// # Errors
     ///
     /// Fails if there are credentials but no TLS, or TLS but no user, if the user or the password ends with a line
-    /// break, or if a file cannot be used.
+    /// break, if a file cannot be used, or if a custom connector would ignore a setting.
     pub fn connector(&self) -> Result<Arc<dyn Connector>, InvalidConfig> {
+        if let Some(CustomConnector(connector)) = &self.custom_connector {
+            return match self.setting_of_built_in_connector() {
+                Some(field) => Err(InvalidConfig::IgnoredByConnector(field)),
+                None => Ok(Arc::clone(connector)),
+            };
+        }
         let credentials = [("user", self.user.as_deref()), ("password", Some(self.password.expose()))];
         for (name, text) in credentials {
             // Riak would take 5 seconds to refuse such credentials, without giving the reason.

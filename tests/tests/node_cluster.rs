@@ -180,7 +180,16 @@ fn nodes_outside_of_the_cluster_are_found_after_the_runtime_of_connect_has_ended
     runtime().block_on(wait_until_it_gets_no_calls(&riak, &outside));
 }
 
-/// Releases before 3.0.7 do not return the ids of their clusters.
+#[tokio::test]
+async fn a_node_outside_of_a_cluster_of_riak_2_9_gets_no_calls() {
+    let node = || Node::builder().bucket_type("mult", &siblings()).version("2.9.10");
+    let (cluster, outside) = (node().nodes(3).start().await.unwrap(), node().start().await.unwrap());
+    let addrs = [outside.addr()].into_iter().chain(cluster.addrs());
+    let riak = Riak::connect(addrs.map(NodeAddress::from).collect::<Vec<_>>()).await.unwrap();
+    wait_until_it_gets_no_calls(&riak, &outside).await;
+}
+
+/// Riak 3.0.0 to 3.0.6 do not return the ids of their clusters.
 #[tokio::test]
 async fn a_node_outside_of_the_cluster_is_recognised_after_an_upgrade() {
     let start = async |version: &'static str, addr: SocketAddr| {

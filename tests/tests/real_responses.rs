@@ -162,28 +162,60 @@ async fn the_size_of_a_large_bucket_is_not_truncated() {
     assert_eq!(counts, [2, u32::MAX, 2, 2]);
 }
 
-/// Since 3.0.7, the body begins with the message code. A request in the form of the other releases crashes the node.
-#[tokio::test]
-async fn a_cluster_id_is_returned_by_old_and_new_releases() {
-    for is_new in [true, false] {
-        let served = move |request: &Frame| {
-            let (code, own) = (request.code, if is_new { &request.body[1..] } else { &request.body[..] });
-            if is_new && request.body.first() != Some(&code) || !is_new && request.body.first() == Some(&code) {
-                return Err(Failure::unprocessable("error:function_clause:[]"));
+/// Since 3.0.7, the body begins with the message code. A request in the format of the other releases crashes the node.
+/// Returns a client of such a node, and the number of its crashes.
+async fn replicating_node(version: &'static str, expects_code: bool) -> (Node, Riak, Arc<AtomicUsize>) {
+    // Captured from Riak 2.9.10.
+    const CLUSTER_ID: &[u8] = b"\x0a\x2c{'riak12100@127.0.0.1',{1798,228396,417948}}";
+    let crashes = Arc::new(AtomicUsize::new(0));
+    let counted = Arc::clone(&crashes);
+    let served = move |request: &Frame| {
+        let body = match (request.body.strip_prefix(&[request.code]), expects_code) {
+            (Some(body), true) => body,
+            (None, false) => &request.body,
+            _ => {
+                counted.fetch_add(1, Ordering::Relaxed);
+                return Err(Failure::unprocessable("error:function_clause:[{riak_repl_pb_get,decode,[129,<<129>>]}]"));
             }
-            if code == RpbReplGetClusterIdReq::CODE {
-                assert!(own.is_empty());
-                return Ok(frame(&RpbReplGetClusterIdResp::new("cluster")));
-            }
-            assert_eq!(own, RpbReplGetReq::new("b", "k", "cluster").encode_to_vec());
-            Ok(frame(&RpbGetResp { content: vec![RpbContent::new("v")], ..RpbGetResp::default() }))
         };
-        let (_node, riak) = start_and_connect(Node::builder().with_service(Responder(served, &[128, 129]))).await;
+        if request.code == RpbReplGetClusterIdReq::CODE {
+            assert!(body.is_empty());
+            return Ok(Frame { code: RpbReplGetClusterIdResp::CODE, body: CLUSTER_ID.into() });
+        }
+        assert_eq!(body, RpbReplGetReq::new("b", "k", "cluster").encode_to_vec());
+        Ok(frame(&RpbGetResp { content: vec![RpbContent::new("v")], ..RpbGetResp::default() }))
+    };
+    let node = Node::builder().version(version).with_service(Responder(served, &[128, 129]));
+    let (node, riak) = start_and_connect(node).await;
+    (node, riak, crashes)
+}
+
+#[tokio::test]
+async fn requests_of_replication_have_the_format_of_the_release() {
+    for (version, expects_code, expected_crashes) in [
+        ("2.9.10", false, 0),
+        ("3.0.7", true, 0),
+        ("3.2.3", true, 0),
+        ("unknown", true, 0),
+        // During an upgrade, another node may have reported the release.
+        ("2.9.10", true, 2),
+        ("3.2.3", false, 2),
+    ] {
+        let (_node, riak, crashes) = replicating_node(version, expects_code).await;
         let id = riak.replication().get_cluster_id().await.unwrap();
-        assert_eq!(id.cluster_id, "cluster");
+        assert_eq!(id.cluster_id, "{'riak12100@127.0.0.1',{1798,228396,417948}}");
         let found = riak.replication().get(&RpbReplGetReq::new("b", "k", "cluster")).await.unwrap();
         assert_eq!(found.content[0].value, "v");
+        assert_eq!(crashes.load(Ordering::Relaxed), expected_crashes, "{version}");
     }
+}
+
+#[tokio::test]
+async fn a_release_that_crashes_on_both_formats_gets_no_request_of_replication() {
+    let (_node, riak, crashes) = replicating_node("3.0.6", false).await;
+    let error = riak.replication().get_cluster_id().await.unwrap_err();
+    assert!(error.to_string().contains("Riak 3.0.0 to 3.0.6 crash on this request"), "{error}");
+    assert_eq!(crashes.load(Ordering::Relaxed), 0);
 }
 
 /// The node removes the object from its queue with the first request.

@@ -141,6 +141,8 @@ mod object_stats;
 mod placement;
 #[cfg(feature = "client")]
 mod quorums;
+#[cfg(feature = "client")]
+mod release;
 #[cfg(feature = "derive")]
 pub mod typed;
 

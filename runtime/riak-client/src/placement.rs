@@ -14,6 +14,7 @@ use riak_runtime::Blob;
 use riak_runtime::client::{CallOptions, Node, Outgoing, Placement, Pool, With};
 
 use crate::config::PROBE_BUCKET;
+use crate::release::Release;
 use crate::riak_kv::RpbGetBucketKeyPreflistReq;
 use crate::{Riak, ServerErrorKind};
 
@@ -42,7 +43,7 @@ struct Member {
 /// What is known about the cluster of a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Membership {
-    /// The node has never returned the id of its cluster. Releases before 3.0.7 cannot.
+    /// The node has never returned the id of its cluster. [Some releases](Release::has_cluster_id) cannot.
     Unknown,
     /// The node starts. It belongs to no cluster until it is known whether it still has its data.
     Starting,
@@ -127,16 +128,10 @@ impl Membership {
     }
 }
 
-/// Reports whether a node can return the id of its cluster. Earlier releases log a crash if they are asked for it.
+/// Reports whether a node can return the id of its cluster.
 async fn has_cluster_id(riak: &Riak<With<Pool>>) -> bool {
-    let info = riak.server().get_server_info().await.ok();
-    info.and_then(|info| info.server_version).is_some_and(|version| is_since_3_0_7(&version.to_string_lossy()))
-}
-
-fn is_since_3_0_7(version: &str) -> bool {
-    // Some releases have names such as `3.0.17-nhse`.
-    let number = |part: &str| part.split(|char: char| !char.is_ascii_digit()).next()?.parse::<u32>().ok();
-    version.split('.').map_while(number).ge([3, 0, 7])
+    let info = riak.server().get_server_info().await;
+    info.is_ok_and(|info| Release::of(&info).is_some_and(Release::has_cluster_id))
 }
 
 /// Reports whether a node's cluster has other nodes.
@@ -195,16 +190,6 @@ mod tests {
         ] {
             let chosen = choose_cluster(&members(clusters), present.map(Blob::from));
             assert_eq!(chosen, Some(expected.into()), "{clusters:?}, {present:?}");
-        }
-    }
-
-    #[test]
-    fn a_release_is_recognised_whatever_its_name_ends_with() {
-        for version in ["3.0.7", "3.0.17", "3.0.17-nhse", "3.0.18-nhse", "3.2.3", "3.4", "4.0.0"] {
-            assert!(is_since_3_0_7(version), "{version}");
-        }
-        for version in ["3.0.6", "3.0.6-nhse", "3.0.1rc9", "2.9.10", "1.4.12", "", "unknown"] {
-            assert!(!is_since_3_0_7(version), "{version}");
         }
     }
 }

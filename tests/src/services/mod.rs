@@ -73,7 +73,7 @@ pub(crate) fn connection(store: &Store, node_info: &NodeInfo) -> impl Service + 
         scan_pages: kv::PageCount::default(),
     });
     let service = ConnectionService { store: store.clone(), node_info: node_info.clone(), state };
-    request_filter::RequestFilter((
+    let services = (
         RiakServerService(service.clone()),
         RiakSecurityService(service.clone()),
         RiakBucketService(service.clone()),
@@ -81,7 +81,8 @@ pub(crate) fn connection(store: &Store, node_info: &NodeInfo) -> impl Service + 
         RiakMapReduceService(service.clone()),
         RiakDtService(service.clone()),
         RiakReplService(service),
-    ))
+    );
+    request_filter::RequestFilter { services, is_riak_2: node_info.version.starts_with(b"2.") }
 }
 
 impl From<Refusal> for ErrorReply {

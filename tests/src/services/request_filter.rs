@@ -28,7 +28,11 @@ const EMPTY_CONTENT: [u8; 4] = [0x22, 2, 0x0a, 0];
 
 /// A filter for frames in front of the node's services.
 #[derive(Debug)]
-pub(super) struct RequestFilter<S>(pub(super) S);
+pub(super) struct RequestFilter<S> {
+    pub(super) services: S,
+    /// Whether the node reports a release of Riak 2.
+    pub(super) is_riak_2: bool,
+}
 
 impl<S: Service> Service for RequestFilter<S> {
     fn serves(&self, code: u8) -> bool {
@@ -37,11 +41,11 @@ impl<S: Service> Service for RequestFilter<S> {
         let operation = MessageCode::try_from(code).ok().and_then(MessageCode::operation);
         // Current releases serve this request of the enterprise edition.
         let is_served = code == RpbReplGetClusterIdReq::CODE || operation.is_some_and(is_served);
-        (self.0.serves(code) && is_served) || response_sent_as_request(code).is_some()
+        (self.services.serves(code) && is_served) || response_sent_as_request(code).is_some()
     }
 
     fn error_frame(&self, code: Option<u8>) -> Option<ErrorFrame> {
-        self.0.error_frame(code)
+        self.services.error_frame(code)
     }
 
     async fn call(&self, request: Frame, outbox: &mut Outbox) -> Result<(), Failure> {
@@ -65,21 +69,21 @@ impl<S: Service> Service for RequestFilter<S> {
             DtFetchReq::CODE => complete_fields::<DtFetchReq>(request, &EMPTY_BUCKET_AND_KEY)?,
             DtUpdateReq::CODE => complete_fields::<DtUpdateReq>(request, &EMPTY_OPERATION)?,
             RpbPutReq::CODE => {
-                let Err(failure) = self.0.call(request.clone(), outbox).await else { return Ok(()) };
+                let Err(failure) = self.services.call(request.clone(), outbox).await else { return Ok(()) };
                 with_value(&request).ok_or(failure)?
             }
             RpbIndexReq::CODE if lacks_required_field::<RpbIndexReq>(&request) => {
                 prepend_fields(&RANGE_QUERY_TYPE, &request)
             }
             // Since Riak 3.0.7, the message code comes first in the body, too.
-            RpbReplGetClusterIdReq::CODE => {
+            RpbReplGetClusterIdReq::CODE if !self.is_riak_2 => {
                 let body = request.body.strip_prefix(&[request.code]);
                 let body = body.ok_or_else(|| ErrorReply::new("Unknown message code: 129"))?;
                 Frame { code: request.code, body: body.into() }
             }
             _ => request,
         };
-        self.0.call(request, outbox).await
+        self.services.call(request, outbox).await
     }
 }
 

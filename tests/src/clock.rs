@@ -6,7 +6,9 @@
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-/// A clock: the system clock, or a manual clock that a test advances.
+use tokio::time::Instant;
+
+/// A clock: the system clock, tokio's clock, or a manual clock that a test advances.
 ///
 /// ```
 /// use riak_testkit::Clock;
@@ -18,37 +20,54 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 /// ```
 #[derive(Clone, Debug, Default)]
 pub struct Clock {
-    /// The time of a manual clock; `None` for the system's clock.
-    manual: Option<Arc<Mutex<Duration>>>,
+    source: Source,
+}
+
+#[derive(Clone, Debug, Default)]
+enum Source {
+    #[default]
+    System,
+    Manual(Arc<Mutex<Duration>>),
+    Tokio {
+        started_at: Instant,
+        since_epoch: Duration,
+    },
 }
 
 impl Clock {
     /// Returns the system's clock.
     #[must_use]
     pub fn system() -> Self {
-        Self { manual: None }
+        Self { source: Source::System }
+    }
+
+    /// Creates a clock that starts at this time since the Unix epoch, and follows tokio's clock, even if that is paused.
+    #[must_use]
+    pub fn tokio(since_epoch: Duration) -> Self {
+        Self { source: Source::Tokio { started_at: Instant::now(), since_epoch } }
     }
 
     /// Creates a clock that stands at this time since the Unix epoch until it is
     /// [advanced](Clock::advance). Clones share the time.
     #[must_use]
     pub fn manual(since_epoch: Duration) -> Self {
-        Self { manual: Some(Arc::new(Mutex::new(since_epoch))) }
+        Self { source: Source::Manual(Arc::new(Mutex::new(since_epoch))) }
     }
 
     /// Returns the time since the Unix epoch.
     #[must_use]
     pub fn now(&self) -> Duration {
-        match &self.manual {
-            Some(time) => *time.lock().unwrap_or_else(PoisonError::into_inner),
+        match &self.source {
+            Source::Tokio { started_at, since_epoch } => since_epoch.saturating_add(started_at.elapsed()),
+            Source::Manual(time) => *time.lock().unwrap_or_else(PoisonError::into_inner),
             // A system clock set to before 1970 counts as zero.
-            None => SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default(),
+            Source::System => SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default(),
         }
     }
 
-    /// Advances a manual clock. Has no effect on the system's clock.
+    /// Advances a manual clock. Has no effect on other clocks.
     pub fn advance(&self, by: Duration) {
-        if let Some(time) = &self.manual {
+        if let Source::Manual(time) = &self.source {
             let mut time = time.lock().unwrap_or_else(PoisonError::into_inner);
             *time = time.saturating_add(by);
         }

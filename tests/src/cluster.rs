@@ -15,7 +15,6 @@ use tokio::task::JoinSet;
 
 use crate::node::{NoService, Node, NodeBuilder};
 use crate::services::{NodeInfo, Peer};
-use crate::socket::listen;
 use crate::store::Store;
 
 /// A cluster of Riak nodes in this process: a slice of [`Node`]s, each with replicas of its own.
@@ -134,7 +133,8 @@ impl<S: Service> ClusterBuilder<S> {
     ///
     /// Outside of a tokio runtime with I/O and timers.
     pub async fn start(self) -> io::Result<Cluster> {
-        let NodeBuilder { settings, store, bind, advertised, name, version, server, service, .. } = self.node;
+        let NodeBuilder { settings, store, transport, bind, advertised, name, version, server, service, .. } =
+            self.node;
         let store = store.unwrap_or_else(|| Store::new_cluster(settings, self.nodes));
         #[cfg(feature = "command")]
         if let Some(path) = &self.node.data_file {
@@ -144,7 +144,7 @@ impl<S: Service> ClusterBuilder<S> {
         let (mut listeners, mut peers) = (Vec::new(), Vec::new());
         // An existing store has a fixed number of nodes.
         for number in 0..store.nodes() {
-            let listener = listen(nth_addr(bind, number)?).await?;
+            let listener = transport.listen(nth_addr(bind, number)?).await?;
             let addr = match advertised {
                 Some(first) => nth_addr(first, number)?,
                 None => listener.local_addr()?,
@@ -155,7 +155,14 @@ impl<S: Service> ClusterBuilder<S> {
         let peers: Arc<[Peer]> = peers.into();
         let launch = |(number, listener)| {
             let node_info = NodeInfo { version: version.clone(), nodes: Arc::clone(&peers), number };
-            Node::launch(listener, store.of_node(number), node_info, server.clone(), Arc::clone(&service))
+            Node::launch(
+                transport.clone(),
+                listener,
+                store.of_node(number),
+                node_info,
+                server.clone(),
+                Arc::clone(&service),
+            )
         };
         Ok(Cluster { nodes: listeners.into_iter().enumerate().map(launch).collect::<io::Result<_>>()? })
     }

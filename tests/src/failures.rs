@@ -1,22 +1,28 @@
-//! [`Failures`]: the errors and the freeze that a test injects into a node.
+//! [`Failures`]: the errors, the delay and the freeze that a test injects into a node.
 //!
 //! Invariant: each injected error is the response to exactly one request, in the order in which they were injected. A
 //! frozen node responds to nothing; once it is thawed, it responds to the requests that arrived in the meantime. All
 //! other requests are handled normally.
 
 use std::collections::VecDeque;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
 
 use riak_runtime::operation::ErrorFrame;
 use riak_runtime::server::{ErrorReply, Failure, Outbox, Service};
 use riak_runtime::{Blob, Frame};
-use tokio::sync::watch;
+use tokio::sync::Notify;
 
 /// The failures that are active. Clones share them.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Failures {
     errors: Arc<Mutex<VecDeque<InjectedError>>>,
-    is_frozen: watch::Sender<bool>,
+    /// How long each request waits before it is handled.
+    delay: Arc<Mutex<Duration>>,
+    is_frozen: Arc<AtomicBool>,
+    /// Not a `watch` channel, because that wakes its receivers in a random order.
+    thawed: Arc<Notify>,
 }
 
 /// Errors for the next requests with one message code.
@@ -48,14 +54,35 @@ impl Failures {
 
     /// Freezes or thaws the node.
     pub(crate) fn set_frozen(&self, is_frozen: bool) {
-        self.is_frozen.send_replace(is_frozen);
+        self.is_frozen.store(is_frozen, Ordering::SeqCst);
+        if !is_frozen {
+            self.thawed.notify_waiters();
+        }
+    }
+
+    fn is_frozen(&self) -> bool {
+        self.is_frozen.load(Ordering::SeqCst)
+    }
+
+    pub(crate) fn set_delay(&self, delay: Duration) {
+        *self.delay.lock().unwrap_or_else(PoisonError::into_inner) = delay;
+    }
+
+    async fn wait_for_delay(&self) {
+        let delay = *self.delay.lock().unwrap_or_else(PoisonError::into_inner);
+        if !delay.is_zero() {
+            tokio::time::sleep(delay).await;
+        }
     }
 
     /// Waits while the node is frozen.
     async fn wait_until_thawed(&self) {
-        if *self.is_frozen.borrow() {
-            // `self` owns the sender, so the channel is open.
-            let _ = self.is_frozen.subscribe().wait_for(|is_frozen| !is_frozen).await;
+        while self.is_frozen() {
+            let thawed = self.thawed.notified();
+            // Checked again, because only a thaw after the line above is notified.
+            if self.is_frozen() {
+                thawed.await;
+            }
         }
     }
 
@@ -86,7 +113,7 @@ pub(crate) struct FailingService<S> {
 
 impl<S: Service> Service for FailingService<S> {
     fn serves(&self, code: u8) -> bool {
-        self.service.serves(code) || self.failures.has_error(code) || *self.failures.is_frozen.borrow()
+        self.service.serves(code) || self.failures.has_error(code) || self.failures.is_frozen()
     }
 
     fn error_frame(&self, code: Option<u8>) -> Option<ErrorFrame> {
@@ -94,6 +121,7 @@ impl<S: Service> Service for FailingService<S> {
     }
 
     async fn call(&self, request: Frame, outbox: &mut Outbox) -> Result<(), Failure> {
+        self.failures.wait_for_delay().await;
         self.failures.wait_until_thawed().await;
         if let Some(text) = self.failures.take_error(request.code) {
             return Err(ErrorReply::new(text).into());

@@ -36,7 +36,8 @@
 //! of a real node that does not serve it: "Unknown message code".
 //!
 //! Several nodes make a [`Cluster`], with replicas of their own and quorums that can fail. A test can stop its nodes,
-//! freeze them, and cut them off from each other.
+//! freeze them, and cut them off from each other. A request that needs a frozen node waits until the node is thawed, or
+//! until the request's timeout.
 //!
 //! # How it differs from a real node
 //!
@@ -59,8 +60,9 @@
 //!   separate node for `node_confirms`, and a write whose `n_val` differs from the bucket's is visible to all reads and
 //!   listings.
 //! - In a cluster, the replicas of a key are at different nodes if there are enough nodes. In Riak, this is not true
-//!   for a few keys. A request that waits for a frozen node gets "timeout" at once. Bucket types and properties are the
-//!   same at all nodes, even at nodes that are cut off.
+//!   for a few keys. The other nodes consider a frozen node up until it is thawed; in Riak, for about a minute. Each
+//!   listing and query needs all nodes that are up. Bucket types and properties are the same at all nodes, even at nodes
+//!   that are cut off.
 //! - Where a real node responds with a stack trace, this node sends only the first line, and error texts that print a
 //!   term have no line breaks. The errors of malformed jobs end with the malformed part, as JSON; Riak adds examples.
 //! - A map function that needs an object without siblings closes the connection if the object has siblings. In Riak,
@@ -70,8 +72,8 @@
 //!   functions (`qfun`) are refused.
 //! - A counter beyond the range of 64 bits is returned as the nearest number in that range.
 //! - Integers of index terms and map-reduce have at most 100,000 digits.
-//! - Requests get their responses at once. [`NodeBuilder::part_time`] sets a simulated duration, which counts towards
-//!   their timeouts.
+//! - Handling a request takes no time, unless a test sets a delay ([`Node::set_delay`]). [`NodeBuilder::part_time`] sets
+//!   a simulated duration of scans, which counts towards their timeouts.
 //! - Security is off, unless a `SecuredNode` (feature `tls` or `tls-ring`) stands in front of the node. The users of a
 //!   `SecuredNode` may do everything until they are granted something (`Security::grant`). Commit hooks are stored as
 //!   properties, but never run.
@@ -85,7 +87,8 @@
 //!
 //! The node may run in the caller's runtime with tokio's clock paused (`start_paused = true`), so that deadlines pass
 //! without waiting. A paused clock jumps to the next deadline whenever the runtime is idle, which includes the time in
-//! which the operating system transfers, for example, a value of a megabyte.
+//! which the operating system transfers, for example, a value of a megabyte. A [`Network`] in memory avoids that, and
+//! with [`Clock::tokio`], handoff and reaping follow the paused clock.
 //!
 //! ```
 //! use std::time::Duration;
@@ -133,6 +136,7 @@ mod identity;
 mod index;
 mod limits;
 mod map_reduce;
+mod network;
 mod node;
 mod object;
 mod parts;
@@ -140,6 +144,7 @@ mod proxy;
 mod quorum;
 mod refusal;
 mod ring;
+mod running_server;
 #[cfg(any(feature = "tls", feature = "tls-ring"))]
 mod secured;
 mod services;
@@ -159,6 +164,7 @@ pub use cluster::{Cluster, ClusterBuilder};
 pub use conditional::ConditionalPutMode;
 #[cfg(feature = "command")]
 pub use data_file::DataFileError;
+pub use network::Network;
 pub use node::{NoService, Node, NodeBuilder};
 pub use proxy::{Faults, Proxy};
 pub use refusal::{IndexFault, Refusal};

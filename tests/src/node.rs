@@ -6,7 +6,6 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::panic::{RefUnwindSafe, UnwindSafe};
 #[cfg(feature = "command")]
 use std::path::PathBuf;
-use std::pin::Pin;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use std::{fmt, io};
@@ -14,17 +13,17 @@ use std::{fmt, io};
 use riak_client::riak::RpbBucketProps;
 use riak_runtime::Blob;
 use riak_runtime::operation::ErrorFrame;
-use riak_runtime::server::{Failure, Outbox, Server, ServerConfig, ServerHandle, Service, unserved};
-use tokio::net::TcpListener;
-use tokio::task::JoinHandle;
+use riak_runtime::server::{Failure, Outbox, ServerConfig, Service, unserved};
 
 use crate::clock::Clock;
 use crate::cluster::ClusterBuilder;
 use crate::conditional::ConditionalPutMode;
 use crate::crdt::CrdtKind;
 use crate::failures::{FailingService, Failures};
+use crate::network::Network;
+use crate::running_server::RunningServer;
 use crate::services::{NodeInfo, Peer, connection};
-use crate::socket::listen;
+use crate::socket::{Listener, Transport};
 use crate::store::{Health, Settings, Store};
 use crate::tombstone::DeleteMode;
 
@@ -61,6 +60,7 @@ const MAX_FRAME_LEN: usize = 128 * 1024 * 1024;
 /// ```
 #[derive(Debug)]
 pub struct Node {
+    transport: Transport,
     addr: SocketAddr,
     store: Store,
     failures: Failures,
@@ -70,7 +70,7 @@ pub struct Node {
 }
 
 /// Starts the node's server on a socket. Called for each start of the node.
-struct Launcher(Box<dyn Fn(TcpListener) -> RunningServer + Send + Sync>);
+struct Launcher(Box<dyn Fn(Listener) -> RunningServer + Send + Sync>);
 
 // The function has no state that a panic could leave inconsistent. Programs may rely on nodes being unwind safe.
 impl UnwindSafe for Launcher {}
@@ -79,19 +79,6 @@ impl RefUnwindSafe for Launcher {}
 impl fmt::Debug for Launcher {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("Launcher")
-    }
-}
-
-/// A running server. Dropping it closes its connections.
-#[derive(Debug)]
-struct RunningServer {
-    handle: ServerHandle,
-    task: JoinHandle<()>,
-}
-
-impl Drop for RunningServer {
-    fn drop(&mut self) {
-        self.task.abort();
     }
 }
 
@@ -142,6 +129,7 @@ impl Node {
         NodeBuilder {
             settings: Settings::default(),
             store: None,
+            transport: Transport::Tcp,
             bind: SocketAddr::from((Ipv4Addr::LOCALHOST, 0)),
             advertised: None,
             name: Blob::from_static(b"riak@127.0.0.1"),
@@ -175,7 +163,7 @@ impl Node {
     /// Returns the number of open connections.
     #[must_use]
     pub fn connections(&self) -> usize {
-        self.running().as_ref().map_or(0, |running| running.handle.connections())
+        self.running().as_ref().map_or(0, RunningServer::connections)
     }
 
     fn running(&self) -> MutexGuard<'_, Option<RunningServer>> {
@@ -215,6 +203,27 @@ impl Node {
         self.failures.clear()
     }
 
+    /// Lets each request of a client wait this long before the node handles it, as on a busy machine. The requests of a
+    /// connection wait one after the other. The other nodes of its cluster do not wait for it. Default: zero.
+    ///
+    /// ```
+    /// use std::time::{Duration, Instant};
+    ///
+    /// # #[tokio::main(flavor = "current_thread")]
+    /// # async fn main() -> Result<(), Box<dyn std::error::Error>> {
+    /// let node = riak_testkit::Node::start().await?;
+    /// let riak = riak_client::Riak::connect(node.addr()).await?;
+    /// node.set_delay(Duration::from_millis(20));
+    /// let start = Instant::now();
+    /// riak.server().ping().await?;
+    /// assert!(start.elapsed() >= Duration::from_millis(20));
+    /// # Ok(())
+    /// # }
+    /// ```
+    pub fn set_delay(&self, delay: Duration) {
+        self.failures.set_delay(delay);
+    }
+
     /// Stops the node like a crash: its connections are closed, and its port refuses new ones. Its data stays in its
     /// [`Store`].
     pub fn stop(&self) {
@@ -233,9 +242,9 @@ impl Node {
     /// Outside of a tokio runtime with I/O and timers.
     pub async fn restart(&self) -> io::Result<()> {
         // The runtime of the last server may have ended.
-        let is_running = self.running().as_ref().is_some_and(|running| !running.task.is_finished());
+        let is_running = self.running().as_ref().is_some_and(|running| !running.has_ended());
         if !is_running {
-            let listener = listen(self.addr).await?;
+            let listener = self.transport.listen(self.addr).await?;
             *self.running() = Some((self.launcher.0)(listener));
             self.set_frozen(false);
         }
@@ -243,8 +252,8 @@ impl Node {
     }
 
     /// Freezes the node, like a suspended process or a machine that swaps: it accepts connections and requests, but
-    /// responds to none of them until it is [thawed](Node::thaw). The other nodes of its cluster consider it up. Has no
-    /// effect on a stopped node.
+    /// responds to none of them until it is [thawed](Node::thaw). The other nodes of its cluster consider it up, so
+    /// their requests that need its replicas wait for it, until their own timeouts. Has no effect on a stopped node.
     pub fn freeze(&self) {
         self.set_frozen(true);
     }
@@ -266,17 +275,16 @@ impl Node {
     pub async fn shutdown(self) {
         self.thaw();
         let running = self.running().take();
-        if let Some(mut running) = running {
-            running.handle.shut_down();
-            // The result is never an abort: only `Drop` aborts the task.
-            let _ = (&mut running.task).await;
+        if let Some(running) = running {
+            running.shut_down().await;
         }
         self.store.set_health(Health::Stopped);
     }
 
     /// Starts a node on a socket.
     pub(crate) fn launch<S: Service>(
-        listener: TcpListener,
+        transport: Transport,
+        listener: Listener,
         store: Store,
         node_info: NodeInfo,
         config: ServerConfig,
@@ -290,17 +298,13 @@ impl Node {
             failures: injected.clone(),
         });
         let launcher = Launcher(Box::new(move |listener| {
-            let server = Server::new(config.clone());
-            let (handle, new_service) = (server.handle(), Arc::clone(&new_service));
-            // Boxed, so that tokio's code for tasks is compiled once, not for every service.
-            let serving: Pin<Box<dyn Future<Output = ()> + Send>> =
-                Box::pin(async move { server.serve_with(listener, move |_| new_service()).await });
-            RunningServer { handle, task: tokio::spawn(serving) }
+            let new_service = Arc::clone(&new_service);
+            RunningServer::start(listener, config.clone(), move || new_service())
         }));
         let running = Mutex::new(Some((launcher.0)(listener)));
         // The node that used this store before may have been stopped.
         store.set_health(Health::Up);
-        Ok(Self { addr, store, failures, launcher, running })
+        Ok(Self { transport, addr, store, failures, launcher, running })
     }
 }
 
@@ -309,6 +313,7 @@ impl Node {
 pub struct NodeBuilder<S = NoService> {
     pub(crate) settings: Settings,
     pub(crate) store: Option<Store>,
+    pub(crate) transport: Transport,
     pub(crate) bind: SocketAddr,
     pub(crate) advertised: Option<SocketAddr>,
     pub(crate) name: Blob,
@@ -324,6 +329,14 @@ impl<S: Service> NodeBuilder<S> {
     #[must_use]
     pub fn bind(mut self, addr: impl Into<SocketAddr>) -> Self {
         self.bind = addr.into();
+        self
+    }
+
+    /// Lets the node listen in a [`Network`] in memory, instead of on a TCP socket. There, the limits `max_connections`
+    /// and `grace` of a [`ServerConfig`] do not apply.
+    #[must_use]
+    pub fn network(mut self, network: &Network) -> Self {
+        self.transport = Transport::Memory(network.clone());
         self
     }
 
@@ -532,6 +545,7 @@ impl<S: Service> NodeBuilder<S> {
         NodeBuilder {
             settings: self.settings,
             store: self.store,
+            transport: self.transport,
             bind: self.bind,
             advertised: self.advertised,
             name: self.name,
@@ -574,11 +588,11 @@ impl<S: Service> NodeBuilder<S> {
             crate::data_file::attach(&store, path).await?;
         }
         // Listens only after the data is loaded, so that the first client that connects gets responses.
-        let listener = listen(self.bind).await?;
+        let listener = self.transport.listen(self.bind).await?;
         let addr = self.advertised.map_or_else(|| listener.local_addr(), Ok)?;
         let nodes = [Peer { name: self.name, addr }].into();
         let node_info = NodeInfo { version: self.version, nodes, number: 0 };
-        Node::launch(listener, store, node_info, self.server, Arc::new(self.service))
+        Node::launch(self.transport, listener, store, node_info, self.server, Arc::new(self.service))
     }
 }
 

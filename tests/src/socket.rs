@@ -1,11 +1,14 @@
-//! Sockets that listen: how nodes and proxies get them, and accept connections.
+//! How nodes and proxies listen and connect: over TCP, or in a [`Network`] in memory.
 
 use std::io;
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use tokio::io::{AsyncRead, AsyncWrite, DuplexStream};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::time::sleep;
+
+use crate::network::{MemoryListener, Network};
 
 /// How often, and at which intervals, a node tries to get its port.
 const BIND_ATTEMPTS: u32 = 20;
@@ -14,16 +17,85 @@ const BIND_INTERVAL: Duration = Duration::from_millis(5);
 /// Delay after a failed `accept`, which in most cases means that the process has too many open files.
 const ACCEPT_INTERVAL: Duration = Duration::from_millis(10);
 
-/// Listens on an address. Retries for a moment, because a node that was just dropped may not have closed its socket
-/// yet.
-pub(crate) async fn listen(addr: SocketAddr) -> io::Result<TcpListener> {
-    for _ in 1..BIND_ATTEMPTS {
-        match TcpListener::bind(addr).await {
-            Err(error) if error.kind() == io::ErrorKind::AddrInUse => sleep(BIND_INTERVAL).await,
-            result => return result,
+/// What carries the bytes of connections.
+#[derive(Clone, Debug)]
+pub(crate) enum Transport {
+    Tcp,
+    Memory(Network),
+}
+
+impl Transport {
+    /// Listens on an address. Retries for a moment, because a node that was just dropped may not have closed its socket
+    /// yet.
+    pub(crate) async fn listen(&self, addr: SocketAddr) -> io::Result<Listener> {
+        for _ in 1..BIND_ATTEMPTS {
+            match self.bind(addr).await {
+                Err(error) if error.kind() == io::ErrorKind::AddrInUse => sleep(BIND_INTERVAL).await,
+                result => return result,
+            }
+        }
+        self.bind(addr).await
+    }
+
+    async fn bind(&self, addr: SocketAddr) -> io::Result<Listener> {
+        match self {
+            Self::Tcp => TcpListener::bind(addr).await.map(Listener::Tcp),
+            Self::Memory(network) => network.bind(addr).map(Listener::Memory),
         }
     }
-    TcpListener::bind(addr).await
+
+    pub(crate) async fn connect(&self, addr: SocketAddr) -> io::Result<Halves> {
+        match self {
+            Self::Tcp => Halves::of_socket(TcpStream::connect(addr).await?),
+            Self::Memory(network) => network.connect(addr).map(Halves::of_stream),
+        }
+    }
+}
+
+/// Accepts the connections to an address.
+#[derive(Debug)]
+pub(crate) enum Listener {
+    Tcp(TcpListener),
+    Memory(MemoryListener),
+}
+
+impl Listener {
+    pub(crate) fn local_addr(&self) -> io::Result<SocketAddr> {
+        match self {
+            Self::Tcp(listener) => listener.local_addr(),
+            Self::Memory(listener) => Ok(listener.addr),
+        }
+    }
+
+    /// Accepts the next connection. An error concerns only this connection.
+    pub(crate) async fn accept(&mut self) -> io::Result<Halves> {
+        match self {
+            Self::Tcp(listener) => Halves::of_socket(accept(listener).await),
+            Self::Memory(listener) => Ok(Halves::of_stream(listener.accept().await)),
+        }
+    }
+}
+
+pub(crate) type ReadHalf = Box<dyn AsyncRead + Send + Unpin>;
+pub(crate) type WriteHalf = Box<dyn AsyncWrite + Send + Unpin>;
+
+/// The two directions of a connection.
+pub(crate) struct Halves {
+    pub(crate) read: ReadHalf,
+    pub(crate) write: WriteHalf,
+}
+
+impl Halves {
+    fn of_socket(socket: TcpStream) -> io::Result<Self> {
+        socket.set_nodelay(true)?;
+        let (read, write) = socket.into_split();
+        Ok(Self { read: Box::new(read), write: Box::new(write) })
+    }
+
+    fn of_stream(stream: DuplexStream) -> Self {
+        let (read, write) = tokio::io::split(stream);
+        Self { read: Box::new(read), write: Box::new(write) }
+    }
 }
 
 /// Accepts the next connection, and retries after errors.

@@ -19,6 +19,7 @@ mod listings;
 mod map_reduce;
 mod node_cluster;
 mod node_frames;
+mod node_frozen;
 mod node_index;
 mod node_map_reduce;
 mod node_objects;

@@ -322,9 +322,6 @@ async fn a_frozen_node_delays_requests_that_need_its_replica() {
     let seen = store.get(&get("k")).unwrap().vclock;
     let update = RpbPutReq { vclock: seen, w: Some(3.into()), ..put("k", "2") };
     assert_eq!(refusal_text(store.put(&update)), "timeout");
-    let keys = RpbListKeysReq { r#type: Some("mult".into()), ..RpbListKeysReq::new("b") };
-    let riak = Riak::connect(cluster[0].addr()).await.unwrap();
-    assert!(riak.kv().list_keys(&keys).await.is_err());
     // Clients of the frozen node wait as well.
     let frozen = Riak::lazy(riak_client::ClientConfig::new([cluster[2].addr().into()])).unwrap();
     let limited = frozen.with(CallOptions::new().timeout(Duration::from_millis(50)));

@@ -1,5 +1,6 @@
 //! The faults that `riak-node` injects, as options.
 
+use std::num::NonZeroU64;
 use std::time::Duration;
 
 use riak_dynamic::protocol;
@@ -14,6 +15,9 @@ pub(crate) struct FaultArgs {
     /// Let every frame take this long in each direction, such as 5ms
     #[arg(long, value_name = "TIME", value_parser = units::duration)]
     latency: Option<Duration>,
+    /// Let all connections to a node together carry this many bytes per second in each direction
+    #[arg(long, value_name = "BYTES")]
+    bytes_per_second: Option<NonZeroU64>,
     /// Respond to requests of a kind with an error, all of them or the first COUNT: get=overload, put:3=timeout
     #[arg(long, value_name = "REQUEST[:COUNT]=TEXT", value_parser = failure)]
     pub(crate) fail: Vec<InjectedError>,
@@ -56,6 +60,7 @@ impl FaultArgs {
             .delay(self.delay.unwrap_or_default())
             .wrong_code(self.wrong_code.unwrap_or_default())
             .wrong_length(self.wrong_length.unwrap_or_default());
+        faults.bytes_per_second = self.bytes_per_second;
         faults.forget_after = self.forget_after;
         (faults != Faults::new()).then_some(faults)
     }

@@ -72,6 +72,7 @@ pub(super) fn store_error(refusal: &Refusal) -> ErrorReply {
         Refusal::NoType | Refusal::NoTypeNamed(_) => {
             fault::invalid_inputs(&"{badarg,[{lists,keyfind,[n_val,1,{error,no_type}]}]}")
         }
+        Refusal::Timeout => Refusal::Timeout.into(),
         other => fault::invalid_inputs(&format!("{{error,{other}}}")),
     }
 }

@@ -28,7 +28,8 @@ use riak_runtime::server::ErrorReply;
 use crate::bucket::Location;
 use crate::erlang::json;
 use crate::erlang::term::Term;
-use crate::store::Store;
+use crate::refusal::Refusal;
+use crate::store::{Deadline, Store};
 use job::Job;
 
 /// The module whose functions a node ships.
@@ -52,12 +53,20 @@ pub(crate) struct Outcome {
     pub(crate) end: Result<(), ErrorReply>,
 }
 
-/// Runs a job.
+/// Runs a job, which waits for frozen nodes until its timeout.
 ///
 /// # Errors
 ///
 /// If the job is refused before it starts.
-pub(crate) fn run(store: &Store, request: &RpbMapRedReq) -> Result<Outcome, ErrorReply> {
+pub(crate) async fn run(store: &Store, request: &RpbMapRedReq) -> Result<Outcome, ErrorReply> {
+    let deadline = Deadline::of_scan(Some(read(request)?.1.timeout));
+    let is_timeout =
+        |result: &Result<Outcome, _>| result.as_ref().is_ok_and(|outcome| outcome.end == Err(Refusal::Timeout.into()));
+    // Jobs only read, so that they can be run again.
+    store.repeat_while(is_timeout, deadline, || run_once(store, request)).await
+}
+
+fn run_once(store: &Store, request: &RpbMapRedReq) -> Result<Outcome, ErrorReply> {
     let (encoding, job) = read(request)?;
     phases::check(&job.phases)?;
     let mut kept_results = Vec::new();

@@ -155,7 +155,7 @@ impl ObjectInput {
     fn object(&self, store: &Store) -> Result<Option<(Vec<RpbContent>, Blob)>, ErrorReply> {
         match store.versions(&self.location) {
             Ok(found) => Ok(found),
-            Err(refusal @ Refusal::NoType) => Err(inputs::store_error(&refusal)),
+            Err(refusal @ (Refusal::NoType | Refusal::Timeout)) => Err(inputs::store_error(&refusal)),
             // No replica has the object.
             Err(_) => Ok(None),
         }

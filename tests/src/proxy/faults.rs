@@ -2,6 +2,7 @@
 //!
 //! Invariant: the default is a network without faults.
 
+use std::num::NonZeroU64;
 use std::time::Duration;
 
 /// The faults of a network. A chance is the number of affected frames in a million (for [`Faults::refuse`], of affected
@@ -23,6 +24,9 @@ use std::time::Duration;
 pub struct Faults {
     /// The latency of every frame, in each direction.
     pub latency: Duration,
+    /// The number of bytes per second in each direction, which all connections of the proxy share. A long frame arrives
+    /// in pieces. `None` means no limit.
+    pub bytes_per_second: Option<NonZeroU64>,
     /// The chance that a connection is closed as soon as it is accepted.
     pub refuse: u32,
     /// The chance that the connection is closed before a frame.
@@ -68,6 +72,13 @@ impl Faults {
     #[must_use]
     pub fn new() -> Self {
         Self::default()
+    }
+
+    /// Sets [`bytes_per_second`](Self#structfield.bytes_per_second). 0 means no limit.
+    #[must_use]
+    pub fn bytes_per_second(mut self, bytes: u64) -> Self {
+        self.bytes_per_second = NonZeroU64::new(bytes);
+        self
     }
 
     /// Sets [`forget_after`](Self#structfield.forget_after).

@@ -5,6 +5,7 @@
 //! not before it is due.
 
 mod faults;
+mod link;
 
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -12,18 +13,19 @@ use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 
-use tokio::io::{AsyncRead, AsyncReadExt, AsyncWriteExt, BufReader, BufWriter};
-use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
-use tokio::net::{TcpListener, TcpStream};
+use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncReadExt, AsyncWriteExt, BufReader, BufWriter};
+use tokio::net::TcpListener;
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep_until};
 
-use crate::socket;
+use crate::network::Network;
+use crate::socket::{Halves, Listener, ReadHalf, Transport, WriteHalf};
+use link::Link;
 
 pub use faults::Faults;
 
-/// The capacity, in frames, of the queue for each direction of a connection.
+/// The capacity, in packets, of the queue for each direction of a connection.
 const QUEUE_CAPACITY: usize = 4096;
 
 /// A proxy with configurable faults. It runs until it is dropped.
@@ -59,8 +61,11 @@ pub struct Proxy {
 
 #[derive(Debug)]
 struct Shared {
+    transport: Transport,
     target: SocketAddr,
     faults: Mutex<Faults>,
+    request_link: Link,
+    response_link: Link,
     /// One for each open connection.
     last_frames: Mutex<Vec<Weak<LastFrame>>>,
     random: AtomicU64,
@@ -105,15 +110,26 @@ impl Proxy {
     ///
     /// Outside of a tokio runtime with I/O and timers.
     pub fn on(listener: TcpListener, target: SocketAddr, seed: u64) -> io::Result<Self> {
+        Self::launch(Transport::Tcp, Listener::Tcp(listener), target, seed)
+    }
+
+    /// Starts a proxy like [`Proxy::start`], in a [`Network`] in memory.
+    ///
+    /// # Errors
+    ///
+    /// If the network has no free port.
+    ///
+    /// # Panics
+    ///
+    /// Outside of a tokio runtime with timers.
+    pub fn in_network(network: &Network, target: SocketAddr, seed: u64) -> io::Result<Self> {
+        let listener = network.bind((Ipv4Addr::LOCALHOST, 0).into())?;
+        Self::launch(Transport::Memory(network.clone()), Listener::Memory(listener), target, seed)
+    }
+
+    fn launch(transport: Transport, listener: Listener, target: SocketAddr, seed: u64) -> io::Result<Self> {
         let addr = listener.local_addr()?;
-        let shared = Arc::new(Shared {
-            target,
-            faults: Mutex::default(),
-            last_frames: Mutex::default(),
-            random: AtomicU64::new(seed),
-            open_connections: AtomicUsize::new(0),
-            injected_faults: AtomicUsize::new(0),
-        });
+        let shared = Arc::new(Shared::new(transport, target, seed));
         let mut tasks = JoinSet::new();
         tasks.spawn(accept(listener, Arc::clone(&shared)));
         Ok(Self { addr, shared, _tasks: tasks })
@@ -148,6 +164,20 @@ impl Proxy {
 }
 
 impl Shared {
+    fn new(transport: Transport, target: SocketAddr, seed: u64) -> Self {
+        Self {
+            transport,
+            target,
+            faults: Mutex::default(),
+            request_link: Link::default(),
+            response_link: Link::default(),
+            last_frames: Mutex::default(),
+            random: AtomicU64::new(seed),
+            open_connections: AtomicUsize::new(0),
+            injected_faults: AtomicUsize::new(0),
+        }
+    }
+
     fn faults(&self) -> MutexGuard<'_, Faults> {
         self.faults.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -213,10 +243,10 @@ impl LastFrame {
     }
 }
 
-async fn accept(listener: TcpListener, shared: Arc<Shared>) {
+async fn accept(mut listener: Listener, shared: Arc<Shared>) {
     let mut connections = JoinSet::new();
     loop {
-        let socket = socket::accept(&listener).await;
+        let Ok(client) = listener.accept().await else { continue };
         while connections.try_join_next().is_some() {}
         if shared.random() < shared.faults().refuse {
             shared.injected_faults.fetch_add(1, Ordering::Relaxed);
@@ -226,7 +256,7 @@ async fn accept(listener: TcpListener, shared: Arc<Shared>) {
         connections.spawn(async move {
             shared.open_connections.fetch_add(1, Ordering::Relaxed);
             // Errors are expected here: the proxy causes them on purpose.
-            let _ = relay(socket, &shared).await;
+            let _ = relay(client, &shared).await;
             shared.open_connections.fetch_sub(1, Ordering::Relaxed);
         });
     }
@@ -234,12 +264,8 @@ async fn accept(listener: TcpListener, shared: Arc<Shared>) {
 
 /// Forwards frames in both directions until the node has closed its side, or a fault or an error ends the connection. A
 /// client that closes its side may still get responses.
-async fn relay(client: TcpStream, shared: &Arc<Shared>) -> io::Result<()> {
-    let node = TcpStream::connect(shared.target).await?;
-    client.set_nodelay(true)?;
-    node.set_nodelay(true)?;
-    let (from_client, to_client) = client.into_split();
-    let (from_node, to_node) = node.into_split();
+async fn relay(client: Halves, shared: &Arc<Shared>) -> io::Result<()> {
+    let node = shared.transport.connect(shared.target).await?;
     let last_frame = Arc::new(LastFrame(Mutex::new(Some(Instant::now()))));
     {
         let mut last_frames = shared.last_frames();
@@ -247,7 +273,7 @@ async fn relay(client: TcpStream, shared: &Arc<Shared>) -> io::Result<()> {
         last_frames.push(Arc::downgrade(&last_frame));
     }
     let mut directions = JoinSet::new();
-    for (from, to, is_response) in [(from_client, to_node, false), (from_node, to_client, true)] {
+    for (from, to, is_response) in [(client.read, node.write, false), (node.read, client.write, true)] {
         let (shared, last_frame) = (Arc::clone(shared), Arc::clone(&last_frame));
         directions.spawn(async move { (is_response, forward(from, to, shared, last_frame, is_response).await) });
     }
@@ -261,8 +287,8 @@ async fn relay(client: TcpStream, shared: &Arc<Shared>) -> io::Result<()> {
 
 /// Forwards frames in one direction, and closes that direction after the end of the input.
 async fn forward(
-    from: OwnedReadHalf,
-    to: OwnedWriteHalf,
+    from: ReadHalf,
+    to: WriteHalf,
     shared: Arc<Shared>,
     last_frame: Arc<LastFrame>,
     is_response: bool,
@@ -281,40 +307,50 @@ async fn forward(
 /// Bytes, and the time at which they are due.
 type ScheduledBytes = (Instant, Vec<u8>);
 
-/// Reads a frame. If the input ends within the frame, returns its first part. At the end of the input, returns no
-/// bytes.
-async fn read_frame(from: &mut (impl AsyncRead + Unpin)) -> io::Result<Vec<u8>> {
-    let mut frame = Vec::with_capacity(64);
-    from.take(4).read_to_end(&mut frame).await?;
-    if let Some(length) = frame.first_chunk() {
-        let length = u32::from_be_bytes(*length);
-        from.take(u64::from(length)).read_to_end(&mut frame).await?;
-    }
-    Ok(frame)
+/// Reads a frame, but no more than `max_bytes` of it. If the input ends within the frame, returns its first part. At the
+/// end of the input, returns no bytes.
+async fn read_frame_start(from: &mut (impl AsyncRead + Unpin), max_bytes: u64) -> io::Result<FrameStart> {
+    let mut bytes = Vec::with_capacity(64);
+    from.take(4).read_to_end(&mut bytes).await?;
+    let length = bytes.first_chunk().map_or(0, |length| u64::from(u32::from_be_bytes(*length)));
+    let count = from.take(length.min(max_bytes - 4)).read_to_end(&mut bytes).await?;
+    Ok(FrameStart { bytes, unread: length - count as u64 })
+}
+
+/// The first packet of a frame.
+struct FrameStart {
+    bytes: Vec<u8>,
+    /// The number of bytes of the frame that follow.
+    unread: u64,
 }
 
 async fn read_frames(
-    from: OwnedReadHalf,
+    from: ReadHalf,
     sender: mpsc::Sender<ScheduledBytes>,
     shared: Arc<Shared>,
     last_frame: Arc<LastFrame>,
     is_response: bool,
 ) -> io::Result<()> {
     let closed = || io::Error::from(io::ErrorKind::ConnectionAborted);
+    let link = if is_response { &shared.response_link } else { &shared.request_link };
+    let packet_size = || Link::packet_size(shared.faults().bytes_per_second);
+    let send = async |packet: Vec<u8>, delay: Duration| {
+        let Faults { bytes_per_second, latency, .. } = *shared.faults();
+        link.transmit(packet.len(), bytes_per_second).await;
+        sender.send((Instant::now() + latency + delay, packet)).await.map_err(|_| closed())
+    };
     let mut from = BufReader::new(from);
-    loop {
-        let mut frame = read_frame(&mut from).await?;
-        if frame.is_empty() {
-            return Ok(());
-        }
-        let mut due = Instant::now() + shared.faults().latency;
+    // Waits for the frame before it looks at the limit, which may change meanwhile.
+    while !from.fill_buf().await?.is_empty() {
+        let FrameStart { bytes: mut packet, mut unread } = read_frame_start(&mut from, packet_size()).await?;
+        let mut delay = Duration::ZERO;
         let action = if last_frame.record(&shared) { shared.action(is_response) } else { FrameAction::Stall };
         match action {
             FrameAction::Pass => {}
             FrameAction::Cut => return Err(closed()),
             FrameAction::Truncate => {
-                frame.truncate(frame.len() / 2 + 1);
-                sender.send((due, frame)).await.map_err(|_| closed())?;
+                packet.truncate(packet.len() / 2 + 1);
+                send(packet, delay).await?;
                 // Waits, so that the client receives the half frame before the connection closes.
                 let latency = shared.faults().latency;
                 tokio::time::sleep(latency + Duration::from_millis(1)).await;
@@ -324,18 +360,22 @@ async fn read_frames(
                 tokio::io::copy(&mut from, &mut tokio::io::sink()).await?;
                 return Ok(());
             }
-            FrameAction::Delay => due += Duration::from_millis(100),
+            FrameAction::Delay => delay = Duration::from_millis(100),
             // No message has the code 199. A frame of length zero has no code to replace.
-            FrameAction::WrongCode => frame.iter_mut().skip(4).take(1).for_each(|code| *code = 199),
+            FrameAction::WrongCode => packet.iter_mut().skip(4).take(1).for_each(|code| *code = 199),
             FrameAction::WrongLength => {
-                frame.iter_mut().zip(u32::MAX.to_be_bytes()).for_each(|(byte, wrong)| *byte = wrong);
+                packet.iter_mut().zip(u32::MAX.to_be_bytes()).for_each(|(byte, wrong)| *byte = wrong);
             }
         }
-        sender.send((due, frame)).await.map_err(|_| closed())?;
+        while !packet.is_empty() {
+            send(std::mem::take(&mut packet), delay).await?;
+            unread -= (&mut from).take(unread.min(packet_size())).read_to_end(&mut packet).await? as u64;
+        }
     }
+    Ok(())
 }
 
-async fn write_frames(to: OwnedWriteHalf, mut receiver: mpsc::Receiver<ScheduledBytes>) -> io::Result<()> {
+async fn write_frames(to: WriteHalf, mut receiver: mpsc::Receiver<ScheduledBytes>) -> io::Result<()> {
     // Buffered, so that frames that are due at the same time are written in one call.
     let mut to = BufWriter::with_capacity(64 * 1024, to);
     while let Some((due, frame)) = receiver.recv().await {
@@ -353,6 +393,8 @@ async fn write_frames(to: OwnedWriteHalf, mut receiver: mpsc::Receiver<Scheduled
 
 #[cfg(test)]
 mod tests {
+    use tokio::net::TcpStream;
+
     use super::*;
 
     /// Starts a node that sends `responses` on every connection and closes it, and a proxy in front of it. Returns the
@@ -438,15 +480,35 @@ mod tests {
         assert_eq!(proxy.faults(), 1);
     }
 
+    #[tokio::test(start_paused = true)]
+    async fn connections_share_the_bytes_per_second_and_long_frames_arrive_in_pieces() {
+        let network = Network::new();
+        let mut node = network.bind((Ipv4Addr::LOCALHOST, 0).into()).unwrap();
+        let proxy = Proxy::in_network(&network, node.addr, 1).unwrap();
+        proxy.set_faults(Faults::new().bytes_per_second(10_000));
+        let frame = [&9_996_u32.to_be_bytes()[..], &[7; 9_996]].concat();
+        let (start, mut transfers) = (Instant::now(), JoinSet::new());
+        for _ in 0..4 {
+            let mut client = network.connect(proxy.addr()).unwrap();
+            node.accept().await.write_all(&frame).await.unwrap();
+            transfers.spawn(async move {
+                let mut received = vec![client.read_u8().await.unwrap()];
+                let first_byte_after = start.elapsed();
+                client.read_to_end(&mut received).await.unwrap();
+                (received, first_byte_after.as_millis(), start.elapsed().as_millis())
+            });
+        }
+        for (received, first_byte_ms, last_byte_ms) in transfers.join_all().await {
+            assert_eq!(received, frame);
+            assert!(first_byte_ms <= 100 && (3_900..=4_010).contains(&last_byte_ms), "{first_byte_ms}, {last_byte_ms}");
+        }
+    }
+
     #[test]
     fn faults_have_the_configured_frequency_and_repeat_with_the_seed() {
         let shared = || Shared {
-            target: SocketAddr::from((Ipv4Addr::LOCALHOST, 1)),
             faults: Mutex::new(Faults::new().cut(100_000).stall(200_000)),
-            last_frames: Mutex::default(),
-            random: AtomicU64::new(3),
-            open_connections: AtomicUsize::new(0),
-            injected_faults: AtomicUsize::new(0),
+            ..Shared::new(Transport::Tcp, SocketAddr::from((Ipv4Addr::LOCALHOST, 1)), 3)
         };
         let actions = |shared: Shared| (0..10_000).map(|_| shared.action(true)).collect::<Vec<_>>();
         let drawn = actions(shared());

@@ -7,13 +7,16 @@ use riak_client::riak_services::RiakDtServer;
 use riak_runtime::server::Failure;
 
 use super::ConnectionService;
+use crate::store::Deadline;
 
 impl RiakDtServer for ConnectionService {
     async fn fetch(&self, request: DtFetchReq) -> Result<DtFetchResp, Failure> {
-        Ok(self.store.fetch(&request)?)
+        // Riak ignores the timeout of this request.
+        Ok(self.store.wait_for_replicas(Deadline::of_request(None), || self.store.fetch(&request)).await?)
     }
 
     async fn update(&self, request: DtUpdateReq) -> Result<DtUpdateResp, Failure> {
-        Ok(self.store.update(&request)?)
+        let deadline = Deadline::of_request(request.timeout);
+        Ok(self.store.wait_for_quorum(deadline, || self.store.begin_update(&request)).await?)
     }
 }

@@ -19,7 +19,7 @@ use riak_runtime::server::{ErrorReply, Failure, Replies};
 use super::ConnectionService;
 use crate::parts::ScanResults;
 use crate::refusal::Refusal;
-use crate::store::PreflistEntry;
+use crate::store::{Deadline, PreflistEntry, list_buckets_timeout, list_keys_timeout};
 
 /// Decides whether the streams of a connection get continuations.
 ///
@@ -36,12 +36,11 @@ impl PageCount {
     ///
     /// # Errors
     ///
-    /// If the request's timeout expired before the scan was complete. A real node ends these streams with the error
-    /// tuple of the scan.
+    /// If the request's timeout expired before the scan was complete.
     fn end_stream<P>(&self, found: &ScanResults<P>) -> Result<Option<Blob>, ErrorReply> {
         if found.timed_out {
             self.has_failed.fetch_or(!found.parts.is_empty(), Ordering::Relaxed);
-            return Err(ErrorReply::new("{error,timeout}"));
+            return Err(stream_timeout());
         }
         Ok(found.continuation.clone().filter(|_| !self.has_failed.load(Ordering::Relaxed)))
     }
@@ -57,6 +56,11 @@ async fn wait_for_timeout(timeout: Option<u32>) -> Refusal {
     Refusal::Timeout
 }
 
+/// Returns the error with which a real node ends the stream of a query at its timeout: the error tuple of the scan.
+fn stream_timeout() -> ErrorReply {
+    ErrorReply::new("{error,timeout}")
+}
+
 /// Fails if the request's timeout expired before the scan was complete.
 fn check_timeout(timed_out: bool) -> Result<(), Refusal> {
     if timed_out { Err(Refusal::Timeout) } else { Ok(()) }
@@ -64,24 +68,26 @@ fn check_timeout(timed_out: bool) -> Result<(), Refusal> {
 
 impl RiakKvServer for ConnectionService {
     async fn get(&self, request: RpbGetReq) -> Result<RpbGetResp, Failure> {
-        Ok(self.store.get(&request)?)
+        Ok(self.store.wait_for_replicas(Deadline::of_request(request.timeout), || self.store.get(&request)).await?)
     }
 
     async fn put(&self, mut request: RpbPutReq) -> Result<RpbPutResp, Failure> {
-        if let Some(gap) = self.store.check_before_put(&request)? {
+        let deadline = Deadline::of_request(request.timeout);
+        if let Some(gap) = self.store.wait_for_replicas(deadline, || self.store.check_before_put(&request)).await? {
             tokio::time::sleep(gap).await;
             (request.if_none_match, request.if_not_modified) = (None, None);
         }
-        Ok(self.store.put(&request)?)
+        Ok(self.store.wait_for_quorum(deadline, || self.store.begin_put(&request)).await?)
     }
 
     async fn delete(&self, request: RpbDelReq) -> Result<RpbDelResp, Failure> {
-        self.store.delete(&request)?;
+        self.store.wait_for_quorum(Deadline::of_request(request.timeout), || self.store.begin_delete(&request)).await?;
         Ok(RpbDelResp::default())
     }
 
     async fn list_buckets(&self, request: RpbListBucketsReq) -> Result<RpbListBucketsResp, Failure> {
-        let found = self.store.list_buckets(&request)?;
+        let deadline = Deadline::of_scan(Some(list_buckets_timeout(&request)));
+        let found = self.store.wait_for_replicas(deadline, || self.store.list_buckets(&request)).await?;
         check_timeout(found.timed_out)?;
         Ok(RpbListBucketsResp { buckets: found.parts.concat(), ..RpbListBucketsResp::default() })
     }
@@ -91,7 +97,8 @@ impl RiakKvServer for ConnectionService {
         request: RpbListBucketsReq,
         replies: &mut Replies<'_, RpbListBucketsResp>,
     ) -> Result<(), Failure> {
-        let found = self.store.list_buckets(&request)?;
+        let deadline = Deadline::of_scan(Some(list_buckets_timeout(&request)));
+        let found = self.store.wait_for_replicas(deadline, || self.store.list_buckets(&request)).await?;
         for buckets in found.parts {
             replies.send(&RpbListBucketsResp { buckets, ..RpbListBucketsResp::default() }).await?;
         }
@@ -103,7 +110,8 @@ impl RiakKvServer for ConnectionService {
         request: RpbListKeysReq,
         replies: &mut Replies<'_, RpbListKeysResp>,
     ) -> Result<(), Failure> {
-        let found = self.store.list_keys(&request)?;
+        let deadline = Deadline::of_scan(Some(list_keys_timeout(&request)));
+        let found = self.store.wait_for_replicas(deadline, || self.store.list_keys(&request)).await?;
         for keys in found.parts {
             replies.send(&RpbListKeysResp { keys, ..RpbListKeysResp::default() }).await?;
         }
@@ -111,7 +119,8 @@ impl RiakKvServer for ConnectionService {
     }
 
     async fn index(&self, request: RpbIndexReq) -> Result<RiakKvIndexAnswer, Failure> {
-        let found = match self.store.index(&request) {
+        let deadline = Deadline::of_scan(request.timeout);
+        let found = match self.store.wait_for_replicas(deadline, || self.store.index(&request)).await {
             Err(Refusal::NoType) => return Err(wait_for_timeout(request.timeout).await.into()),
             found => found?,
         };
@@ -125,8 +134,10 @@ impl RiakKvServer for ConnectionService {
     }
 
     async fn index_stream(&self, request: RpbIndexReq, replies: &mut Replies<'_, RpbIndexResp>) -> Result<(), Failure> {
-        let found = match self.store.index(&request) {
+        let deadline = Deadline::of_scan(request.timeout);
+        let found = match self.store.wait_for_replicas(deadline, || self.store.index(&request)).await {
             Err(Refusal::NoType) => return Err(Refusal::no_clause("riak_kv_pb_index", "process", "no_type").into()),
+            Err(Refusal::Timeout) => return Err(stream_timeout().into()),
             found => found?,
         };
         for part in &found.parts {
@@ -141,7 +152,11 @@ impl RiakKvServer for ConnectionService {
         request: RpbCSBucketReq,
         replies: &mut Replies<'_, RpbCSBucketResp>,
     ) -> Result<(), Failure> {
-        let found = self.store.cs_bucket(&request)?;
+        let deadline = Deadline::of_scan(request.timeout);
+        let found = match self.store.wait_for_replicas(deadline, || self.store.cs_bucket(&request)).await {
+            Err(Refusal::Timeout) => return Err(stream_timeout().into()),
+            found => found?,
+        };
         let continuation = self.state.scan_pages.end_stream(&found);
         for objects in found.parts {
             replies.send(&RpbCSBucketResp { objects, ..RpbCSBucketResp::default() }).await?;
@@ -151,11 +166,11 @@ impl RiakKvServer for ConnectionService {
     }
 
     async fn update_counter(&self, request: RpbCounterUpdateReq) -> Result<RpbCounterUpdateResp, Failure> {
-        Ok(self.store.update_counter(&request)?)
+        Ok(self.store.wait_for_quorum(Deadline::of_request(None), || self.store.begin_counter_update(&request)).await?)
     }
 
     async fn get_counter(&self, request: RpbCounterGetReq) -> Result<RpbCounterGetResp, Failure> {
-        Ok(self.store.get_counter(&request)?)
+        Ok(self.store.wait_for_replicas(Deadline::of_request(None), || self.store.get_counter(&request)).await?)
     }
 
     async fn preflist(&self, request: RpbGetBucketKeyPreflistReq) -> Result<RpbGetBucketKeyPreflistResp, Failure> {

@@ -9,7 +9,7 @@ use crate::map_reduce;
 
 impl RiakMapReduceServer for ConnectionService {
     async fn run(&self, request: RpbMapRedReq, replies: &mut Replies<'_, RpbMapRedResp>) -> Result<(), Failure> {
-        let mut outcome = map_reduce::run(&self.store, &request)?;
+        let mut outcome = map_reduce::run(&self.store, &request).await?;
         for frame in outcome.take_responses() {
             replies.send(&frame?).await?;
         }

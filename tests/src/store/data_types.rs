@@ -15,6 +15,7 @@ use riak_client::riak_kv::{
 use riak_runtime::Blob;
 
 use super::State;
+use super::waiting::Written;
 use crate::bucket::{Bucket, DEFAULT_TYPE, Location};
 use crate::crdt::{Change, Crdt, CrdtKind, as_increment, fetch_response, update_response};
 use crate::erlang::text;
@@ -40,7 +41,7 @@ impl State {
         })
     }
 
-    pub(super) fn update(&mut self, request: &DtUpdateReq) -> Result<DtUpdateResp, Refusal> {
+    pub(super) fn update(&mut self, request: &DtUpdateReq) -> Result<Written<DtUpdateResp>, Refusal> {
         if *request.r#type == *DEFAULT_TYPE {
             return self.update_legacy(request);
         }
@@ -56,19 +57,19 @@ impl State {
         let key = request.key.clone().unwrap_or_else(|| self.identities.new_key());
         let location = Location { bucket, key };
         let context = request.context.as_ref().map(Blob::as_slice);
-        let crdt = self.apply(&change, kind, context, &location, &props, &options)?;
+        let written = self.apply(&change, kind, context, &location, &props, &options)?;
         let generated = request.key.is_none().then_some(location.key);
         if request.return_body != Some(true) {
-            return Ok(DtUpdateResp { key: generated, ..DtUpdateResp::default() });
+            return Ok(written.map(|_| DtUpdateResp { key: generated, ..DtUpdateResp::default() }));
         }
-        let response = update_response(&crdt, request.include_context());
+        let response = update_response(&written.response, request.include_context());
         if kind == CrdtKind::GSet {
             // The update is applied, but Riak fails to encode the response.
             let elements: Vec<_> = response.gset_value.iter().map(|element| text::binary(element)).collect();
             let arguments = format!("gset,[{}],undefined,undefined", elements.join(","));
             return Err(Refusal::no_clause("riak_pb_dt_codec", "encode_update_response", &arguments));
         }
-        Ok(DtUpdateResp { key: generated, ..response })
+        Ok(written.map(|_| DtUpdateResp { key: generated, ..response }))
     }
 
     pub(super) fn get_counter(&mut self, request: &RpbCounterGetReq) -> Result<RpbCounterGetResp, Refusal> {
@@ -82,7 +83,10 @@ impl State {
         Ok(RpbCounterGetResp { value: value.and_then(|value| value.counter_value), ..RpbCounterGetResp::default() })
     }
 
-    pub(super) fn update_counter(&mut self, request: &RpbCounterUpdateReq) -> Result<RpbCounterUpdateResp, Refusal> {
+    pub(super) fn update_counter(
+        &mut self,
+        request: &RpbCounterUpdateReq,
+    ) -> Result<Written<RpbCounterUpdateResp>, Refusal> {
         let location = Location::named(None, &request.bucket, &request.key);
         let props = self.props(&location.bucket)?;
         if props.allow_mult != Some(true) {
@@ -91,9 +95,10 @@ impl State {
         let &RpbCounterUpdateReq { w, dw, pw, node_confirms, .. } = request;
         let options = WriteOptions { w, dw, pw, node_confirms, ..WriteOptions::default() };
         let change = Change::Counter(request.amount);
-        let crdt = self.apply(&change, CrdtKind::LegacyCounter, None, &location, &props, &options)?;
-        let value = (request.returnvalue == Some(true)).then(|| update_response(&crdt, false).counter_value);
-        Ok(RpbCounterUpdateResp { value: value.flatten(), ..RpbCounterUpdateResp::default() })
+        let written = self.apply(&change, CrdtKind::LegacyCounter, None, &location, &props, &options)?;
+        let value =
+            (request.returnvalue == Some(true)).then(|| update_response(&written.response, false).counter_value);
+        Ok(written.map(|_| RpbCounterUpdateResp { value: value.flatten(), ..RpbCounterUpdateResp::default() }))
     }
 
     /// Fetches from the default type, which has only the counters of Riak 1.4.
@@ -106,7 +111,7 @@ impl State {
         Ok(DtFetchResp { value, ..DtFetchResp::new(CrdtKind::LegacyCounter.data_type()) })
     }
 
-    fn update_legacy(&mut self, request: &DtUpdateReq) -> Result<DtUpdateResp, Refusal> {
+    fn update_legacy(&mut self, request: &DtUpdateReq) -> Result<Written<DtUpdateResp>, Refusal> {
         let amount = as_increment(&request.op)?;
         let Some(key) = &request.key else {
             if self.props(&Bucket::named(None, &request.bucket))?.allow_mult != Some(true) {
@@ -115,7 +120,7 @@ impl State {
             // The counter request of Riak 1.4 cannot generate keys.
             return Err(Refusal::no_clause("riak_object", "new", "undefined"));
         };
-        self.update_counter(&RpbCounterUpdateReq {
+        let written = self.update_counter(&RpbCounterUpdateReq {
             w: request.w,
             dw: request.dw,
             pw: request.pw,
@@ -123,7 +128,7 @@ impl State {
             ..RpbCounterUpdateReq::new(request.bucket.clone(), key.clone(), amount)
         })?;
         // Riak loses the value when it converts the response.
-        Ok(DtUpdateResp::default())
+        Ok(written.map(|_| DtUpdateResp::default()))
     }
 
     /// Returns the properties of a bucket, which has to allow data types.
@@ -153,7 +158,7 @@ impl State {
         location: &Location,
         props: &RpbBucketProps,
         options: &WriteOptions,
-    ) -> Result<Crdt, Refusal> {
+    ) -> Result<Written<Crdt>, Refusal> {
         let route = self.route(location, props, options)?;
         let replica = self.replicas.at(route.coordinator);
         let stored = replica.get(location).map(Stored::object);
@@ -168,7 +173,6 @@ impl State {
             RpbContent { content_type: Some(kind.content_type().into()), ..RpbContent::new(crdt.to_stored()) };
         let content = self.prepare(&content, &[], false);
         let object = siblings::after_update(clock, others, dot, content);
-        self.write(location, &object, &route)?;
-        Ok(crdt)
+        Ok(self.write(location, &object, &route)?.map(|_| crdt))
     }
 }

@@ -19,6 +19,16 @@ const DEFAULT_TIMEOUT_MS: u32 = 60_000;
 /// The default timeout of a listing of buckets that is not streamed.
 const DEFAULT_UNARY_TIMEOUT_MS: u32 = 480_000;
 
+/// Returns the timeout of a listing of buckets in milliseconds.
+pub(crate) fn list_buckets_timeout(request: &RpbListBucketsReq) -> u32 {
+    request.timeout.unwrap_or(if request.stream == Some(true) { DEFAULT_TIMEOUT_MS } else { DEFAULT_UNARY_TIMEOUT_MS })
+}
+
+/// Returns the timeout of a listing of keys in milliseconds.
+pub(crate) fn list_keys_timeout(request: &RpbListKeysReq) -> u32 {
+    request.timeout.unwrap_or(DEFAULT_TIMEOUT_MS)
+}
+
 impl State {
     /// Lists the buckets of a type, split into the parts of a scan.
     ///
@@ -45,8 +55,7 @@ impl State {
                 }
             }
         }
-        let default = if request.stream == Some(true) { DEFAULT_TIMEOUT_MS } else { DEFAULT_UNARY_TIMEOUT_MS };
-        Ok(self.result_parts.split(parts, request.timeout.or(Some(default))))
+        Ok(self.result_parts.split(parts, Some(list_buckets_timeout(request))))
     }
 
     /// Lists the keys of a bucket, split into the parts of a scan.
@@ -64,6 +73,6 @@ impl State {
             let part = self.ring.scan_part(&bucket, key, n_val, offset);
             parts[part as usize].push(key.clone());
         }
-        Ok(self.result_parts.split(parts, request.timeout.or(Some(DEFAULT_TIMEOUT_MS))))
+        Ok(self.result_parts.split(parts, Some(list_keys_timeout(request))))
     }
 }

@@ -72,6 +72,14 @@ impl Members {
     pub(super) fn responds(&self, node: usize) -> bool {
         self.nodes[node].health == Health::Up
     }
+
+    pub(super) fn is_frozen(&self, node: usize) -> bool {
+        self.nodes[node].health == Health::Frozen
+    }
+
+    pub(super) fn has_frozen_node(&self) -> bool {
+        (0..self.len()).any(|node| self.is_frozen(node))
+    }
 }
 
 /// A replica that a request goes to.

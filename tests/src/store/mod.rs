@@ -12,6 +12,7 @@ mod records;
 mod replicas;
 mod replication;
 mod scans;
+mod waiting;
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -24,6 +25,7 @@ use riak_client::riak_kv::{
     RpbListBucketsReq, RpbListKeysReq, RpbPutReq, RpbPutResp,
 };
 use riak_runtime::{Blob, Quorum};
+use tokio::sync::Notify;
 
 use crate::bucket::{Bucket, Location, check_names};
 use crate::bucket_props;
@@ -45,8 +47,10 @@ use replicas::{Replica, Replicas, Site};
 
 #[cfg(feature = "command")]
 pub(crate) use journal::RecordChange;
+pub(crate) use listing::{list_buckets_timeout, list_keys_timeout};
 pub(crate) use members::{Health, PreflistEntry};
 pub(crate) use replicas::Objects;
+pub(crate) use waiting::{Deadline, Written};
 
 /// The settings that a node is created with.
 #[derive(Clone, Debug)]
@@ -69,7 +73,8 @@ pub(crate) struct Settings {
 /// replicas of other nodes, but the methods that inspect data show only this node's.
 ///
 /// The operations are the same whether they are called here or over a socket: a test can fill the store, and inspect
-/// what the code under test has written.
+/// what the code under test has written. But a call here never waits: if it needs a frozen node, it fails at once with
+/// [`Refusal::Timeout`].
 ///
 /// ```
 /// use riak_client::riak_kv::{RpbContent, RpbGetReq, RpbPutReq};
@@ -89,6 +94,8 @@ pub struct Store {
     state: Arc<Mutex<State>>,
     /// The node whose store this is, by its number in the cluster.
     node: usize,
+    /// Notified when a node changes its state, or the nodes that it reaches.
+    members_changed: Arc<Notify>,
 }
 
 /// An object as it is stored, returned by [`Store::object`].
@@ -157,12 +164,12 @@ impl Store {
             current_node: 0,
             scans: 0,
         };
-        Self { state: Arc::new(Mutex::new(state)), node: 0 }
+        Self { state: Arc::new(Mutex::new(state)), node: 0, members_changed: Arc::default() }
     }
 
     /// Returns the store of another node of the same cluster.
     pub(crate) fn of_node(&self, node: usize) -> Self {
-        Self { state: Arc::clone(&self.state), node }
+        Self { node, ..self.clone() }
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
@@ -194,6 +201,7 @@ impl Store {
     /// Sets the state of this node. Has no effect on a single node.
     pub(crate) fn set_health(&self, health: Health) {
         self.state().set_health(self.node, health);
+        self.members_changed.notify_waiters();
     }
 
     /// Cuts these nodes off from all others in the cluster. An empty list ends all partitions.
@@ -206,6 +214,7 @@ impl Store {
         }
         // Nodes that were cut off by different calls may reach each other now.
         state.schedule_handoff();
+        self.members_changed.notify_waiters();
     }
 
     /// Returns the id of the cluster, which tells its nodes from those of other clusters.
@@ -247,6 +256,10 @@ impl Store {
     ///
     /// If the node responds with an error.
     pub fn put(&self, request: &RpbPutReq) -> Result<RpbPutResp, Refusal> {
+        self.begin_put(request)?.without_waiting()
+    }
+
+    pub(crate) fn begin_put(&self, request: &RpbPutReq) -> Result<Written<RpbPutResp>, Refusal> {
         check_key(request.key.as_ref())?;
         self.change(|state| state.put(request))
     }
@@ -263,6 +276,10 @@ impl Store {
     ///
     /// If the node responds with an error.
     pub fn delete(&self, request: &RpbDelReq) -> Result<(), Refusal> {
+        self.begin_delete(request)?.without_waiting()
+    }
+
+    pub(crate) fn begin_delete(&self, request: &RpbDelReq) -> Result<Written<()>, Refusal> {
         self.change(|state| state.delete(request))
     }
 
@@ -297,6 +314,10 @@ impl Store {
     /// If the node responds with an error. An update of a grow-only set that asks for the new value fails too, but is
     /// applied.
     pub fn update(&self, request: &DtUpdateReq) -> Result<DtUpdateResp, Refusal> {
+        self.begin_update(request)?.without_waiting()
+    }
+
+    pub(crate) fn begin_update(&self, request: &DtUpdateReq) -> Result<Written<DtUpdateResp>, Refusal> {
         check_key(request.key.as_ref())?;
         self.change(|state| state.update(request))
     }
@@ -316,6 +337,13 @@ impl Store {
     ///
     /// If the node responds with an error.
     pub fn update_counter(&self, request: &RpbCounterUpdateReq) -> Result<RpbCounterUpdateResp, Refusal> {
+        self.begin_counter_update(request)?.without_waiting()
+    }
+
+    pub(crate) fn begin_counter_update(
+        &self,
+        request: &RpbCounterUpdateReq,
+    ) -> Result<Written<RpbCounterUpdateResp>, Refusal> {
         check_key(Some(&request.key))?;
         self.change(|state| state.update_counter(request))
     }

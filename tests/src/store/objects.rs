@@ -11,6 +11,7 @@ use riak_client::riak_kv::{RpbContent, RpbDelReq, RpbGetReq, RpbGetResp, RpbPutR
 use riak_runtime::{Blob, Quorum};
 
 use super::replication::Route;
+use super::waiting::Written;
 use super::{Site, State};
 use crate::bucket::{Bucket, Location, check_names};
 use crate::conditional;
@@ -68,8 +69,11 @@ impl State {
                     ..ReadOptions::default()
                 };
                 let found = self.read_and_repair(&location, &props, &options);
-                // A failed read counts as `not found`.
-                if request.if_none_match == Some(true) { found.unwrap_or_default() } else { found? }
+                match found {
+                    // A failed read counts as `not found`. A read that waits for frozen nodes has not failed yet.
+                    Err(refusal) if request.if_none_match == Some(true) && refusal != Refusal::Timeout => None,
+                    found => found?,
+                }
             }
             _ => None,
         };
@@ -90,7 +94,7 @@ impl State {
         Ok((props.consistent != Some(true)).then_some(gap))
     }
 
-    pub(super) fn put(&mut self, request: &RpbPutReq) -> Result<RpbPutResp, Refusal> {
+    pub(super) fn put(&mut self, request: &RpbPutReq) -> Result<Written<RpbPutResp>, Refusal> {
         let (bucket, props, seen) = self.check_put(request)?;
         let &RpbPutReq { n_val, w, dw, pw, node_confirms, sloppy_quorum, .. } = request;
         let options = WriteOptions { n_val, w, dw, pw, node_confirms, sloppy_quorum };
@@ -98,34 +102,35 @@ impl State {
         let location = Location { bucket, key };
         let route = self.route(&location, &props, &options)?;
         if props.write_once == Some(true) {
-            self.overwrite(&location, &route, &request.content)?;
-            return Ok(RpbPutResp { key: request.key.is_none().then_some(location.key), ..RpbPutResp::default() });
+            let written = self.overwrite(&location, &route, &request.content)?;
+            let key = request.key.is_none().then_some(location.key);
+            return Ok(written.map(|_| RpbPutResp { key, ..RpbPutResp::default() }));
         }
         let entries = parse_entries(&request.content.indexes).map_err(Refusal::InvalidIndexes)?;
         let asis = request.asis == Some(true);
         let content = self.prepare(&request.content, &entries, asis);
-        let stored = self.store(&location, &route, seen, content, asis)?;
+        let written = self.store(&location, &route, seen, content, asis)?;
 
         let key = request.key.is_none().then_some(location.key);
         let mut response = RpbPutResp { key, ..RpbPutResp::default() };
         let head = request.return_head == Some(true);
         if head || request.return_body == Some(true) {
-            let (content, clock) = stored.contents(head);
+            let (content, clock) = written.response.contents(head);
             (response.content, response.vclock) = (content, Some(clock.encode()));
         }
-        Ok(response)
+        Ok(written.map(|_| response))
     }
 
     /// Stores an object of a write-once bucket. Riak neither reads the stored object nor checks the index entries, and
     /// gives all such objects the same vclock.
-    fn overwrite(&mut self, location: &Location, route: &Route, sent: &RpbContent) -> Result<(), Refusal> {
+    fn overwrite(&mut self, location: &Location, route: &Route, sent: &RpbContent) -> Result<Written<Stored>, Refusal> {
         let content = RpbContent { indexes: sent.indexes.clone(), ..self.prepare(sent, &[], false) };
         let clock = Vclock::from(Dot { actor: [0; 12], counter: 1 });
         let object = Object { clock, siblings: vec![Sibling { dot: None, content }] };
-        self.write(location, &object, route).map(drop)
+        self.write(location, &object, route)
     }
 
-    pub(super) fn delete(&mut self, request: &RpbDelReq) -> Result<(), Refusal> {
+    pub(super) fn delete(&mut self, request: &RpbDelReq) -> Result<Written<()>, Refusal> {
         let location = Location::named(request.r#type.as_ref(), &request.bucket, &request.key);
         let props = self.props(&location.bucket)?;
         // The quorum `default` counts as absent.
@@ -145,7 +150,7 @@ impl State {
             };
             match self.read_and_repair(&location, &props, &options)? {
                 Some(object) if !object.is_tombstone() => object.clock(),
-                _ => return Ok(()),
+                _ => return Ok(Written::acknowledged(())),
             }
         };
         let options = WriteOptions {
@@ -163,19 +168,19 @@ impl State {
             // A strongly consistent object leaves no tombstone, unless a node may miss the delete.
             if self.members.len() == 1 {
                 self.set(Site { node: 0, owner: 0 }, &location, None);
-                return Ok(());
+                return Ok(Written::acknowledged(()));
             }
         }
         let content = RpbContent { deleted: Some(true), ..RpbContent::default() };
         let content = self.prepare(&content, &[], false);
-        self.store(&location, &route, seen, content, false)?;
+        let written = self.store(&location, &route, seen, content, false)?;
         // Riak reads the object again, so that the tombstone is reaped, but not if the delete has an `n_val`. The
         // client does not get errors of this read.
         if request.n_val.is_none() {
             let _ = self.read_and_repair(&location, &props, &ReadOptions::default());
             self.run_background_work();
         }
-        Ok(())
+        Ok(written.map(drop))
     }
 
     /// Returns the content to store for the content of a request.
@@ -214,7 +219,7 @@ impl State {
         seen: Vclock,
         content: RpbContent,
         asis: bool,
-    ) -> Result<Stored, Refusal> {
+    ) -> Result<Written<Stored>, Refusal> {
         let policy = route.policy;
         let replica = self.replicas.at(route.coordinator);
         let stored = replica.get(location).map(Stored::object);

@@ -8,6 +8,7 @@ use riak_client::riak::RpbBucketProps;
 use super::State;
 use super::members::{Health, PreflistEntry, count_reachable};
 use super::replicas::Site;
+use super::waiting::{MissingAcks, Written};
 use crate::bucket::Location;
 use crate::object::{Object, Stored};
 use crate::quorum::{
@@ -135,16 +136,21 @@ impl State {
     ///
     /// # Errors
     ///
-    /// If the coordinator refuses it, in which case nothing is stored; or if too few other replicas have stored it, in
+    /// If the coordinator refuses it, in which case nothing is stored; or if too many other replicas refuse it, in
     /// which case the object stays at the replicas that have stored it.
-    pub(super) fn write(&mut self, location: &Location, object: &Object, route: &Route) -> Result<Stored, Refusal> {
+    pub(super) fn write(
+        &mut self,
+        location: &Location,
+        object: &Object,
+        route: &Route,
+    ) -> Result<Written<Stored>, Refusal> {
         let stored = Stored::from(object);
         self.limits.check_write(location, object, &stored)?;
         self.set(route.coordinator, location, Some(stored.clone()));
         if route.preflist.is_empty() {
-            return Ok(stored);
+            return Ok(Written::acknowledged(stored));
         }
-        let mut writes = WriteTally::new(route.quorums);
+        let (mut writes, mut frozen) = (WriteTally::new(route.quorums), Vec::new());
         for (index, entry) in route.preflist.iter().enumerate() {
             if index == 0 {
                 writes.add(entry.site.node, entry.is_primary(), true);
@@ -155,9 +161,17 @@ impl State {
                 // The node is frozen, so the write waits at the coordinator.
                 let hint = Site { node: route.coordinator.node, owner: entry.site.owner };
                 self.receive(hint, location, object, route.policy, Arrival::Internal);
+                frozen.push(*entry);
             }
         }
-        writes.outcome().map(|()| stored)
+        match writes.outcome() {
+            Err(Refusal::Timeout) => {
+                let (location, object) = (location.clone(), object.clone());
+                let acks = MissingAcks { tally: writes, replicas: frozen, location, object, policy: route.policy };
+                Ok(Written { response: stored, missing_acks: Some(Box::new(acks)) })
+            }
+            outcome => outcome.map(|()| Written::acknowledged(stored)),
+        }
     }
 
     /// Merges an object that arrives from another replica, and returns whether it is stored.

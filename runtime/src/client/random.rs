@@ -1,35 +1,25 @@
 //! Random numbers for balancing load and for backoff, not for secrets.
+//!
+//! They come from the generator that `fastrand` has for each thread, which a simulation seeds to repeat a run.
 
-use std::hash::{BuildHasher, RandomState};
 use std::time::Duration;
-
-fn random_bits() -> u64 {
-    // Each `RandomState` has its own random keys.
-    RandomState::new().hash_one(0_u8)
-}
 
 /// Returns a random number.
 pub(super) fn number() -> u32 {
-    u32::try_from(random_bits() >> 32).unwrap_or(0)
+    fastrand::u32(..)
 }
 
 /// Returns two different numbers below `limit`, which must be at least two.
 pub(super) fn distinct_pair_below(limit: usize) -> (usize, usize) {
-    // Lemire's multiplication instead of a division; its bias is negligible here.
-    let below = |bits: u64, limit: usize| usize::try_from((u128::from(bits) * limit as u128) >> 32).unwrap_or(0);
-    let drawn = random_bits();
-    let first = below(drawn >> 32, limit);
-    let second = below(drawn & u64::from(u32::MAX), limit - 1);
+    let (first, second) = (fastrand::usize(..limit), fastrand::usize(..limit - 1));
     (first, if second >= first { second + 1 } else { second })
 }
 
 /// Returns a random time between half of `longest` and all of it.
 pub(super) fn jitter(longest: Duration) -> Duration {
     let half = longest / 2;
-    let parts = u32::try_from(random_bits() >> 48).unwrap_or(0);
     // Divides before it multiplies, so that `Duration::MAX` does not overflow.
-
-    half.saturating_add(half / (1 << 16) * parts)
+    half.saturating_add(half / (1 << 16) * fastrand::u32(..1 << 16))
 }
 
 #[cfg(test)]

@@ -3,7 +3,6 @@
 //! Pauses are random, so that each of many concurrent writers sooner or later writes without a conflict. The number of
 //! pauses is limited.
 
-use std::hash::{BuildHasher, RandomState};
 use std::time::Duration;
 
 /// The maximum number of rounds of an update. Fifty updates that begin at once need fewer.
@@ -18,12 +17,11 @@ const MAX_PAUSE: Duration = Duration::from_millis(64);
 #[derive(Debug)]
 pub(super) struct UpdateBackoff {
     conflicts: u32,
-    random: RandomState,
 }
 
 impl UpdateBackoff {
     pub(super) fn new() -> Self {
-        Self { conflicts: 0, random: RandomState::new() }
+        Self { conflicts: 0 }
     }
 
     /// Records a conflict. Returns the pause before the next round, or `None` if this was the last round.
@@ -33,9 +31,7 @@ impl UpdateBackoff {
             return None;
         }
         let max_pause = FIRST_MAX_PAUSE.saturating_mul(1 << (self.conflicts - 1)).min(MAX_PAUSE);
-        // A random fraction, in 65,536ths.
-        let fraction = u16::try_from(self.random.hash_one(self.conflicts) >> 48).unwrap_or(u16::MAX);
-        Some(max_pause * u32::from(fraction) / (1 << 16))
+        Some(max_pause * fastrand::u32(..1 << 16) / (1 << 16))
     }
 }
 

@@ -116,6 +116,9 @@ fn plain_name(name: &str) -> &str {
 pub(super) const REQUIREMENTS: &str = "the documentation of `riak_runtime::tls` lists the supported keys, certificates \
      and cipher suites";
 
+/// Riak 2 crashes on the signature schemes in the `ClientHello` of rustls, and closes the connection without an alert.
+const RIAK_2_HINT: &str = "if the server is Riak 2, it needs OpenSSL: see \"TLS with Riak 2\" in docs/operating.md";
+
 impl fmt::Display for TlsError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -169,8 +172,13 @@ impl fmt::Display for TlsError {
                  (`cert`) of an authority that it trusts, and {REQUIREMENTS}"
             ),
             Self::Protocol(why) => write!(f, "the TLS handshake failed: {why}"),
-            Self::Io(_, why) => {
-                write!(f, "the connection failed during the TLS handshake ({why}): the server's log may say why")
+            Self::Io(kind, why) => {
+                write!(f, "the connection failed during the TLS handshake ({why}): the server's log may say why")?;
+                let is_closed_by_server = matches!(
+                    kind,
+                    io::ErrorKind::UnexpectedEof | io::ErrorKind::ConnectionReset | io::ErrorKind::ConnectionAborted
+                );
+                if is_closed_by_server { write!(f, "; {RIAK_2_HINT}") } else { Ok(()) }
             }
         }
     }

@@ -228,13 +228,16 @@ async fn the_name_of_an_alert_is_reported() {
     }
 }
 
-/// Erlang closes without an alert if its TLS options contradict each other.
+/// Erlang closes without an alert if its TLS options contradict each other, and so do Riak 2.2.3 and 2.9.10 after the
+/// `ClientHello` of rustls.
 #[tokio::test]
-async fn the_error_of_a_close_without_an_alert_mentions_the_servers_log() {
+async fn the_error_of_a_close_without_an_alert_mentions_the_servers_log_and_riak_2() {
     let (error, text) = refused_handshake_error(|server_socket| async move { drop(server_socket) }).await;
     assert!(matches!(error, TlsError::Io(..)), "{error:?}");
     assert!(text.contains("the connection failed during the TLS handshake"), "{text}");
     assert!(text.contains("log may say why"), "{text}");
+    assert!(text.contains("if the server is Riak 2, it needs OpenSSL: see \"TLS with Riak 2\""), "{text}");
+    assert!(include_str!("../../../docs/operating.md").contains("\n### TLS with Riak 2\n"));
 }
 
 #[tokio::test]

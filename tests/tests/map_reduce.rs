@@ -5,7 +5,7 @@ use std::time::Duration;
 use riak_client::riak::RpbPair;
 use riak_client::riak_kv::{RpbContent, RpbLink, RpbMapRedReq, RpbMapRedResp};
 use riak_client::riak_services::{RiakMapReduceServer, RiakMapReduceService};
-use riak_client::{Inputs, Location, MapReduceError, Riak, RiakObject};
+use riak_client::{Coded, Inputs, Location, MapReduceError, Riak, RiakObject, ServerErrorKind};
 use riak_runtime::server::{Failure, Replies};
 use riak_testkit::{DeleteMode, Node};
 use serde::Deserialize;
@@ -45,6 +45,19 @@ impl RiakMapReduceServer for RecordedJobs {
         }
         panic!("this job was not recorded: {job}")
     }
+}
+
+/// The beginning of the text was captured from Riak 2.2.3.
+#[tokio::test]
+async fn a_job_over_an_index_says_that_the_backend_has_no_indexes() {
+    let (node, riak) = start_and_connect(Node::builder()).await;
+    let text = r#"{"phase":"index","error":"{indexes_not_supported,riak_kv_bitcask_backend}","input":"{cover,[]}"}"#;
+    node.fail_next(RpbMapRedReq::CODE, text, 1);
+    let job = riak.map_reduce_over(Inputs::index("many", "n_int", 0..=49)).reduce_count_inputs();
+    let Err(MapReduceError::Call(error)) = job.all::<u64>().await else { panic!("the call should fail") };
+    assert!(error.is(ServerErrorKind::NoIndexes), "{error}");
+    let expected = "responded with an error: {indexes_not_supported,riak_kv_bitcask_backend} (keep the bucket in a";
+    assert!(error.to_string().contains(expected), "{error}");
 }
 
 #[tokio::test]

@@ -48,6 +48,11 @@ pub(crate) fn how_to_create(name: &Blob, props: &Map<String, Json>, datatype: Op
     let mut hint = "";
     if let Some(datatype) = datatype {
         props.entry("datatype").or_insert_with(|| json!(datatype));
+        hint = match datatype {
+            "gset" => "\nGrow-only sets exist since Riak 2.2.5.",
+            "hll" => "\nHyperLogLogs exist since Riak 2.2.0.",
+            _ => "",
+        };
     } else if props.is_empty() {
         hint = "\nAdd the properties that the type has in the other cluster, such as \"allow_mult\":false.";
     } else {

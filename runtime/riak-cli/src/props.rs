@@ -1,5 +1,6 @@
 //! `riak-cli props`: prints and sets the properties of a bucket.
 
+use std::fmt::Write;
 use std::time::Duration;
 
 use riak_client::riak::{RpbBucketProps, RpbGetBucketReq, RpbSetBucketReq};
@@ -37,6 +38,10 @@ fn parse_pair(text: &str) -> Result<(String, String), String> {
 /// How long it may take until all nodes of a cluster return new properties.
 const PROPAGATION_TIME: Duration = Duration::from_secs(5);
 
+/// Properties that older releases refuse for bucket types as well, each with its first release.
+const NEWER_PROPS: [(&str, &str); 3] =
+    [("hll_precision", "Riak 2.2.0"), ("node_confirms", "Riak 2.2.5"), ("sync_on_write", "Riak 3.0.8")];
+
 pub(crate) async fn run(cluster: &ClusterArgs, args: PropsArgs) -> Result<(), Failure> {
     let BucketArgs { bucket, bucket_type } = args.bucket;
     let get = RpbGetBucketReq { r#type: bucket_type.name.clone(), ..RpbGetBucketReq::new(bucket.clone()) };
@@ -71,11 +76,17 @@ async fn wait_until_set(riak: &Riak, get: &RpbGetBucketReq, props: &RpbBucketPro
             return Ok(());
         }
         if started.elapsed() > PROPAGATION_TIME {
-            return Err(Failure::Failed(format!(
+            let mut message = format!(
                 "Riak has ignored {}: an operator can set it for a bucket type, with `riak admin bucket-type update`, or \
                  `riak-admin bucket-type update` in Riak 2",
                 unset.join(", ")
-            )));
+            );
+            for (name, release) in NEWER_PROPS {
+                if expected.get(name).is_some_and(|value| found.get(name) != Some(value)) {
+                    write!(message, "; {name} exists since {release}").expect("a string takes any text");
+                }
+            }
+            return Err(Failure::Failed(message));
         }
         sleep(Duration::from_millis(100)).await;
     }

@@ -221,6 +221,8 @@ async fn a_missing_bucket_type_is_reported_before_anything_is_written() {
     let counter = br#"{"type":"visits","bucket":"b","key":"k","data":{"counter":4}}"#;
     riak_with_input(&copy, &["import"], counter)
         .assert_fails(1, "create visits '{\"props\":{\"datatype\":\"counter\"}}'");
+    let gset = br#"{"type":"seen","bucket":"b","key":"k","data":{"gset":["a"]}}"#;
+    riak_with_input(&copy, &["import"], gset).assert_fails(1, "Grow-only sets exist since Riak 2.2.5");
     let object = br#"{"type":"plain","bucket":"b","key":"k","values":[{"value":"v"}]}"#;
     riak_with_input(&copy, &["import"], object).assert_fails(1, "--bucket-type plain\n");
 }

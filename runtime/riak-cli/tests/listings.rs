@@ -109,8 +109,9 @@ impl RiakBucketServer for FixedProps {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_property_that_riak_ignores_is_an_error() {
     let node = Node::builder().with_service(RiakBucketService(FixedProps)).start().await.unwrap();
-    riak(&node, &["props", "users", "n_val=3", "node_confirms=2"])
-        .assert_fails(1, "Riak has ignored node_confirms=2: an operator");
+    let ignored = riak(&node, &["props", "users", "n_val=3", "node_confirms=2"]);
+    ignored.assert_fails(1, "Riak has ignored node_confirms=2: an operator");
+    ignored.assert_fails(1, "in Riak 2; node_confirms exists since Riak 2.2.5");
 }
 
 /// The permissions to read properties are not needed.

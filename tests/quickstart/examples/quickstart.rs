@@ -7,7 +7,7 @@ use riak_quickstart::generated::riak::RpbPair;
 use riak_quickstart::generated::riak_kv::rpb_index_req::IndexQueryType;
 use riak_quickstart::generated::riak_kv::{RpbContent, RpbGetReq, RpbIndexReq, RpbPutReq};
 use riak_quickstart::generated::riak_services::RiakKv;
-use riak_runtime::client::Cluster;
+use riak_runtime::client::{Cluster, ServerErrorKind};
 use riak_testkit::Node;
 
 #[tokio::main]
@@ -41,6 +41,12 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
         range_max: Some("99".into()),
         ..RpbIndexReq::new("quickstart", "age_int", IndexQueryType::Range)
     };
-    println!("Found by an index, with an age from 18 to 99: {:?}", kv.index(adults).await?.keys);
+    match kv.index(adults).await {
+        Ok(found) => println!("Found by an index, with an age from 18 to 99: {:?}", found.keys),
+        Err(error) if error.is(ServerErrorKind::NoIndexes) => {
+            println!("Skipped the query, because this node's storage backend has no indexes: leveldb has them.");
+        }
+        Err(error) => return Err(error.into()),
+    }
     Ok(())
 }

@@ -463,7 +463,8 @@ pub struct DtFetchReq {
     /// smaller, but no update that removes something can follow it.
     pub include_context: Option<bool>,
     /// How many different physical nodes must take part. A plain number,
-    /// without symbolic values; 0 asks for none.
+    /// without symbolic values; 0 asks for none. Releases before 2.9.2 ignore
+    /// it, and report success with fewer nodes.
     pub node_confirms: Option<u32>,
     /// Fields that the schema does not declare, kept byte for byte.
     pub unknown_fields: wire::UnknownFields,
@@ -2191,7 +2192,8 @@ pub struct DtUpdateReq {
     /// Whether the causal context comes back with the new value.
     pub include_context: Option<bool>,
     /// How many different physical nodes must take part. A plain number,
-    /// without symbolic values; 0 asks for none.
+    /// without symbolic values; 0 asks for none. Releases before 2.2.5 ignore
+    /// it, and report success with fewer nodes.
     pub node_confirms: Option<u32>,
     /// Fields that the schema does not declare, kept byte for byte.
     pub unknown_fields: wire::UnknownFields,

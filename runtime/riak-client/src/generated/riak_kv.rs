@@ -788,7 +788,8 @@ pub struct RpbGetReq {
     /// The bucket type; absent means `default`. Empty bytes are an error.
     pub r#type: Option<Blob>,
     /// How many different physical nodes must take part. A plain number,
-    /// without symbolic values; 0 asks for none.
+    /// without symbolic values; 0 asks for none. Releases before 2.9.2 ignore
+    /// it, and report success with fewer nodes.
     pub node_confirms: Option<u32>,
     /// Fields that the schema does not declare, kept byte for byte.
     pub unknown_fields: wire::UnknownFields,
@@ -1276,7 +1277,8 @@ pub struct RpbPutReq {
     /// The bucket type; absent means `default`. Empty bytes are an error.
     pub r#type: Option<Blob>,
     /// How many different physical nodes must take part. A plain number,
-    /// without symbolic values; 0 asks for none.
+    /// without symbolic values; 0 asks for none. Releases before 2.2.5 ignore
+    /// it, and report success with fewer nodes.
     pub node_confirms: Option<u32>,
     /// Which replicas write the object to disk before they confirm it: the text
     /// `backend`, `one` or `all`, as the bucket's property of this name. Newer
@@ -4308,7 +4310,8 @@ pub struct RpbCounterUpdateReq {
     /// Whether the new value comes back.
     pub returnvalue: Option<bool>,
     /// How many different physical nodes must take part. A plain number,
-    /// without symbolic values; 0 asks for none.
+    /// without symbolic values; 0 asks for none. Releases before 2.2.5 ignore
+    /// it, and report success with fewer nodes.
     pub node_confirms: Option<u32>,
     /// Fields that the schema does not declare, kept byte for byte.
     pub unknown_fields: wire::UnknownFields,
@@ -4648,7 +4651,8 @@ pub struct RpbCounterGetReq {
     /// Whether a replica that has no such object counts as a response.
     pub notfound_ok: Option<bool>,
     /// How many different physical nodes must take part. A plain number,
-    /// without symbolic values; 0 asks for none.
+    /// without symbolic values; 0 asks for none. Releases before 2.9.2 ignore
+    /// it, and report success with fewer nodes.
     pub node_confirms: Option<u32>,
     /// Fields that the schema does not declare, kept byte for byte.
     pub unknown_fields: wire::UnknownFields,

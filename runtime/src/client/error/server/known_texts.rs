@@ -12,7 +12,8 @@ pub(super) struct KnownText {
     /// The text. `*` stands for any text.
     pattern: &'static str,
     pub(super) kind: Kind,
-    /// What the text means or what to do, if the kind has no advice. Each `#` stands for the next number in the text.
+    /// What the text means or what to do; empty if the advice of the kind applies. Each `#` stands for the next number in
+    /// the text.
     advice: &'static str,
     pub(super) detail: Option<Detail>,
 }
@@ -31,6 +32,11 @@ pub(super) enum Detail {
     /// The node has crashed because it has not registered the service yet, and closes the connection. This happens to
     /// requests of any service.
     CrashedOnStart,
+    /// The node has crashed because the response has a counter that does not fit into its field. Riak 3 sends the
+    /// number nevertheless.
+    CrashedOnLargeCounter,
+    /// The text is the JSON of a failed map-reduce job, with the reason in its member `error`.
+    InJobError,
 }
 
 impl KnownText {
@@ -111,10 +117,17 @@ const KNOWN_TEXTS: &[KnownText] = &[
     known("Invalid message packet, reason: *", Kind::TooLarge, "").with(Detail::SentByAnyService),
     known("{too_many_siblings,*", Kind::TooManySiblings, ""),
     known("{indexes_not_supported,*", Kind::NoIndexes, ""),
+    known(r#"{"phase":"index","error":"{indexes_not_supported,*"#, Kind::NoIndexes, "").with(Detail::InJobError),
     known("no_type", Kind::NoSuchBucketType, ""),
     known("No bucket-type named '*", Kind::NoSuchBucketType, ""),
     known("Invalid bucket type: *", Kind::NoSuchBucketType, ""),
-    known("Error no bucket type *", Kind::NoSuchBucketType, ""),
+    // Sent for data types only.
+    known(
+        "Error no bucket type *",
+        Kind::NoSuchBucketType,
+        "create and activate the bucket type with `riak admin bucket-type`, or `riak-admin bucket-type` in Riak 2; the \
+         data type `hll` exists since Riak 2.2.0, and `gset` since 2.2.5",
+    ),
     known("Invalid bucket properties: not_active", Kind::NoSuchBucketType, ""),
     known("Invalid bucket properties: *", Kind::InvalidProperties, ""),
     known("Operation type is *", Kind::WrongDataType, ""),
@@ -185,6 +198,17 @@ const KNOWN_TEXTS: &[KnownText] = &[
         "Error processing *decode_continuation*",
         Kind::Crashed,
         "the continuation is none that Riak has returned, or has changed on its way: begin without one",
+    ),
+    known(
+        "Error processing incoming message: error:badarg:[{protobuffs,encode_internal,[*,sint64]*",
+        Kind::Crashed,
+        "Riak cannot send it: change the counter back into this range, or delete it",
+    )
+    .with(Detail::CrashedOnLargeCounter),
+    known(
+        "Error processing incoming message: *[{riak_pb_dt_codec,decode_operation,*",
+        Kind::Crashed,
+        "the node does not know the operation: HyperLogLogs exist since Riak 2.2.0, and grow-only sets since 2.2.5",
     ),
     known("Error processing incoming message: *", Kind::Crashed, "").with(Detail::SentByAnyService),
     known("Error processing stream message: *", Kind::Crashed, ""),

@@ -224,7 +224,7 @@ impl ServerErrorKind {
     }
 
     /// Returns advice for errors of this kind, if the advice is the same for every request. The `Display`
-    /// of a [`ServerError`] ends with it.
+    /// of a [`ServerError`] ends with it, unless there is more specific advice for the error's text.
     #[must_use]
     pub fn advice(self) -> Option<&'static str> {
         Some(match self {
@@ -236,23 +236,26 @@ impl ServerErrorKind {
             Self::TooManySiblings => {
                 "read the object, and store one value with the vector clock of that read, as `objects().update` does"
             }
-            Self::NoIndexes => "keep the bucket in a storage backend with indexes, such as leveldb or leveled",
+            Self::NoIndexes => {
+                "keep the bucket in a storage backend with indexes, such as leveldb, or since Riak 2.9 leveled"
+            }
             Self::NotServed => "wait until the server has started, or check that its release serves this request",
             Self::NoSuchBucketType => {
                 "create and activate the bucket type with `riak admin bucket-type`, or `riak-admin bucket-type` in Riak 2"
             }
             Self::SecurityRequired => "connect with TLS and a user",
             Self::SecurityOff => {
-                "enable security on the node with `riak admin security enable`, which needs Riak 3, or leave out TLS \
-                 and the user"
+                "enable security on the node with `riak admin security enable`, or `riak-admin` in Riak 2, or leave out \
+                 TLS and the user"
             }
-            // The following errors need TLS, which does not work with Riak 2, so its command `riak-admin` is not named.
             Self::AuthenticationFailed => {
                 "check the user, the password, and the sources that the node has for the user, with `riak admin \
-                 security print-sources`; a source `certificate` requires a client certificate with the user's \
-                 name as its common name"
+                 security print-sources`, or `riak-admin` in Riak 2; a source `certificate` requires a client \
+                 certificate with the user's name as its common name"
             }
-            Self::PermissionDenied => "let an operator grant it with `riak admin security grant`",
+            Self::PermissionDenied => {
+                "let an operator grant it with `riak admin security grant`, or `riak-admin` in Riak 2"
+            }
             Self::NotFound
             | Self::Timeout
             | Self::Overload
@@ -429,22 +432,28 @@ impl ServerError {
         if is_other { Kind::Other } else { self.kind() }
     }
 
-    /// Returns the text without data of earlier requests, which the report of a starting node's crash may contain.
+    /// Returns the text, or a summary if the rest would hide the reason.
     fn printed_text(&self) -> Blob {
         match self.detail() {
+            // The report may also contain data of earlier requests.
             Some(Detail::CrashedOnStart) => "Error processing incoming message".into(),
+            Some(Detail::CrashedOnLargeCounter) => "a counter has more than 64 bits".into(),
+            Some(Detail::InJobError) => {
+                // The fourth string of the JSON. The reason has no quotation marks.
+                self.reason().split(|byte| *byte == b'"').nth(7).map_or_else(|| self.text.clone(), Blob::from)
+            }
             _ => self.text.clone(),
         }
     }
 
     /// Explains the text to people who do not know Riak's terms, or says what to do; empty if there is nothing to add.
     fn advice(&self) -> Cow<'static, str> {
-        let kind = if self.service == Service::Other { self.meaning() } else { self.kind() };
-        match kind.advice() {
-            Some(advice) => advice.into(),
-            None if self.service == Service::Other => "".into(),
-            None => KnownText::find(self.reason()).map_or("".into(), |text| text.advice_for(self.reason())),
+        if self.service == Service::Other {
+            return self.meaning().advice().unwrap_or_default().into();
         }
+        let for_text = KnownText::find(self.reason()).map(|text| text.advice_for(self.reason()));
+        let for_kind = || self.kind().advice().unwrap_or_default().into();
+        for_text.filter(|advice| !advice.is_empty()).unwrap_or_else(for_kind)
     }
 }
 

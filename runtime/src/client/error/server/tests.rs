@@ -98,15 +98,39 @@ fn an_error_advises_how_to_change_the_request() {
         ("{precommit_fail,\n    [{field_parsing_failed,{<<\"age_int\">>,<<\"old\">>}}]}", "decimal number"),
         ("`undefined` is not a supported type", "the property `datatype`"),
         ("no_type", "`riak-admin bucket-type` in Riak 2"),
-        ("Security not enabled; STARTTLS not allowed.", "needs Riak 3"),
+        ("Security not enabled; STARTTLS not allowed.", "`riak-admin` in Riak 2"),
         ("{too_many_siblings,101}", "objects().update"),
-        ("{indexes_not_supported,riak_kv_bitcask_backend}", "leveled"),
+        ("{indexes_not_supported,riak_kv_bitcask_backend}", "leveldb, or since Riak 2.9 leveled"),
+        ("Error no bucket type `<<\"gsets\">>`", "`gset` since 2.2.5"),
+        (
+            "Error processing incoming message: error:function_clause:[{riak_pb_dt_codec,\n    decode_operation,\n    []}]",
+            "grow-only sets since 2.2.5",
+        ),
         ("Invalid equality query undefined", "`key`"),
         ("Invalid range query: <<\"a\">> -> undefined", "`range_min` and `range_max`"),
         ("Error processing incoming message: error:badarg:[{riak_index,decode_continuation,1}]", "begin without one"),
     ] {
         let error = ServerError::new(text, 0);
         assert!(error.to_string().contains(expected), "{error}");
+    }
+}
+
+/// The beginning of the text was captured from Riak 2.2.3 and 2.9.10.
+#[test]
+fn a_counter_of_more_than_64_bits_is_reported_without_the_stack_trace() {
+    for counter in ["9223372036854775808", "-9223372036854775809"] {
+        let indent = " ".repeat(50);
+        let text = format!(
+            "Error processing incoming message: error:badarg:[{{protobuffs,encode_internal,\n{indent}[1,{counter},\n\
+             {indent}sint64],\n{indent}[{{file,\"src/protobuffs.erl\"}}]}}]"
+        );
+        let error = ServerError::new(text, 0);
+        assert!(error.is_crash() && !error.is_refusal());
+        assert_eq!(
+            error.to_string(),
+            "the server responded with an error: a counter has more than 64 bits (Riak cannot send it: change the \
+             counter back into this range, or delete it)"
+        );
     }
 }
 

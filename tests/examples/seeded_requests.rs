@@ -518,6 +518,7 @@ impl Sender {
     }
 
     fn map_reduce(&mut self) -> io::Result<()> {
+        // Each key has two tokens. A filter that asks for a third makes later listings time out on Riak 2.9.10.
         let inputs = self.rng.one_of(&[
             r#""plain""#,
             r#"[["plain","a-1"],["plain","b-2"],["plain","none"]]"#,
@@ -525,7 +526,6 @@ impl Sender {
             r#"{"bucket":"plain","index":"s_bin","key":"s1"}"#,
             r#"{"bucket":"plain","key_filters":[["starts_with","a"]]}"#,
             r#"{"bucket":"plain","key_filters":[["tokenize","-",2],["eq","1"]]}"#,
-            r#"{"bucket":"plain","key_filters":[["tokenize","-",3]]}"#,
             r#"{"bucket":"plain","key_filters":[["to_upper"]]}"#,
             r#"{"bucket":"plain","key_filters":[["or",[["ends_with","2"]],[["matches","^b"]]]]}"#,
             r#"{"bucket":"plain","key_filters":[["nope"]]}"#,

@@ -63,15 +63,14 @@ async fn a_counter_of_the_default_type_returns_its_value() {
 }
 
 #[tokio::test]
-async fn every_kind_of_data_type_round_trips() {
+async fn counters_hyperloglogs_sets_and_maps_round_trip() {
     let [riak, other] = connect_twice(node_address().await).await;
-    for (kind, _, _) in KINDS {
+    for kind in ["counters", "hlls", "sets", "maps"] {
         assert_eq!(riak.convergent().fetch(&location(kind)).await.unwrap(), None);
     }
     let convergent = riak.convergent();
     convergent.update(&location("counters"), Update::increment(5)).await.unwrap();
     convergent.update(&location("counters"), Update::increment(-7)).await.unwrap();
-    convergent.update(&location("gsets"), Update::grow(["b", "a"])).await.unwrap();
     convergent.update(&location("hlls"), Update::observe(["a", "b", "a"])).await.unwrap();
     convergent.update(&location("sets"), SetUpdate::new().insert("b").insert("a")).await.unwrap();
     let inner = MapUpdate::new()
@@ -85,7 +84,6 @@ async fn every_kind_of_data_type_round_trips() {
     let convergent = other.convergent();
     let found = |kind| async move { convergent.fetch(&location(kind)).await.unwrap().unwrap() };
     assert_eq!(found("counters").await, DataType::Counter(-2));
-    assert_eq!(found("gsets").await, DataType::GSet(blobs(&["a", "b"])));
     assert_eq!(found("hlls").await, DataType::Hll(2));
     assert_eq!(read_set(&other).await.elements, ["a", "b"]);
     let map = read_map(&other).await;
@@ -124,10 +122,22 @@ async fn an_update_can_return_the_new_value() {
     assert_eq!(map.fields().register("r"), Some(&"value".into()));
     convergent.update(&location("maps"), map.update().disable("f")).await.unwrap();
     assert_eq!(read_map(&other).await.fields().flag("f"), Some(false));
+}
 
-    let refused = convergent.update_and_fetch(&location("gsets"), Update::grow(["a"])).await.unwrap_err();
+#[tokio::test]
+async fn a_grow_only_set_round_trips_but_no_update_returns_it() {
+    let [riak, other] = connect_twice(node_address().await).await;
+    let version = riak.server().get_server_info().await.unwrap().server_version.unwrap();
+    if version.to_string_lossy().split('.').map_while(|number| number.parse::<u32>().ok()).lt([2, 2, 5]) {
+        println!("skipped: Riak {version} has no grow-only sets");
+        return;
+    }
+    let (convergent, at) = (riak.convergent(), location("gsets"));
+    let refused = convergent.update_and_fetch(&at, Update::grow(["c"])).await.unwrap_err();
     assert!(refused.to_string().contains("fetch the set"), "{refused}");
-    assert_eq!(other.convergent().fetch(&location("gsets")).await.unwrap(), None);
+    assert_eq!(other.convergent().fetch(&at).await.unwrap(), None);
+    convergent.update(&at, Update::grow(["b", "a"])).await.unwrap();
+    assert_eq!(other.convergent().fetch(&at).await.unwrap(), Some(DataType::GSet(blobs(&["a", "b"]))));
 }
 
 /// Concurrent additions of other clients stay, at any depth.

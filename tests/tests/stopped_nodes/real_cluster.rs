@@ -9,7 +9,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use riak_client::riak_kv::RpbGetBucketKeyPreflistReq;
-use riak_client::{Blob, Location, NodeStats, Riak};
+use riak_client::{Blob, Location, Node, NodeStats, Riak, ServerErrorKind};
 use tokio::net::TcpStream;
 use tokio::sync::{Mutex, MutexGuard};
 use tokio::time::{Instant, sleep};
@@ -40,6 +40,12 @@ impl RealCluster {
         let dirs: Vec<_> = dirs.split_whitespace().map(str::to_owned).collect();
         // Where nodes are busy with transfers, calls take longer than usual.
         let riak = Riak::connect(format!("riak://{address}?discover=membership&timeout=20s")).await.unwrap();
+        // Riak reports the members of its cluster since 3.0.10.
+        if riak.replication().membership().await.is_err_and(|error| error.is(ServerErrorKind::NotServed)) {
+            let first: Node = address.parse().unwrap();
+            let ports = (first.port()..).step_by(100).take(dirs.len());
+            riak.carrier().set_nodes(ports.map(|port| Node::new(first.host(), port)));
+        }
         let cluster = Self { riak, command, dirs, away: std::sync::Mutex::default(), _nodes: nodes };
         cluster
             .wait_until("the client knows all nodes", async || cluster.riak.stats().nodes.len() == cluster.dirs.len())

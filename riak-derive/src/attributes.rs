@@ -206,6 +206,11 @@ impl Entry {
         self.value(example, <LitStr as Parse>::parse)
     }
 
+    /// Returns the string of another derive's entry, which that derive checks. Empty if the value is not a string.
+    pub(crate) fn text(&self) -> String {
+        self.string("").map(|text| text.value()).unwrap_or_default()
+    }
+
     /// Parses the value as a protobuf name. The name of a type may have a package.
     pub(crate) fn name(&self, example: &str, of_type: bool) -> syn::Result<String> {
         let literal = self.string(example)?;

@@ -53,6 +53,7 @@ mod table;
 mod targets;
 mod term;
 mod types;
+mod warning;
 
 use std::collections::HashSet;
 

@@ -4,11 +4,11 @@
 //! how the member is stored causes no warning either.
 
 use proc_macro2::TokenStream;
-use quote::quote_spanned;
 use syn::ext::IdentExt;
 use syn::{Attribute, Data, DeriveInput, Field};
 
-use crate::attributes::{Attributes, Entry};
+use crate::attributes::Attributes;
+use crate::warning::warning;
 
 /// Emits the warnings about a struct.
 pub(super) fn serde_warnings(input: &DeriveInput) -> TokenStream {
@@ -23,7 +23,7 @@ pub(super) fn serde_warnings(input: &DeriveInput) -> TokenStream {
 
     let struct_attributes = Attributes::of("serde", &input.attrs);
     let struct_warnings = struct_attributes.entries().filter(|entry| match entry.name.to_string().as_str() {
-        "rename_all" => fields.iter().any(|(_, member)| is_renamed(member, &text(entry))),
+        "rename_all" => fields.iter().any(|(_, member)| is_renamed(member, &entry.text())),
         "bound" | "crate" | "default" | "expecting" | "rename" => false,
         _ => true,
     });
@@ -36,10 +36,10 @@ pub(super) fn serde_warnings(input: &DeriveInput) -> TokenStream {
     let member_warnings = fields.iter().map(|(field, member)| {
         let attributes = Attributes::of("serde", &field.attrs);
         let with_effect = attributes.entries().filter(|entry| match entry.name.to_string().as_str() {
-            "rename" => text(entry) != *member,
+            "rename" => entry.text() != *member,
             // A member that is `None` or empty is read back the same, whether or not the map stores it.
-            "skip_serializing_if" => !["is_none", "is_empty"].iter().any(|test| text(entry).ends_with(test)),
-            "default" => !text(entry).is_empty(),
+            "skip_serializing_if" => !["is_none", "is_empty"].iter().any(|test| entry.text().ends_with(test)),
+            "default" => !entry.text().is_empty(),
             "borrow" | "bound" | "getter" => false,
             _ => true,
         });
@@ -53,25 +53,10 @@ pub(super) fn serde_warnings(input: &DeriveInput) -> TokenStream {
     struct_warnings.chain(member_warnings).collect()
 }
 
-/// Emits a warning at an attribute.
-fn warning(entry: &Entry, text: &str) -> TokenStream {
-    // On stable Rust, a macro can only warn by triggering a lint. Crates may forbid `deprecated` and `unused`, but
-    // hardly `unfulfilled_lint_expectations`, which this `#[expect]` triggers because the expected lint never occurs.
-    quote_spanned! {entry.name.span()=>
-        #[expect(special_module_name, reason = #text)]
-        const _: () = ();
-    }
-}
-
 /// Reports whether `#[riak(…)]` has one of these names.
 fn has_riak_attribute(attributes: &[Attribute], names: &[&str]) -> bool {
     let attributes = Attributes::of("riak", attributes);
     names.iter().any(|name| attributes.get(name).is_some())
-}
-
-/// Returns the value of an entry, if it is a string.
-fn text(entry: &Entry) -> String {
-    entry.string("").map(|text| text.value()).unwrap_or_default()
 }
 
 /// Reports whether `serde`'s `rename_all` with this rule changes the name of a member.

@@ -2,7 +2,6 @@
 
 use proc_macro2::{Ident, Span, TokenStream};
 use quote::{quote, quote_spanned};
-use riak_codegen::ident::snake_case;
 use syn::{Generics, parse_quote};
 
 use super::{Member, Object, ObjectPart, objects_name, unused_name};
@@ -243,14 +242,15 @@ impl Object<'_> {
         let (client, ident, vis) = (&self.client, &self.input.ident, &self.input.vis);
         let (_, arguments, _) = self.input.generics.split_for_impl();
         let (name, call_param) = (objects_name(self.input), &self.call_param);
-        let indexed = self.members.iter().filter_map(|member| Some((member, member.index.as_ref()?)));
+        let indexed =
+            self.members.iter().filter_map(|member| Some((member, member.index.as_ref()?, member.query_method()?)));
         // Not `impl TermRange`, because clippy's `impl_trait_in_params` also applies to code of derives.
         let range = unused_name(self.input, 'R');
-        let queries = indexed.map(|(Member { ty, span, .. }, index)| {
+        let queries = indexed.map(|(Member { ty, span, .. }, index, method)| {
             let index_name = &index.name;
             // Use the span of the attribute, so that editors jump from a call to the attribute.
             let name_span = index.span.resolved_at(Span::call_site());
-            let method = Ident::new(&snake_case(&format!("by_{index_name}")), name_span);
+            let method = Ident::new(&method, name_span);
             let client = with_span(*span, client);
             let term = quote_spanned!(*span=> <#ty as #client::typed::Terms>::Term);
             let doc = format!(" Queries the index `{index_name}` for a term, or for a range of terms.");

@@ -1,15 +1,17 @@
 //! `#[derive(RiakObject)]`: determines where each member of a type is stored in an object. `impls` emits the code.
 //!
-//! Invariant: each member is stored in the value, or as key, index or metadata. A member that is not in the value is
-//! read from its key, index or metadata.
+//! Invariant: unless `serde` skips it, each member is stored in the value, or as key, index or metadata. A member that is
+//! not in the value is read from its key, index or metadata.
 
 mod impls;
+mod warnings;
 
 use std::collections::HashSet;
 use std::iter;
 
 use proc_macro2::{Ident, Span, TokenStream};
 use quote::{ToTokens, format_ident, quote, quote_spanned};
+use riak_codegen::ident::snake_case;
 use syn::ext::IdentExt;
 use syn::spanned::Spanned;
 use syn::{Data, DeriveInput, Fields, LitStr};
@@ -24,7 +26,7 @@ pub(crate) fn derive(input: &DeriveInput) -> TokenStream {
     let mut errors = Errors::default();
     let object = Object::read(input, &mut errors);
     match (errors.tokens(), object) {
-        (None, Some(object)) => object.impls(),
+        (None, Some(object)) => [warnings::serde_warnings(&object), object.impls()].into_iter().collect(),
         (errors, _) => errors_with_placeholder(input, &errors.unwrap_or_default()),
     }
 }
@@ -108,6 +110,24 @@ struct Member {
     merge: Option<TokenStream>,
     /// Whether `serde` does not write the member into the value, or does not read it from there.
     is_skipped: bool,
+    /// The span of `#[riak(skip)]`, which confirms that updates drop the stored value of the member.
+    skip: Option<Span>,
+    /// The member's `#[serde(…)]` attributes.
+    serde: Attributes,
+}
+
+impl Member {
+    /// Reports whether the member can be stored only as a field of the value.
+    fn is_plain_field(&self) -> bool {
+        self.part == ObjectPart::Field && self.index.is_none() && self.meta.is_none()
+    }
+
+    /// Returns the name of the method that queries the member's index, if it has one.
+    fn query_method(&self) -> Option<String> {
+        let index = self.index.as_ref()?;
+        let has_other_stored_name = index.origin == NameOrigin::Rename && matches!(self.ident, syn::Member::Named(_));
+        Some(snake_case(&format!("by_{}", if has_other_stored_name { &self.name } else { &index.name })))
+    }
 }
 
 /// The part of an object in which a member is stored. An index is not a variant, because a member can be both in the
@@ -132,8 +152,21 @@ impl ObjectPart {
 
 /// The name of an index or of metadata.
 struct TermName {
+    /// The name in Riak.
     name: String,
+    origin: NameOrigin,
     span: Span,
+}
+
+/// Where the name of an index or of metadata comes from.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum NameOrigin {
+    /// From the member, so that it changes if the member is renamed.
+    Member,
+    /// From `rename = "…"`.
+    Rename,
+    /// From `index = "…"` or `meta = "…"`.
+    Argument,
 }
 
 /// The attributes that name a part of an object.
@@ -239,6 +272,7 @@ fn members(fields: &Fields, client: &TokenStream, errors: &mut Errors) -> Vec<Me
             syn::Member::Unnamed(index) => index.index.to_string(),
         };
         let part = part(&attributes, &members, errors);
+        let rename = attributes.get("rename").and_then(|entry| errors.handle(entry.string("rename = \"mail\"")));
         let [index, meta] = ["index", "meta"].map(|kind| {
             let entry = attributes.get(kind)?;
             if is_byte_list(&field.ty) {
@@ -249,11 +283,19 @@ fn members(fields: &Fields, client: &TokenStream, errors: &mut Errors) -> Vec<Me
                 let text = "Riak orders whole numbers, text and bytes: make this one of them, such as a price in cents";
                 errors.add(&field.ty, text);
             }
-            term_name(entry, &member, &name, errors)
+            term_name(entry, &member, rename.as_ref(), errors)
         });
+        if rename.is_some() && !index.iter().chain(&meta).any(|term| term.origin == NameOrigin::Rename) {
+            let text = "`rename` names an `index` or `meta` that has no name of its own: remove it; \
+                        `#[serde(rename = \"…\")]` names the member in the value";
+            errors.add(&attributes.get("rename"), text);
+        }
+        let serde = Attributes::of("serde", &field.attrs);
         members.push(Member {
             merge: attributes.get("merge").and_then(|entry| merge(entry, client, errors)),
-            is_skipped: is_skipped(&field.attrs),
+            is_skipped: ["skip", "skip_serializing", "skip_deserializing"].iter().any(|name| serde.get(name).is_some()),
+            skip: attributes.flag("skip", errors).then(|| attributes.span("skip")).flatten(),
+            serde,
             ty: field.ty.to_token_stream(),
             span: field.ty.span().resolved_at(Span::call_site()),
             ident: member,
@@ -289,23 +331,25 @@ fn part(attributes: &Attributes, others: &[Member], errors: &mut Errors) -> Obje
 }
 
 /// Returns the name of a member's index or metadata.
-fn term_name(entry: &Entry, member: &syn::Member, name: &str, errors: &mut Errors) -> Option<TermName> {
+fn term_name(entry: &Entry, member: &syn::Member, rename: Option<&LitStr>, errors: &mut Errors) -> Option<TermName> {
     let example = format!("{} = \"email\"", entry.name);
     let explicit = errors.handle(entry.optional(|entry| entry.string(&example)))?;
-    let name = match (explicit, member) {
-        (Some(name), _) => name.value(),
-        (None, syn::Member::Named(_)) => name.to_owned(),
-        (None, syn::Member::Unnamed(_)) => {
+    let (name, origin, span) = match (explicit, rename, member) {
+        (Some(name), ..) => (name.value(), NameOrigin::Argument, name.span()),
+        (None, Some(name), _) => (name.value(), NameOrigin::Rename, name.span()),
+        (None, None, syn::Member::Named(name)) => (name.unraw().to_string(), NameOrigin::Member, entry.name.span()),
+        (None, None, syn::Member::Unnamed(_)) => {
             errors.add(&entry.name, format!("the member has no name that Riak could use: write `{example}`"));
             return None;
         }
     };
     let lower = name.to_ascii_lowercase();
-    let span = entry.value_span();
     if entry.name == "index"
         && let Some(short) = lower.strip_suffix("_int").or_else(|| lower.strip_suffix("_bin"))
     {
-        let text = format!("the type of the member says whether it is `_int` or `_bin`: write `index = \"{short}\"`");
+        let attribute = if origin == NameOrigin::Rename { "rename" } else { "index" };
+        let text =
+            format!("the type of the member says whether it is `_int` or `_bin`: write `{attribute} = \"{short}\"`");
         errors.add_at_span(span, text);
     }
     if name.is_empty() {
@@ -317,7 +361,7 @@ fn term_name(entry: &Entry, member: &syn::Member, name: &str, errors: &mut Error
                     `index = \"email\"`";
         errors.add_at_span(span, text);
     }
-    Some(TermName { name, span })
+    Some(TermName { name, origin, span })
 }
 
 /// Returns the function that merges a member, or `None` if the newest value wins.
@@ -332,12 +376,6 @@ fn merge(entry: &Entry, client: &TokenStream, errors: &mut Errors) -> Option<Tok
         Some("union") => Some(quote_spanned!(span=> #client::typed::merge::union)),
         _ => Some(path.into_token_stream()),
     }
-}
-
-/// Reports whether `serde` does not write a member into the value, or does not read it from there.
-fn is_skipped(attributes: &[syn::Attribute]) -> bool {
-    let serde = Attributes::of("serde", attributes);
-    ["skip", "skip_serializing", "skip_deserializing"].iter().any(|name| serde.get(name).is_some())
 }
 
 /// Records an error for each index name and each metadata name that two members share.
@@ -364,9 +402,17 @@ fn check_names(members: &[Member], errors: &mut Errors) {
 fn check_parts(members: &[Member], errors: &mut Errors) {
     let has_value = members.iter().any(|member| member.part == ObjectPart::Value);
     for member in members {
-        let is_stored = member.index.is_some() || member.meta.is_some();
+        match member.skip {
+            Some(span) if !member.is_plain_field() => {
+                errors.add_at_span(span, "another attribute stores this member, so it is not skipped: remove `skip`");
+            }
+            Some(span) if !member.is_skipped => {
+                errors.add_at_span(span, "`serde` decides what the value contains: write `#[serde(skip)]` instead");
+            }
+            _ => {}
+        }
         match member.part {
-            ObjectPart::Field if has_value && !is_stored => {
+            ObjectPart::Field if has_value && member.is_plain_field() => {
                 let text = "this member would not be stored, because another member is the value: move it into the \
                             value, or write `#[riak(meta)]`";
                 errors.add(&member.ident, text);

@@ -116,4 +116,21 @@ struct Borrowed<'a> {
 struct Unnamed(#[riak(key)] String, #[riak(index)] u32);
 //~^ ERROR: the member has no name that Riak could use: write `index = "email"`
 
+#[derive(RiakObject)]
+#[riak(bucket = "users")]
+struct WithoutEffect {
+    #[riak(key, skip)]
+    //~^ ERROR: another attribute stores this member, so it is not skipped: remove `skip`
+    name: String,
+    #[riak(skip)]
+    //~^ ERROR: `serde` decides what the value contains: write `#[serde(skip)]` instead
+    session: u64,
+    #[riak(rename = "mail")]
+    //~^ ERROR: `rename` names an `index` or `meta` that has no name of its own: remove it
+    email: String,
+    #[riak(index, rename = "years_int")]
+    //~^ ERROR: the type of the member says whether it is `_int` or `_bin`: write `rename = "years"`
+    age: u32,
+}
+
 fn main() {}

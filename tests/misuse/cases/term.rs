@@ -28,4 +28,24 @@ enum Color {
     Red,
 }
 
+#[derive(RiakTerm)]
+#[riak(rename_all = "snake")]
+//~^ ERROR: unknown rule `snake`: write one of `lowercase`, `UPPERCASE`, `PascalCase`, `camelCase`, `snake_case`,
+enum Size {
+    Small,
+}
+
+#[derive(RiakTerm)]
+#[riak(rename_all = "lowercase")]
+enum Unit {
+    Mb,
+    MB,
+    //~^ ERROR: another variant has the term `mb`: write another one
+}
+
+#[derive(RiakTerm)]
+#[riak(rename_all = "lowercase")]
+//~^ ERROR: `rename_all` renames the variants of an enum: remove it
+struct Name(String);
+
 fn main() {}

@@ -1,8 +1,11 @@
 //! A program's own types as objects.
 
+mod encodings;
 mod indexes;
 mod ranges;
 mod removed_fields;
+mod rename_rules;
+mod rolling_upgrades;
 mod siblings;
 mod types;
 mod unreadable;

@@ -88,7 +88,7 @@ async fn an_error_names_the_object_the_field_and_the_content_type() {
             content_of_type("application/json", r#"{"name": "ada"}"#),
             "siblings/users/ada (application/json): missing field `age` at line 1 column 15 (write \
              `#[serde(skip)]` before it if other programs keep it beside the value, as Java's client does with keys, \
-             indexes and metadata; `#[serde(alias = \"…\")]` if it had another name; `#[serde(default)]` if it is new)",
+             indexes and metadata; `#[serde(rename = \"…\")]` if it had another name; `#[serde(default)]` if it is new)",
         ),
         (
             content_of_type("application/json", *b"{\"name\": \"J\xf8rgen\"}"),
@@ -101,8 +101,8 @@ async fn an_error_names_the_object_the_field_and_the_content_type() {
         ),
         (
             RpbContent { content_encoding: Some("gzip".into()), ..content_of_type("application/json", "?") },
-            "siblings/users/ada (application/json): another program has encoded the value as gzip: read it with \
-             objects(), and decode that first",
+            "siblings/users/ada (application/json): the value is encoded as gzip: read it with objects(), or with a \
+             `Format` that implements `remove_content_encoding`",
         ),
         (RpbContent::new("?"), "siblings/users/ada: expected value at line 1 column 1"),
         (RpbContent::new(""), "siblings/users/ada: the value is empty, and no JSON: read it with objects()"),

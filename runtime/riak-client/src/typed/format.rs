@@ -1,13 +1,16 @@
 //! [`Format`]: how values are encoded, and the content types of the formats.
 //!
 //! Invariant: a value is written with the content type that other clients know for its format, and a value with another
-//! content type is never decoded.
+//! content type is never decoded. Neither is a value with a content encoding, such as `gzip`, that the format has not
+//! removed.
 
+use riak_runtime::client::Excerpt;
 use riak_runtime::{Blob, Owned};
 use serde::de::DeserializeOwned;
 use serde::ser::Serialize;
 
 use super::ValueFault;
+use crate::riak_kv::RpbContent;
 
 /// A format of objects' values: [`Json`], [`Protobuf`], `Cbor` (feature `cbor`), `MessagePack` (feature `msgpack`), or
 /// one of your own.
@@ -96,6 +99,84 @@ pub trait Format<T> {
     ///
     /// Fails if the bytes are not a value of the type.
     fn decode(bytes: &Blob) -> Result<T, ValueFault>;
+
+    /// Applies a content encoding, such as compression, to the result of [`encode`](Self::encode). Returns the bytes to
+    /// store and the name of their encoding. By default, the bytes are unchanged and have no encoding.
+    ///
+    /// This format writes JSON with `gzip`, and reads it with and without:
+    ///
+    /// ```
+    /// use std::io::{Read, Write};
+    ///
+    /// use flate2::{Compression, read::MultiGzDecoder, write::GzEncoder};
+    /// use riak_client::typed::{Format, Json, ValueFault, check_round_trip};
+    /// use riak_client::{Blob, RiakObject};
+    /// use serde::{Deserialize, Serialize, de::DeserializeOwned};
+    ///
+    /// struct GzipJson;
+    ///
+    /// impl<T: Serialize + DeserializeOwned> Format<T> for GzipJson {
+    ///     const CONTENT_TYPE: &'static str = "application/json";
+    ///
+    ///     fn encode(value: &T) -> Result<Blob, ValueFault> {
+    ///         Json::encode(value)
+    ///     }
+    ///
+    ///     fn decode(bytes: &Blob) -> Result<T, ValueFault> {
+    ///         Json::decode(bytes)
+    ///     }
+    ///
+    ///     fn apply_content_encoding(bytes: Blob) -> Result<(Blob, Option<&'static str>), ValueFault> {
+    ///         let mut encoder = GzEncoder::new(Vec::new(), Compression::default());
+    ///         encoder.write_all(&bytes)?;
+    ///         Ok((encoder.finish()?.into(), Some("gzip")))
+    ///     }
+    ///
+    ///     fn remove_content_encoding(bytes: &Blob, encoding: &str) -> Result<Blob, ValueFault> {
+    ///         if encoding != "gzip" {
+    ///             return Err(ValueFault::new(format!("unknown encoding {encoding}")));
+    ///         }
+    ///         let mut decompressed = Vec::new();
+    ///         MultiGzDecoder::new(bytes.as_slice()).read_to_end(&mut decompressed)?;
+    ///         Ok(decompressed.into())
+    ///     }
+    /// }
+    ///
+    /// #[derive(Debug, PartialEq, Serialize, Deserialize, RiakObject)]
+    /// #[riak(bucket = "pages", format = GzipJson)]
+    /// struct Page {
+    ///     #[riak(key)]
+    ///     path: String,
+    ///     text: String,
+    /// }
+    ///
+    /// check_round_trip([Page { path: "/".into(), text: "Welcome".into() }])?;
+    /// # Ok::<(), ValueFault>(())
+    /// ```
+    ///
+    /// # Errors
+    ///
+    /// Fails if the encoding cannot be applied.
+    fn apply_content_encoding(bytes: Blob) -> Result<(Blob, Option<&'static str>), ValueFault> {
+        Ok((bytes, None))
+    }
+
+    /// Removes the content encoding of a stored value, and returns the bytes for [`decode`](Self::decode). `encoding` is
+    /// in lower case. Not called for a value that has no encoding, or the encoding `identity` or `utf-8`.
+    ///
+    /// [`apply_content_encoding`](Self::apply_content_encoding) has an example.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the bytes are invalid, or if the format does not know the encoding. By default, it knows none.
+    fn remove_content_encoding(bytes: &Blob, encoding: &str) -> Result<Blob, ValueFault> {
+        let _ = bytes;
+        Err(ValueFault::new(format!(
+            "the value is encoded as {}: read it with objects(), or with a `Format` that implements \
+             `remove_content_encoding`",
+            Excerpt(encoding)
+        )))
+    }
 }
 
 fn is_one_of(media_type: &str, known: &[&str]) -> bool {
@@ -105,8 +186,13 @@ fn is_one_of(media_type: &str, known: &[&str]) -> bool {
 /// Advice for a field that a stored value lacks. A default is not always right: it would discard a field that was
 /// renamed or moved.
 pub(super) const MISSING_FIELD_ADVICE: &str = " (write `#[serde(skip)]` before it if other programs keep it beside the \
-     value, as Java's client does with keys, indexes and metadata; `#[serde(alias = \"…\")]` if it had another name; \
+     value, as Java's client does with keys, indexes and metadata; `#[serde(rename = \"…\")]` if it had another name; \
      `#[serde(default)]` if it is new)";
+
+/// Advice for a field that a value has twice. A version of a program that knows only a field's old name, and keeps other
+/// fields with `flatten`, writes both names.
+const DUPLICATE_FIELD_ADVICE: &str = " (a map with `#[serde(flatten)]` must not have it as a key as well; if the value \
+     has both the field's name and its `alias`, read them as two fields)";
 
 /// Returns the fault together with the path of the invalid field. `result` is from encoding or decoding the invalid
 /// value a second time: tracking the path every time would slow down valid values, too.
@@ -124,7 +210,7 @@ fn explain(located: Option<ValueFault>, error: impl std::error::Error) -> ValueF
     // Parts of the error messages of serde and its formats, and advice.
     let known_errors = [
         ("missing field `", MISSING_FIELD_ADVICE),
-        ("duplicate field `", " (a map with `#[serde(flatten)]` must not have it as a key as well)"),
+        ("duplicate field `", DUPLICATE_FIELD_ADVICE),
         ("key must be a string", " (JSON has texts and numbers as keys: write a `Vec` of pairs)"),
     ];
     let known_error = known_errors.into_iter().find(|(words, _)| fault.reason.contains(words));
@@ -326,31 +412,33 @@ impl<T: Owned> Format<T> for ProtoJson {
     }
 }
 
-/// Fails if a value with this content type and encoding is not in the format.
-pub(super) fn check<F: Format<T>, T>(content_type: Option<&Blob>, encoding: Option<&Blob>) -> Result<(), ValueFault> {
-    let is_own = content_type.is_some_and(|content_type| *content_type == *F::CONTENT_TYPE);
-    if is_own && encoding.is_none() {
+/// Decodes a stored value, if its content type and its content encoding are those of the format.
+pub(super) fn read<F: Format<T>, T>(content: &RpbContent) -> Result<T, ValueFault> {
+    check_content_type::<F, T>(content.content_type.as_ref())?;
+    let Some(encoding) = &content.content_encoding else { return F::decode(&content.value) };
+    match encoding.to_string_lossy().trim().to_ascii_lowercase().as_str() {
+        // Some clients store the character set as the encoding.
+        "" | "identity" | "utf-8" | "utf8" => F::decode(&content.value),
+        encoding => F::decode(&F::remove_content_encoding(&content.value, encoding)?),
+    }
+}
+
+/// Fails if a value with this content type is not in the format.
+fn check_content_type<F: Format<T>, T>(content_type: Option<&Blob>) -> Result<(), ValueFault> {
+    if content_type.is_some_and(|content_type| *content_type == *F::CONTENT_TYPE) {
         return Ok(());
     }
-    if !is_own {
-        let content_type = content_type.map(Blob::to_string_lossy).unwrap_or_default();
-        let media_type = content_type.split(';').next().unwrap_or_default().trim();
-        // A value without a content type may have this format, so decoding is attempted.
-        if !media_type.is_empty() && !F::reads(media_type) {
-            if media_type.starts_with("application/riak_") {
-                return Err(ValueFault::new("this is one of Riak's data types: read it with convergent()"));
-            }
-            return Err(ValueFault::new(format!(
-                "another program has written this, and not as {}: read it with objects()",
-                F::CONTENT_TYPE
-            )));
-        }
+    let content_type = content_type.map(Blob::to_string_lossy).unwrap_or_default();
+    let media_type = content_type.split(';').next().unwrap_or_default().trim();
+    // A value without a content type may have this format, so decoding is attempted.
+    if media_type.is_empty() || F::reads(media_type) {
+        return Ok(());
     }
-    let encoding = encoding.map(Blob::to_string_lossy).unwrap_or_default();
-    if !matches!(encoding.trim().to_ascii_lowercase().as_str(), "" | "identity" | "utf-8" | "utf8") {
-        return Err(ValueFault::new(format!(
-            "another program has encoded the value as {encoding}: read it with objects(), and decode that first"
-        )));
+    if media_type.starts_with("application/riak_") {
+        return Err(ValueFault::new("this is one of Riak's data types: read it with convergent()"));
     }
-    Ok(())
+    Err(ValueFault::new(format!(
+        "another program has written this, and not as {}: read it with objects()",
+        F::CONTENT_TYPE
+    )))
 }

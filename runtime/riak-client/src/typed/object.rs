@@ -76,13 +76,15 @@ pub struct ObjectWriter<'w> {
 }
 
 impl ObjectWriter<'_> {
-    /// Writes the value, and its content type.
+    /// Writes the value, with its content type and content encoding.
     ///
     /// # Errors
     ///
     /// Fails if the format cannot represent the value.
     pub fn value<F: Format<T>, T>(&mut self, value: &T) -> Result<(), ValueFault> {
-        self.content.value = F::encode(value)?;
+        let (bytes, encoding) = F::apply_content_encoding(F::encode(value)?)?;
+        self.content.value = bytes;
+        self.content.content_encoding = encoding.map(|name| Blob::from_static(name.as_bytes()));
         self.content.content_type = Some(Blob::from_static(F::CONTENT_TYPE.as_bytes()));
         Ok(())
     }
@@ -136,9 +138,7 @@ impl ObjectReader<'_> {
     ///
     /// Fails if the value has another format, or is of another type.
     pub fn value<F: Format<T>, T>(&self) -> Result<T, ValueFault> {
-        let content = self.content;
-        format::check::<F, T>(content.content_type.as_ref(), content.content_encoding.as_ref())?;
-        F::decode(&content.value)
+        format::read::<F, T>(self.content)
     }
 
     /// Reads the key, for the member `field`.

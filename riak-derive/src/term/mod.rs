@@ -2,11 +2,14 @@
 //!
 //! Invariant: different values have different terms.
 
+mod rename_rule;
+mod warnings;
+
 use proc_macro2::TokenStream;
 use quote::quote;
-use syn::ext::IdentExt;
 use syn::{Data, DataEnum, DataStruct, DeriveInput, Field, Fields, Generics, LitStr, parse_quote};
 
+use self::rename_rule::RenameRule;
 use crate::attributes::Attributes;
 use crate::errors::Errors;
 use crate::targets::Target;
@@ -25,15 +28,23 @@ pub(crate) fn derive(input: &DeriveInput) -> TokenStream {
 
     let mut generics = input.generics.clone();
     let is_text = attributes.flag("text", &mut errors);
+    let rule = attributes.get("rename_all").and_then(|entry| errors.handle(RenameRule::read(entry)));
+    let mut warnings = TokenStream::new();
     let functions = match &input.data {
-        Data::Struct(data) => newtype_functions(data, is_text, &mut generics, &client),
+        Data::Struct(data) => {
+            if rule.is_some() {
+                errors.add(&attributes.get("rename_all"), "`rename_all` renames the variants of an enum: remove it");
+            }
+            newtype_functions(data, is_text, &mut generics, &client)
+        }
         Data::Enum(data) => {
             if is_text {
                 let text = "the terms of an enum are the names of its variants: remove `text`, or `impl \
                             riak_client::RiakTerm` instead of the derive";
                 errors.add(&attributes.get("text"), text);
             }
-            Some(enum_functions(data, &client, &mut errors))
+            warnings = warnings::serde_warnings(&input.attrs, data, rule);
+            Some(enum_functions(data, rule.unwrap_or(RenameRule::UNCHANGED), &client, &mut errors))
         }
         Data::Union(_) => None,
     };
@@ -53,7 +64,7 @@ pub(crate) fn derive(input: &DeriveInput) -> TokenStream {
             #functions
         }
     };
-    if input.generics.lifetimes().next().is_some() { quote!(#errors) } else { quote!(#errors #impls) }
+    if input.generics.lifetimes().next().is_some() { quote!(#errors) } else { quote!(#errors #warnings #impls) }
 }
 
 fn placeholder_functions(client: &TokenStream) -> TokenStream {
@@ -142,7 +153,7 @@ fn newtype_functions(
     })
 }
 
-fn enum_functions(data: &DataEnum, client: &TokenStream, errors: &mut Errors) -> TokenStream {
+fn enum_functions(data: &DataEnum, rule: RenameRule, client: &TokenStream, errors: &mut Errors) -> TokenStream {
     let (mut variants, mut terms) = (Vec::new(), Vec::<LitStr>::new());
     for variant in &data.variants {
         let attributes = Attributes::read(&variant.attrs, errors);
@@ -151,7 +162,7 @@ fn enum_functions(data: &DataEnum, client: &TokenStream, errors: &mut Errors) ->
             errors.add(&variant.fields, "a variant with a value has no term: write `impl riak_client::RiakTerm`");
         }
         let rename = attributes.get("rename").and_then(|entry| errors.handle(entry.string("rename = \"paid\"")));
-        let name = || LitStr::new(&variant.ident.unraw().to_string(), variant.ident.span());
+        let name = || LitStr::new(&rule.apply(&variant.ident), variant.ident.span());
         let term = rename.unwrap_or_else(name);
         if terms.iter().any(|other| other.value() == term.value()) {
             errors.add(&term, format!("another variant has the term `{}`: write another one", term.value()));

@@ -1,0 +1,101 @@
+//! Formats that read and write a content encoding.
+
+use std::io::{Read, Write};
+
+use flate2::Compression;
+use flate2::read::MultiGzDecoder;
+use flate2::write::GzEncoder;
+use riak_client::riak_kv::RpbContent;
+use riak_client::typed::{Format, Json, ValueFault};
+use riak_client::{Blob, Newest, Riak, RiakObject};
+
+use crate::connect;
+
+fn gzip(bytes: &[u8]) -> Blob {
+    let mut encoder = GzEncoder::new(Vec::new(), Compression::default());
+    encoder.write_all(bytes).unwrap();
+    encoder.finish().unwrap().into()
+}
+
+/// JSON that is compressed if it is longer than 20 bytes.
+struct GzipJson;
+
+impl Format<String> for GzipJson {
+    const CONTENT_TYPE: &'static str = "application/json";
+
+    fn encode(value: &String) -> Result<Blob, ValueFault> {
+        Json::encode(value)
+    }
+
+    fn decode(bytes: &Blob) -> Result<String, ValueFault> {
+        Json::decode(bytes)
+    }
+
+    fn apply_content_encoding(bytes: Blob) -> Result<(Blob, Option<&'static str>), ValueFault> {
+        Ok(if bytes.len() > 20 { (gzip(&bytes), Some("gzip")) } else { (bytes, None) })
+    }
+
+    fn remove_content_encoding(bytes: &Blob, encoding: &str) -> Result<Blob, ValueFault> {
+        if encoding != "gzip" {
+            return Err(ValueFault::new(format!("unknown encoding {encoding}")));
+        }
+        let mut decompressed = Vec::new();
+        MultiGzDecoder::new(bytes.as_slice()).read_to_end(&mut decompressed)?;
+        Ok(decompressed.into())
+    }
+}
+
+#[derive(Debug, RiakObject)]
+#[riak(bucket = "pages", format = GzipJson)]
+struct Page {
+    #[riak(key)]
+    path: String,
+    #[riak(value)]
+    text: String,
+}
+
+/// Stores a page as another client does.
+async fn store(riak: &Riak, path: &str, value: Blob, encoding: Option<&'static str>) {
+    let (content_type, content_encoding) = (Some("application/json".into()), encoding.map(Blob::from));
+    let content = RpbContent { content_type, content_encoding, ..RpbContent::new(value) };
+    riak.objects().store_blindly(&riak.typed::<Page>().location(path), content).await.unwrap();
+}
+
+#[tokio::test]
+async fn a_format_reads_the_encodings_that_it_knows() {
+    let riak = connect().await;
+    let pages = riak.typed::<Page>();
+    let (plain, compressed) = (Blob::from(r#""hello""#), gzip(br#""hello""#));
+    for (path, value, encoding) in [
+        ("compressed", &compressed, Some("gzip")),
+        ("capitals", &compressed, Some(" GZip")),
+        ("plain", &plain, None),
+        ("identity", &plain, Some("identity")),
+    ] {
+        store(&riak, path, value.clone(), encoding).await;
+        assert_eq!(pages.get(path).await.unwrap().unwrap().text, "hello", "{path}");
+    }
+    for (path, encoding) in [("unknown", "br"), ("mislabelled", "gzip")] {
+        store(&riak, path, plain.clone(), Some(encoding)).await;
+        let error = pages.update(path, |_| ()).await.unwrap_err().to_string();
+        assert!(error.starts_with(&format!("default/pages/{path} (application/json): ")), "{error}");
+    }
+}
+
+#[tokio::test]
+async fn each_write_labels_the_value_with_its_own_encoding() {
+    let riak = connect().await;
+    let pages = riak.typed::<Page>();
+    let stored = async || {
+        let content = riak.objects().fetch(&pages.location("/")).await.unwrap().resolve(&Newest).0.unwrap();
+        (content.value, content.content_encoding)
+    };
+    let long_text = "welcome ".repeat(10);
+    let compressed = (gzip(format!("{long_text:?}").as_bytes()), Some("gzip".into()));
+    pages.save(&Page { path: "/".into(), text: long_text.clone() }).await.unwrap();
+    assert_eq!(stored().await, compressed);
+    pages.update("/", |page| page.text.truncate(7)).await.unwrap();
+    assert_eq!(stored().await, (r#""welcome""#.into(), None));
+    pages.update("/", |page| page.text.clone_from(&long_text)).await.unwrap();
+    assert_eq!(stored().await, compressed);
+}

@@ -7,7 +7,9 @@ use riak_dynamic::json::{self, Binary};
 use riak_dynamic::protocol;
 use serde_json::{Map, Value as Json, json};
 
+use crate::escape;
 use crate::failure::Failure;
+use crate::outage::repeat_read;
 use crate::text::{self, shell_word};
 
 /// The properties that decide how objects are stored and read, with their defaults, which an export leaves out.
@@ -31,7 +33,8 @@ const RECORDED_PROPS: [(&str, &str); 15] = [
 
 /// Returns the properties that an export records. There are none if the user may not read them.
 pub(crate) async fn recorded_props(riak: &Riak, name: &Blob) -> Result<Map<String, Json>, Failure> {
-    let mut props = match riak.buckets().get_type_props(RpbGetBucketTypeReq::new(name.clone())).await {
+    let (buckets, request) = (riak.buckets(), RpbGetBucketTypeReq::new(name.clone()));
+    let mut props = match repeat_read(riak, || buckets.get_type_props(&request)).await {
         Err(error) if error.is(ServerErrorKind::PermissionDenied) => Map::new(),
         response => props_by_name(&response?.props),
     };
@@ -56,7 +59,7 @@ pub(crate) fn how_to_create(name: &Blob, props: &Map<String, Json>, datatype: Op
     } else if props.is_empty() {
         hint = "\nAdd the properties that the type has in the other cluster, such as \"allow_mult\":false.";
     } else {
-        // Exports of earlier releases leave out `false`, but a new type has `allow_mult=true`.
+        // In an export whose first line has properties but no `allow_mult`, it is false. In a new type, it is true.
         props.entry("allow_mult").or_insert(Json::Bool(false));
     }
     let assignments: Vec<String> = props.iter().map(|(prop, value)| assignment(prop, value)).collect();
@@ -91,5 +94,8 @@ pub(crate) fn assignment(name: &str, value: &Json) -> String {
 }
 
 fn value_text(value: &Json) -> String {
-    value.as_str().map_or_else(|| value.to_string(), str::to_owned)
+    match value.as_str() {
+        Some(text) => text::printable(text.as_bytes()).into_owned(),
+        None => escape::control_characters(&value.to_string()).into_owned(),
+    }
 }

@@ -1,6 +1,6 @@
 //! `riak-cli call`: sends any request as JSON.
 
-use std::io::{self, Write};
+use std::io::{self, Read, Write};
 
 use riak_client::operation::StreamEnd;
 use riak_client::{Blob, Call, Checked, Frame, Operation, client};
@@ -10,6 +10,7 @@ use riak_dynamic::{Protocol, protocol};
 
 use crate::cluster::ClusterArgs;
 use crate::failure::Failure;
+use crate::input;
 use crate::output::json_line;
 
 /// Send any request as JSON, and print each response
@@ -35,13 +36,11 @@ pub(crate) struct CallArgs {
 pub(crate) async fn run(cluster: &ClusterArgs, args: CallArgs) -> Result<(), Failure> {
     let protocol = args.schema.protocol().map_err(Failure::Usage)?;
     let code = protocol.request(&args.request).map_err(Failure::Usage)?;
-    let json_text = if args.fields == "-" {
-        io::read_to_string(io::stdin()).map_err(|error| Failure::Failed(format!("standard input: {error}")))?
-    } else {
-        args.fields
-    };
-    let fields = serde_json::from_str(json_text.trim_start_matches('\u{feff}'))
-        .map_err(|error| Failure::Usage(format!("the fields are not valid JSON: {error}")))?;
+    let json_text = if args.fields == "-" { read_input()? } else { args.fields.trim_start_matches('\u{feff}').into() };
+    let fields = serde_json::from_slice(&json_text).map_err(|error| {
+        let reason = input::encoding_fault(&json_text).map_or_else(|| error.to_string(), str::to_owned);
+        Failure::Usage(format!("the fields are not valid JSON: {reason}"))
+    })?;
     let operation =
         protocol.operation(code).ok_or_else(|| Failure::Usage(format!("{} is not a request", args.request)))?;
     let message = protocol
@@ -54,6 +53,12 @@ pub(crate) async fn run(cluster: &ClusterArgs, args: CallArgs) -> Result<(), Fai
     } else {
         print_responses(protocol, operation, &body, &cluster.client_of_other_service()?).await
     }
+}
+
+fn read_input() -> Result<Vec<u8>, Failure> {
+    let mut bytes = Vec::new();
+    let result = input::decoded_stdin().read_to_end(&mut bytes);
+    result.map(|_| bytes).map_err(|error| Failure::Failed(format!("standard input: {error}")))
 }
 
 /// Sends the request over `connection`, and prints each response.

@@ -3,7 +3,8 @@
 use std::env;
 use std::time::Duration;
 
-use riak_client::{Call, CallError, CallOptions, ClientConfig, Cluster, ConnectionConfig, Riak, Secret, With};
+use futures_util::FutureExt;
+use riak_client::{CallError, ClientConfig, Cluster, ConnectionConfig, Riak, Secret};
 use tokio::time;
 
 use crate::failure::{Failure, print_message};
@@ -11,9 +12,6 @@ use crate::text::shell_word;
 
 /// How long a node may take to respond to a ping.
 pub(crate) const PING_TIMEOUT: Duration = Duration::from_secs(3);
-
-/// The timeout of each call of an export or import. A node restarts in less time.
-pub(crate) const COPY_CALL_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// How many objects an export reads, or an import writes, at the same time.
 pub(crate) const MAX_IN_FLIGHT: usize = 64;
@@ -45,16 +43,20 @@ impl ClusterArgs {
 
     pub(crate) fn config(&self) -> Result<ClientConfig, Failure> {
         let mut config: ClientConfig = self.url().parse()?;
-        // The password is ignored if the URL has no user, because it may be meant for another cluster.
-        if let (Some(_), Ok(password)) = (&config.user, env::var("RIAK_PASSWORD")) {
-            config.password = password.into();
+        // The variable may be meant for another cluster, as in a copy, so it only completes a URL.
+        if config.user.is_some() && config.password == Secret::default() {
+            config.password = env::var("RIAK_PASSWORD").unwrap_or_default().into();
         }
         Ok(config)
     }
 
     pub(crate) async fn connect(&self) -> Result<Riak, Failure> {
         let riak = Riak::connect(self.config()?).await?;
-        tokio::spawn(hint_at_port(riak.clone()));
+        let mut hint = Box::pin(hint_at_port(riak.clone()));
+        // The first poll sends the ping. Behind the command's own requests, it could be late on a slow link.
+        if hint.as_mut().now_or_never().is_none() {
+            tokio::spawn(hint);
+        }
         Ok(riak)
     }
 
@@ -73,8 +75,6 @@ impl ClusterArgs {
 /// Prints which port the URL may have to name, if no node responds to a ping. The message appears while the command
 /// waits for its own request.
 async fn hint_at_port(riak: Riak) {
-    // Most commands end earlier, and send no ping.
-    time::sleep(Duration::from_secs(1)).await;
     if time::timeout(PING_TIMEOUT, riak.server().ping()).await.is_ok() {
         return;
     }
@@ -87,16 +87,9 @@ async fn hint_at_port(riak: Riak) {
     ));
 }
 
-/// Returns a client for exports and imports, whose calls wait for nodes that restart. Listings have no such timeout,
-/// because they may take longer.
-pub(crate) fn with_copy_timeout(riak: &Riak) -> Riak<With<Cluster>> {
-    let timeout = riak.carrier().timeout().unwrap_or(COPY_CALL_TIMEOUT);
-    riak.with(CallOptions::new().timeout(timeout))
-}
-
 /// Reports whether all nodes are down, after a call has failed with `error`. If the error is Riak's, a node has
 /// responded.
-pub(crate) async fn are_all_nodes_down(riak: &Riak<With<Cluster>>, error: &CallError) -> bool {
+pub(crate) async fn are_all_nodes_down(riak: &Riak, error: &CallError) -> bool {
     let ping = async || time::timeout(PING_TIMEOUT, riak.server().ping()).await;
     error.server_error().is_none() && !matches!(ping().await, Ok(Ok(_)))
 }

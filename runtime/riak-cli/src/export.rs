@@ -11,11 +11,12 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value as Json};
 
 use crate::bucket_type::recorded_props;
-use crate::cluster::{ClusterArgs, MAX_IN_FLIGHT, are_all_nodes_down, with_copy_timeout};
+use crate::cluster::{ClusterArgs, MAX_IN_FLIGHT, are_all_nodes_down};
 use crate::failure::{Failure, error_text, print_message, with_subject};
 use crate::keys::{ScanArg, all_keys};
-use crate::location::BucketArgs;
+use crate::location::{BucketArgs, object_name};
 use crate::object;
+use crate::outage::repeat_read;
 use crate::output::json_line;
 use crate::progress::Progress;
 use crate::text::{self, Text};
@@ -74,13 +75,12 @@ pub(crate) async fn run(cluster: &ClusterArgs, args: ExportArgs) -> Result<(), F
     let keys = all_keys(&riak, &bucket, args.scan).await?;
     let bucket_type = bucket.bucket_type.name.clone().map(Text);
     out.write_all(&json_line(&ExportMark::Export { bucket: Text(bucket.bucket.clone()), bucket_type, props }))?;
-    let riak = with_copy_timeout(&riak);
     let read_object = |key: Result<Blob, Failure>| {
         let (riak, bucket) = (riak.clone(), bucket.clone());
         // Spawned as a task, so that the read makes progress while this thread is blocked by standard output.
         let task = tokio::spawn(async move {
             let location = bucket.location_of(key?);
-            let found = object::read(&riak, &location).await;
+            let found = repeat_read(&riak, || object::read(&riak, &location)).await;
             Ok::<_, Failure>((location, found.map(|object| object.map(|object| json_line(&object)))))
         });
         task.map(|result| result.expect("a read does not panic"))
@@ -100,7 +100,9 @@ pub(crate) async fn run(cluster: &ClusterArgs, args: ExportArgs) -> Result<(), F
                 let text = format!("objects exported: {objects}; then no node responded, so export again: {error}");
                 return Err(Failure::Failed(text));
             }
-            (location, Err(error)) => progress.report_failure(&with_subject(&location, error_text(&error)))?,
+            (location, Err(error)) => {
+                progress.report_failure(&with_subject(&object_name(&location), error_text(&error)))?;
+            }
         }
     }
     let (objects, failed) = progress.end();

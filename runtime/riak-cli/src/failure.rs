@@ -6,6 +6,12 @@ use std::process::ExitCode;
 
 use riak_client::{CallError, ConnectError, InvalidConfig, Location, ServerError, ServerErrorKind};
 
+use crate::escape;
+use crate::location::object_name;
+
+/// The exit code of [`Failure::Usage`].
+pub(crate) const USAGE_EXIT_CODE: u8 = 2;
+
 #[derive(Debug)]
 pub(crate) enum Failure {
     /// Riak cannot be reached, or refuses the request.
@@ -24,14 +30,14 @@ pub(crate) enum Failure {
 
 impl Failure {
     pub(crate) fn no_object(location: &Location) -> Self {
-        Self::NotFound(format!("{location}: there is no such object"))
+        Self::NotFound(format!("{}: there is no such object", object_name(location)))
     }
 
     /// Prints the reason, and returns the exit code.
     pub(crate) fn report(self) -> ExitCode {
         let (code, text) = match self {
             Self::Failed(text) => (1, text),
-            Self::Usage(text) => (2, text),
+            Self::Usage(text) => (USAGE_EXIT_CODE, text),
             Self::NotFound(text) => (3, text),
             Self::Partial(text) => (4, text),
             // The exit code that shells report for a program that was ended by SIGINT.
@@ -44,9 +50,9 @@ impl Failure {
     }
 }
 
-/// Prints a message to standard error. Write errors are ignored.
+/// Prints a message to standard error, with its control characters escaped. Write errors are ignored.
 pub(crate) fn print_message(text: &str) {
-    let _ = writeln!(io::stderr(), "{text}");
+    let _ = writeln!(io::stderr(), "{}", escape::control_characters(text));
 }
 
 impl From<CallError> for Failure {

@@ -4,9 +4,9 @@ use std::io::{self, IsTerminal};
 
 use crate::cluster::ClusterArgs;
 use crate::failure::Failure;
-use crate::location::ObjectArgs;
-use crate::object;
+use crate::location::{ObjectArgs, object_name};
 use crate::output::{json_line, print};
+use crate::{escape, object};
 
 /// Print the value of an object, byte for byte, or a data type as JSON
 #[derive(clap::Args)]
@@ -14,7 +14,9 @@ use crate::output::{json_line, print};
 Examples:
   riak-cli get photos cat > cat.jpg
   riak-cli get -t counters visits home
-  riak-cli get users ada --json      siblings, indexes, metadata, the time of the write")]
+  riak-cli get users ada --json      siblings, indexes, metadata, the time of the write
+
+On a terminal, control characters are escaped, as in \\u001b.")]
 pub(crate) struct GetArgs {
     #[command(flatten)]
     object: ObjectArgs,
@@ -34,11 +36,11 @@ pub(crate) async fn run(cluster: &ClusterArgs, args: GetArgs) -> Result<(), Fail
     if let Some(data) = object.data {
         return print(&json_line(&data.value()));
     }
-    let values = object.values;
+    let (name, values) = (object_name(&location), object.values);
     let mut undeleted = values.iter().filter(|value| !value.deleted);
     let (Some(value), None) = (undeleted.next(), undeleted.next()) else {
         return Err(Failure::Failed(format!(
-            "{location} has {} siblings, values that were written at the same time: --json shows them, and `riak-cli put` \
+            "{name} has {} siblings, values that were written at the same time: --json shows them, and `riak-cli put` \
              replaces them all",
             values.len()
         )));
@@ -47,12 +49,12 @@ pub(crate) async fn run(cluster: &ClusterArgs, args: GetArgs) -> Result<(), Fail
     if io::stdout().is_terminal() {
         let Ok(text) = value.to_str() else {
             return Err(Failure::Failed(format!(
-                "{location} is binary: write its {} bytes to a file with > FILE",
+                "{name} is binary: write its {} bytes to a file with > FILE",
                 value.len()
             )));
         };
         // A line break at the end keeps the shell's prompt on a line of its own.
-        return print(format!("{}\n", text.trim_end_matches('\n')).as_bytes());
+        return print(format!("{}\n", escape::control_characters(text).trim_end_matches('\n')).as_bytes());
     }
     print(value)
 }

@@ -9,7 +9,7 @@ use std::io::{self, IsTerminal};
 use std::time::Duration;
 
 use riak_client::riak_kv::RpbGetReq;
-use riak_client::{Blob, Cluster, Location, Riak, ServerErrorKind, With};
+use riak_client::{Blob, Location, Riak, ServerErrorKind};
 use serde_json::{Map, Value as Json};
 use tokio::sync::mpsc::Receiver;
 use tokio::sync::watch;
@@ -17,12 +17,14 @@ use tokio::task::JoinSet;
 use tokio::time::sleep;
 
 use crate::bucket_type::how_to_create;
-use crate::cluster::{ClusterArgs, MAX_IN_FLIGHT, are_all_nodes_down, with_copy_timeout};
+use crate::cluster::{ClusterArgs, MAX_IN_FLIGHT, are_all_nodes_down};
 use crate::data_type::DataTypeValue;
 use crate::export::ExportMark;
 use crate::failure::{Failure, error_text, print_message, with_subject};
 use crate::input;
+use crate::location::object_name;
 use crate::object::ExportedObject;
+use crate::outage::repeat_read;
 use crate::progress::Progress;
 use crate::store::{ImportOutcome, ObjectWriter, StoreError};
 use crate::text::{self, shell_word};
@@ -59,11 +61,11 @@ pub(crate) async fn run(cluster: &ClusterArgs, args: ImportArgs) -> Result<(), F
         let file = args.file.as_deref().unwrap_or("users.jsonl");
         return Err(Failure::Usage(format!("objects are read from standard input: riak-cli import < {file}")));
     }
-    let riak = with_copy_timeout(&cluster.connect().await?);
+    let riak = cluster.connect().await?;
     let (interrupt, is_interrupted) = watch::channel(false);
     let mut import = Import {
         cluster,
-        writer: ObjectWriter::new(riak.clone(), args.replace, is_interrupted),
+        writer: ObjectWriter::new(&riak, args.replace, is_interrupted),
         riak,
         writes: JoinSet::new(),
         in_flight: HashMap::new(),
@@ -83,6 +85,18 @@ pub(crate) async fn run(cluster: &ClusterArgs, args: ImportArgs) -> Result<(), F
     }
 }
 
+/// Says why the JSON `value` that begins in this line is not an object.
+fn describe_invalid_line(line: usize, value: &[u8], error: &serde_json::Error) -> String {
+    if let Some(fault) = input::encoding_fault(value) {
+        return format!("line {line}: {fault}");
+    }
+    if value.trim_ascii_start().starts_with(b"[") {
+        return format!("line {line}: this is a JSON array, not an object: jq -c '.[]' FILE | riak-cli import");
+    }
+    let column = if error.line() == 1 { format!(", column {}", error.column()) } else { String::new() };
+    format!("line {line}{column}: {}", text::json_error(error))
+}
+
 /// Waits until the user presses Ctrl-C.
 async fn ctrl_c() {
     if tokio::signal::ctrl_c().await.is_err() {
@@ -92,7 +106,7 @@ async fn ctrl_c() {
 
 struct Import<'s> {
     cluster: &'s ClusterArgs,
-    riak: Riak<With<Cluster>>,
+    riak: Riak,
     writer: ObjectWriter,
     /// The writes in flight. Each is a task, so that it goes on when Ctrl-C ends the reading of lines.
     writes: JoinSet<(Location, Result<ImportOutcome, StoreError>)>,
@@ -192,8 +206,7 @@ impl Import<'_> {
                     follows_invalid_line = true;
                     // An object that failed is not also reported as missing.
                     counts.objects += 1;
-                    let column = if error.line() == 1 { format!(", column {}", error.column()) } else { String::new() };
-                    self.progress.report_failure(&format!("line {line}{column}: {}", text::json_error(&error)))?;
+                    self.progress.report_failure(&describe_invalid_line(line, &value, &error))?;
                 }
             }
         }
@@ -261,6 +274,9 @@ impl Import<'_> {
     /// does not respond, the writes may still be applied.
     async fn finish_interrupted(mut self) -> Failure {
         let finish_writes = async {
+            if !self.writes.is_empty() {
+                self.progress.print_above("riak-cli: waiting for the writes in flight; Ctrl-C stops at once");
+            }
             while let Some(finished) = self.writes.join_next().await {
                 let (location, stored) = finished.expect("a write does not panic");
                 if matches!(stored, Err(StoreError::Interrupted)) {
@@ -271,31 +287,34 @@ impl Import<'_> {
             }
         };
         tokio::select! {
+            // Listens for Ctrl-C before the message offers it.
+            biased;
+            () = ctrl_c() => {}
             () = finish_writes => {}
             () = sleep(MAX_INTERRUPT_DELAY) => {}
-            () = ctrl_c() => {}
         }
         for (location, _) in self.in_flight.iter().filter(|(_, has_counter)| **has_counter) {
-            self.progress.print_above(&format!("riak-cli: {location}: {UNKNOWN_INCREMENT}"));
+            self.progress.print_above(&format!("riak-cli: {}: {UNKNOWN_INCREMENT}", object_name(location)));
         }
         let (objects, _) = self.progress.end();
         Failure::Interrupted(format!("interrupted after {objects} objects; the same command continues"))
     }
 
     fn describe(&self, location: &Location, error: StoreError) -> String {
+        let name = object_name(location);
         match error {
-            StoreError::Call(error) => with_subject(location, error_text(&error)),
+            StoreError::Call(error) => with_subject(&name, error_text(&error)),
             StoreError::IncrementUnconfirmed(error) => {
-                format!("{location}: {UNKNOWN_INCREMENT}: {}", error_text(&error))
+                format!("{name}: {UNKNOWN_INCREMENT}: {}", error_text(&error))
             }
-            StoreError::Interrupted => format!("{location}: the import was interrupted"),
-            StoreError::Invalid(text) => format!("{location}: {text}"),
+            StoreError::Interrupted => format!("{name}: the import was interrupted"),
+            StoreError::Invalid(text) => format!("{name}: {text}"),
             StoreError::Siblings => {
                 let argument = |name: &Blob| shell_word(&text::to_line(name)).into_owned();
                 let type_option =
                     location.bucket_type().map(|name| format!(" -t {}", argument(name))).unwrap_or_default();
                 format!(
-                    "{location}: the object has siblings, and this bucket keeps none: `{} props{type_option} {} \
+                    "{name}: the object has siblings, and this bucket keeps none: `{} props{type_option} {} \
                      allow_mult=true` changes that",
                     self.cluster.command_prefix(),
                     argument(location.bucket())
@@ -308,7 +327,8 @@ impl Import<'_> {
     async fn check_type(&self, name: &Blob, object: &ExportedObject) -> Result<(), Failure> {
         // A read needs no permission that the import does not need as well. Reading the type's properties does.
         let get = RpbGetReq { head: Some(true), ..object.location().get() };
-        match self.riak.kv().get(get).await {
+        let kv = self.riak.kv();
+        match repeat_read(&self.riak, || kv.get(&get)).await {
             Err(error) if error.is(ServerErrorKind::NoSuchBucketType) => {
                 let datatype = object.data.as_ref().map(DataTypeValue::type_name);
                 let props = self.type_props.get(name).cloned().unwrap_or_default();

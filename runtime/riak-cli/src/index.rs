@@ -2,6 +2,8 @@
 
 use riak_client::Blob;
 
+use crate::text::printable;
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum IndexType {
     Int,
@@ -11,12 +13,12 @@ pub(crate) enum IndexType {
 impl IndexType {
     /// Returns the type of an index, and checks that it can have this term. An empty term, which stands for an open end
     /// of a range or for no term at all, is valid for both types.
-    pub(crate) fn of(name: &str, term: &str) -> Result<Self, String> {
+    pub(crate) fn of(name: &str, term: &[u8]) -> Result<Self, String> {
         let lower_case = name.to_ascii_lowercase();
-        let is_whole_number = term.strip_prefix('-').unwrap_or(term).bytes().all(|byte| byte.is_ascii_digit());
+        let is_whole_number = term != b"-" && term.strip_prefix(b"-").unwrap_or(term).iter().all(u8::is_ascii_digit);
         match lower_case.rsplit_once('_') {
             Some((_, "int")) if is_whole_number => Ok(Self::Int),
-            Some((_, "int")) => Err(format!("a term of {name} is a whole number, not {term}")),
+            Some((_, "int")) => Err(format!("a term of {name} is a whole number, not {}", printable(term))),
             Some((_, "bin")) => Ok(Self::Bin),
             _ => {
                 let suffix = if is_whole_number && !term.is_empty() { "int" } else { "bin" };

@@ -25,14 +25,30 @@ use tokio::sync::mpsc::{Receiver, channel};
 /// How many values are read ahead. Each may be an object of many megabytes.
 const MAX_VALUES_AHEAD: usize = 16;
 
+/// Returns standard input, decoded according to its byte order mark. PowerShell writes files in UTF-16, and some editors
+/// put a mark in front of UTF-8.
+pub(crate) fn decoded_stdin() -> impl Read {
+    DecodeReaderBytesBuilder::new().utf8_passthru(true).strip_bom(true).build(io::stdin().lock())
+}
+
+/// Explains why input is not JSON, if its character encoding is the reason.
+pub(crate) fn encoding_fault(input: &[u8]) -> Option<&'static str> {
+    match input {
+        [b'{', 0, ..] => Some("this is UTF-16 without a byte order mark: convert it with iconv -f UTF-16LE -t UTF-8"),
+        [0, b'{', ..] => Some("this is UTF-16 without a byte order mark: convert it with iconv -f UTF-16BE -t UTF-8"),
+        _ if std::str::from_utf8(input).is_err() => {
+            Some("this is not UTF-8: convert it, for example with iconv -f WINDOWS-1252 -t UTF-8")
+        }
+        _ => None,
+    }
+}
+
 /// Starts to read standard input. Each item is a line, or the lines of a value that has several. It ends with its line
 /// break, if there is one.
 pub(crate) fn values() -> Receiver<io::Result<Vec<u8>>> {
     let (sender, receiver) = channel(MAX_VALUES_AHEAD);
     thread::spawn(move || {
-        // PowerShell writes files in UTF-16, and some editors put a mark in front of UTF-8.
-        let input = DecodeReaderBytesBuilder::new().utf8_passthru(true).strip_bom(true).build(io::stdin().lock());
-        let input = BufReader::with_capacity(64 * 1024, input);
+        let input = BufReader::with_capacity(64 * 1024, decoded_stdin());
         let mut lines = Lines { input, read_ahead: VecDeque::new() };
         loop {
             let value = match lines.next_value() {

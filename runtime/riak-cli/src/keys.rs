@@ -2,18 +2,21 @@
 //!
 //! Invariant: a slow reader of the keys does not keep a query running on the nodes. An index is read in pages, and the
 //! keys that a scan finds are first written to a temporary file, so that they take no memory.
+//!
+//! After an [`Outage`], a query goes on with the page that has failed. A scan starts over, because Riak cannot resume it.
 
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, BufWriter, IsTerminal, Seek, Write};
 use std::pin::Pin;
 
-use futures_util::stream::{self, BoxStream, StreamExt};
+use futures_util::stream::{self, BoxStream, StreamExt, TryStreamExt};
 use riak_client::riak_kv::rpb_index_req::IndexQueryType;
 use riak_client::riak_kv::{RpbIndexReq, RpbListKeysReq};
-use riak_client::{Blob, CallError, Riak, ServerErrorKind};
+use riak_client::{Blob, CallError, IndexEntry, IndexPages, Riak, ServerErrorKind};
 
 use crate::failure::Failure;
 use crate::location::BucketArgs;
+use crate::outage::Outage;
 use crate::progress::Progress;
 use crate::text;
 
@@ -35,23 +38,50 @@ pub(crate) struct ScanArg {
 pub(crate) async fn all_keys(riak: &Riak, bucket: &BucketArgs, scan: ScanArg) -> Result<NameStream, Failure> {
     let name = bucket.bucket.clone();
     let request = index_request(bucket, "$bucket", [name.clone(), name]);
-    let mut entries = riak.index_pages(request).entries().peekable();
-    match Pin::new(&mut entries).peek().await {
+    let mut keys = index_keys(riak, request).peekable();
+    match Pin::new(&mut keys).peek().await {
         Some(Err(error)) if scan.replaces_query(error) => {
             scan.confirm()?;
-            scan_to_file(riak, bucket).await
+            scanned_keys(riak, bucket).await
         }
-        _ => Ok(entries.map(|entry| Ok(entry?.key)).boxed()),
+        _ => Ok(keys.err_into().boxed()),
     }
 }
 
 /// Returns the keys that a query of an index finds.
-pub(crate) fn matching_keys(riak: &Riak, query: RpbIndexReq) -> NameStream {
-    riak.index_pages(query).entries().map(|entry| Ok(entry?.key)).boxed()
+pub(crate) fn index_keys(riak: &Riak, request: RpbIndexReq) -> BoxStream<'static, Result<Blob, CallError>> {
+    let query = Query { riak: riak.clone(), pages: riak.index_pages(request.clone()), request };
+    let pages = stream::try_unfold(query, |mut query| async {
+        let page = query.next_page().await?;
+        Ok::<_, CallError>(page.map(|entries| (stream::iter(entries).map(|entry| Ok(entry.key)), query)))
+    });
+    pages.try_flatten().boxed()
+}
+
+/// A query of an index, page by page.
+struct Query {
+    riak: Riak,
+    request: RpbIndexReq,
+    pages: IndexPages<'static>,
+}
+
+impl Query {
+    /// Returns the next page; `None` after the last page.
+    async fn next_page(&mut self) -> Result<Option<Vec<IndexEntry>>, CallError> {
+        let mut outage = Outage::new(&self.riak);
+        loop {
+            match self.pages.next().await.transpose() {
+                Err(error) => outage.wait_after(error).await?,
+                page => return page,
+            }
+            let continuation = self.pages.continuation().cloned();
+            self.pages = self.riak.index_pages(RpbIndexReq { continuation, ..self.request.clone() });
+        }
+    }
 }
 
 /// Returns the request for the keys with a term in this range, which includes its ends.
-pub(crate) fn index_request(bucket: &BucketArgs, index: &str, [first, last]: [Blob; 2]) -> RpbIndexReq {
+pub(crate) fn index_request(bucket: &BucketArgs, index: impl Into<Blob>, [first, last]: [Blob; 2]) -> RpbIndexReq {
     let request = |kind| RpbIndexReq {
         r#type: bucket.bucket_type.name.clone(),
         max_results: Some(PAGE_SIZE),
@@ -90,24 +120,41 @@ impl ScanArg {
     }
 }
 
-/// Lists the keys of a bucket by a scan of the cluster, and writes them to a temporary file, one key per line.
-async fn scan_to_file(riak: &Riak, bucket: &BucketArgs) -> Result<NameStream, Failure> {
-    let mut file = BufWriter::new(tempfile::tempfile().map_err(temp_file_error)?);
+/// Returns the keys of a bucket that a scan of the cluster finds.
+async fn scanned_keys(riak: &Riak, bucket: &BucketArgs) -> Result<NameStream, Failure> {
+    let mut outage = Outage::new(riak);
+    let file = loop {
+        match scan_to_file(riak, bucket).await {
+            Ok(file) => break file,
+            Err(ScanError::Call(error)) => outage.wait_after(error).await?,
+            Err(ScanError::File(error)) => return Err(temp_file_error(error)),
+        }
+    };
+    let key = |line: io::Result<String>| text::parse_argument(&line.map_err(temp_file_error)?).map_err(Failure::Failed);
+    Ok(stream::iter(BufReader::new(file).lines().map(key)).boxed())
+}
+
+enum ScanError {
+    Call(CallError),
+    File(io::Error),
+}
+
+/// Scans the cluster, and returns a temporary file with the keys of a bucket, one key per line.
+async fn scan_to_file(riak: &Riak, bucket: &BucketArgs) -> Result<File, ScanError> {
+    let mut file = BufWriter::new(tempfile::tempfile().map_err(ScanError::File)?);
     let request =
         RpbListKeysReq { r#type: bucket.bucket_type.name.clone(), ..RpbListKeysReq::new(bucket.bucket.clone()) };
     let mut progress = Progress::new("keys found");
-    let mut chunks = riak.kv().list_keys(request).await?;
+    let mut chunks = riak.kv().list_keys(request).await.map_err(ScanError::Call)?;
     while let Some(chunk) = chunks.next().await {
-        for key in chunk?.keys {
-            writeln!(file, "{}", text::to_line(&key)).map_err(temp_file_error)?;
+        for key in chunk.map_err(ScanError::Call)?.keys {
+            writeln!(file, "{}", text::to_line(&key)).map_err(ScanError::File)?;
             progress.count_done();
         }
     }
     progress.end();
-    file.rewind().map_err(temp_file_error)?;
-    let file: File = file.into_inner().map_err(|error| temp_file_error(error.into_error()))?;
-    let key = |line: io::Result<String>| text::parse_argument(&line.map_err(temp_file_error)?).map_err(Failure::Failed);
-    Ok(stream::iter(BufReader::new(file).lines().map(key)).boxed())
+    file.rewind().map_err(ScanError::File)?;
+    file.into_inner().map_err(|error| ScanError::File(error.into_error()))
 }
 
 #[expect(clippy::needless_pass_by_value, reason = "the signature of `map_err`")]

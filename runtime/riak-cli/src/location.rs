@@ -13,6 +13,12 @@ pub(crate) fn location(bucket_type: Option<&Blob>, bucket: &Blob, key: Blob) -> 
     }
 }
 
+/// Returns a location for a message: `default/users/ada`. A name that is not printable is in the form that `ls` prints.
+pub(crate) fn object_name(location: &Location) -> String {
+    let bucket_type = location.bucket_type().map_or(&b"default"[..], |name| name);
+    [bucket_type, location.bucket(), location.key()].map(text::printable).join("/")
+}
+
 #[derive(Clone, clap::Args)]
 pub(crate) struct TypeArg {
     /// The bucket type

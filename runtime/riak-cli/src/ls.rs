@@ -2,15 +2,16 @@
 
 use std::io::{self, BufWriter, Write};
 
-use futures_util::stream::{self, StreamExt};
+use futures_util::stream::{self, StreamExt, TryStreamExt};
 use riak_client::riak_kv::RpbListBucketsReq;
-use riak_client::{Blob, Riak};
+use riak_client::{Blob, CallError, Riak};
 
 use crate::cluster::ClusterArgs;
 use crate::failure::Failure;
-use crate::index::IndexType;
-use crate::keys::{NameStream, ScanArg, all_keys, index_request, matching_keys};
+use crate::index::{IndexType, stored_name};
+use crate::keys::{NameStream, ScanArg, all_keys, index_keys, index_request};
 use crate::location::{BucketArgs, TypeArg};
+use crate::outage::repeat_read;
 use crate::text;
 
 /// List the buckets of a bucket type, or the keys of a bucket, one a line
@@ -21,6 +22,7 @@ Examples:
   riak-cli ls users | sort > keys
   riak-cli ls users --index age_int=18..30          from 18 to 30, both included; 18.. has no end
   riak-cli ls users --index email_bin=ada@example.com
+  riak-cli ls files --index path_bin=src/../lib --exact
 
 An object with several terms in a range is listed once for each. Deleted objects may be listed for a while.")]
 pub(crate) struct LsArgs {
@@ -30,8 +32,11 @@ pub(crate) struct LsArgs {
     #[command(flatten)]
     bucket_type: TypeArg,
     /// List only keys with this term in an index, or with a term in a range
-    #[arg(long, value_name = "NAME=TERM", value_parser = IndexArg::parse, requires = "bucket")]
-    index: Option<IndexArg>,
+    #[arg(long, value_name = "NAME=TERM", requires = "bucket")]
+    index: Option<String>,
+    /// Take TERM for one term, even if it has the two dots of a range
+    #[arg(long, requires = "index")]
+    exact: bool,
     #[command(flatten)]
     scan: ScanArg,
 }
@@ -39,53 +44,71 @@ pub(crate) struct LsArgs {
 /// The value of `--index`: the terms of a secondary index to query.
 #[derive(Clone, Debug, PartialEq)]
 struct IndexArg {
-    index: String,
+    index: Blob,
     /// The first and the last term.
     range: [Blob; 2],
 }
 
 impl IndexArg {
-    fn parse(text: &str) -> Result<Self, String> {
+    fn parse(text: &str, is_exact: bool) -> Result<Self, String> {
         let (index, terms) = text.split_once('=').ok_or_else(|| format!("write {text}=TERM, or {text}=FIRST..LAST"))?;
         let index = index.to_ascii_lowercase();
-        let range = terms.split_once("..");
-        if let Some((first, last)) = terms.rsplit_once('-')
-            && range.is_none()
-            && !first.is_empty()
-            && index.ends_with("_int")
-        {
-            return Err(format!("a range is written {first}..{last}"));
-        }
-        let (first, last) = range.unwrap_or((terms, terms));
-        let index_type = match &*index {
-            "$key" => IndexType::Bin,
-            _ => IndexType::of(&index, first).and(IndexType::of(&index, last))?,
+        let range = match terms.split_once("..").filter(|_| !is_exact) {
+            Some((first, last)) => parse_range(&index, first, last)?,
+            None => [parse_term(&index, terms)?, parse_term(&index, terms)?],
         };
-        // The bounds that replace the open ends of a range. All terms of an index lie between these bounds.
-        let (lowest, highest, is_reversed) = match index_type {
-            IndexType::Int => {
-                let numbers = first.parse::<i128>().ok().zip(last.parse::<i128>().ok());
-                let bound = |sign: &str| Blob::from(format!("{sign}1{:039}", 0));
-                (bound("-"), bound(""), numbers.is_some_and(|(first, last)| first > last))
-            }
-            IndexType::Bin => (Blob::new(), [0xff; 32].into(), !last.is_empty() && first > last),
-        };
-        if is_reversed {
-            return Err(format!("a range begins with its lower end: {last}..{first}"));
-        }
-        let end = |term: &str, bound: Blob| if term.is_empty() && range.is_some() { bound } else { term.into() };
-        Ok(Self { index, range: [end(first, lowest), end(last, highest)] })
+        Ok(Self { index: stored_name(index.as_bytes()), range })
     }
 }
 
+/// Parses a term of an index, which may be in base64.
+fn parse_term(index: &str, text: &str) -> Result<Blob, String> {
+    if let Some((first, last)) = text.rsplit_once('-')
+        && !first.is_empty()
+        && index.ends_with("_int")
+    {
+        return Err(format!("a range is written {first}..{last}"));
+    }
+    let term = text::from_line(text)?;
+    index_type(index, &term).map(|_| term)
+}
+
+/// Parses the ends of a range. An open end becomes a bound that no term of the index is beyond.
+fn parse_range(index: &str, first: &str, last: &str) -> Result<[Blob; 2], String> {
+    let [first_term, last_term] = [parse_term(index, first)?, parse_term(index, last)?];
+    let (lowest, highest, is_reversed, advice) = match index_type(index, &first_term)? {
+        IndexType::Int => {
+            let numbers = first.parse::<i128>().ok().zip(last.parse::<i128>().ok());
+            let bound = |sign: &str| Blob::from(format!("{sign}1{:039}", 0));
+            (bound("-"), bound(""), numbers.is_some_and(|(first, last)| first > last), "")
+        }
+        IndexType::Bin => {
+            let is_reversed = !last.is_empty() && first_term > last_term;
+            (Blob::new(), [0xff; 32].into(), is_reversed, "; for one term with two dots, add --exact")
+        }
+    };
+    if is_reversed {
+        return Err(format!("a range begins with its lower end: {last}..{first}{advice}"));
+    }
+    Ok([if first.is_empty() { lowest } else { first_term }, if last.is_empty() { highest } else { last_term }])
+}
+
+fn index_type(index: &str, term: &[u8]) -> Result<IndexType, String> {
+    if index == "$key" { Ok(IndexType::Bin) } else { IndexType::of(index, term) }
+}
+
 pub(crate) async fn run(cluster: &ClusterArgs, args: LsArgs) -> Result<(), Failure> {
+    let index = args.index.map(|text| IndexArg::parse(&text, args.exact)).transpose();
+    let index = index.map_err(|error| Failure::Usage(format!("--index: {error}")))?;
     let riak = cluster.connect().await?;
     let mut names = match args.bucket {
         None => buckets(&riak, args.bucket_type, args.scan).await?,
         Some(bucket) => {
             let bucket = BucketArgs { bucket, bucket_type: args.bucket_type };
-            match args.index {
-                Some(IndexArg { index, range }) => matching_keys(&riak, index_request(&bucket, &index, range)),
+            match index {
+                Some(IndexArg { index, range }) => {
+                    index_keys(&riak, index_request(&bucket, index, range)).err_into().boxed()
+                }
                 None => all_keys(&riak, &bucket, args.scan).await?,
             }
         }
@@ -102,20 +125,25 @@ async fn buckets(riak: &Riak, bucket_type: TypeArg, scan: ScanArg) -> Result<Nam
     // Without indexes, Riak reads all keys to find the buckets. A query of any bucket shows whether there are indexes.
     let any = BucketArgs { bucket: "any".into(), bucket_type: bucket_type.clone() };
     let probe = index_request(&any, "$key", ["any".into(), "any".into()]);
-    match riak.index_pages(probe).next().await {
+    match index_keys(riak, probe).next().await {
         Some(Err(error)) if scan.replaces_query(&error) => scan.confirm()?,
         Some(Err(error)) => return Err(error.into()),
         _ => {}
     }
     let request = RpbListBucketsReq { r#type: bucket_type.name, ..RpbListBucketsReq::default() };
+    let mut names = repeat_read(riak, || list_buckets(riak, &request)).await?;
+    names.sort_unstable();
+    Ok(stream::iter(names).map(Ok).boxed())
+}
+
+async fn list_buckets(riak: &Riak, request: &RpbListBucketsReq) -> Result<Vec<Blob>, CallError> {
     let mut names = Vec::new();
     let mut chunks = riak.kv().list_buckets_stream(request).await?;
     while let Some(chunk) = chunks.next().await {
         // Riak Search 1.x keeps its index in buckets with this prefix.
         names.extend(chunk?.buckets.into_iter().filter(|name| !name.starts_with(b"_rsid_")));
     }
-    names.sort_unstable();
-    Ok(stream::iter(names).map(Ok).boxed())
+    Ok(names)
 }
 
 #[cfg(test)]
@@ -124,13 +152,13 @@ mod tests {
 
     #[test]
     fn a_range_includes_its_ends_and_may_be_open() {
-        let range = |text: &str| IndexArg::parse(text).unwrap().range;
+        let range = |text: &str| IndexArg::parse(text, false).unwrap().range;
         assert_eq!(range("age_int=18..30"), ["18", "30"]);
         assert_eq!(range("name_bin=a.."), [&b"a"[..], &[0xff; 32]]);
         assert_eq!(range("age_int=..30")[1], "30");
         assert_eq!(range("age_int=18"), ["18", "18"]);
         for wrong in ["age=18", "age_int"] {
-            assert!(IndexArg::parse(wrong).is_err(), "{wrong}");
+            assert!(IndexArg::parse(wrong, false).is_err(), "{wrong}");
         }
     }
 }

@@ -8,6 +8,7 @@ mod call;
 mod cluster;
 mod data_type;
 mod delete;
+mod escape;
 mod export;
 mod failure;
 mod get;
@@ -18,6 +19,7 @@ mod keys;
 mod location;
 mod ls;
 mod object;
+mod outage;
 mod output;
 mod ping;
 mod progress;
@@ -33,7 +35,7 @@ use riak_client::PARAMETERS;
 use riak_dynamic::arguments::completions;
 
 use cluster::ClusterArgs;
-use failure::Failure;
+use failure::{Failure, USAGE_EXIT_CODE, print_message};
 
 /// A command line for Riak: objects, keys, properties, exports and any other request
 #[derive(Parser)]
@@ -54,8 +56,8 @@ Examples:
   riak-cli export users > users.jsonl
   riak-cli export users | riak-cli --url riak://127.0.0.1 import
 
-The password may be in the environment variable RIAK_PASSWORD.
-Buckets and keys that are not UTF-8 are written as {\"base64\":\"…\"}, also in arguments.
+If the URL has a user but no password, the environment variable RIAK_PASSWORD has the password.
+Buckets, keys and terms that are not UTF-8 are written as {\"base64\":\"…\"}, also in arguments.
 
 Exit codes:
   0  all is done
@@ -93,7 +95,15 @@ enum Command {
 }
 
 fn main() -> ExitCode {
-    let arguments = Arguments::parse();
+    let arguments = match Arguments::try_parse() {
+        Ok(arguments) => arguments,
+        // The error quotes an argument, which a script may have taken from stored data.
+        Err(error) if error.use_stderr() => {
+            print_message(error.to_string().trim_end());
+            return ExitCode::from(USAGE_EXIT_CODE);
+        }
+        Err(help) => help.exit(),
+    };
     let result = match tokio::runtime::Runtime::new() {
         Ok(runtime) => {
             // This thread may be blocked by standard input or output. The tasks that make calls run in other threads.

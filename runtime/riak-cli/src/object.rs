@@ -30,9 +30,10 @@ pub(crate) struct ExportedObject {
 }
 
 /// A value with its metadata. Concurrent writes leave an object with several values: siblings.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields, default, expecting = "a value with its metadata: {\"value\":\"…\"}")]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields, expecting = "a value with its metadata: {\"value\":\"…\"}")]
 pub(crate) struct Sibling {
+    /// Has no default, so that a line without it does not erase a stored value.
     pub(crate) value: Text,
     #[serde(skip_serializing_if = "Option::is_none")]
     content_type: Option<Text>,
@@ -41,16 +42,16 @@ pub(crate) struct Sibling {
     #[serde(skip_serializing_if = "Option::is_none")]
     content_encoding: Option<Text>,
     /// Names and terms. An index can have several terms.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     indexes: Vec<(Text, Text)>,
     /// Names and values.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     metadata: Vec<(Text, Text)>,
     /// Buckets, keys and tags.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     links: Vec<(Text, Text, Text)>,
     /// Whether this is the tombstone of a delete that was concurrent with other writes.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) deleted: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) last_modified: Option<Timestamp>,

@@ -8,6 +8,7 @@ use tokio::task::JoinSet;
 use crate::cluster::{ClusterArgs, PING_TIMEOUT};
 use crate::failure::{Failure, print_message, with_subject};
 use crate::output::print;
+use crate::text::printable;
 
 pub(crate) async fn run(cluster: &ClusterArgs) -> Result<(), Failure> {
     let config = cluster.config()?;
@@ -47,5 +48,5 @@ async fn ping(config: ClientConfig) -> Result<String, ConnectError> {
     riak.server().ping().await?;
     let response_time = started.elapsed().as_secs_f64() * 1e3;
     let [name, version] = [info.node, info.server_version].map(Option::unwrap_or_default);
-    Ok(format!("{name}  {version}  {response_time:.1} ms"))
+    Ok(format!("{}  {}  {response_time:.1} ms", printable(&name), printable(&version)))
 }

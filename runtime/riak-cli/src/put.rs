@@ -9,7 +9,8 @@ use riak_client::{Blob, CallError, Location, Newest, NotSent, Riak, ServerErrorK
 use crate::cluster::ClusterArgs;
 use crate::failure::{Failure, print_message};
 use crate::index::{IndexType, stored_name};
-use crate::location::ObjectArgs;
+use crate::location::{ObjectArgs, object_name};
+use crate::text;
 
 /// Store a value; the indexes and the metadata that the object has stay
 #[derive(clap::Args)]
@@ -27,16 +28,27 @@ pub(crate) struct PutArgs {
     value: Option<String>,
     /// Set the terms of a secondary index, whose name ends in _int or _bin; without a term, remove it
     #[arg(long = "index", value_name = "NAME=TERM", value_parser = parse_index)]
-    indexes: Vec<(Blob, String)>,
+    indexes: Vec<(Blob, Option<Blob>)>,
     /// The content type, such as text/csv; by default that of the existing object, or else application/json, text/plain
     /// or application/octet-stream, depending on the value
     #[arg(long, value_name = "TYPE")]
     content_type: Option<String>,
+    /// The encoding that the value already has, such as gzip; by default that of the existing object if the value is
+    /// unchanged; '' removes it
+    #[arg(long, value_name = "ENCODING")]
+    content_encoding: Option<String>,
+    /// The character set of the value, such as utf-16; by default that of the existing object if the value is
+    /// unchanged; '' removes it
+    #[arg(long)]
+    charset: Option<String>,
 }
 
-fn parse_index(text: &str) -> Result<(Blob, String), String> {
-    let (name, term) = text.split_once('=').ok_or_else(|| format!("write {text}=TERM"))?;
-    IndexType::of(name, term).map(|_| (stored_name(name.as_bytes()), term.to_owned()))
+/// Returns the name of an index, and its term; `None` removes the index.
+fn parse_index(text: &str) -> Result<(Blob, Option<Blob>), String> {
+    let (name, argument) = text.split_once('=').ok_or_else(|| format!("write {text}=TERM"))?;
+    let term = text::from_line(argument)?;
+    IndexType::of(name, &term)?;
+    Ok((stored_name(name.as_bytes()), (!argument.is_empty()).then_some(term)))
 }
 
 pub(crate) async fn run(cluster: &ClusterArgs, args: PutArgs) -> Result<(), Failure> {
@@ -48,33 +60,52 @@ pub(crate) async fn run(cluster: &ClusterArgs, args: PutArgs) -> Result<(), Fail
     let riak = cluster.connect().await?;
     let data_type_error = || {
         Failure::Failed(format!(
-            "{location} is a data type, which has operations in place of values: `riak-cli call --help` shows one"
+            "{} is a data type, which has operations in place of values: `riak-cli call --help` shows one",
+            object_name(&location)
         ))
     };
     // The default bucket type can have counters of Riak 1.4 beside its objects.
     if location.bucket_type().is_some_and(|name| **name != *b"default") && is_data_type(&riak, &location).await? {
         return Err(data_type_error());
     }
+    let mut dropped_encoding = None;
     let change = |found: Option<RpbContent>| {
         let mut content = found.unwrap_or_default();
         content.content_type = match &args.content_type {
             Some(content_type) => Some(content_type.clone().into()),
             None => content.content_type.or_else(|| Some(content_type_of(&value).into())),
         };
-        content.value = value.clone();
-        // Both describe the bytes of the old value.
-        (content.charset, content.content_encoding) = (None, None);
+        dropped_encoding = None;
+        if content.value != value {
+            // Both describe the bytes of the old value.
+            (content.charset, dropped_encoding) = (None, content.content_encoding.take());
+            content.value = value.clone();
+        }
+        for (argument, label) in
+            [(&args.content_encoding, &mut content.content_encoding), (&args.charset, &mut content.charset)]
+        {
+            if let Some(name) = argument {
+                *label = (!name.is_empty()).then(|| name.clone().into());
+            }
+        }
         content.indexes.retain(|pair| !args.indexes.iter().any(|(name, _)| *name == pair.key));
-        for (name, term) in args.indexes.iter().filter(|(_, term)| !term.is_empty()) {
-            content.indexes.push(RpbPair { value: Some(term.clone().into()), ..RpbPair::new(name.clone()) });
+        for (name, term) in args.indexes.iter().filter(|(_, term)| term.is_some()) {
+            content.indexes.push(RpbPair { value: term.clone(), ..RpbPair::new(name.clone()) });
         }
         Some(content)
     };
     match riak.objects().update(&location, &Newest, change).await {
-        Ok(_) => Ok(()),
-        Err(CallError::NotSent(NotSent::Refused { .. })) => Err(data_type_error()),
-        Err(error) => Err(error.into()),
+        Ok(_) => {}
+        Err(CallError::NotSent(NotSent::Refused { .. })) => return Err(data_type_error()),
+        Err(error) => return Err(error.into()),
     }
+    if let Some(encoding) = dropped_encoding.filter(|_| args.content_encoding.is_none()) {
+        let encoding = text::printable(&encoding);
+        print_message(&format!(
+            "riak-cli: the old value had the encoding {encoding}, and the new one has none: --content-encoding sets one"
+        ));
+    }
+    Ok(())
 }
 
 /// Reports whether the objects of a bucket type are data types.

@@ -16,13 +16,15 @@ use std::time::Duration;
 
 use riak_client::riak_dt::DtUpdateReq;
 use riak_client::riak_kv::{RpbGetReq, RpbPutReq};
-use riak_client::{Call, CallError, Cluster, ConcurrentWrites, Fetched, Location, Riak, ServerErrorKind, VClock, With};
+use riak_client::{
+    CallError, CallOptions, Cluster, ConcurrentWrites, Fetched, Location, Riak, ServerErrorKind, VClock, With,
+};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until};
 
-use crate::cluster::COPY_CALL_TIMEOUT;
 use crate::data_type::DataTypeValue;
 use crate::object::{self, ExportedObject, Sibling};
+use crate::outage::max_wait;
 
 /// How long a write may still be applied after the client that sent it has ended, or has lost its connection.
 const SETTLE_TIME: Duration = Duration::from_secs(3);
@@ -95,7 +97,9 @@ pub(crate) struct ObjectWriter {
 impl ObjectWriter {
     /// Creates the writer of an import that starts now. `replace` overwrites existing objects. No attempt begins after
     /// `is_interrupted` has become true.
-    pub(crate) fn new(riak: Riak<With<Cluster>>, replace: bool, is_interrupted: watch::Receiver<bool>) -> Self {
+    pub(crate) fn new(riak: &Riak, replace: bool, is_interrupted: watch::Receiver<bool>) -> Self {
+        // A call with a deadline waits for nodes that restart.
+        let riak = riak.with(CallOptions::new().timeout(max_wait(riak)));
         Self { riak, replace, earlier_writes_settled_at: Instant::now() + SETTLE_TIME, is_interrupted }
     }
 
@@ -105,7 +109,7 @@ impl ObjectWriter {
         if Instant::now() < self.earlier_writes_settled_at && !self.is_repeatable(&object, &location).await {
             self.pause_until(self.earlier_writes_settled_at).await?;
         }
-        let retry_until = Instant::now() + self.riak.carrier().timeout().unwrap_or(COPY_CALL_TIMEOUT);
+        let retry_until = Instant::now() + max_wait(&self.riak);
         loop {
             if *self.is_interrupted.borrow() {
                 return Err(StoreError::Interrupted);
@@ -148,6 +152,9 @@ impl ObjectWriter {
 
     async fn try_to_store(&self, location: &Location, object: ExportedObject) -> Result<ImportOutcome, StoreError> {
         match object.data {
+            Some(_) if !object.values.is_empty() => {
+                Err(StoreError::Invalid("the line has both `values` and `data`: remove one of the two".to_owned()))
+            }
             Some(data) => self.store_data_type(location, &data).await,
             None if object.values.is_empty() => {
                 Err(StoreError::Invalid("the line has neither `values` nor `data`".to_owned()))

@@ -39,10 +39,13 @@ pub(crate) fn from_line(text: &str) -> Result<Blob, String> {
 
 /// Returns bytes as the text of a line, without a line break.
 pub(crate) fn to_line(bytes: &[u8]) -> Cow<'_, str> {
+    if bytes.starts_with(b"-") { json::base64_object(bytes).to_string().into() } else { printable(bytes) }
+}
+
+/// Does the same as [`to_line`] for text that cannot be taken for an option, so that it may start with `-`.
+pub(crate) fn printable(bytes: &[u8]) -> Cow<'_, str> {
     let is_plain = |text: &&str| {
-        !text.contains(char::is_control)
-            && !text.starts_with('-')
-            && !BASE64_PREFIXES.iter().any(|prefix| text.starts_with(prefix))
+        !text.contains(char::is_control) && !BASE64_PREFIXES.iter().any(|prefix| text.starts_with(prefix))
     };
     match std::str::from_utf8(bytes).ok().filter(is_plain) {
         Some(text) => text.into(),

@@ -238,7 +238,7 @@ async fn the_command_for_a_missing_bucket_type_has_all_properties() {
     riak_with_input(&copy, &["import"], exported.text().as_bytes())
         .assert_fails(1, "create plain '{\"props\":{\"allow_mult\":false,\"n_val\":3,\"r\":\"one\"}}'");
     for (recorded, expected) in [
-        // Earlier releases have left out `false`.
+        // Without `allow_mult`, the recorded properties mean that it is false.
         (r#"{"n_val":3}"#, r#"{"allow_mult":false,"n_val":3}"#),
         (
             r#"{"allow_mult":true,"last_write_wins":true,"n_val":3}"#,
@@ -427,11 +427,34 @@ async fn errors_describe_invalid_lines() {
         ),
         (br#"{"bucket":"b"}"#, "line 1, column 14: missing field `key`\n"),
         (br#"{"bucket":"b","key":"k"}"#, "default/b/k: the line has neither `values` nor `data`\n"),
+        (br#"{"bucket":"b","key":"k","values":[{"value":"x"}],"data":{"counter":1}}"#, "both `values` and `data`"),
+        (br#"[{"bucket":"b","key":"k","values":[]}]"#, "line 1: this is a JSON array, not an object: jq -c '.[]'"),
+        (b"\n[\n  {\n    \"bucket\": \"b\"\n  }\n]\n", "line 2: this is a JSON array"),
+        (b"{\"bucket\":\"b\",\"key\":\"Zo\xeb\"}", "line 1: this is not UTF-8: convert it"),
+        (b"{\n\"bucket\":\"b\",\n\"key\":\"Zo\xeb\"}\n", "line 1: this is not UTF-8: convert it"),
+        (b"{\0}\0", "line 1: this is UTF-16 without a byte order mark: convert it with iconv -f UTF-16LE"),
     ] {
         riak_with_input(&node, &["import"], line).assert_fails(4, description);
     }
     riak_with_input(&node, &["import"], b"\x1f\x8b\x08\0\0")
         .assert_fails(2, "this is a gzip file: zcat FILE | riak-cli import");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_line_without_a_value_erases_nothing() {
+    let node = node().await;
+    riak(&node, &["put", "u", "a", "kept"]).text();
+    let replace = |values: &str| {
+        let line = format!("\n{{\"bucket\":\"u\",\"key\":\"a\",\"values\":[{values}]}}");
+        riak_with_input(&node, &["import", "--replace"], line.as_bytes())
+    };
+    replace(r#"{"content_type":"text/plain"}"#).assert_fails(4, "line 2, column 63: missing field `value`");
+    for values in ["", "{}", "[]", r#"{"value":null}"#, r#"{"value":"x"},{}"#] {
+        replace(values).assert_fails(4, "failed: 1");
+    }
+    assert_eq!(riak(&node, &["get", "u", "a"]).text(), "kept");
+    replace(r#"{"value":""}"#).text();
+    assert_eq!(riak(&node, &["get", "u", "a"]).text(), "");
 }
 
 #[tokio::test(flavor = "multi_thread")]

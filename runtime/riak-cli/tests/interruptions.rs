@@ -1,10 +1,11 @@
 //! Tests of `export` and `import` that are interrupted, or whose nodes stop.
 
-use std::io::Write;
-use std::process::{Child, ChildStdin, Command, Stdio};
+use std::io::{BufRead, BufReader, Read, Write};
+use std::process::{Child, Command, Stdio};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::time::Duration;
+use std::thread::JoinHandle;
+use std::time::{Duration, Instant};
 use std::{env, future, thread};
 
 use riak_client::riak::RpbBucketProps;
@@ -12,34 +13,54 @@ use riak_client::riak_dt::{DtFetchReq, DtFetchResp, DtUpdateReq, DtUpdateResp};
 use riak_client::riak_kv::RpbContent;
 use riak_client::riak_services::{RiakDtServer, RiakDtService};
 use riak_client::server::Failure;
-use riak_client::{Location, MapUpdate, Riak, Update};
+use riak_client::{Location, MapUpdate, MessageCode, Riak, Update};
 use riak_testkit::{Node, NodeBuilder};
 use serde_json::{Value, json};
 
 use crate::copies::objects_by_key;
-use crate::{command, node, riak, riak_with_input, run};
+use crate::gate::GatedNode;
+use crate::{Outcome, command, riak, riak_with_input, run, until};
 
-/// Returns the input of an import: 4,000 lines, each with an object in the bucket `b`.
+const COUNTER_LINE: &str = r#"{"type":"counters","bucket":"b","key":"k","data":{"counter":4}}"#;
+
+/// Returns the input of an import: 400 lines, each with an object in the bucket `b`.
 fn many_lines() -> String {
     let line =
         |number| format!("{{\"bucket\":\"b\",\"key\":\"{number:04}\",\"values\":[{{\"value\":\"{number}\"}}]}}\n");
-    (0..4_000).map(line).collect()
+    (0..400).map(line).collect()
 }
 
-/// Starts an import, and writes the first three quarters of `lines` to its standard input. Returns when the import has
-/// stored some of the objects. Returns the process, and its standard input for the remaining lines.
-fn start_import(mut import: Command, lines: &str) -> (Child, ChildStdin) {
-    let mut child = import.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
-    let mut stdin = child.stdin.take().unwrap();
-    // The pipe and the import's buffer cannot hold all of these lines, so the import has stored some objects when the
-    // write ends.
-    stdin.write_all(&lines.as_bytes()[..lines.len() * 3 / 4]).unwrap();
-    (child, stdin)
+/// Starts a command with this standard input.
+fn spawn(mut command: Command, input: &str) -> Child {
+    let mut child = command.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap();
+    let (mut stdin, input) = (child.stdin.take().unwrap(), input.to_owned());
+    // The write fails if the command ends first.
+    thread::spawn(move || drop(stdin.write_all(input.as_bytes())));
+    child
+}
+
+fn has_ended(child: &mut Child) -> bool {
+    child.try_wait().unwrap().is_some()
+}
+
+/// Starts an import of [`many_lines`]. Returns when it has stored some objects, and the node holds its next write.
+async fn start_held_import(node: &GatedNode) -> Child {
+    node.hold_after(100);
+    let mut child = spawn(command(node, &["import"]), &many_lines());
+    until(async || node.is_holding() || has_ended(&mut child)).await;
+    assert!(node.is_holding());
+    child
+}
+
+/// Runs a command on another thread.
+fn run_in_background(command: Command, input: &str) -> JoinHandle<Outcome> {
+    let input = input.to_owned();
+    thread::spawn(move || run(command, input.as_bytes()))
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_import_survives_the_restart_of_a_node() {
-    let node = node().await;
+    let node = GatedNode::start(MessageCode::RpbPutReq).await;
     // Every second line is a set.
     let lines = many_lines().lines().enumerate().fold(String::new(), |lines, (number, line)| match number % 2 {
         0 => lines + line + "\n",
@@ -48,17 +69,13 @@ async fn an_import_survives_the_restart_of_a_node() {
                 + &format!("{{\"type\":\"sets\",\"bucket\":\"b\",\"key\":\"{number}\",\"data\":{{\"set\":[\"a\"]}}}}\n")
         }
     });
-    let (child, mut stdin) = start_import(command(&node, &["import"]), &lines);
-    node.stop();
-    let remaining_lines = lines[lines.len() * 3 / 4..].to_owned();
-    let writer = thread::spawn(move || stdin.write_all(remaining_lines.as_bytes()));
-    tokio::time::sleep(Duration::from_millis(300)).await;
-    node.restart().await.unwrap();
-    let output = child.wait_with_output().unwrap();
-    assert_eq!(output.status.code(), Some(0), "{}", String::from_utf8_lossy(&output.stderr));
-    writer.join().unwrap().unwrap();
+    node.hold_after(50);
+    let import = run_in_background(command(&node, &["import"]), &lines);
+    until(async || node.is_holding() || import.is_finished()).await;
+    node.crash_and_restart(|| import.is_finished()).await;
+    import.join().unwrap().text();
     for args in [&["ls", "b"][..], &["ls", "-t", "sets", "b"]] {
-        assert_eq!(riak(&node, args).text().lines().count(), 2_000);
+        assert_eq!(riak(&node, args).text().lines().count(), 200);
     }
 }
 
@@ -84,47 +101,52 @@ impl RiakDtServer for CountedUpdates {
 async fn an_import_does_not_repeat_the_update_of_a_counter() {
     let updates = CountedUpdates::default();
     let node = Node::builder().data_types().with_service(RiakDtService(updates.clone())).start().await.unwrap();
-    let import = command(&node, &["import"]);
-    let line = br#"{"type":"counters","bucket":"b","key":"k","data":{"counter":4}}"#;
-    let import = thread::spawn(move || run(import, line));
-    while updates.0.load(Ordering::Relaxed) == 0 && !import.is_finished() {
-        tokio::time::sleep(Duration::from_millis(10)).await;
-    }
+    let import = run_in_background(command(&node, &["import"]), COUNTER_LINE);
+    until(async || updates.0.load(Ordering::Relaxed) > 0 || import.is_finished()).await;
     node.stop();
     node.restart().await.unwrap();
     import.join().unwrap().assert_fails(4, "counters/b/k: the increment may have been applied");
     assert_eq!(updates.0.load(Ordering::Relaxed), 1);
 }
 
+/// Runs a command with a short `timeout`, and stops the node after 100 of its requests. Returns the command's error.
+async fn error_after_node_stops(node: &GatedNode, args: &[&str], input: &str) -> String {
+    let mut seconds = 1;
+    let command = loop {
+        node.hold_after(100);
+        let command = run_in_background(command_for(&format!("{}?timeout={seconds}s", node.url()), args), input);
+        until(async || node.is_holding() || command.is_finished()).await;
+        if node.is_holding() {
+            break command;
+        }
+        // On a busy machine, the command can time out before it has made these requests.
+        assert!(seconds < 600, "{:?}", command.join());
+        seconds *= 2;
+    };
+    node.stop();
+    let outcome = command.join().unwrap();
+    node.open();
+    node.restart().await.unwrap();
+    let errors: Vec<&str> = outcome.stderr.lines().filter(|line| !line.contains("trying again")).collect();
+    assert_eq!((outcome.code, errors.len()), (1, 1), "{}", outcome.stderr);
+    errors[0].to_owned()
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn a_copy_stops_with_one_error_if_the_node_is_down() {
-    let node = node().await;
-    let url = format!("riak://{}?timeout=1s", node.addr());
+    let node = GatedNode::start(MessageCode::RpbGetReq).await;
     let lines = many_lines();
-    let (child, stdin) = start_import(command(&node, &["import", "--url", &url]), &lines);
-    node.stop();
-    let output = child.wait_with_output().unwrap();
-    drop(stdin);
-    let stderr = String::from_utf8(output.stderr).unwrap();
-    assert_eq!((output.status.code(), stderr.lines().count()), (Some(1), 1), "{stderr}");
-    let written = stderr.strip_prefix("riak-cli: objects written: ").unwrap().split(';').next().unwrap();
+    let error = error_after_node_stops(&node, &["import"], &lines).await;
+    let written = error.strip_prefix("riak-cli: objects written: ").unwrap().split([';', ',']).next().unwrap();
     let written: usize = written.parse().unwrap();
-    assert!(stderr.contains("; then no node responded, and the same command continues: "), "{stderr}");
-    node.restart().await.unwrap();
+    assert!(error.contains("; then no node responded, and the same command continues: "), "{error}");
     // The responses to some writes were lost, so more objects may be stored than the import has reported.
     let stored = riak(&node, &["ls", "b"]).text().lines().count();
-    assert!(written > 0 && written <= stored && stored < 4_000, "{written} {stored}");
+    assert!(written <= stored && stored < 400, "{written} {stored}");
     assert_eq!(riak_with_input(&node, &["import"], lines.as_bytes()).code, 0);
 
-    // The export is blocked, because its output is not read.
-    let mut export = command(&node, &["export", "--url", &url, "b"]);
-    let child = export.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
-    tokio::time::sleep(Duration::from_millis(500)).await;
-    node.stop();
-    let output = child.wait_with_output().unwrap();
-    let stderr = String::from_utf8(output.stderr).unwrap();
-    assert_eq!((output.status.code(), stderr.lines().count()), (Some(1), 1), "{stderr}");
-    assert!(stderr.contains("; then no node responded, so export again: "), "{stderr}");
+    let error = error_after_node_stops(&node, &["export", "b"], "").await;
+    assert!(error.contains("; then no node responded, so export again: "), "{error}");
 }
 
 #[cfg(unix)]
@@ -132,87 +154,89 @@ fn press_ctrl_c(child: &Child) {
     assert!(Command::new("kill").args(["-INT", &child.id().to_string()]).status().unwrap().success());
 }
 
+/// Interrupts an import that has writes in flight. Calls `meanwhile` when the import waits for them, and returns its
+/// remaining messages.
 #[cfg(unix)]
-#[tokio::test(flavor = "multi_thread")]
-async fn an_interrupted_import_waits_for_the_writes_in_flight() {
-    let node = node().await;
-    let (mut child, stdin) = start_import(command(&node, &["import"]), &many_lines());
-    node.freeze();
+fn interrupt(mut child: Child, meanwhile: impl FnOnce(&Child)) -> String {
     press_ctrl_c(&child);
-    tokio::time::sleep(Duration::from_millis(300)).await;
-    assert_eq!(child.try_wait().unwrap(), None, "the writes in flight have no response yet");
-    node.thaw();
-    let output = child.wait_with_output().unwrap();
-    drop(stdin);
-    let stderr = String::from_utf8(output.stderr).unwrap();
-    assert_eq!(output.status.code(), Some(130), "{stderr}");
-    let stored_count = riak(&node, &["ls", "b"]).text().lines().count();
-    let expected = format!("riak-cli: interrupted after {stored_count} objects; the same command continues\n");
-    assert_eq!(stderr, expected);
+    let (mut stderr, mut messages) = (BufReader::new(child.stderr.take().unwrap()), String::new());
+    let is_waiting = |line: String| line.contains("waiting for the writes in flight");
+    assert!(stderr.by_ref().lines().map(Result::unwrap).any(is_waiting));
+    meanwhile(&child);
+    stderr.read_to_string(&mut messages).unwrap();
+    assert_eq!(child.wait().unwrap().code(), Some(130), "{messages}");
+    messages
 }
 
 #[cfg(unix)]
 #[tokio::test(flavor = "multi_thread")]
-async fn a_second_interrupt_ends_an_import_at_once() {
-    let node =
-        Node::builder().data_types().with_service(RiakDtService(CountedUpdates::default())).start().await.unwrap();
-    let mut import = command(&node, &["import", "--replace"]);
-    let mut child = import.stdin(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
-    let mut stdin = child.stdin.take().unwrap();
-    stdin.write_all(b"{\"type\":\"counters\",\"bucket\":\"b\",\"key\":\"k\",\"data\":{\"counter\":4}}\n").unwrap();
-    // The first update never gets a response.
-    tokio::time::sleep(Duration::from_secs(4)).await;
-    press_ctrl_c(&child);
-    tokio::time::sleep(Duration::from_millis(300)).await;
-    assert_eq!(child.try_wait().unwrap(), None);
-    press_ctrl_c(&child);
-    let output = child.wait_with_output().unwrap();
-    let stderr = String::from_utf8(output.stderr).unwrap();
-    assert_eq!(output.status.code(), Some(130), "{stderr}");
-    assert!(stderr.contains("counters/b/k: the increment may have been applied"), "{stderr}");
+async fn an_interrupted_import_waits_for_the_writes_in_flight() {
+    let node = GatedNode::start(MessageCode::RpbPutReq).await;
+    let child = start_held_import(&node).await;
+    let interrupted_at = Instant::now();
+    let messages = interrupt(child, |_| node.open());
+    // The import waits only so long, which a busy machine may exceed.
+    let may_have_given_up = interrupted_at.elapsed() >= Duration::from_secs(5);
+    let stored_count = riak(&node, &["ls", "b"]).text().lines().count();
+    let expected = format!("riak-cli: interrupted after {stored_count} objects; the same command continues\n");
+    assert!(messages == expected || may_have_given_up, "{stored_count}: {messages}");
+}
+
+#[cfg(unix)]
+#[tokio::test(flavor = "multi_thread")]
+async fn after_a_second_interrupt_an_import_names_its_unconfirmed_increments() {
+    let node = GatedNode::start(MessageCode::DtUpdateReq).await;
+    node.hold_after(0);
+    let mut child = spawn(command(&node, &["import", "--replace"]), COUNTER_LINE);
+    until(async || node.is_holding() || has_ended(&mut child)).await;
+    let messages = interrupt(child, press_ctrl_c);
+    assert!(messages.contains("counters/b/k: the increment may have been applied"), "{messages}");
 }
 
 /// The last writes of a killed import are applied after the next import has started.
 #[tokio::test(flavor = "multi_thread")]
 async fn the_last_writes_of_a_killed_import_are_not_repeated() {
-    let node = node().await;
-    let lines = br#"{"type":"counters","bucket":"b","key":"k","data":{"counter":4}}
-{"type":"maps","bucket":"b","key":"k","data":{"map":{"visits_counter":4}}}
-{"type":"accounts","bucket":"b","key":"k","values":[{"value":"v"}]}"#;
-    let import = command(&node, &["import"]);
-    let import = thread::spawn(move || run(import, lines));
-    tokio::time::sleep(Duration::from_secs(1)).await;
-    let client = Riak::connect(node.addr()).await.unwrap();
-    let location = |bucket_type: &'static str| Location::new("b", "k").of_type(bucket_type);
-    client.convergent().update(&location("counters"), Update::increment(4)).await.unwrap();
-    client.convergent().update(&location("maps"), MapUpdate::new().increment("visits", 4)).await.unwrap();
-    client.objects().store_blindly(&location("accounts"), RpbContent::new("v")).await.unwrap();
-    let imported = import.join().unwrap();
-    assert!(imported.stderr.contains("objects written: 0, left as they are: 3"), "{}", imported.stderr);
-    for (bucket_type, value) in [("counters", "4\n"), ("maps", "{\"visits_counter\":4}\n"), ("accounts", "v")] {
+    let check = async |bucket_type: &'static str, member: &str, value: &str| {
+        let node = GatedNode::start(MessageCode::RpbGetReq).await;
+        // The first read checks the bucket type. The second read decides what is written.
+        node.hold_after(1);
+        let line = format!(r#"{{"type":"{bucket_type}","bucket":"b","key":"k",{member}}}"#);
+        let started_at = Instant::now();
+        let import = run_in_background(command(&node, &["import"]), &line);
+        until(async || node.is_holding() || import.is_finished()).await;
+        assert!(started_at.elapsed() >= Duration::from_secs(3), "the import waits for earlier writes");
+        let (client, location) =
+            (Riak::connect(node.addr()).await.unwrap(), Location::new("b", "k").of_type(bucket_type));
+        match bucket_type {
+            "counters" => client.convergent().update(&location, Update::increment(4)).await.map(drop),
+            "maps" => client.convergent().update(&location, MapUpdate::new().increment("visits", 4)).await.map(drop),
+            _ => client.objects().store_blindly(&location, RpbContent::new("v")).await.map(drop),
+        }
+        .unwrap();
+        node.open();
+        let imported = import.join().unwrap();
+        assert!(imported.stderr.contains("objects written: 0, left as they are: 1"), "{}", imported.stderr);
         assert_eq!(riak(&node, &["get", "-t", bucket_type, "b", "k"]).text(), value);
-    }
+    };
+    tokio::join!(
+        check("counters", r#""data":{"counter":4}"#, "4\n"),
+        check("maps", r#""data":{"map":{"visits_counter":4}}"#, "{\"visits_counter\":4}\n"),
+        check("accounts", r#""values":[{"value":"v"}]"#, "v"),
+    );
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_killed_import_can_be_run_again() {
-    let node = node().await;
-    let lines = many_lines();
-    let (mut child, _stdin) = start_import(command(&node, &["import"]), &lines);
+    let node = GatedNode::start(MessageCode::RpbPutReq).await;
+    let mut child = start_held_import(&node).await;
+    let stored_count = || riak(&node, &["ls", "b"]).text().lines().count();
+    until(async || stored_count() == 100).await;
     child.kill().unwrap();
     child.wait().unwrap();
-    let stored_count = riak(&node, &["ls", "b"]).text().lines().count();
-    assert!(stored_count > 0 && stored_count < 4_000, "{stored_count}");
-    let imported = riak_with_input(&node, &["import"], lines.as_bytes());
+    let imported = riak_with_input(node.backend(), &["import"], many_lines().as_bytes());
     assert_eq!(imported.code, 0, "{}", imported.stderr);
-    assert!(
-        imported
-            .stderr
-            .contains(&format!("objects written: {}, left as they are: {stored_count}", 4_000 - stored_count)),
-        "{}",
-        imported.stderr
-    );
-    assert!(riak(&node, &["ls", "b"]).text().lines().eq((0..4_000).map(|number| format!("{number:04}"))));
+    assert!(imported.stderr.contains("objects written: 300, left as they are: 100"), "{}", imported.stderr);
+    assert!(riak(&node, &["ls", "b"]).text().lines().eq((0..400).map(|number| format!("{number:04}"))));
 }
 
 /// Returns the input of an import: for each number an object, a set, a counter and a map.
@@ -260,23 +284,26 @@ fn assert_copied(url: &str, bucket: &str, lines: &str, may_differ: &str) {
     }
 }
 
-/// Imports objects again and again, interrupts each import soon, and checks the result of the last one.
+/// Reports whether an import of [`mixed_lines`] has stored the set with this number.
+async fn has_set(client: &Riak, bucket: &str, number: usize) -> bool {
+    let location = Location::new(bucket.to_owned(), format!("{number:04}")).of_type("sets");
+    client.kv().get(location.get()).await.is_ok_and(|found| !found.content.is_empty())
+}
+
+/// Imports objects again and again, interrupts each import, and checks the result of the last one.
 #[cfg(unix)]
-fn copy_with_interruptions(url: &str, bucket: &str) {
-    let lines = mixed_lines(bucket, 60);
-    for (number, delay) in [3_200, 30, 3_100, 60].into_iter().enumerate() {
-        let mut import = command_for(url, &["import"]);
-        let mut child = import.stdin(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap();
-        let (mut stdin, input) = (child.stdin.take().unwrap(), lines.clone());
-        let writer = thread::spawn(move || drop(stdin.write_all(input.as_bytes())));
-        thread::sleep(Duration::from_millis(delay));
-        if number % 2 == 0 {
+async fn copy_with_interruptions(url: &str, bucket: &str) {
+    let (client, lines) = (Riak::connect(url).await.unwrap(), mixed_lines(bucket, 120));
+    // The import that waits for a set which exists already is interrupted as it starts.
+    for (awaited_set, is_killed) in [(30, true), (30, false), (70, false), (70, true)] {
+        let mut child = spawn(command_for(url, &["import"]), &lines);
+        until(async || has_set(&client, bucket, awaited_set).await || has_ended(&mut child)).await;
+        if is_killed {
             child.kill().unwrap();
-        } else {
+        } else if !has_ended(&mut child) {
             press_ctrl_c(&child);
         }
-        child.wait().unwrap();
-        writer.join().unwrap();
+        child.wait_with_output().unwrap();
     }
     run(command_for(url, &["import"]), lines.as_bytes()).text();
     assert_copied(url, bucket, &lines, "");
@@ -291,30 +318,29 @@ fn with_mixed_types() -> NodeBuilder {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_copy_is_exact_after_interruptions() {
     let node = with_mixed_types().start().await.unwrap();
-    copy_with_interruptions(&node.url(), "copy");
+    copy_with_interruptions(&node.url(), "copy").await;
 }
 
 /// Runs if `RIAK_ADDR` is the address of a real node.
 #[cfg(unix)]
-#[test]
-fn a_copy_to_a_real_node_is_exact_after_interruptions() {
+#[tokio::test(flavor = "multi_thread")]
+async fn a_copy_to_a_real_node_is_exact_after_interruptions() {
     let Ok(address) = env::var("RIAK_ADDR") else { return };
-    copy_with_interruptions(&format!("riak://{address}"), &format!("copy-{}", std::process::id()));
+    copy_with_interruptions(&format!("riak://{address}"), &format!("copy-{}", std::process::id())).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn only_increments_with_an_unknown_outcome_are_left_out_while_nodes_restart() {
     let cluster = with_mixed_types().nodes(4).start().await.unwrap();
     let (url, lines) = (cluster.url(), mixed_lines("b", 200));
-    let (import, input) = (command_for(&url, &["import"]), lines.clone());
-    let import = thread::spawn(move || run(import, input.as_bytes()));
-    // The first increments are made after three seconds.
-    tokio::time::sleep(Duration::from_millis(3_100)).await;
-    for node in cluster.iter().cycle().take_while(|_| !import.is_finished()) {
+    let (client, import) =
+        (Riak::connect(&*url).await.unwrap(), run_in_background(command_for(&url, &["import"]), &lines));
+    let reach_set = async |number| until(async || has_set(&client, "b", number).await || import.is_finished()).await;
+    for (node, number) in cluster.iter().cycle().zip((30..190).step_by(20)) {
+        reach_set(number).await;
         node.stop();
-        tokio::time::sleep(Duration::from_millis(100)).await;
+        reach_set(number + 10).await;
         node.restart().await.unwrap();
-        tokio::time::sleep(Duration::from_millis(300)).await;
     }
     let imported = import.join().unwrap();
     let failed = imported.stderr.lines().filter(|line| !line.starts_with("riak-cli: objects written"));

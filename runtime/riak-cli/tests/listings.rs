@@ -82,6 +82,29 @@ async fn buckets_and_indexes_are_listed() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn each_term_that_can_be_stored_can_be_listed() {
+    let node = node().await;
+    let [binary, empty, like_base64] =
+        ["/wA=", "", "eyJiYXNlNjQiOiJZUT09In0="].map(|text| format!(r#"{{"base64":"{text}"}}"#));
+    let terms = ["src/../lib", "a..b", "..", "a", "a=b", &binary, &empty, &like_base64];
+    for (number, term) in terms.iter().enumerate() {
+        riak(&node, &["put", "b", &number.to_string(), "x", "--index", &format!("größe_bin={term}")]).text();
+    }
+    let ls = |terms: &str, args: &[&str]| {
+        riak(&node, &[&["ls", "b", "--index", &format!("größe_bin={terms}")], args].concat())
+    };
+    for (number, term) in terms.iter().enumerate() {
+        assert_eq!(ls(term, &["--exact"]).text(), format!("{number}\n"), "{term}");
+    }
+    assert_eq!(ls(&binary, &[]).text(), "5\n");
+    assert_eq!(ls(r#"{"base64":"YS4uYg=="}"#, &[]).text(), "1\n");
+    assert_eq!(ls(&format!(r#"{{"base64":"/w=="}}..{binary}"#), &[]).text(), "5\n");
+    assert_eq!(ls("a..b", &[]).text(), "3\n1\n4\n");
+    ls("src/../lib", &[]).assert_fails(2, "for one term with two dots, add --exact");
+    assert!(riak(&node, &["get", "b", "5", "--json"]).text().contains(&binary));
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn printed_properties_are_valid_arguments() {
     let node = node().await;
     let props = riak(&node, &["props", "users"]);

@@ -1,15 +1,20 @@
 //! Tests of `riak-cli`, which run the program as its users do, against the in-memory node.
 
 mod copies;
+mod gate;
 mod interruptions;
 mod listings;
 mod objects;
+mod outages;
 mod requests;
+#[cfg(unix)]
+mod terminal;
 mod usage;
 
 use std::io::Write;
 use std::process::{Command, Stdio};
 use std::thread;
+use std::time::Duration;
 
 use riak_client::MessageCode;
 use riak_client::riak::RpbBucketProps;
@@ -71,6 +76,13 @@ fn riak(node: &Node, args: &[&str]) -> Outcome {
 
 fn riak_with_input(node: &Node, args: &[&str], input: &[u8]) -> Outcome {
     run(command(node, args), input)
+}
+
+/// Waits until a condition holds, for events that only polling can show.
+async fn until(mut condition: impl AsyncFnMut() -> bool) {
+    while !condition().await {
+        tokio::time::sleep(Duration::from_millis(5)).await;
+    }
 }
 
 /// Starts a node with data types, and the bucket type `accounts`, which keeps siblings.

@@ -61,20 +61,27 @@ async fn a_put_keeps_indexes_and_metadata() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_put_does_not_keep_the_encoding_of_the_old_value() {
+async fn the_encoding_stays_as_long_as_the_value_is_unchanged() {
     let node = node().await;
     let client = Riak::connect(node.addr()).await.unwrap();
-    let ada = Location::new("users", "ada");
-    let compressed = RpbContent {
-        content_type: Some("text/csv".into()),
-        charset: Some("utf-16".into()),
-        content_encoding: Some("gzip".into()),
-        ..RpbContent::new(b"\x1f\x8b")
+    // Returns the labels of the stored value, and the messages of the command.
+    let put = async |value: &[u8], args: &[&str]| {
+        let outcome = riak_with_input(&node, &[&["put", "gz", "b"], args].concat(), value);
+        outcome.text();
+        let found = client.kv().get(RpbGetReq::new("gz", "b")).await.unwrap().content.remove(0);
+        let labels = [found.content_type, found.content_encoding, found.charset];
+        (labels.map(|label| label.map_or("-".to_owned(), |label| label.to_string())).join(" "), outcome.stderr)
     };
-    client.objects().store_blindly(&ada, compressed).await.unwrap();
-    riak(&node, &["put", "users", "ada", "a,b"]).text();
-    let found = client.kv().get(RpbGetReq::new("users", "ada")).await.unwrap().content.remove(0);
-    assert_eq!((found.charset, found.content_encoding, found.content_type), (None, None, Some("text/csv".into())));
+    let labelled = ("text/csv gzip utf-16".to_owned(), String::new());
+    let flags = ["--content-type", "text/csv", "--content-encoding", "gzip", "--charset", "utf-16"];
+    assert_eq!(put(b"\x1f\x8b1", &flags).await, labelled);
+    assert_eq!(put(&riak(&node, &["get", "gz", "b"]).stdout, &["--index", "n_int=1"]).await, labelled);
+    assert_eq!(put(b"\x1f\x8b2", &flags[2..]).await, labelled);
+    assert_eq!(put(b"\x1f\x8b2", &["--charset", ""]).await.0, "text/csv gzip -");
+    put(b"\x1f\x8b2", &flags).await;
+    let (labels, messages) = put(b"a,b", &[]).await;
+    assert_eq!(labels, "text/csv - -");
+    assert!(messages.contains("had the encoding gzip, and the new one has none: --content-encoding"), "{messages}");
 }
 
 #[tokio::test(flavor = "multi_thread")]

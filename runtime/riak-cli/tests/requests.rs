@@ -30,6 +30,17 @@ async fn any_request_can_be_sent_as_json() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn fields_can_be_in_utf_16_and_numbers_in_quotes() {
+    let node = node().await;
+    let update = r#"{"type":"counters","bucket":"b","key":"ä","op":{"counter_op":{"increment":"9007199254740993"}}}"#;
+    let utf_16: Vec<u8> = format!("\u{feff}{update}\r\n").encode_utf16().flat_map(u16::to_le_bytes).collect();
+    riak_with_input(&node, &["call", "DtUpdateReq", "-"], &utf_16).text();
+    assert_eq!(riak(&node, &["get", "-t", "counters", "b", "ä"]).text(), "9007199254740993\n");
+    riak_with_input(&node, &["call", "RpbGetReq", "-"], b"{\"bucket\":\"b\",\"key\":\"\xe4\"}")
+        .assert_fails(2, "this is not UTF-8");
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn errors_name_the_mistake_in_a_request() {
     let node = node().await;
     for (args, hint) in [

@@ -100,7 +100,7 @@ async fn errors_about_arguments_say_what_to_write() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_password_can_be_in_the_environment() {
+async fn the_environment_has_the_password_that_the_url_lacks() {
     let node = node().await;
     let certificate = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]).unwrap();
     let security =
@@ -108,14 +108,18 @@ async fn the_password_can_be_in_the_environment() {
     let secured = SecuredNode::start(node.addr(), security).await.unwrap();
     let ca = tempfile::NamedTempFile::new().unwrap();
     fs::write(&ca, certificate.cert.pem()).unwrap();
-    let ping = |password: &str| {
-        let mut ping = command(&node, &["ping"]);
-        ping.env("RIAK_URL", format!("riak://ada@{}?ca={}", secured.addr(), ca.path().display()));
-        ping.env("RIAK_PASSWORD", password);
+    let url = |user: &str| format!("riak://{user}@{}?ca={}", secured.addr(), ca.path().display());
+    let ping = |variable_url: &str, args: &[&str], password: &str| {
+        let mut ping = command(&node, &[&["ping"], args].concat());
+        ping.env("RIAK_URL", variable_url).env("RIAK_PASSWORD", password);
         run(ping, b"")
     };
-    assert_eq!(ping("secret").code, 0);
-    let refused = ping("wrong");
+    ping(&url("ada"), &[], "secret").text();
+    for password in ["old", ""] {
+        ping(&url("ada"), &["--url", &url("ada:secret")], password).text();
+        ping(&url("ada:secret"), &[], password).text();
+    }
+    let refused = ping(&url("ada"), &[], "wrong");
     refused.assert_fails(1, "check the user, the password");
     assert!(!refused.stderr.contains("wrong"), "{}", refused.stderr);
 }

@@ -60,6 +60,8 @@ fn put_property(property: &str, value: &str, out: &mut Vec<u8>) -> Result<(), St
     }
     let text = Json::from(value);
     // Values such as `true` and `3` are JSON. A value that is not JSON, such as the quorum `one`, is a text.
-    let json = if field.ty == Type::Bytes { text } else { serde_json::from_str(value).unwrap_or(text) };
+    // Of bytes, only the form `{"base64":"…"}` is JSON.
+    let is_json = |json: &Json| field.ty != Type::Bytes || json.get("base64").is_some();
+    let json = serde_json::from_str(value).ok().filter(is_json).unwrap_or(text);
     riak.put_field(field, &json, out)
 }

@@ -1,5 +1,6 @@
 //! Encodes messages from JSON in the form that [`json`](crate::json) writes: numbers, texts, names of enum values and
-//! quorums, lists and objects. Bytes are a text, or an object with the member `base64` or `hex`.
+//! quorums, lists and objects. Bytes are a text, or an object with the member `base64` or `hex`. A number may be
+//! in quotes, as protobuf's JSON writes those of 64 bits.
 
 use riak_codegen::model::{Field, Kind, MessageId, Presence, Type};
 use riak_codegen::suggest::did_you_mean;
@@ -76,7 +77,8 @@ impl Protocol {
     fn put_value(&self, field: &Field, number: u32, json: &Json, out: &mut Vec<u8>) -> Result<(), String> {
         let mismatch = |expected: &str| format!("{} is {expected}, not {json}", field.name);
         let whole_number = |min: i128, max: i128| {
-            let value = json.as_i64().map(i128::from).or(json.as_u64().map(i128::from));
+            let quoted = json.as_str().and_then(|text| text.parse().ok());
+            let value = json.as_i64().map(i128::from).or(json.as_u64().map(i128::from)).or(quoted);
             value
                 .filter(|value| (min..=max).contains(value))
                 .ok_or_else(|| mismatch(&format!("a number from {min} to {max}, without a fraction")))
@@ -86,7 +88,7 @@ impl Protocol {
             Some("NaN") => Some(f64::NAN),
             Some("Infinity") => Some(f64::INFINITY),
             Some("-Infinity") => Some(f64::NEG_INFINITY),
-            Some(_) => None,
+            Some(text) => text.parse().ok().filter(|value: &f64| value.is_finite()),
         };
         // The casts lose nothing, because each value has been checked against the range of its type.
         #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "as protobuf encodes numbers")]
@@ -125,7 +127,10 @@ impl Protocol {
                     Some("quorum") => Quorum::QUORUM,
                     Some("all") => Quorum::ALL,
                     Some("default") => Quorum::DEFAULT,
-                    _ => return Err(mismatch("one, quorum, all or a number of replicas")),
+                    number => {
+                        let replicas = number.and_then(|number| number.parse().ok());
+                        Quorum(replicas.ok_or_else(|| mismatch("one, quorum, all or a number of replicas"))?)
+                    }
                 };
                 Raw::Varint(quorum.0.into())
             }
@@ -151,6 +156,24 @@ mod tests {
 
     use crate::json::{Binary, object};
     use crate::protocol::riak;
+
+    #[test]
+    fn numbers_may_be_in_quotes() {
+        let encode = |message, json| riak().encode(riak().message(message).unwrap(), &json);
+        for (message, field, number) in [
+            ("TsCell", "sint64_value", json!(i64::MIN)),
+            ("TsCell", "double_value", json!(1.5)),
+            ("DtValue", "hll_value", json!(u64::MAX)),
+            ("RpbBucketProps", "n_val", json!(3)),
+            ("RpbBucketProps", "r", json!(2)),
+        ] {
+            let quoted = encode(message, json!({ field: number.to_string() })).unwrap();
+            assert_eq!(quoted, encode(message, json!({ field: number })).unwrap(), "{field}");
+        }
+        for wrong in ["", "1.5", "one", "9223372036854775808"] {
+            assert!(encode("TsCell", json!({ "sint64_value": wrong })).is_err(), "{wrong}");
+        }
+    }
 
     #[test]
     fn doubles_round_trip() {

@@ -59,7 +59,7 @@
 //! | feature | adds |
 //! |--|--|
 //! | `client` (default) | [`client`], on tokio |
-//! | `server` | [`server`], on tokio |
+//! | `server` (default) | [`server`], on tokio |
 //! | `tls` | [`tls`], using rustls with `aws-lc-rs`; `tls-ring` and `tls-no-provider` are the same with [another provider][cryptography] |
 //! | `derive` | `#[derive(RiakMessage)]` |
 //! | `schema` | [`schema`]: derived types printed as a `.proto` file |
@@ -69,7 +69,8 @@
 //! | `tracing`, `metrics` | a span, counters and a histogram for each attempt: [see `client`][observation]; `tracing` also events of the server: failed accepts, and errors that no client sees |
 //! | `tower` | [`client::CallService`], calls as a `tower::Service` |
 //!
-//! With no features enabled, the crate depends only on its codec, `riak-wire`, which has no dependencies.
+//! With no features enabled, the crate depends only on its codec, `riak-wire`, which has no dependencies. Both crates
+//! need `std`.
 //!
 // The items of a disabled feature are not in the documentation. Links to them lead to the table, which names the
 // feature.

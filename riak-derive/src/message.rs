@@ -151,6 +151,11 @@ impl Members {
             Target::OneofMember => self.add_oneof(&member, errors),
             _ => self.add_field(&member, errors),
         }
+        if !matches!(target, Target::Skipped | Target::UnknownFields) {
+            // The compiler removes a field whose condition is false, so only the builds that have the field notice.
+            self.numbers.is_previous_conditional =
+                declaration.attrs.iter().any(|attribute| attribute.path().is_ident("cfg"));
+        }
     }
 
     /// Adds the member that holds unknown fields.

@@ -34,6 +34,8 @@ pub(crate) struct FieldNumbers {
     explicit: Vec<u32>,
     /// The number of the previous field.
     previous_number: u32,
+    /// Whether the previous field has a `#[cfg]`, so that other builds may not have that field.
+    pub(crate) is_previous_conditional: bool,
 }
 
 /// The numbers and names of `reserved(…)`.
@@ -144,6 +146,13 @@ impl FieldNumbers {
     /// Claims the next unreserved number after the number of the previous field.
     pub(crate) fn claim_next(&mut self, field: &str, tokens: &dyn ToTokens, errors: &mut Errors) -> u32 {
         let number = self.next_unreserved(self.previous_number.saturating_add(1));
+        if self.is_previous_conditional {
+            let text = format!(
+                "`{field}` follows a field with `#[cfg]`, so `auto_tags` would give it another number in a build without \
+                 that field: write `#[riak(tag = {number})]`"
+            );
+            errors.add(tokens, text);
+        }
         self.claim(number, field, tokens, errors);
         number
     }

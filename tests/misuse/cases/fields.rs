@@ -10,6 +10,18 @@ mod tags {
         second: u32,
     }
 
+    #[derive(Default, RiakMessage)]
+    #[riak(auto_tags)]
+    struct Conditional {
+        #[cfg(all())]
+        first: u32,
+        #[riak(skip)]
+        cache: u32,
+        second: u32,
+        //~^ ERROR: `second` follows a field with `#[cfg]`, so `auto_tags` would give it another number in a build without that field: write `#[riak(tag = 2)]`
+        third: u32,
+    }
+
     const TAG: u32 = 20;
 
     #[derive(Default, RiakMessage)]

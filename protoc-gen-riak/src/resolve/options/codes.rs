@@ -27,24 +27,31 @@ pub(crate) struct CodeRow {
 }
 
 impl CodeTable {
-    /// Parses a table of rows `code,name,file`. The third column may be missing, and further columns are ignored.
-    /// Semicolons and tabs separate values, too. Empty rows, lines that start with `#`, a header line `code,name,…`,
-    /// white space and quotes around values, and line ends of any kind are allowed.
+    /// Parses a table of rows `code,name,file`. The third column may be missing, and further columns are ignored. A
+    /// header with these titles may put the columns in another order. Semicolons and tabs separate values, too. Empty
+    /// rows, lines that start with `#`, white space and quotes around values, and line ends of any kind are allowed.
     ///
     /// `file` is the file name in error messages.
     ///
     /// # Errors
     ///
     /// Returns an error for each line that is not a row, and for each duplicate code or name. If most lines do not
-    /// begin with a number, the file is not a table, and only the first such line is reported.
+    /// have a number as their code, the file is not a table, and only the first such line is reported.
     pub fn parse(file: &str, text: &str) -> Result<Self, Diagnostics> {
         let text = text.strip_prefix('\u{feff}').unwrap_or(text);
         // Some spreadsheets still end lines with only a carriage return.
         let text = text.replace("\r\n", "\n").replace('\r', "\n");
         let has_content = |line: &str| cells(line).any(|(cell, _)| !cell.is_empty()) && !is_comment(line);
         let lines = (1..).zip(text.lines()).filter(|(_, line)| has_content(line));
-        let lines: Vec<(u32, &str)> = lines.skip_while(|(_, line)| is_header(line)).collect();
-        let without_number: Vec<_> = lines.iter().filter(|(_, line)| !starts_with_number(line)).collect();
+        let mut lines = lines.skip_while(|(_, line)| declares_separator(line)).peekable();
+        let mut columns = Columns::USUAL;
+        while let Some(titled) = lines.peek().and_then(|(_, line)| Columns::of_header(line)) {
+            columns = titled;
+            lines.next();
+        }
+        let lines: Vec<(u32, &str)> = lines.collect();
+        let has_code = |line| cells(line).nth(columns.code).is_some_and(|(cell, _)| is_number(cell));
+        let without_number: Vec<_> = lines.iter().filter(|(_, line)| !has_code(line)).collect();
         if without_number.len() * 2 > lines.len() {
             let &(number, line) = without_number[0];
             let message = format!(
@@ -57,7 +64,7 @@ impl CodeTable {
         let (mut rows, mut errors) = (Vec::new(), Vec::new());
         for (number, line) in lines {
             let location = |column| SourceLocation { file: file.to_owned(), line: number, column };
-            match row(line, location) {
+            match row(line, columns, location) {
                 Ok(row) => rows.push(row),
                 Err((column, message)) => errors.push(Diagnostic::new(file, number, column, message)),
             }
@@ -67,16 +74,38 @@ impl CodeTable {
     }
 }
 
-/// Reports whether a line is a header, `code,name,…`. Some spreadsheets also write a line `sep=;` to declare the
-/// separator.
-fn is_header(line: &str) -> bool {
-    let is_title = |cell: &str| cell.eq_ignore_ascii_case("code") || cell.eq_ignore_ascii_case("sep=");
-    cells(line).next().is_some_and(|(cell, _)| is_title(cell))
+/// The positions of the columns in a row, counted from 0.
+#[derive(Clone, Copy)]
+struct Columns {
+    code: usize,
+    name: usize,
+    file: Option<usize>,
 }
 
-fn starts_with_number(line: &str) -> bool {
-    let is_number = |cell: &str| !cell.is_empty() && cell.bytes().all(|byte| byte.is_ascii_digit());
-    cells(line).next().is_some_and(|(cell, _)| is_number(cell))
+impl Columns {
+    /// The order of Riak's table, which has no header.
+    const USUAL: Self = Self { code: 0, name: 1, file: Some(2) };
+
+    /// Returns the order that a header declares, or `None` if the line is not a header. Only the codes need their title:
+    /// in `message,code`, the names are in the first other column.
+    fn of_header(line: &str) -> Option<Self> {
+        let position = |title: &str| cells(line).position(|(cell, _)| cell.eq_ignore_ascii_case(title));
+        // A row may have a message or a file with the name `Code`.
+        let code = position("code").filter(|_| !cells(line).any(|(cell, _)| is_number(cell)))?;
+        let file = position("file");
+        let name = position("name").or_else(|| (0..3).find(|&index| index != code && Some(index) != file))?;
+        let is_usual = (code, name) == (Self::USUAL.code, Self::USUAL.name);
+        Some(Self { code, name, file: file.or(Self::USUAL.file.filter(|_| is_usual)) })
+    }
+}
+
+/// Reports whether a line is like `sep=;`, which some spreadsheets write above the header.
+fn declares_separator(line: &str) -> bool {
+    cells(line).next().is_some_and(|(cell, _)| cell.eq_ignore_ascii_case("sep="))
+}
+
+fn is_number(cell: &str) -> bool {
+    !cell.is_empty() && cell.bytes().all(|byte| byte.is_ascii_digit())
 }
 
 /// Reports whether a line is a comment. A cell with a spreadsheet error also begins with `#`, but is not a comment:
@@ -104,14 +133,14 @@ fn excerpt(line: &str) -> String {
 }
 
 /// Parses a line as a row. An error has a column and a message.
-fn row(line: &str, location: impl Fn(u32) -> SourceLocation) -> Result<CodeRow, (u32, String)> {
-    let mut cells = cells(line);
-    let (code, code_column) = cells.next().unwrap_or(("", 1));
+fn row(line: &str, columns: Columns, location: impl Fn(u32) -> SourceLocation) -> Result<CodeRow, (u32, String)> {
+    let cell = |index| cells(line).nth(index);
+    let (code, code_column) = cell(columns.code).unwrap_or(("", 1));
     let code = code.parse::<u8>().map_err(|_| {
         let message = format!("\"{code}\" is not a message code: a row is code,name,file, with a code from 0 to 255");
         (code_column, message)
     })?;
-    let Some((name, name_column)) = cells.next().filter(|(name, _)| !name.is_empty()) else {
+    let Some((name, name_column)) = cell(columns.name).filter(|(name, _)| !name.is_empty()) else {
         let message = format!("code {code} has no name: a row is code,name,file");
         return Err((code_column, message));
     };
@@ -122,7 +151,7 @@ fn row(line: &str, location: impl Fn(u32) -> SourceLocation) -> Result<CodeRow, 
     if !name.split('.').all(is_name) {
         return Err((name_column, format!("\"{name}\" is not the name of a message")));
     }
-    let file = cells.next().filter(|(file, _)| !file.is_empty());
+    let file = columns.file.and_then(cell).filter(|(file, _)| !file.is_empty());
     let file = file.map(|(file, _)| file.strip_suffix(".proto").unwrap_or(file).to_owned());
     Ok(CodeRow { code, name: name.to_owned(), file, location: location(name_column), may_stream: false })
 }
@@ -211,6 +240,24 @@ mod tests {
             let rows: Vec<_> = table.rows.iter().map(|row| (row.code, row.name.as_str())).collect();
             assert_eq!(rows, [(1, "A"), (2, "B")], "{style}");
         }
+    }
+
+    #[test]
+    fn a_header_decides_the_order_of_the_columns() {
+        for (text, file) in [
+            ("name,code,file\nA,1,a\nCode,2,a\n", Some("a")),
+            ("sep=;\nFile;Note;Name;Code\na;ours;A;1\na;;Code;2\n", Some("a")),
+            ("code,file,name\n1,a,A\n2,a,Code\n", Some("a")),
+            ("code,message,proto\n1,A,a\n2,Code,a\n", Some("a")),
+            ("message,code,note\nA,1,ours\nCode,2\n", None),
+        ] {
+            let table = CodeTable::parse("c.csv", text).unwrap_or_else(|errors| panic!("{text}: {errors}"));
+            let rows: Vec<_> = table.rows.iter().map(|row| (row.code, &*row.name, row.file.as_deref())).collect();
+            assert_eq!(rows, [(1, "A", file), (2, "Code", file)], "{text}");
+        }
+        assert_eq!(CodeTable::parse("c.csv", "2,Code,a\n").unwrap().rows.len(), 1);
+        let errors = CodeTable::parse("c.csv", "name,code\nA,1\nB,256\n").unwrap_err().to_string();
+        assert!(errors.starts_with("c.csv:3:3: \"256\" is not a message code"), "{errors}");
     }
 
     #[test]

@@ -7,13 +7,36 @@ use super::{Context, Int32, KeepUnknown, Reader, Reads, VARINT, Writer, Writes, 
 use crate::error::DecodeError;
 use crate::varint;
 
-/// An enum, generated or derived.
+/// An enum, generated or derived: converts its values from and to numbers, finds them by name, and lists them.
+///
+#[cfg_attr(feature = "derive", doc = "```")]
+#[cfg_attr(not(feature = "derive"), doc = "```ignore")]
+/// # extern crate riak_wire as riak_runtime;
+/// use riak_runtime::RiakMessage;
+/// use riak_runtime::wire::Enumeration;
+///
+/// #[derive(Clone, Copy, Debug, Default, PartialEq, RiakMessage)]
+/// #[riak(enum)]
+/// enum Level {
+///     #[default]
+///     Low = 0,
+///     #[riak(rename = "HIGH")]
+///     High = 5,
+/// }
+///
+/// assert_eq!(Level::DECLARED_VALUES, [Level::Low, Level::High]);
+/// assert_eq!(Level::from_schema_name("HIGH"), Some(Level::High));
+/// assert_eq!(Level::from_number(5).map(Level::number), Some(5));
+/// ```
 #[diagnostic::on_unimplemented(
     message = "`{Self}` is no enum of protobuf",
     note = "derive `RiakMessage` for it, with `#[riak(enum)]`; a message needs no `enum` in its field's \
             `#[riak(…)]`"
 )]
 pub trait Enumeration: Copy + Default + 'static {
+    /// The values that the enum declares, in their order and without aliases. Empty by default, in a hand-written impl.
+    const DECLARED_VALUES: &'static [Self] = &[];
+
     /// The names of the values, for formats other than the binary format. Numbers without a name stay numbers.
     #[cfg(feature = "json")]
     const TABLE: &'static crate::table::EnumTable = &crate::table::EnumTable::open("", &[]);
@@ -23,6 +46,15 @@ pub trait Enumeration: Copy + Default + 'static {
 
     /// Returns the value with this number; `None` if the enum is closed and has no such value.
     fn from_number(number: i32) -> Option<Self>;
+
+    /// Returns the value that has this name or alias in the schema, such as `LEVEL_LOW`. Case matters. In a derived
+    /// enum, the name is that of the variant, unless `rename` changes it. Always `None` by default, in a hand-written
+    /// impl.
+    #[must_use]
+    fn from_schema_name(schema_name: &str) -> Option<Self> {
+        let _ = schema_name;
+        None
+    }
 }
 
 /// `enum`: written like `int32`. Use [`read_closed`] for closed enums: this type reads their unknown numbers as the

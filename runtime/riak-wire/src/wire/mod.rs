@@ -1,5 +1,15 @@
-//! Protobuf's wire format: the functions that generated and derived code calls. Programs seldom need it directly,
-//! except for [`UnknownFields`].
+//! Protobuf's wire format. Programs need only these items:
+//!
+//! | item | use it to |
+//! |--|--|
+//! | [`Enumeration`] | convert an enum from and to its number, find a value by its name, or list all values |
+//! | [`UnknownFields`], [`UnknownFieldsRef`] | look at the fields of a message that its schema does not declare, or keep them in a derived type |
+//! | [`Writes`], [`Reads`] | encode a type of your own as a scalar, with a [`Writer`], a [`Reader`] and a [`Context`]; the derive's attribute `with` is simpler |
+//!
+//! # For generated and derived code
+//!
+//! All other items of this module are what generated and derived code calls. They are public because that code is in
+//! your crate.
 //!
 //! A message is encoded in one forward pass through a [`Writer`], and decoded by merging fields from a [`Reader`] in
 //! place. Each protobuf type has a marker type ([`Uint32`], [`Bytes`], …), whose functions write and read Rust values

@@ -1,15 +1,16 @@
 //! Support for build scripts: tells cargo which files were read, and stops a run of the generator from overwriting the
 //! modules of another run.
 //!
-//! Invariant: cargo runs a build script again if, and only if, a file that was read has changed, or a new file may be
-//! found instead of such a file. After an error, cargo always runs the build script again.
+//! Invariant: cargo runs a build script again if a file that was read has changed, and after an error. Neither a build
+//! nor an edit of Rust code makes it run again.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::env;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::path::{self, Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
+use std::{env, fs};
 
+use crate::printable::printable;
 use crate::{Diagnostic, Error, OutputFile};
 
 /// Reports whether this process is a build script. Cargo sets `TARGET` only for build scripts. It also sets the other
@@ -30,27 +31,55 @@ pub(crate) fn report(files_read: &[PathBuf], warnings: &[Diagnostic]) {
         return;
     }
     for path in files_read {
-        println!("cargo:rerun-if-changed={}", path_to_watch(path).display());
+        watch(path);
     }
     for warning in warnings {
-        println!("cargo:warning={warning}");
+        instruct_cargo("warning", &warning.to_string());
     }
 }
 
-/// In a build script, tells cargo to watch directories in which new files may appear.
+/// In a build script, tells cargo to watch directories in which a new file would hide a file that was read.
 ///
-/// Cargo watches all files in a directory. A directory that contains the package or the output is left out, because it
-/// changes with each build, and the build script would always run again.
+/// Cargo cannot watch a file that does not exist, but only all files below a directory. So directories are left out if
+/// building or programming changes them.
 pub(crate) fn watch_directories(searched_dirs: &BTreeSet<PathBuf>, output: &Path) {
     if !in_build_script() {
         return;
     }
     let variables = ["OUT_DIR", "CARGO_MANIFEST_DIR"].into_iter().filter_map(env::var_os).map(PathBuf::from);
-    let changing_dirs: Vec<PathBuf> = variables.chain([output.to_owned()]).map(|path| path_to_watch(&path)).collect();
-    let watched = searched_dirs.iter().map(|path| path_to_watch(path));
-    for path in watched.filter(|path| !changing_dirs.iter().any(|changing| changing.starts_with(path))) {
-        println!("cargo:rerun-if-changed={}", path.display());
+    let build_dirs: Vec<PathBuf> =
+        variables.chain([output.to_owned()]).filter_map(|dir| dir.canonicalize().ok()).collect();
+    searched_dirs.iter().filter(|dir| !may_change_with_code(dir, &build_dirs)).for_each(|dir| watch(dir));
+}
+
+/// Reports whether a Rust file or one of `build_dirs`, which are canonical, is below a directory. Follows symbolic links,
+/// as cargo does, and skips what cannot be read.
+fn may_change_with_code(dir: &Path, build_dirs: &[PathBuf]) -> bool {
+    let mut visited = BTreeSet::new();
+    let mut queue = vec![dir.to_owned()];
+    while let Some(dir) = queue.pop() {
+        let Some(dir) = dir.canonicalize().ok().filter(|dir| visited.insert(dir.clone())) else { continue };
+        if build_dirs.iter().any(|build_dir| build_dir.starts_with(&dir)) {
+            return true;
+        }
+        for path in fs::read_dir(dir).into_iter().flatten().flatten().map(|entry| entry.path()) {
+            if path.is_dir() {
+                queue.push(path);
+            } else if path.extension().is_some_and(|extension| extension == "rs") {
+                return true;
+            }
+        }
     }
+    false
+}
+
+fn watch(path: &Path) {
+    // A path with a line break becomes a path that does not exist, so cargo always runs the build script again.
+    instruct_cargo("rerun-if-changed", &path_to_watch(path).to_string_lossy());
+}
+
+fn instruct_cargo(instruction: &str, value: &str) {
+    println!("cargo:{instruction}={}", printable(value));
 }
 
 /// Returns the path for cargo to watch. Symbolic links are not resolved, so that cargo also runs the script again if a

@@ -7,9 +7,12 @@ use std::collections::HashMap;
 use std::error::Error;
 use std::fmt;
 
+use crate::printable::printable;
+
 /// An error or warning at a position in a source file.
 ///
-/// Displays as `file:line:column: message`. Unknown parts of the position are left out.
+/// Displays as `file:line:column: message`. Unknown parts of the position are left out. Control characters are
+/// escaped, so that the text is a single line.
 ///
 /// ```
 /// let error = protoc_gen_riak::Diagnostic::new("shop.proto", 3, 7, "there is no type `Itm`");
@@ -39,7 +42,7 @@ impl Diagnostic {
 impl fmt::Display for Diagnostic {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if !self.file.is_empty() {
-            write!(f, "{}:", self.file)?;
+            write!(f, "{}:", printable(&self.file))?;
             if self.line != 0 {
                 write!(f, "{}:", self.line)?;
                 if self.column != 0 {
@@ -48,7 +51,7 @@ impl fmt::Display for Diagnostic {
             }
             f.write_str(" ")?;
         }
-        f.write_str(&self.message)
+        f.write_str(&printable(&self.message))
     }
 }
 

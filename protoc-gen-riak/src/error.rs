@@ -5,6 +5,7 @@
 use std::path::PathBuf;
 use std::{fmt, io};
 
+use crate::printable::printable;
 use crate::{Diagnostics, snippet};
 
 /// The error of a run of the generator.
@@ -74,41 +75,38 @@ impl Error {
 
 impl fmt::Display for Error {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Schema(errors) => errors.fmt(f),
-            Self::Parameter { name, message } => write!(f, "{name}: {message}"),
-            Self::Read { path, error } => write!(f, "{}: cannot be read: {error}", path.display()),
-            Self::Write { path, error } => write!(f, "{}: cannot be written: {error}", path.display()),
-            Self::Overwritten { path, lost } => write!(
-                f,
+        let text = match self {
+            Self::Schema(errors) => return errors.fmt(f),
+            Self::Parameter { name, message } => format!("{name}: {message}"),
+            Self::Read { path, error } => format!("{}: cannot be read: {error}", path.display()),
+            Self::Write { path, error } => format!("{}: cannot be written: {error}", path.display()),
+            Self::Overwritten { path, lost } => format!(
                 "{}: an earlier call in this build script wrote it, and it would no longer declare {}: name all \
                  files in one call, or give each call a directory of its own with `out_dir`",
                 path.display(),
                 lost.join(", ")
             ),
-            Self::NotGenerated { paths } => write!(
-                f,
+            Self::NotGenerated { paths } => format!(
                 "nothing was written, because this would overwrite files without the mark @generated: {}. Write to a \
                  directory for generated code only, or delete these files",
                 paths.iter().map(|path| path.display().to_string()).collect::<Vec<_>>().join(", ")
             ),
             Self::NoOutDir => {
-                f.write_str("no output directory: call `out_dir`, or run in a build script, where OUT_DIR is set")
+                "no output directory: call `out_dir`, or run in a build script, where OUT_DIR is set".to_owned()
             }
-            Self::NoFiles => f.write_str(
-                "no .proto files were named: name at least one; if you use a pattern, check that it matches a file",
+            Self::NoFiles => {
+                "no .proto files were named: name at least one; if you use a pattern, check that it matches a file"
+                    .to_owned()
+            }
+            Self::Request { message } => format!(
+                "standard input is not a CodeGeneratorRequest ({message}): let protoc start this program, and save \
+                 schemas as UTF-8"
             ),
-            Self::Request { message } => {
-                write!(
-                    f,
-                    "standard input is not a CodeGeneratorRequest ({message}): let protoc start this program, and \
-                     save schemas as UTF-8"
-                )
-            }
             Self::Emit { file, message } => {
-                write!(f, "{file}: the generated text is not valid Rust ({message}): please report this")
+                format!("{file}: the generated text is not valid Rust ({message}): please report this")
             }
-        }
+        };
+        f.write_str(&printable(&text))
     }
 }
 

@@ -81,6 +81,7 @@ fn ineffective_setting_warnings(settings: &Settings, emit: &emit::Options) -> im
         ("server_feature", emit.server_feature.is_some(), "server", emit.server),
         ("json_feature", emit.json_feature.is_some(), "json", emit.json.is_some()),
         ("message_attribute", message_attributes, "owned", emit.owned),
+        ("setters", emit.setters, "owned", emit.owned),
         ("bytes", has_bytes, "owned", emit.owned),
     ];
     let without_effect = pairs.into_iter().filter(|(_, is_set, _, emits)| *is_set && !emits);
@@ -174,13 +175,15 @@ pub(crate) mod tests {
         let config = Config::new().client_feature("c").server_feature("s").bytes(".", BytesType::Vec);
         let config = config.message_attribute(".", "#[a]").unwrap();
         assert_eq!(warnings(schema, &config), [""; 0]);
-        let without_owned = warnings(schema, &config.owned(false).client(false).server(false).code_tables(false));
+        let without_owned =
+            warnings(schema, &config.setters(true).owned(false).client(false).server(false).code_tables(false));
         assert_eq!(
             without_owned.iter().map(|warning| warning.split(", ").next().unwrap()).collect::<Vec<_>>(),
             [
                 "client_feature has no effect with client=false",
                 "server_feature has no effect with server=false",
                 "message_attribute has no effect with owned=false",
+                "setters has no effect with owned=false",
                 "bytes has no effect with owned=false",
             ]
         );

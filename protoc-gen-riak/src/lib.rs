@@ -32,7 +32,8 @@
 //!
 //! # Three ways to run it
 //!
-//! All three give the same output, except for types of which `protoc` has its own version, such as `Timestamp`:
+//! All three give the same output for the same files. `protoc` brings its own copies of `google/protobuf/*.proto`, whose
+//! comments and declarations may differ from the built-in ones.
 //!
 //! | run as | entry |
 //! |--|--|
@@ -68,6 +69,7 @@ mod new_fields;
 mod output;
 mod path;
 pub mod plugin;
+mod printable;
 mod replace;
 // `resolve` and `source` are hidden, but stay available for existing programs. Their interface contains types of the
 // crate `protobuf`, so a major release of `protobuf` would force a major release of this crate. New programs use
@@ -79,6 +81,7 @@ mod settings;
 mod snippet;
 #[doc(hidden)]
 pub mod source;
+mod suggestions;
 
 pub use config::{Config, Report};
 pub use diagnostic::{Diagnostic, Diagnostics};

@@ -4,36 +4,35 @@
 //! left out.
 
 use std::collections::HashMap;
-use std::fmt::Write as _;
 use std::fs;
 use std::ops::Range;
 
 use annotate_snippets::{AnnotationKind, Group, Level, Renderer, Snippet};
 
 use crate::encoding::decode_file;
+use crate::printable::printable;
 use crate::{Diagnostic, Diagnostics};
 
 /// Returns the errors, each followed by its line of the schema, with a mark below the position.
 pub(crate) fn with_snippets(errors: &Diagnostics) -> String {
-    let mut texts: HashMap<&str, Option<String>> = HashMap::new();
-    let mut shown = String::new();
+    let mut files: HashMap<&str, Vec<String>> = HashMap::new();
+    let mut shown = Vec::new();
     for error in errors {
-        let text =
-            texts.entry(&error.file).or_insert_with(|| fs::read(&error.file).ok().map(|bytes| decode_file(&bytes).0));
-        if !shown.is_empty() {
-            shown.push('\n');
-        }
-        let _ = write!(shown, "{error}");
-        if let Some(snippet) = text.as_deref().and_then(|text| snippet(error, text)) {
-            let _ = write!(shown, "\n{snippet}");
-        }
+        let lines = files.entry(&error.file).or_insert_with(|| read_lines(&error.file));
+        shown.push(error.to_string());
+        shown.extend(snippet(error, lines).iter().flat_map(|snippet| snippet.lines()).map(printable));
     }
-    shown
+    shown.join("\n")
 }
 
-fn snippet(error: &Diagnostic, text: &str) -> Option<String> {
+/// Returns the lines of a file, or no lines if it cannot be read.
+fn read_lines(path: &str) -> Vec<String> {
+    decode_file(&fs::read(path).unwrap_or_default()).0.lines().map(str::to_owned).collect()
+}
+
+fn snippet(error: &Diagnostic, lines: &[String]) -> Option<String> {
     let number = usize::try_from(error.line).ok()?;
-    let line = text.lines().nth(number.checked_sub(1)?)?.trim_end();
+    let line = lines.get(number.checked_sub(1)?)?.trim_end();
     let mark = AnnotationKind::Primary.span(word_range_at(line, error.column)?);
     let source = Snippet::source(line).line_start(number).fold(false).annotation(mark);
     Some(Renderer::plain().render(&[Group::with_level(Level::ERROR).element(source)]))

@@ -34,7 +34,7 @@ fn assert_compiles(setup: &Setup<'_>, settings: Settings<'_>) {
 /// The latest edition is tested by `documentation_is_without_warnings`.
 #[test]
 fn compiles_as_private_modules_in_earlier_editions() {
-    let texts = by_command(&foreign_schemas(), &[]);
+    let texts = by_command(&foreign_schemas(), &[("setters", "true")]);
     for edition in ["2018", "2021"] {
         let scratch = Scratch::new(&Setup { name: &format!("program-{edition}"), edition, ..Setup::PLAIN });
         scratch.write_generated("src/foreign", &texts);
@@ -61,7 +61,7 @@ fn compiles_with_every_lint_and_futures_are_send() {
     scratch.write("src/calls.rs", &every_call(&texts["riak_services.rs"]));
     // This creates a module inside a module of the same name.
     scratch.write_generated("src/google", &by_command(&foreign_schemas().only(&["google/protobuf/any.proto"]), &[]));
-    scratch.write_generated("src/foreign", &by_command(&foreign_schemas(), &[("json", "true")]));
+    scratch.write_generated("src/foreign", &by_command(&foreign_schemas(), &[("json", "true"), ("setters", "true")]));
     let plain = [("unknown_fields", "false"), ("bytes", "vec"), ("borrowed", "false")];
     scratch.write_generated("src/plain", &by_command(&schemas_with_usual_names(), &plain));
     scratch.write("src/derived.rs", include_str!("fixtures/derived.rs"));
@@ -116,7 +116,7 @@ fn every_lint() -> String {
 #[test]
 fn compiles_in_a_crate_that_forbids_lints() {
     let scratch = Scratch::new(&Setup { name: "forbidden", ..Setup::PLAIN });
-    let settings = [("lints", "true")];
+    let settings = [("lints", "true"), ("setters", "true")];
     scratch.write_generated("src/riak", &by_command(&riak_schemas(), &settings));
     scratch.write_generated("src/foreign", &by_command(&schemas_with_usual_names(), &settings));
     let library = "#![deny(warnings, single_use_lifetimes)]\n\
@@ -171,7 +171,10 @@ fn compiles_with_every_setting() {
     let client = Setup { name: "settings-client", runtime_features: &["client"], ..Setup::PLAIN };
     assert_compiles(&client, &[("server", "false"), ("borrowed", "false")]);
     let server = Setup { name: "settings-server", runtime_features: &["server"], ..Setup::PLAIN };
-    assert_compiles(&server, &[("client", "false"), ("unknown_fields", "false"), ("bytes", "vec"), ("boxed", ".")]);
+    assert_compiles(
+        &server,
+        &[("client", "false"), ("unknown_fields", "false"), ("bytes", "vec"), ("boxed", "."), ("setters", "true")],
+    );
     let all_off = [("borrowed", "false"), ("unknown_fields", "false"), ("code_tables", "false"), ("bytes", "vec")];
     assert_compiles(&Setup { name: "settings-least", ..Setup::PLAIN }, &all_off);
     let borrowed = [("owned", "false"), ("client", "false"), ("server", "false"), ("code_tables", "false")];
@@ -342,9 +345,45 @@ fn every_call(services: &str) -> String {
 fn documentation_is_without_warnings() {
     let scratch = Scratch::new(&Setup { name: "docs", ..Setup::PLAIN });
     let library = "#![deny(rustdoc::all)]\n#![allow(rustdoc::missing_crate_level_docs)]\n".to_owned();
-    scratch.write_generated("src/foreign", &by_command(&foreign_schemas(), &[]));
-    scratch.write("src/lib.rs", &(library + "pub mod foreign;\n"));
+    scratch.write_generated("src/foreign", &by_command(&foreign_schemas(), &[("setters", "true")]));
+    scratch.write_generated("src/markup", &by_command(&Schemas::in_dir(root().join("tests/fixtures/markup")), &[]));
+    scratch.write("src/lib.rs", &(library + "pub mod foreign;\npub mod markup;\n"));
+    // Raw HTML causes a warning only if it is malformed, but the code blocks of `markup` panic if they run.
     scratch.cargo("doc", &["--no-deps"]).unwrap_or_else(|error| panic!("{error}"));
+    scratch.cargo("test", &["--doc"]).unwrap_or_else(|error| panic!("{error}"));
+}
+
+#[test]
+fn a_service_compiles_with_default_settings_and_default_features() {
+    let scratch = Scratch::new(&Setup { name: "defaults", runtime_features: &["default"], ..Setup::PLAIN });
+    scratch.write_generated("src/foreign", &by_command(&foreign_schemas().only(&["acme/calls.proto"]), &[]));
+    scratch.write("src/lib.rs", &format!("{DENY_WARNINGS}pub mod foreign;\n"));
+    scratch.check(&[]).unwrap_or_else(|error| panic!("{error}"));
+}
+
+/// Tests the lines of "Types of other crates" in `docs/generating.md`.
+#[test]
+fn compiles_with_a_shared_timestamp_and_a_derived_type() {
+    let scratch = Scratch::new(&Setup { name: "shared", runtime_features: &["derive"], ..Setup::PLAIN });
+    let timestamp = "syntax = \"proto3\"; import \"google/protobuf/timestamp.proto\";";
+    scratch.write("types/types.proto", &format!("{timestamp} message Event {{ google.protobuf.Timestamp at = 1; }}"));
+    scratch.write_generated("src/types", &by_command(&Schemas::in_dir(scratch.path("types")), &[]));
+    let schema = "import \"google/protobuf/duration.proto\"; package shop; message Uuid { bytes bytes = 1; }
+        message Order { google.protobuf.Timestamp at = 1; google.protobuf.Duration wait = 2; Uuid id = 3;
+        repeated Uuid parts = 4; map<string, Uuid> owners = 5; oneof payer { Uuid customer = 6; string guest = 7; } }";
+    scratch.write("shop/shop.proto", &format!("{timestamp} {schema}"));
+    let settings =
+        [("extern_path", "google/protobuf/timestamp.proto=crate::types"), ("extern_path", ".shop.Uuid=crate::Uuid")];
+    scratch.write_generated("src/shop", &by_command(&Schemas::in_dir(scratch.path("shop")), &settings));
+    let library = "pub mod shop; pub mod types;
+        #[derive(Clone, Debug, Default, PartialEq, riak_runtime::RiakMessage)]
+        pub struct Uuid(#[riak(tag = 1, implicit)] Vec<u8>);
+        pub type UuidRef<'a> = Uuid;
+        pub fn order(event: types::types::Event, id: Uuid) -> shop::shop::Order {
+            shop::shop::Order { at: event.at, id: Some(id), ..Default::default() }
+        }";
+    scratch.write("src/lib.rs", &format!("{DENY_WARNINGS}{library}"));
+    scratch.check(&[]).unwrap_or_else(|error| panic!("{error}"));
 }
 
 #[test]

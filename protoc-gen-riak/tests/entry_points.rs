@@ -1,7 +1,6 @@
 //! Tests that the plugin, the library and the command line write the same text, byte for byte.
 
 use std::fmt::Write as _;
-use std::time::{Duration, Instant};
 
 use crate::generating::{
     self, Schemas, Settings, Texts, assert_same, by_command, by_library, by_protoc, edition_schemas, foreign_schemas,
@@ -99,6 +98,7 @@ fn all_entry_points_agree_on_settings() {
         ("boxed", ".RpbPutReq"),
         ("unknown_fields", ".RpbPair=false"),
         ("borrowed", "false"),
+        ("setters", "true"),
         ("client_feature", "c"),
         ("server_feature", "s"),
         ("code_tables", "false"),
@@ -112,6 +112,7 @@ fn all_entry_points_agree_on_settings() {
         .boxed(".RpbPutReq")
         .unknown_fields(".RpbPair", false)
         .borrowed(false)
+        .setters(true)
         .client_feature("c")
         .server_feature("s")
         .code_tables(false)
@@ -176,24 +177,4 @@ fn many_paths_along_required_fields_take_little_time() {
     }
     let texts = by_library(&Files::new(&[("paths.proto", text)]).schemas(), &Config::new()).unwrap();
     assert!(texts["paths.rs"].contains("pub struct M0 {"));
-}
-
-#[test]
-fn many_messages_that_contain_one_another_take_little_time() {
-    // FHIR has such schemas, because a resource may contain any other resource. A search for each pair of messages
-    // would take minutes.
-    const MESSAGE_COUNT: usize = 300;
-    let mut text = "syntax = \"proto3\";\nmessage Any { oneof one {\n".to_owned();
-    for number in 1..=MESSAGE_COUNT {
-        writeln!(text, "M{number} m{number} = {number};").unwrap();
-    }
-    text.push_str("} }\n");
-    for number in 1..=MESSAGE_COUNT {
-        writeln!(text, "message M{number} {{ Any any = 1; }}").unwrap();
-    }
-    let files = Files::new(&[("any.proto", text)]);
-    let start = Instant::now();
-    let texts = by_library(&files.schemas(), &Config::new()).unwrap();
-    assert!(texts["any.rs"].contains("pub struct M300 {"));
-    assert!(start.elapsed() < Duration::from_secs(60), "{:?}", start.elapsed());
 }

@@ -8,6 +8,7 @@ fn riak_client_is_fresh() {
     let config = Config::new()
         .client_feature("client")
         .server_feature("server")
+        .setters(true)
         .json(true)
         .json_feature("json")
         .type_attribute(".", r#"#[cfg_attr(feature = "serde-messages", derive(serde::Deserialize, serde::Serialize))]"#)

@@ -27,22 +27,6 @@ pub(crate) fn protoc_descriptors(include: &[&Path], args: &[&str], files: &[impl
     FileDescriptorSet::parse_from_bytes(&std::fs::read(set).unwrap()).unwrap()
 }
 
-/// A pseudo-random number generator with a fixed seed.
-pub(crate) struct Random(pub(crate) u64);
-
-impl Random {
-    pub(crate) fn below(&mut self, end: usize) -> usize {
-        self.0 ^= self.0 << 13;
-        self.0 ^= self.0 >> 7;
-        self.0 ^= self.0 << 17;
-        usize::try_from(self.0 % end as u64).unwrap()
-    }
-
-    pub(crate) fn pick<'a>(&mut self, from: &[&'a str]) -> &'a str {
-        from[self.below(from.len())]
-    }
-}
-
 /// An output file that discards its content.
 pub(crate) const NULL_DEVICE: &str = if cfg!(windows) { "NUL" } else { "/dev/null" };
 

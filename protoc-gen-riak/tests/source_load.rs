@@ -2,7 +2,8 @@
 
 use std::path::Path;
 
-use crate::source::{Files, Random, fixtures};
+use crate::source::{Files, fixtures};
+use fastrand::Rng;
 use protoc_gen_riak::source::{Sources, load};
 
 const SCHEMA_A: &str = "syntax = \"proto3\";\nimport \"sub/b.proto\";\nmessage A { B b = 1; }";
@@ -178,28 +179,28 @@ fn no_files_give_an_empty_set() {
 /// Damaged files may cause errors, but no panic.
 #[test]
 fn damaged_files_never_panic() {
-    let mut random = Random(0xdead_beef_5eed);
+    let mut random = Rng::with_seed(0xdead_beef_5eed);
     for name in ["comments.proto", "proto2.proto", "proto3.proto", "bom.proto"] {
         let whole = std::fs::read(fixtures("good").join(name)).unwrap();
         for round in 0..60 {
             let mut bytes = whole.clone();
             if round % 2 == 0 {
-                bytes.truncate(random.below(whole.len()));
+                bytes.truncate(random.usize(..whole.len()));
             }
-            for _ in 0..random.below(4) {
+            for _ in 0..random.usize(..4) {
                 if bytes.is_empty() {
                     break;
                 }
-                let at = random.below(bytes.len());
-                match random.below(4) {
-                    0 => bytes[at] = b"{}[]();=.\"'/*<>-\n"[random.below(17)],
-                    1 => bytes[at] = u8::try_from(random.below(256)).unwrap(),
+                let at = random.usize(..bytes.len());
+                match random.usize(..4) {
+                    0 => bytes[at] = b"{}[]();=.\"'/*<>-\n"[random.usize(..17)],
+                    1 => bytes[at] = random.u8(..),
                     2 => {
                         bytes.remove(at);
                     }
                     _ => {
-                        let from = random.below(bytes.len());
-                        let to = (from + random.below(40)).min(bytes.len());
+                        let from = random.usize(..bytes.len());
+                        let to = (from + random.usize(..40)).min(bytes.len());
                         let piece = bytes[from..to].to_vec();
                         bytes.splice(at..at, piece);
                     }

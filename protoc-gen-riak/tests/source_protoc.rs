@@ -2,11 +2,12 @@
 
 use std::path::{Path, PathBuf};
 
+use fastrand::Rng;
 use protobuf::descriptor::{FileDescriptorProto, FileDescriptorSet};
 use protoc_gen_riak::source::{Sources, load};
 
 use crate::generating::{Schemas, riak_schemas};
-use crate::source::{Files, NULL_DEVICE, Random, fixtures, protoc, protoc_descriptors};
+use crate::source::{Files, NULL_DEVICE, fixtures, protoc, protoc_descriptors};
 
 fn load_without_protoc(include: &Path, files: &[PathBuf]) -> FileDescriptorSet {
     let loaded = load(&Sources { include: vec![include.to_owned()], files: files.to_vec(), ..Sources::default() });
@@ -207,16 +208,16 @@ const DECLARATION_SEPARATORS: &[&str] = &[
 ];
 
 /// Returns a file with random comments and white space in all places where they are allowed.
-fn with_random_comments(random: &mut Random) -> String {
+fn with_random_comments(random: &mut Rng) -> String {
     let mut text = String::new();
     for token in TOKENS.split_whitespace() {
         let ends = text.ends_with([';', '{', '}']) || text.is_empty();
-        if ends || random.below(12) == 0 {
-            for _ in 0..random.below(6) {
-                text.push_str(random.pick(DECLARATION_SEPARATORS));
+        if ends || random.usize(..12) == 0 {
+            for _ in 0..random.usize(..6) {
+                text.push_str(random.choice(DECLARATION_SEPARATORS).unwrap());
             }
         } else {
-            text.push_str(random.pick(TOKEN_SEPARATORS));
+            text.push_str(random.choice(TOKEN_SEPARATORS).unwrap());
         }
         let is_word = |c: char| c.is_ascii_alphanumeric() || c == '"' || c == '_';
         if token.starts_with(is_word) && text.ends_with(is_word) {
@@ -224,8 +225,8 @@ fn with_random_comments(random: &mut Random) -> String {
         }
         text.push_str(token);
     }
-    for _ in 0..random.below(6) {
-        text.push_str(random.pick(DECLARATION_SEPARATORS));
+    for _ in 0..random.usize(..6) {
+        text.push_str(random.choice(DECLARATION_SEPARATORS).unwrap());
     }
     text
 }
@@ -244,7 +245,7 @@ fn standard_schemas_have_the_descriptors_of_protoc() {
 
 #[test]
 fn comments_belong_to_the_same_declarations_as_in_protoc() {
-    let mut random = Random(0x5eed_cafe_f00d);
+    let mut random = Rng::with_seed(0x5eed_cafe_f00d);
     let rounds: usize = std::env::var("FUZZ").map_or(1, |n| n.parse().unwrap());
     for _ in 0..rounds {
         let texts = (0..60).map(|number| {
@@ -260,18 +261,18 @@ fn comments_belong_to_the_same_declarations_as_in_protoc() {
 /// Files with a superfluous, missing or misplaced token are accepted if and only if `protoc` accepts them.
 #[test]
 fn damaged_files_are_rejected_where_protoc_rejects_them() {
-    let mut random = Random(0xda4a_6ed0);
+    let mut random = Rng::with_seed(0xda4a_6ed0);
     let whole: Vec<&str> = TOKENS.split_whitespace().collect();
     let mut accepted = 0;
     for _ in 0..150 {
         let mut tokens = whole.clone();
-        let at = random.below(tokens.len());
-        let other = random.pick(&whole);
-        match random.below(4) {
+        let at = random.usize(..tokens.len());
+        let other = *random.choice(&whole).unwrap();
+        match random.usize(..4) {
             0 => drop(tokens.remove(at)),
             1 => tokens.insert(at, other),
             2 => tokens[at] = other,
-            _ => tokens.swap(at, random.below(whole.len())),
+            _ => tokens.swap(at, random.usize(..whole.len())),
         }
         let files = Files::new(&[("a.proto", &tokens.join(" "))]);
         let out = protoc(&[files.dir()], &["-o", NULL_DEVICE], &files.paths());

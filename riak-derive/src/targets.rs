@@ -1,6 +1,7 @@
 //! The list of all attributes, with the items that each applies to.
 //!
-//! Invariant: every attribute is either used by the item that it is attached to, or an error.
+//! Invariant: on each [`Target`], an attribute is either used or an error. The member of a struct with
+//! `#[derive(RiakTerm)]` is not a target: its attributes are not read.
 
 use crate::attributes::Attributes;
 

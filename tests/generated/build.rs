@@ -29,7 +29,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     println!("cargo::rerun-if-changed=account.proto");
     let out = PathBuf::from(env::var("OUT_DIR")?);
     // `compile` would print the warnings that these schemas cause.
-    let foreign = Config::new().generate(&FILES, &[SCHEMAS])?;
+    let foreign = Config::new().setters(true).generate(&FILES, &[SCHEMAS])?;
     let json = Config::new().json(true).generate(&["json.proto", "google/protobuf/any.proto"], &[".", SCHEMAS])?;
     for (directory, file) in
         foreign.into_iter().map(|file| ("", file)).chain(json.into_iter().map(|file| ("json", file)))

@@ -5,10 +5,15 @@ fn main() -> Result<(), protoc_gen_riak::Error> {
     let schema = "../../proto/riak_services.proto";
     let report = protoc_gen_riak::Config::new()
         .server(false) // the example only calls Riak
+        .setters(true) // such as `with_key`
         .borrowed(false)
         .code_tables(false)
         .compile(&[schema], &["../../proto"])?;
-    // For the first line that the example prints.
-    println!("cargo::rustc-env=SCHEMA_COUNT={}", report.read.len());
+    // For the first line that the example prints. The overlay and its options are not Riak's files.
+    let riaks_files = report
+        .read
+        .iter()
+        .filter(|path| !path.ends_with("riak_services.proto") && !path.ends_with("riak_options.proto"));
+    println!("cargo::rustc-env=SCHEMA_COUNT={}", riaks_files.count());
     Ok(())
 }

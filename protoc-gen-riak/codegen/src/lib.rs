@@ -12,3 +12,4 @@ pub mod emit;
 pub mod ident;
 pub mod model;
 pub mod suggest;
+pub mod text;

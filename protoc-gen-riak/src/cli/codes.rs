@@ -11,6 +11,7 @@ use riak_codegen::model::{Cost, Direction, Mode, Operation, Retry, Schema};
 use super::flags::Flags;
 use super::report::json_string;
 use super::{Failure, print_result};
+use crate::printable::printable;
 
 /// Runs the command.
 pub(super) fn run(args: &[OsString]) -> Result<(), Failure> {
@@ -101,7 +102,7 @@ fn format_text(schema: &Schema) -> String {
                 retry(operation),
             );
         }
-        text.push_str(line.trim_end());
+        text.push_str(&printable(line.trim_end()));
         text.push('\n');
     }
     text

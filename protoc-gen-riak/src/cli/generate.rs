@@ -6,6 +6,7 @@ use std::ffi::OsString;
 
 use super::flags::Flags;
 use super::{Failure, print_result};
+use crate::printable::printable;
 
 /// Runs the command.
 pub(super) fn run(args: &[OsString]) -> Result<(), Failure> {
@@ -19,7 +20,7 @@ pub(super) fn run(args: &[OsString]) -> Result<(), Failure> {
     let report = flags.config.out_dir(out).compile(&flags.files, &flags.include)?;
     flags.error_format.print_warnings(&report.notices);
     for path in &report.written {
-        print_result(&format!("{}\n", path.display()))?;
+        print_result(&format!("{}\n", printable(&path.to_string_lossy())))?;
     }
     Ok(())
 }

@@ -6,7 +6,10 @@ use std::ffi::OsString;
 use std::fmt::{Display, Write as _};
 use std::io::{self, IsTerminal, Write as _};
 
+use riak_codegen::text::is_unprintable;
+
 use super::Failure;
+use crate::printable::printable;
 use crate::{Diagnostic, Error, snippet};
 
 /// Prints a line to standard error. Write errors are ignored, because standard error may be closed.
@@ -85,6 +88,7 @@ impl ErrorFormat {
         match self {
             Self::Json => print_stderr(to_json("error", &Diagnostic::new("", 0, 0, message))),
             Self::Text | Self::Short => {
+                let message = printable(message);
                 print_stderr(format_args!("protoc-gen-riak: {message}\nrun `protoc-gen-riak --help` for all commands"));
             }
         }
@@ -112,7 +116,7 @@ pub(super) fn json_string(text: &str) -> String {
     for char in text.chars() {
         match char {
             '"' | '\\' => out.extend(['\\', char]),
-            char if char.is_control() => {
+            char if is_unprintable(char) => {
                 let _ = write!(out, "\\u{:04x}", u32::from(char));
             }
             char => out.push(char),

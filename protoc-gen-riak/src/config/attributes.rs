@@ -17,7 +17,7 @@ impl Config {
     /// # fn main() -> Result<(), protoc_gen_riak::Error> {
     /// let config = protoc_gen_riak::Config::new()
     ///     .type_attribute(".", "#[derive(serde::Serialize, serde::Deserialize)]")?
-    ///     .type_attribute(".shop.Level", "#[derive(clap::ValueEnum)]")?
+    ///     .type_attribute(".shop", "#[derive(Eq, Hash)]")?
     ///     .field_attribute(".shop.Order.payment", "#[serde(flatten)]")?;
     /// # let _ = config;
     /// # Ok(())
@@ -26,6 +26,9 @@ impl Config {
     ///
     /// For `serde`, enable the feature `serde` of `riak-runtime`, which implements serde's traits for the types of
     /// fields.
+    ///
+    /// An enum of proto3 is a struct, so derives for Rust enums, such as `clap::ValueEnum`, do not apply to it. The trait
+    /// `riak_runtime::wire::Enumeration` lists the values of any enum, and finds a value by its name.
     ///
     /// # Errors
     ///

@@ -78,9 +78,9 @@ impl Config {
         self
     }
 
-    /// Reads message codes from a table of `code,name,file` lines, such as Riak's `riak_pb_messages.csv`. For requests
-    /// that are in no service, the response and whether it is a stream are inferred from names. Each inference causes a
-    /// warning, except for Riak's own requests.
+    /// Reads message codes from a table of `code,name,file` lines, such as Riak's `riak_pb_messages.csv`. With a header
+    /// that has these titles, the columns may be in any order. For requests that are in no service, the response and
+    /// whether it is a stream are inferred from names. Each inference causes a warning, except for Riak's own requests.
     #[must_use]
     pub fn codes(mut self, file: impl Into<PathBuf>) -> Self {
         self.settings.codes = Some(file.into());
@@ -98,8 +98,21 @@ impl Config {
 
     /// Uses the types of another crate instead of generating them again.
     ///
-    /// `proto` is a file (`riak_kv.proto`), a package (`.google.protobuf`) or a type (`.my.Type`). `rust` is the module
-    /// that contains the other crate's generated modules, such as `::types::generated`.
+    /// `proto` is a file (`types.proto`), a package (`.types`) or a type (`.types.Money`). `rust` is the module that
+    /// contains the other crate's generated modules, or the path of a single type.
+    ///
+    /// ```
+    /// # fn main() -> Result<(), protoc_gen_riak::Error> {
+    /// let config = protoc_gen_riak::Config::new()
+    ///     .extern_path("types.proto", "::types::generated")?
+    ///     // Name the file: the other crate has only those files of `.google.protobuf` that its schemas import.
+    ///     .extern_path("google/protobuf/timestamp.proto", "::types::generated")?
+    ///     // A derived type needs a borrowed form beside it: `pub type UuidRef<'a> = Uuid;`
+    ///     .extern_path(".shop.Uuid", "crate::Uuid")?;
+    /// # let _ = config;
+    /// # Ok(())
+    /// # }
+    /// ```
     ///
     /// # Errors
     ///
@@ -174,7 +187,24 @@ impl Config {
         self
     }
 
-    /// Sets whether to emit a client for each service. Default: true. Clients need the runtime's feature `client`.
+    /// Sets whether owned forms have a setter for each field that their `new` does not take, as in
+    /// `RpbPair::new("age_int").with_value("36")`. Default: false, because your crate may have methods of these names.
+    ///
+    /// A setter takes the value without `Some`, and an iterator for a repeated field or a map. Strings, bytes, quorums
+    /// and messages in a `Box` are converted with `Into`. Each field of a oneof has its own setter.
+    ///
+    /// ```
+    /// let config = protoc_gen_riak::Config::new().setters(true);
+    /// # let _ = config;
+    /// ```
+    #[must_use]
+    pub fn setters(mut self, emit: bool) -> Self {
+        self.settings.emit.setters = emit;
+        self
+    }
+
+    /// Sets whether to emit a client for each service. Default: true. Clients need the runtime's default feature
+    /// `client`.
     #[must_use]
     pub fn client(mut self, emit: bool) -> Self {
         self.settings.emit.client = emit;
@@ -182,7 +212,7 @@ impl Config {
     }
 
     /// Sets whether to emit a server trait and a dispatcher for each service. Default: true. They need the runtime's
-    /// feature `server`.
+    /// default feature `server`.
     #[must_use]
     pub fn server(mut self, emit: bool) -> Self {
         self.settings.emit.server = emit;
@@ -265,7 +295,8 @@ impl Config {
     ///
     /// Each file and each of its imports has to be in one of the include directories. If `includes` is empty, the
     /// current directory is the only include directory. In a build script, this method tells cargo which files were
-    /// read, and prints warnings.
+    /// read, and prints warnings. Cargo also notices a new file that hides an imported one, except in a directory that
+    /// contains Rust code, such as `src`.
     ///
     /// Pass all files in one call. If a build script needs several calls, for example with different settings, each
     /// call needs its own directory: see [`Config::out_dir`].

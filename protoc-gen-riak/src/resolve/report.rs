@@ -2,6 +2,8 @@
 //!
 //! Resolving continues after an error, so that a run reports all errors.
 
+use std::collections::HashSet;
+
 use crate::diagnostic::{Diagnostic, Diagnostics};
 
 /// A position in a source file.
@@ -31,19 +33,23 @@ impl SourceLocation {
 #[derive(Debug, Default)]
 pub(crate) struct Report {
     errors: Vec<Diagnostic>,
+    /// The messages of `errors`.
+    error_texts: HashSet<String>,
     warnings: Vec<Diagnostic>,
 }
 
 impl Report {
     /// Reports an error.
     pub(crate) fn error(&mut self, location: &SourceLocation, message: impl Into<String>) {
-        self.errors.push(diagnostic(location, message));
+        let error = diagnostic(location, message);
+        self.error_texts.insert(error.message.clone());
+        self.errors.push(error);
     }
 
     /// Reports an error that several declarations have in common, such as the invalid code of a message, at the first
     /// of them only.
     pub(crate) fn error_once(&mut self, location: &SourceLocation, text: String) {
-        if self.errors.iter().all(|error| error.message != text) {
+        if !self.error_texts.contains(&text) {
             self.error(location, text);
         }
     }

@@ -78,8 +78,9 @@ impl Loaded {
 ///
 /// # Errors
 ///
-/// Returns all errors of all files, including everything that `protoc` would reject. Each statement has at most one
-/// syntax error.
+/// Returns all errors of all files. Each statement has at most one syntax error. These are the files that `protoc`
+/// rejects, except that the rules of editions 2024 and 2026 for the style of names, and for the number of fields, values
+/// and oneofs, are not checked.
 pub fn load(sources: &Sources<'_>) -> Result<Loaded, Diagnostics> {
     read(sources).map_err(|failed| failed.errors)
 }

@@ -53,7 +53,7 @@ async fn send_http_request(node: &Node) -> io::Result<[u8; 4]> {
 ///
 /// # async fn example() -> Result<(), Box<dyn std::error::Error>> {
 /// let riak = Riak::connect("127.0.0.1:8087").await?;
-/// let request = RpbGetReq { r#type: Some("accounts".into()), ..RpbGetReq::new("users", "alice") };
+/// let request = RpbGetReq::new("users", "alice").with_type("accounts");
 /// match riak.kv().get(&request).await {
 ///     Ok(found) => println!("{:?}", found.content),
 ///     Err(error) if error.is(ServerErrorKind::NoSuchBucketType) => println!("create `accounts`"),
@@ -278,7 +278,7 @@ impl<C: Call> Riak<C> {
     /// # async fn example(riak: riak_client::Riak) -> Result<(), riak_client::CallError> {
     /// use riak_client::riak_search::RpbSearchQueryReq;
     ///
-    /// let query = RpbSearchQueryReq { rows: Some(10), ..RpbSearchQueryReq::new("name_s:ada", "users") };
+    /// let query = RpbSearchQueryReq::new("name_s:ada", "users").with_rows(10);
     /// let found = riak.search().query(query).await?;
     /// println!("{:?} results, of which these are the first: {:?}", found.num_found, found.docs);
     /// # Ok(())
@@ -295,14 +295,14 @@ impl<C: Call> Riak<C> {
     /// use riak_client::riak_ts::{TsCell, TsInterpolation, TsPutReq, TsQueryReq, TsRow};
     ///
     /// // A cell for each column of the table, in their order.
-    /// let sensor = TsCell { varchar_value: Some("kitchen".into()), ..TsCell::default() };
-    /// let time = TsCell { timestamp_value: Some(1_767_225_600_000), ..TsCell::default() };
-    /// let celsius = TsCell { double_value: Some(20.5), ..TsCell::default() };
-    /// let row = TsRow { cells: vec![sensor, time, celsius], ..TsRow::default() };
-    /// riak.time_series().put(TsPutReq { rows: vec![row], ..TsPutReq::new("readings") }).await?;
+    /// let sensor = TsCell::default().with_varchar_value("kitchen");
+    /// let time = TsCell::default().with_timestamp_value(1_767_225_600_000);
+    /// let celsius = TsCell::default().with_double_value(20.5);
+    /// let row = TsRow::default().with_cells([sensor, time, celsius]);
+    /// riak.time_series().put(TsPutReq::new("readings").with_rows([row])).await?;
     ///
     /// let select = "SELECT celsius FROM readings WHERE sensor = 'kitchen' AND time > 1767225000000 AND time < 1767226000000";
-    /// let query = TsQueryReq { query: Some(TsInterpolation::new(select)), ..TsQueryReq::default() };
+    /// let query = TsQueryReq::default().with_query(TsInterpolation::new(select));
     /// for row in riak.time_series().query(query).await?.rows {
     ///     println!("{:?}", row.cells[0].double_value);
     /// }

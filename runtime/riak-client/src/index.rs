@@ -75,11 +75,7 @@ impl<C: Call> Riak<C> {
     /// # async fn example(riak: riak_client::Riak) -> Result<(), riak_client::CallError> {
     /// use riak_client::riak_kv::{RpbIndexReq, rpb_index_req::IndexQueryType};
     ///
-    /// let adults = RpbIndexReq {
-    ///     range_min: Some("18".into()),
-    ///     range_max: Some("150".into()),
-    ///     ..RpbIndexReq::new("users", "age_int", IndexQueryType::Range)
-    /// };
+    /// let adults = RpbIndexReq::new("users", "age_int", IndexQueryType::Range).with_range_min("18").with_range_max("150");
     /// let mut pages = riak.index_pages(adults);
     /// while let Some(page) = pages.next().await {
     ///     for entry in page? {

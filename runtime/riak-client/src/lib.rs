@@ -15,10 +15,7 @@
 //! # async fn example() -> Result<(), Box<dyn std::error::Error>> {
 //! let riak = Riak::connect("riak://riak-1.example.com,riak-2.example.com?timeout=2s").await?;
 //!
-//! let put = RpbPutReq {
-//!     key: Some("alice".into()),
-//!     ..RpbPutReq::new("users", RpbContent::new(r#"{"age": 42}"#))
-//! };
+//! let put = RpbPutReq::new("users", RpbContent::new(r#"{"age": 42}"#)).with_key("alice");
 //! riak.kv().put(put).await?;
 //!
 //! match riak.kv().get(RpbGetReq::new("users", "alice")).await {

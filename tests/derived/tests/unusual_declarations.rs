@@ -425,3 +425,51 @@ fn attributes_may_refer_to_types_with_the_names_of_imports() {
     let operations = [imported::GetOperation::OPERATION, imported::GetPair::OPERATION];
     assert_eq!(operations.map(|operation| operation.response), [246, 248]);
 }
+
+#[test]
+fn an_enum_lists_and_finds_its_values_beside_items_of_the_same_names() {
+    use riak_runtime::wire::Enumeration;
+
+    #[derive(Clone, Copy, Debug, Default, PartialEq, RiakMessage)]
+    #[riak(enum)]
+    #[repr(i32)]
+    enum Size {
+        #[default]
+        Small = 3,
+        #[riak(rename = "LARGE", alias("BIG"))]
+        Large = 1,
+        #[riak(other)]
+        Other(i32),
+    }
+
+    impl Size {
+        const DECLARED_VALUES: usize = 2;
+    }
+
+    assert_eq!(<Size as Enumeration>::DECLARED_VALUES, [Size::Small, Size::Large]);
+    assert_eq!(Size::DECLARED_VALUES, 2);
+    let found = ["Small", "LARGE", "BIG", "Large", "Other"].map(Size::from_schema_name);
+    assert_eq!(found, [Some(Size::Small), Some(Size::Large), Some(Size::Large), None, None]);
+}
+
+#[test]
+fn conditional_fields_may_stand_where_no_automatic_number_depends_on_them() {
+    #[derive(Default, RiakMessage)]
+    #[riak(auto_tags)]
+    struct Probe {
+        #[cfg(all())]
+        first: u32,
+        #[riak(tag = 2)]
+        second: u32,
+        #[cfg(all())]
+        #[riak(skip)]
+        _cache: (),
+        third: u32,
+        #[cfg(all())]
+        last: u32,
+    }
+    assert_eq!(
+        Probe { first: 1, second: 2, _cache: (), third: 3, last: 4 }.encode_to_vec(),
+        [8, 1, 16, 2, 24, 3, 32, 4]
+    );
+}

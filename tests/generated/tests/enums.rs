@@ -32,6 +32,17 @@ fn an_open_enum_keeps_any_number() {
 }
 
 #[test]
+fn values_are_listed_without_aliases_and_found_by_any_name() {
+    let numbers: Vec<i32> = Colour::DECLARED_VALUES.iter().map(|colour| colour.number()).collect();
+    assert_eq!(numbers, [7, -1, 2, 3]);
+    assert_eq!(Mood::DECLARED_VALUES, [0, 1, -1, i32::MIN, i32::MAX].map(Mood));
+    let colours = ["GREEN", "NAVY", "Green", ""].map(Colour::from_schema_name);
+    assert_eq!(colours, [Some(Colour::Green), Some(Colour::Blue), None, None]);
+    let moods = ["MOOD_BAD", "MOOD_FINE", "BAD", "1"].map(Mood::from_schema_name);
+    assert_eq!(moods, [Some(Mood::BAD), Some(Mood::GOOD), None, None]);
+}
+
+#[test]
 fn unknown_numbers_of_a_closed_enum_are_unknown_fields() {
     let bytes = message().varint(16, 5);
     let decoded: Scalars = decode_canonical(bytes.clone());

@@ -14,6 +14,7 @@ mod presence;
 #[path = "../../agreement/src/round_trip.rs"]
 mod round_trip;
 mod secrets;
+mod setters;
 mod well_known;
 
 // Shadows macros that generated code must not use unqualified. The test modules above do use them.

@@ -7,7 +7,7 @@ use riak_quickstart::generated::riak::RpbPair;
 use riak_quickstart::generated::riak_kv::rpb_index_req::IndexQueryType;
 use riak_quickstart::generated::riak_kv::{RpbContent, RpbGetReq, RpbIndexReq, RpbPutReq};
 use riak_quickstart::generated::riak_services::RiakKv;
-use riak_runtime::client::{Cluster, ServerErrorKind};
+use riak_runtime::client::{Connection, ServerErrorKind};
 use riak_testkit::Node;
 
 #[tokio::main]
@@ -22,25 +22,20 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
         println!("Started an in-memory Riak node.");
         (node.addr().to_string(), Some(node))
     };
-    let kv = RiakKv::new(Cluster::lazy(address)?);
+    let kv = RiakKv::new(Connection::connect(address).await?);
 
     for (name, age) in [("ada", 36), ("bob", 7), ("carol", 33)] {
-        let content = RpbContent {
-            indexes: vec![RpbPair { value: Some(age.to_string().into()), ..RpbPair::new("age_int") }],
-            ..RpbContent::new(format!(r#"{{"name": "{name}", "age": {age}}}"#))
-        };
-        kv.put(RpbPutReq { key: Some(name.into()), ..RpbPutReq::new("quickstart", content) }).await?;
+        let json = format!(r#"{{"name": "{name}", "age": {age}}}"#);
+        let content = RpbContent::new(json).with_indexes([RpbPair::new("age_int").with_value(age.to_string())]);
+        kv.put(RpbPutReq::new("quickstart", content).with_key(name)).await?;
         println!("Stored {name}, who is {age}.");
     }
 
     let found = kv.get(RpbGetReq::new("quickstart", "ada")).await?;
     println!("Read ada: {}", found.content[0].value);
 
-    let adults = RpbIndexReq {
-        range_min: Some("18".into()),
-        range_max: Some("99".into()),
-        ..RpbIndexReq::new("quickstart", "age_int", IndexQueryType::Range)
-    };
+    let adults =
+        RpbIndexReq::new("quickstart", "age_int", IndexQueryType::Range).with_range_min("18").with_range_max("99");
     match kv.index(adults).await {
         Ok(found) => println!("Found by an index, with an age from 18 to 99: {:?}", found.keys),
         Err(error) if error.is(ServerErrorKind::NoIndexes) => {

@@ -8,7 +8,7 @@ use proc_macro2::{Ident, TokenStream};
 use quote::quote;
 
 use super::Emitter;
-use super::docs::{deprecated, docs_or, line, lines, link_to, wrapped_lines};
+use super::docs::{code_span, deprecated, docs_or, line, lines, link_to, plain_text, wrapped_lines};
 use super::form::Form;
 use super::scope::{Scope, gate, ident};
 use crate::ident::{Scope as Names, strip_raw};
@@ -174,10 +174,10 @@ impl Emitter<'_> {
             .to_owned(),
         );
         if let Some(since) = &operation.since {
-            sentences.push(format!("Since {since}."));
+            sentences.push(format!("Since {}.", plain_text(since)));
         }
         if let Some(served_by) = &operation.served_by {
-            sentences.push(format!("Served by `{served_by}`."));
+            sentences.push(format!("Served by {}.", code_span(served_by)));
         }
         let comment = docs_or(&operation.docs, &format!("The operation `{}`.", operation.name));
         let (properties, blank) = (wrapped_lines(&sentences.join(" ")), line(""));

@@ -1,11 +1,14 @@
 //! Schema comments as doc attributes.
 //!
-//! Each line becomes one `#[doc]` attribute, which the printer turns into `///`.
+//! Each line becomes one `#[doc]` attribute, which the printer turns into `///`. A [`Docs`] is Markdown already. Any
+//! other text of a schema, except for identifiers, has to pass through [`plain_text`] or [`code_span`], so that rustdoc
+//! finds no HTML and no doctest in it.
 
 use proc_macro2::TokenStream;
 use quote::quote;
 
 use crate::model::Docs;
+use crate::text::is_unprintable;
 
 /// Emits the doc attributes of a comment.
 pub(super) fn docs(docs: &Docs) -> TokenStream {
@@ -17,9 +20,33 @@ pub(super) fn docs_or(docs: &Docs, default: &str) -> TokenStream {
     if docs.lines.is_empty() { line(default) } else { self::docs(docs) }
 }
 
-/// Emits the doc attribute of a single line. Replaces control characters, because names may contain line breaks.
+/// Emits the doc attribute of a single line.
 pub(super) fn line(text: &str) -> TokenStream {
-    lines(std::iter::once(&*text.replace(char::is_control, " ")))
+    lines(std::iter::once(text))
+}
+
+/// Returns Markdown that shows a text as it is, within a line.
+pub(super) fn plain_text(text: &str) -> String {
+    let mut markdown = String::new();
+    for char in text.replace(is_unprintable, " ").chars() {
+        if char.is_ascii_punctuation() && !matches!(char, '.' | ',' | '-' | '(' | ')') {
+            markdown.push('\\');
+        }
+        markdown.push(char);
+    }
+    markdown
+}
+
+/// Returns Markdown that shows a text as code, within a line. The text may contain backticks.
+pub(super) fn code_span(text: &str) -> String {
+    let text = text.replace(is_unprintable, " ");
+    let longest = text.split(|c| c != '`').map(str::len).max().unwrap_or(0);
+    if longest == 0 && !text.is_empty() {
+        return format!("`{text}`");
+    }
+    // Only a run of the same number of backticks ends the span.
+    let fence = "`".repeat(longest + 1);
+    format!("{fence} {text} {fence}")
 }
 
 /// Emits the doc attributes of these lines.
@@ -33,12 +60,14 @@ pub(super) fn lines<'a>(lines: impl Iterator<Item = &'a str>) -> TokenStream {
         .collect()
 }
 
-/// Emits the doc attributes of a text, wrapped into lines of up to [`MAX_LINE_WIDTH`] bytes.
+/// Emits the doc attributes of a paragraph, wrapped into lines of about [`MAX_LINE_WIDTH`] bytes.
 pub(super) fn wrapped_lines(text: &str) -> TokenStream {
     let mut wrapped: Vec<String> = Vec::new();
     for word in text.split(' ') {
+        // At the start of a line, other words may begin a list, a code block, a footnote or HTML.
+        let can_start_line = word.trim_start_matches('(').starts_with(char::is_alphabetic) || word.starts_with("[`");
         match wrapped.last_mut() {
-            Some(line) if line.len() + word.len() < MAX_LINE_WIDTH => {
+            Some(line) if line.len() + word.len() < MAX_LINE_WIDTH || !can_start_line => {
                 line.push(' ');
                 line.push_str(word);
             }
@@ -48,7 +77,7 @@ pub(super) fn wrapped_lines(text: &str) -> TokenStream {
     lines(wrapped.iter().map(String::as_str))
 }
 
-/// The maximum length of a wrapped comment line.
+/// The length at which comment lines are wrapped.
 const MAX_LINE_WIDTH: usize = 76;
 
 /// Returns a rustdoc link to a type that is emitted in the same module. `kind` is a disambiguator, such as `struct`. It

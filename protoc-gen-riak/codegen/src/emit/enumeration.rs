@@ -3,7 +3,7 @@
 //! An open enum can hold any number. A closed enum can be matched without a wildcard: if the schema adds a value, the
 //! compiler reports each `match` that has to handle it.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use proc_macro2::TokenStream;
 use quote::quote;
@@ -91,18 +91,31 @@ fn closed_enum(emitter: &Emitter<'_>, scope: &Scope<'_>, item: &Enum) -> TokenSt
 }
 
 /// Emits the `Enumeration` impl of an enum. `number` is the expression that converts `self` to its number.
-/// `from_number` is the expression that converts the variable `number` to a value of the enum.
+/// `from_number` is the expression that converts the variable `number` to a value of the enum. `constant` returns the
+/// expression for a declared value that is not an alias.
 fn enumeration_impl(
     options: &Options,
     scope: &Scope<'_>,
     item: &Enum,
     number: &TokenStream,
     from_number: &TokenStream,
+    constant: fn(&EnumValue) -> TokenStream,
 ) -> TokenStream {
     let (name, table) = (ident(&item.path.name), enum_table(options, scope, item));
     let (enumeration, option) = (scope.wire("Enumeration"), scope.prelude("Option"));
+    let [some, none, text] = ["Some", "None", "str"].map(|name| scope.prelude(name));
+    let (values, _) = split_aliases(item);
+    let by_number: BTreeMap<i32, TokenStream> = values.iter().map(|value| (value.number, constant(value))).collect();
+    let declared = values.iter().map(|value| &by_number[&value.number]);
+    // The values of a derived enum can be renamed to the same name.
+    let mut names = BTreeSet::new();
+    let from_name = item.values.iter().filter(|value| names.insert(&value.name)).map(|value| {
+        let (name, value) = (&value.name, &by_number[&value.number]);
+        quote!(#name => #some(#value),)
+    });
     quote! {
         impl #enumeration for #name {
+            const DECLARED_VALUES: &'static [Self] = &[#(#declared),*];
             #table
 
             #[inline]
@@ -113,6 +126,11 @@ fn enumeration_impl(
             #[inline]
             fn from_number(number: i32) -> #option<Self> {
                 #from_number
+            }
+
+            #[inline]
+            fn from_schema_name(schema_name: &#text) -> #option<Self> {
+                match schema_name { #(#from_name)* _ => #none, }
             }
         }
     }
@@ -128,12 +146,24 @@ pub(super) fn declared_impl(options: &Options, scope: &Scope<'_>, item: &Enum, o
     let Some(other) = other.map(ident) else {
         let none = scope.prelude("None");
         let from = quote!(match number { #(#from)* _ => #none, });
-        return enumeration_impl(options, scope, item, &quote!(self as i32), &from);
+        return enumeration_impl(options, scope, item, &quote!(self as i32), &from, variant);
     };
     let to = values.map(|(variant, number)| quote!(Self::#variant => #number,));
     let number = quote!(match self { #(#to)* Self::#other(number) => number, });
     let from = quote!(match number { #(#from)* number => #some(Self::#other(number)), });
-    enumeration_impl(options, scope, item, &number, &from)
+    enumeration_impl(options, scope, item, &number, &from, variant)
+}
+
+/// Returns the expression for a value of a Rust enum.
+fn variant(value: &EnumValue) -> TokenStream {
+    let name = ident(&value.rust_name);
+    quote!(Self::#name)
+}
+
+/// Returns the expression for a value of a newtype. The constant of the value is not used, because it may be deprecated.
+fn newtype(value: &EnumValue) -> TokenStream {
+    let number = number::int(value.number);
+    quote!(Self(#number))
 }
 
 fn open_enum(emitter: &Emitter<'_>, scope: &Scope<'_>, item: &Enum) -> TokenStream {
@@ -154,7 +184,8 @@ fn open_enum(emitter: &Emitter<'_>, scope: &Scope<'_>, item: &Enum) -> TokenStre
         quote!(#number => #some(#name),)
     });
     let [option, some, none] = ["Option", "Some", "None"].map(|name| scope.prelude(name));
-    let numbers = enumeration_impl(emitter.options, scope, item, &quote!(self.0), &quote!(#some(Self(number))));
+    let numbers =
+        enumeration_impl(emitter.options, scope, item, &quote!(self.0), &quote!(#some(Self(number))), newtype);
     quote! {
         #header
         ///

@@ -54,9 +54,14 @@ impl Emitter<'_> {
     /// Emits compile-time checks that the messages that a file uses from other crates have the expected names. The path
     /// of such a message follows from the name of its file, so that it may be the path of another message.
     fn foreign_message_checks(&self, scope: &Scope<'_>, file: &File) -> TokenStream {
-        let is_in_file = |message: &&Message| self.schema.files[message.file.0].module == file.module;
-        let fields = self.schema.messages.iter().filter(is_in_file).flat_map(|message| &message.fields);
-        let types = fields.filter_map(|field| match field.ty {
+        let mut fields = Vec::new();
+        let mut messages = file.messages.clone();
+        while let Some(id) = messages.pop() {
+            let message = self.schema.message(id);
+            fields.extend(&message.fields);
+            messages.extend(&message.messages);
+        }
+        let types = fields.iter().filter_map(|field| match field.ty {
             Type::Message(id) | Type::Group(id) => Some(id),
             _ => None,
         });

@@ -11,7 +11,7 @@ use super::Emitter;
 use super::Items;
 use super::attributes::REDUNDANT_MESSAGE_DERIVES;
 use super::declared::ImplHeader;
-use super::docs::{deprecated, docs, docs_or, line, link};
+use super::docs::{code_span, deprecated, docs, docs_or, line, link};
 use super::form::{
     Form, StructMember, member, phantom_member, struct_members, unknown_fields_member, unknown_fields_type,
 };
@@ -142,15 +142,15 @@ impl Emitter<'_> {
         members
     }
 
-    /// Emits `new`, which takes the required fields, and getters for fields with a declared default.
+    /// Emits `new`, which takes the required fields, getters for fields with a declared default, and setters.
+    #[cfg(feature = "files")]
     fn inherent_impl(&self, scope: &Scope<'_>, message: &Message) -> TokenStream {
         let name = Form::Owned.name(message);
-        let new = self.constructor(scope, message);
-        let getters = self.getters(scope, message);
-        if new.is_empty() && getters.is_empty() {
+        let methods = [self.constructor(scope, message), self.getters(scope, message), self.setters(scope, message)];
+        if methods.iter().all(TokenStream::is_empty) {
             return TokenStream::new();
         }
-        quote!(impl #name { #new #getters })
+        quote!(impl #name { #(#methods)* })
     }
 
     fn constructor(&self, scope: &Scope<'_>, message: &Message) -> TokenStream {
@@ -180,14 +180,9 @@ impl Emitter<'_> {
         }
     }
 
-    /// Emits the getters of fields with declared defaults. Each getter has the name of its field, unless messages
-    /// already have a method of that name.
+    /// Emits the getters of fields with declared defaults.
     pub(super) fn getters(&self, scope: &Scope<'_>, message: &Message) -> TokenStream {
-        let fields = message.fields.iter().filter(|field| field.presence == Presence::Explicit);
-        let fields: Vec<_> = fields.filter_map(|field| Some((field, field.default.as_ref()?))).collect();
-        let members: Vec<&str> = fields.iter().map(|(field, _)| field.rust_name.as_str()).collect();
-        let names = crate::ident::Scope::with_taken(METHOD_NAMES.iter().copied()).take_all(&members, ToOwned::to_owned);
-        let getters = fields.iter().zip(names);
+        let getters = fields_with_getters(message).zip(getter_names(message));
         getters.map(|((field, default), name)| self.getter(scope, field, default, &name)).collect()
     }
 
@@ -261,20 +256,22 @@ impl Emitter<'_> {
     }
 }
 
-/// Reports whether a parameter for this field is an `impl Into`.
-fn takes_into(field: &Field) -> bool {
-    matches!(field.ty, Type::String | Type::Bytes) || (field.kind == Kind::Quorum && field.ty == Type::Uint32)
+/// Iterates over the fields that have getters, with their defaults.
+fn fields_with_getters(message: &Message) -> impl Iterator<Item = (&Field, &Value)> {
+    let fields = message.fields.iter().filter(|field| field.presence == Presence::Explicit);
+    fields.filter_map(|field| Some((field, field.default.as_ref()?)))
 }
 
-/// Formats text as an inline code span of a comment. The text may contain backticks.
-fn code_span(text: &str) -> String {
-    let longest = text.split(|c| c != '`').map(str::len).max().unwrap_or(0);
-    if longest == 0 {
-        return format!("`{text}`");
-    }
-    // Only a run of the same number of backticks ends the span.
-    let fence = "`".repeat(longest + 1);
-    format!("{fence} {text} {fence}")
+/// Returns the names of the getters. Each getter has the name of its field, unless messages already have a method of
+/// that name.
+pub(super) fn getter_names(message: &Message) -> Vec<String> {
+    let members: Vec<&str> = fields_with_getters(message).map(|(field, _)| field.rust_name.as_str()).collect();
+    crate::ident::Scope::with_taken(METHOD_NAMES.iter().copied()).take_all(&members, ToOwned::to_owned)
+}
+
+/// Reports whether a parameter for this field is an `impl Into`.
+pub(super) fn takes_into(field: &Field) -> bool {
+    matches!(field.ty, Type::String | Type::Bytes) || (field.kind == Kind::Quorum && field.ty == Type::Uint32)
 }
 
 /// Emits a field's comment. If there is none, emits a default comment with the unit that the field's kind implies.

@@ -48,6 +48,8 @@ mod root;
 mod scope;
 #[cfg(feature = "files")]
 mod server;
+#[cfg(feature = "files")]
+mod setters;
 mod table;
 #[cfg(feature = "files")]
 mod well_known;
@@ -80,6 +82,8 @@ pub struct Options {
     pub owned: bool,
     /// Whether to emit the borrowed form of each message.
     pub borrowed: bool,
+    /// Whether the owned forms have a setter for each field that is not required.
+    pub setters: bool,
     /// Whether to emit clients.
     pub client: bool,
     /// Whether to emit server traits.
@@ -111,6 +115,7 @@ impl Default for Options {
             runtime: "::riak_runtime".to_owned(),
             owned: true,
             borrowed: true,
+            setters: false,
             client: true,
             server: true,
             codes: true,

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use proc_macro2::{Literal, TokenStream};
 use quote::quote;
 
-use super::docs::{docs, line};
+use super::docs::{code_span, docs, line};
 use super::scope::{ident, path};
 use super::{Emitter, Items};
 use crate::model::{Docs, Field, Message, Mode, Oneof, Schema, Service, Type};
@@ -128,7 +128,7 @@ impl ModuleTree {
             .map(|(name, child)| {
                 let name = ident(name);
                 if let Some((source, comment)) = &child.source {
-                    let docs = line(&format!("Messages, enums and services of `{source}`."));
+                    let docs = line(&format!("Messages, enums and services of {}.", code_span(source)));
                     let blank = (!comment.lines.is_empty()).then(|| line(""));
                     let comment = self::docs(comment);
                     return quote!(#docs #blank #comment pub mod #name;);

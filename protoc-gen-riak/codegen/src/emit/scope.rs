@@ -228,6 +228,7 @@ fn in_prelude(name: &str) -> Option<&'static str> {
         "Err" => "::core::result::Result::Err",
         "Default" => "::core::default::Default",
         "Into" => "::core::convert::Into",
+        "IntoIterator" => "::core::iter::IntoIterator",
         "TryFrom" => "::core::convert::TryFrom",
         "From" => "::core::convert::From",
         "Send" => "::core::marker::Send",
@@ -235,6 +236,7 @@ fn in_prelude(name: &str) -> Option<&'static str> {
         "Box" => "::std::boxed::Box",
         "String" => "::std::string::String",
         "Vec" => "::std::vec::Vec",
+        "str" => "::core::primitive::str",
         "drop" => "::core::mem::drop",
         _ => return None,
     })

@@ -1,5 +1,7 @@
 //! Checks the extern paths of a run against its schema.
 
+use std::collections::HashSet;
+
 use super::Decls;
 use crate::lookup::{is_within, without_dot};
 use crate::resolve::options::{Options, is_file, is_rust_path};
@@ -26,10 +28,10 @@ pub(crate) fn check(decls: &Decls<'_>, options: &Options, report: &mut Report) {
         );
         report.warn(&SourceLocation::option(), text);
     }
+    let emitted: HashSet<&str> = decls.files.iter().filter(|file| file.emit).map(|file| file.proto.name()).collect();
     for file in &decls.files {
         let Some(root) = &file.root else { continue };
-        let is_emitted = |name: &&String| decls.files.iter().any(|file| file.emit && file.proto.name() == *name);
-        for import in file.proto.dependency.iter().filter(is_emitted) {
+        for import in file.proto.dependency.iter().filter(|name| emitted.contains(name.as_str())) {
             let text = format!(
                 "{import} is generated here, and {}, which imports it, is mapped to {root}: \
                  map {import} to it as well, or its types will be different ones",

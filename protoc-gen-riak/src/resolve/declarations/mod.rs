@@ -12,7 +12,7 @@
 pub(crate) mod attributes;
 mod cycles;
 mod default_value;
-mod docs;
+pub(crate) mod docs;
 pub(crate) mod extensions;
 pub(crate) mod externs;
 pub(crate) mod fields;
@@ -29,13 +29,14 @@ use std::collections::{HashMap, HashSet};
 
 use protobuf::descriptor::{DescriptorProto, EnumDescriptorProto, FileDescriptorProto};
 use riak_codegen::model::{EnumId, FileId, MessageId};
-use riak_codegen::suggest::did_you_mean;
+use riak_codegen::suggest::nearest;
 
 use crate::features::Features;
 use crate::lookup::{join, last_part, look_up, scopes, without_dot};
 use crate::new_fields;
 use crate::path::{child, file, message, step};
 use crate::resolve::report::Report;
+use crate::suggestions::SuggestionBudget;
 use locations::Locations;
 
 /// A file, with the messages and enums that it declares outside of messages.
@@ -99,13 +100,20 @@ pub(crate) struct Decls<'a> {
     symbols: HashMap<String, TypeDecl<'a>>,
     /// The packages and their parent packages.
     packages: HashSet<&'a str>,
+    suggestions: SuggestionBudget,
 }
 
 impl<'a> Decls<'a> {
     pub(crate) fn new(mut files: Vec<FileDecl<'a>>, report: &mut Report) -> Self {
         let packages = files.iter().flat_map(|file| scopes(file.proto.package())).collect();
-        let mut decls =
-            Self { files: Vec::new(), messages: Vec::new(), enums: Vec::new(), symbols: HashMap::new(), packages };
+        let mut decls = Self {
+            files: Vec::new(),
+            messages: Vec::new(),
+            enums: Vec::new(),
+            symbols: HashMap::new(),
+            packages,
+            suggestions: SuggestionBudget::default(),
+        };
         for (index, file) in files.iter_mut().enumerate() {
             let proto = file.proto;
             let features = Features::of_file(proto).unwrap_or_else(|error| {
@@ -196,18 +204,12 @@ impl<'a> Decls<'a> {
             Ok(TypeDecl::Message(id)) => Ok(id),
             Ok(_) => Err(format!("\"{name}\" is no message")),
             Err(_) => {
-                let names: Vec<&str> = self
-                    .messages
-                    .iter()
-                    .flat_map(|message| {
-                        let full_name = message.full_name.as_str();
-                        [full_name, last_part(full_name)]
-                    })
-                    .collect();
-                let mut hint = did_you_mean(name.trim_start_matches('.'), names);
-                if hint.is_empty() {
-                    ": declare it, or import the file that declares it".clone_into(&mut hint);
-                }
+                let full_names = self.messages.iter().map(|message| message.full_name.as_str());
+                let names = full_names.flat_map(|full_name| [full_name, last_part(full_name)]);
+                let hint = match self.suggestions.search(|| nearest(name.trim_start_matches('.'), names)) {
+                    Some(similar) => format!("; did you mean \"{similar}\"?"),
+                    None => ": declare it, or import the file that declares it".to_owned(),
+                };
                 Err(format!("message \"{name}\" is not known{hint}"))
             }
         }

@@ -3,6 +3,8 @@
 //! A new declaration may thus take the Rust name of an older one. Programs that use this name may still compile, but
 //! with another message.
 
+use std::collections::HashMap;
+
 use protobuf::descriptor::{FieldDescriptorProto, ServiceDescriptorProto};
 use riak_codegen::emit;
 use riak_codegen::ident::{snake_case, upper_camel_case};
@@ -36,15 +38,15 @@ pub(crate) fn report(decls: &Decls<'_>, names: &Names, emit: &emit::Options, rep
     let modules: Vec<Item> = modules.collect();
     report_in_module(&[], &modules, report);
 
+    let mut submodules: HashMap<&[String], Vec<Item>> = HashMap::new();
+    for (module, item) in names.files.iter().zip(modules) {
+        if let Some((name, parent)) = module.split_last() {
+            submodules.entry(parent).or_default().push(Item { name: name.clone(), usual_name: name.clone(), ..item });
+        }
+    }
     let finder = ConflictFinder { decls, names, emit };
     for (index, (decl, module)) in files.enumerate().filter(|(_, (decl, _))| decl.emit) {
-        let submodules = modules.iter().filter_map(|item| {
-            let name = item.name.strip_prefix(&module.join("::"))?.strip_prefix("::")?;
-            let is_direct = !name.contains("::");
-            let (name, location) = (name.to_owned(), item.location.clone());
-            is_direct.then(|| Item { usual_name: name.clone(), name, declaration: item.declaration.clone(), location })
-        });
-        let mut items: Vec<Item> = submodules.collect();
+        let mut items = submodules.remove(module.as_slice()).unwrap_or_default();
         items.extend(finder.services(decl, index));
         finder.report_types(decl, module, (&decl.messages, &decl.enums), items, report);
     }

@@ -3,13 +3,15 @@
 //! Invariant: each inferred operation causes a warning, unless Riak's own table has the same request.
 
 use riak_codegen::ident::{snake_case, upper_camel_case};
-use riak_codegen::model::{Direction, Docs, ErrorFrame, Field, FileId, MessageId, Mode, Operation, Service, Type};
+use riak_codegen::model::{Direction, ErrorFrame, Field, FileId, MessageId, Mode, Operation, Service, Type};
+use riak_codegen::text::is_unprintable;
 
 use super::frames::{Claim, Role, named_direction};
 use super::ignored_end_flags::flag_named;
 use super::infer::Inference;
 use super::table_rows::file_named;
 use crate::lookup::last_part;
+use crate::resolve::declarations::docs;
 use crate::resolve::options::codes::CodeRow;
 use crate::riak_schema::is_in_riaks_table;
 
@@ -165,12 +167,10 @@ impl Inference<'_> {
         let service = Service {
             name: names.name,
             server_name: names.server,
-            docs: Docs {
-                lines: vec![format!(
-                    "The operations of {}, inferred from the names of its messages.",
-                    self.schema.files[file.0].name
-                )],
-            },
+            docs: docs::from_comment(&format!(
+                "The operations of {}, inferred from the names of its messages.",
+                self.schema.files[file.0].name.replace(is_unprintable, " ")
+            )),
             error,
             ..Service::default()
         };

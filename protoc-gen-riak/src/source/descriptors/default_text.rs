@@ -9,6 +9,7 @@ use crate::escapes::escape_bytes;
 use crate::features::FieldPresence;
 use crate::source::ast::{Field, Label, Syntax, Value, ValueKind, scalar_name};
 use crate::source::types::{EnumInfo, FieldInfo, ValueType};
+use crate::suggestions::SuggestionBudget;
 
 /// The largest number of values that an error message lists.
 const MAX_LISTED_VALUES: usize = 8;
@@ -56,18 +57,20 @@ impl Describer<'_> {
             return self.error(value.span, message);
         };
         if declared.number(text).is_none() && !self.types.may_be_unparsed(self.unit, text) {
-            self.error(value.span, unknown_value(declared, text));
+            self.error(value.span, unknown_value(declared, text, &self.types.suggestions));
         }
     }
 }
 
 /// Returns the error message for a name that is not a value of an enum.
-pub(super) fn unknown_value(declared: &EnumInfo<'_>, name: &str) -> String {
-    let names: Vec<&str> = declared.ast.values.iter().map(|known| known.name.text.as_str()).collect();
+pub(super) fn unknown_value(declared: &EnumInfo<'_>, name: &str, suggestions: &SuggestionBudget) -> String {
+    let names = declared.ast.values.iter().map(|known| known.name.text.as_str());
     let error = format!("the enum `{}` has no value `{name}`", declared.full_name);
-    match nearest(name, names.iter().copied()) {
+    match suggestions.search(|| nearest(name, names.clone())) {
         Some(similar) => format!("{error}: did you mean `{similar}`?"),
-        None if names.len() <= MAX_LISTED_VALUES => format!("{error}: write one of `{}`", names.join("`, `")),
+        None if names.len() <= MAX_LISTED_VALUES => {
+            format!("{error}: write one of `{}`", names.collect::<Vec<_>>().join("`, `"))
+        }
         None => error,
     }
 }

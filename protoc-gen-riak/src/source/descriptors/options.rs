@@ -213,10 +213,12 @@ impl<'a> Describer<'a> {
                 self.error(part.span, message);
             }
             Lookup::NotFound if !types.may_be_unparsed(self.unit, &part.text) => {
-                let known = types.extensions.iter().filter(|known| known.extendee == Some(id));
-                let known: Vec<&str> = known.map(|known| known.full_name.as_str()).collect();
-                let similar = nearest(last_part(&part.text), known.iter().map(|full| last_part(full)));
-                let similar = similar.and_then(|similar| known.iter().find(|full| last_part(full) == similar));
+                let similar = types.suggestions.search(|| {
+                    let known = types.extensions.iter().filter(|known| known.extendee == Some(id));
+                    let mut known = known.map(|known| known.full_name.as_str());
+                    let similar = nearest(last_part(&part.text), known.clone().map(last_part))?;
+                    known.find(|full| last_part(full) == similar)
+                });
                 let message = match similar.map(|full| types.name_in_scope(self.unit, owner.scope, full)) {
                     _ if target.field(&part.text).is_some() => format!(
                         "there is no option `{}`: write `{}`, without parentheses, for the built-in option",
@@ -320,7 +322,7 @@ impl<'a> Describer<'a> {
         }
         let message = match &value.kind {
             ValueKind::Ident { text, .. } if self.types.may_be_unparsed(self.unit, text) => return None,
-            ValueKind::Ident { text, .. } => unknown_value(declared, text),
+            ValueKind::Ident { text, .. } => unknown_value(declared, text, &self.types.suggestions),
             _ => format!("write the name of a value of the enum `{}`", declared.full_name),
         };
         self.error(value.span, message);

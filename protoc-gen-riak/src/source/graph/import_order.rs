@@ -2,32 +2,45 @@
 
 use super::Graph;
 
+/// How far the search has come with a unit.
+#[derive(Clone, Copy)]
+enum Visit {
+    NotStarted,
+    /// The unit is at this index of the path from the root.
+    OnPath(usize),
+    Ordered,
+}
+
 impl Graph {
     /// Orders the units so that each comes after its imports. Reports each import cycle at the import that closes it.
     pub(super) fn order_units(&mut self) {
-        let mut is_ordered = vec![false; self.units.len()];
+        let mut visits = vec![Visit::NotStarted; self.units.len()];
         for root in 0..self.units.len() {
             // The path from the root: units, each with the index of its next import.
             let mut stack = Vec::new();
-            if self.units[root].is_root() && !is_ordered[root] {
+            if self.units[root].is_root() && matches!(visits[root], Visit::NotStarted) {
+                visits[root] = Visit::OnPath(0);
                 stack.push((root, 0));
             }
             while let Some(&mut (unit, ref mut next)) = stack.last_mut() {
                 let import = *next;
                 *next += 1;
                 match self.units[unit].imports.get(import).copied() {
-                    Some(Some(target)) => {
-                        if let Some(from) = stack.iter().position(|&(on_stack, _)| on_stack == target) {
-                            let cycle: Vec<usize> = stack[from..].iter().map(|&(unit, _)| unit).collect();
-                            self.report_cycle(&cycle, unit, import);
-                        } else if !is_ordered[target] {
+                    Some(Some(target)) => match visits[target] {
+                        Visit::NotStarted => {
+                            visits[target] = Visit::OnPath(stack.len());
                             stack.push((target, 0));
                         }
-                    }
+                        Visit::OnPath(from) => {
+                            let cycle: Vec<usize> = stack[from..].iter().map(|&(unit, _)| unit).collect();
+                            self.report_cycle(&cycle, unit, import);
+                        }
+                        Visit::Ordered => {}
+                    },
                     Some(None) => {}
                     None => {
                         stack.pop();
-                        is_ordered[unit] = true;
+                        visits[unit] = Visit::Ordered;
                         self.imports_first.push(unit);
                     }
                 }

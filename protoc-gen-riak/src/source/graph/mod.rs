@@ -14,6 +14,7 @@ use super::files;
 use super::parser::{self, ParsedFile};
 use super::text::{SourceText, Span};
 use crate::builtin::{DESCRIPTOR_FILE, STANDARD_FILES, is_riak_schema};
+use crate::suggestions::SuggestionBudget;
 use crate::{Diagnostic, encoding};
 
 /// The reason why a unit is read.
@@ -99,6 +100,7 @@ pub(crate) struct Graph {
     pub(crate) imports_first: Vec<usize>,
     pub(crate) errors: Vec<Diagnostic>,
     by_name: HashMap<String, usize>,
+    suggestions: SuggestionBudget,
 }
 
 impl Graph {
@@ -199,12 +201,13 @@ impl Graph {
             || format!("`{name}` is in no include directory (searched: {})", files::list_dirs(&sources.include)),
             str::to_owned,
         );
-        let suggestion = files::suggest_import(sources, &self.units[importer].source.name, name).or_else(|| {
+        let in_other_dir = || {
             let suffix = format!("/{}", name.rsplit('/').next().unwrap_or(name));
-            let mut known: Vec<&String> = self.by_name.keys().filter(|known| known.ends_with(&suffix)).collect();
-            known.sort_unstable();
-            known.first().map(|known| (*known).clone())
-        });
+            self.by_name.keys().filter(|known| known.ends_with(&suffix)).min().cloned()
+        };
+        let importer = &self.units[importer].source.name;
+        let suggestion =
+            self.suggestions.search(|| files::suggest_import(sources, importer, name).or_else(in_other_dir));
         match suggestion {
             Some(suggestion) if suggestion.ends_with(&format!("/{name}")) => {
                 format!("{reason}: write `{suggestion}`, or add the directory that holds it")

@@ -2,9 +2,8 @@
 
 use riak_codegen::suggest::nearest;
 
-use super::{Symbol, SymbolKind, Types};
-use crate::builtin::STANDARD_FILES;
-use crate::lookup::{join, last_part, look_up};
+use super::{BuiltinTypes, Symbol, SymbolKind, Types};
+use crate::lookup::{last_part, look_up};
 use crate::source::ast::{SCALARS, scalar};
 
 /// The scalar types, each with the names that other languages have for them.
@@ -21,7 +20,7 @@ const FOREIGN_TYPE_NAMES: &[(&str, &[&str])] = &[
 ];
 
 /// The result of looking up a name.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum Lookup {
     Found(SymbolKind),
     /// The name is declared in this unit, which is not imported.
@@ -166,8 +165,8 @@ impl Types<'_> {
 
     /// Returns the error for a name that no file of this run declares.
     fn unknown_name_error(&self, unit: usize, scope: &str, name: &str) -> String {
-        let builtin = self.builtin_type(name);
-        match (self.nearest_type(unit, scope, name), builtin) {
+        let builtin = self.builtin_index.get_or_init(|| BuiltinTypes::new(self.builtin)).find(name);
+        match (self.suggestions.search(|| self.nearest_type(unit, scope, name)), builtin) {
             (_, Some((file, full_name))) if full_name == name.trim_start_matches('.') => not_imported(name, file),
             (Some(similar), _) if similar.strip_prefix('.') == Some(name) => format!(
                 "`{name}` is looked up in an inner `{}`, which has no such type: write `.{name}`",
@@ -181,26 +180,6 @@ impl Types<'_> {
                 format!("there is no type `{name}`: declare it, or import the file that declares it")
             }
         }
-    }
-
-    /// Returns the built-in file that declares a type, and the type's full name. `name` is the full name or its last
-    /// part.
-    fn builtin_type(&self, name: &str) -> Option<(&str, String)> {
-        let name = name.trim_start_matches('.');
-        // These files describe schemas. A short name such as `Type` or `Field` is rarely meant to be one of their
-        // messages.
-        let about_schemas = ["api", "descriptor", "source_context", "type"];
-        let is_common = |file: &str| !about_schemas.iter().any(|about| file.ends_with(&format!("/{about}.proto")));
-        self.builtin.iter().chain(STANDARD_FILES).find_map(|(file, text)| {
-            let package = text.lines().find_map(|line| line.strip_prefix("package ")?.strip_suffix(';'));
-            let declares = |line: &str| {
-                let rest = line.strip_prefix("message ").or_else(|| line.strip_prefix("enum "));
-                rest.and_then(|rest| rest.split([' ', '{']).next()) == Some(last_part(name))
-            };
-            let full_name = join(package.unwrap_or_default(), last_part(name));
-            let is_meant = name == full_name || (!name.contains('.') && is_common(file));
-            (is_meant && text.lines().any(declares)).then_some((*file, full_name))
-        })
     }
 
     /// Returns the type that was probably meant by a misspelt name, as it has to be written in this scope.

@@ -6,24 +6,28 @@
 //! declaration of the name is an error. Files to which only the duplicate is visible resolve the name to the duplicate,
 //! to avoid follow-up errors.
 
+mod builtin_types;
 mod declare;
 mod lookup;
 mod resolve;
 
+use std::cell::OnceCell;
 use std::collections::{BTreeSet, HashMap, HashSet};
 
 use protobuf::descriptor::field_descriptor_proto::Type;
 
-use super::ast::{Enum, Field, Label, Message, Syntax, is_true};
+use super::ast::{Enum, Field, Label, Message, Name, Syntax, is_true};
 use super::descriptors::MAX_FIELD_NUMBER;
 use super::graph::{Graph, Unit};
 use crate::Diagnostic;
 use crate::features::{Features, FieldPresence};
+use crate::suggestions::SuggestionBudget;
 
+use builtin_types::BuiltinTypes;
 pub(crate) use lookup::Lookup;
 
 /// The kind of declaration that a name refers to.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum SymbolKind {
     Message(usize),
     Enum(usize),
@@ -179,6 +183,9 @@ pub(crate) struct Types<'g> {
     pub(crate) graph: &'g Graph,
     /// The names and texts of the built-in files, from which imports are suggested.
     builtin: &'g [(&'g str, &'g str)],
+    /// The types of the built-in files, which only errors need.
+    builtin_index: OnceCell<BuiltinTypes>,
+    pub(crate) suggestions: SuggestionBudget,
     symbols: HashMap<String, Symbol>,
     /// The duplicate declarations in other files, by full name.
     duplicates: HashMap<String, Vec<Symbol>>,
@@ -202,6 +209,8 @@ impl<'g> Types<'g> {
         let mut types = Self {
             graph,
             builtin,
+            builtin_index: OnceCell::new(),
+            suggestions: SuggestionBudget::default(),
             symbols: HashMap::new(),
             duplicates: HashMap::new(),
             messages: Vec::new(),
@@ -221,10 +230,10 @@ impl<'g> Types<'g> {
             }
         }
         for (unit, file) in files() {
-            Collector { types: &mut types, unit, syntax: file.syntax, errors }.declare(file);
+            Collector::new(&mut types, unit, file.syntax, errors).declare(file);
         }
         for (unit, file) in files() {
-            Collector { types: &mut types, unit, syntax: file.syntax, errors }.resolve(file);
+            Collector::new(&mut types, unit, file.syntax, errors).resolve(file);
         }
         types
     }
@@ -251,9 +260,24 @@ struct Collector<'a, 'g> {
     unit: usize,
     syntax: Syntax,
     errors: &'a mut Vec<Diagnostic>,
+    /// The uses of types that the file neither declares nor imports. They are reported at the end of the file.
+    missing_types: Vec<MissingType>,
 }
 
-impl Collector<'_, '_> {
+/// A use of a type that a file neither declares nor imports.
+struct MissingType {
+    name: Name,
+    scope: String,
+    found: Lookup,
+    /// What the name has to be in this place, such as "a message".
+    expected: &'static str,
+}
+
+impl<'a, 'g> Collector<'a, 'g> {
+    fn new(types: &'a mut Types<'g>, unit: usize, syntax: Syntax, errors: &'a mut Vec<Diagnostic>) -> Self {
+        Self { types, unit, syntax, errors, missing_types: Vec::new() }
+    }
+
     fn error(&mut self, offset: usize, message: String) {
         self.errors.extend(self.types.graph.units[self.unit].error(offset, message));
     }

@@ -1,6 +1,8 @@
 //! Resolves the type names in fields, extensions and methods, and reports unknown names.
 
-use super::{Collector, FieldInfo, Lookup, SymbolKind, ValueType};
+use std::collections::HashMap;
+
+use super::{Collector, FieldInfo, Lookup, MissingType, SymbolKind, ValueType};
 use crate::features::{Features, FieldPresence};
 use crate::lookup::join;
 use crate::source::ast::{Field, FieldType, File, Label, Message, Name, built_in_option};
@@ -21,6 +23,7 @@ impl<'g> Collector<'_, 'g> {
                 self.resolve_message_name(&scope, name);
             }
         }
+        self.report_missing_types();
     }
 
     fn resolve_message(&mut self, scope: &str, message: &'g Message) {
@@ -152,9 +155,29 @@ impl<'g> Collector<'_, 'g> {
         }
     }
 
-    /// Reports a name that does not refer to what `expected` describes.
-    fn report_lookup(&mut self, scope: &str, name: &Name, found: Lookup, expected: &str) {
-        if let Some(reason) = self.types.lookup_error(self.unit, scope, &name.text, found, expected) {
+    /// Reports a name that does not refer to what `expected` describes, or records it if the type is missing.
+    fn report_lookup(&mut self, scope: &str, name: &Name, found: Lookup, expected: &'static str) {
+        if !matches!(found, Lookup::Found(_)) {
+            self.missing_types.push(MissingType { name: name.clone(), scope: scope.to_owned(), found, expected });
+        } else if let Some(reason) = self.types.lookup_error(self.unit, scope, &name.text, found, expected) {
+            self.error(name.span.start, reason);
+        }
+    }
+
+    /// Reports each missing type of the file once, at its first use.
+    fn report_missing_types(&mut self) {
+        let mut uses = std::mem::take(&mut self.missing_types);
+        uses.sort_by_key(|missing| missing.name.span.start);
+        let mut counts: HashMap<(&str, Lookup), usize> = HashMap::new();
+        for missing in &uses {
+            *counts.entry((&missing.name.text, missing.found)).or_default() += 1;
+        }
+        for MissingType { name, scope, found, expected } in &uses {
+            let Some(count) = counts.remove(&(name.text.as_str(), *found)) else { continue };
+            let Some(reason) = self.types.lookup_error(self.unit, scope, &name.text, *found, expected) else {
+                continue;
+            };
+            let reason = if count > 1 { format!("{reason} (used {count} times in this file)") } else { reason };
             self.error(name.span.start, reason);
         }
     }

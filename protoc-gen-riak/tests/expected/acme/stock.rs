@@ -328,6 +328,8 @@ pub mod item {
     }
 
     impl wire::Enumeration for Kind {
+        const DECLARED_VALUES: &'static [Self] = &[Self::A, Self::B];
+
         #[inline]
         fn number(self) -> i32 {
             self as i32
@@ -338,6 +340,15 @@ pub mod item {
             match number {
                 0 => Some(Self::A),
                 1 => Some(Self::B),
+                _ => None,
+            }
+        }
+
+        #[inline]
+        fn from_schema_name(schema_name: &str) -> Option<Self> {
+            match schema_name {
+                "KIND_A" => Some(Self::A),
+                "KIND_B" => Some(Self::B),
                 _ => None,
             }
         }

@@ -201,6 +201,14 @@ impl RpbPair {
             ..Self::default()
         }
     }
+
+    /// Sets [`value`](field@Self::value).
+    #[inline]
+    #[must_use]
+    pub fn with_value(mut self, value: impl Into<Blob>) -> Self {
+        self.value = Some(value.into());
+        self
+    }
 }
 
 impl Message for RpbPair {
@@ -515,6 +523,24 @@ pub struct RpbGetServerInfoResp {
     pub server_version: Option<Blob>,
     /// Fields that the schema does not declare, kept byte for byte.
     pub unknown_fields: wire::UnknownFields,
+}
+
+impl RpbGetServerInfoResp {
+    /// Sets [`node`](field@Self::node).
+    #[inline]
+    #[must_use]
+    pub fn with_node(mut self, value: impl Into<Blob>) -> Self {
+        self.node = Some(value.into());
+        self
+    }
+
+    /// Sets [`server_version`](field@Self::server_version).
+    #[inline]
+    #[must_use]
+    pub fn with_server_version(mut self, value: impl Into<Blob>) -> Self {
+        self.server_version = Some(value.into());
+        self
+    }
 }
 
 impl Message for RpbGetServerInfoResp {
@@ -836,6 +862,14 @@ impl RpbGetBucketReq {
             ..Self::default()
         }
     }
+
+    /// Sets `type`.
+    #[inline]
+    #[must_use]
+    pub fn with_type(mut self, value: impl Into<Blob>) -> Self {
+        self.r#type = Some(value.into());
+        self
+    }
 }
 
 impl Message for RpbGetBucketReq {
@@ -1145,6 +1179,14 @@ impl RpbSetBucketReq {
             ..Self::default()
         }
     }
+
+    /// Sets `type`.
+    #[inline]
+    #[must_use]
+    pub fn with_type(mut self, value: impl Into<Blob>) -> Self {
+        self.r#type = Some(value.into());
+        self
+    }
 }
 
 impl Message for RpbSetBucketReq {
@@ -1330,6 +1372,14 @@ impl RpbResetBucketReq {
             bucket: bucket.into(),
             ..Self::default()
         }
+    }
+
+    /// Sets `type`.
+    #[inline]
+    #[must_use]
+    pub fn with_type(mut self, value: impl Into<Blob>) -> Self {
+        self.r#type = Some(value.into());
+        self
     }
 }
 
@@ -1798,6 +1848,24 @@ pub struct RpbCommitHook {
     pub unknown_fields: wire::UnknownFields,
 }
 
+impl RpbCommitHook {
+    /// Sets [`modfun`](field@Self::modfun).
+    #[inline]
+    #[must_use]
+    pub fn with_modfun(mut self, value: RpbModFun) -> Self {
+        self.modfun = Some(value);
+        self
+    }
+
+    /// Sets [`name`](field@Self::name).
+    #[inline]
+    #[must_use]
+    pub fn with_name(mut self, value: impl Into<Blob>) -> Self {
+        self.name = Some(value.into());
+        self
+    }
+}
+
 impl Message for RpbCommitHook {
     const NAME: &'static str = "RpbCommitHook";
     #[cfg(feature = "json")]
@@ -2023,6 +2091,268 @@ impl RpbBucketProps {
     #[must_use]
     pub fn has_postcommit(&self) -> bool {
         self.has_postcommit.unwrap_or(false)
+    }
+
+    /// Sets [`n_val`](field@Self::n_val).
+    #[inline]
+    #[must_use]
+    pub fn with_n_val(mut self, value: u32) -> Self {
+        self.n_val = Some(value);
+        self
+    }
+
+    /// Sets [`allow_mult`](field@Self::allow_mult).
+    #[inline]
+    #[must_use]
+    pub fn with_allow_mult(mut self, value: bool) -> Self {
+        self.allow_mult = Some(value);
+        self
+    }
+
+    /// Sets [`last_write_wins`](field@Self::last_write_wins).
+    #[inline]
+    #[must_use]
+    pub fn with_last_write_wins(mut self, value: bool) -> Self {
+        self.last_write_wins = Some(value);
+        self
+    }
+
+    /// Replaces the values of [`precommit`](field@Self::precommit).
+    #[inline]
+    #[must_use]
+    pub fn with_precommit(
+        mut self,
+        values: impl IntoIterator<Item = RpbCommitHook>,
+    ) -> Self {
+        self.precommit = values.into_iter().collect();
+        self
+    }
+
+    /// Sets [`has_precommit`](field@Self::has_precommit).
+    #[inline]
+    #[must_use]
+    pub fn with_has_precommit(mut self, value: bool) -> Self {
+        self.has_precommit = Some(value);
+        self
+    }
+
+    /// Replaces the values of [`postcommit`](field@Self::postcommit).
+    #[inline]
+    #[must_use]
+    pub fn with_postcommit(
+        mut self,
+        values: impl IntoIterator<Item = RpbCommitHook>,
+    ) -> Self {
+        self.postcommit = values.into_iter().collect();
+        self
+    }
+
+    /// Sets [`has_postcommit`](field@Self::has_postcommit).
+    #[inline]
+    #[must_use]
+    pub fn with_has_postcommit(mut self, value: bool) -> Self {
+        self.has_postcommit = Some(value);
+        self
+    }
+
+    /// Sets [`chash_keyfun`](field@Self::chash_keyfun).
+    #[inline]
+    #[must_use]
+    pub fn with_chash_keyfun(mut self, value: RpbModFun) -> Self {
+        self.chash_keyfun = Some(value);
+        self
+    }
+
+    /// Sets [`linkfun`](field@Self::linkfun).
+    #[inline]
+    #[must_use]
+    pub fn with_linkfun(mut self, value: RpbModFun) -> Self {
+        self.linkfun = Some(value);
+        self
+    }
+
+    /// Sets [`old_vclock`](field@Self::old_vclock).
+    #[inline]
+    #[must_use]
+    pub fn with_old_vclock(mut self, value: u32) -> Self {
+        self.old_vclock = Some(value);
+        self
+    }
+
+    /// Sets [`young_vclock`](field@Self::young_vclock).
+    #[inline]
+    #[must_use]
+    pub fn with_young_vclock(mut self, value: u32) -> Self {
+        self.young_vclock = Some(value);
+        self
+    }
+
+    /// Sets [`big_vclock`](field@Self::big_vclock).
+    #[inline]
+    #[must_use]
+    pub fn with_big_vclock(mut self, value: u32) -> Self {
+        self.big_vclock = Some(value);
+        self
+    }
+
+    /// Sets [`small_vclock`](field@Self::small_vclock).
+    #[inline]
+    #[must_use]
+    pub fn with_small_vclock(mut self, value: u32) -> Self {
+        self.small_vclock = Some(value);
+        self
+    }
+
+    /// Sets [`pr`](field@Self::pr).
+    #[inline]
+    #[must_use]
+    pub fn with_pr(mut self, value: impl Into<Quorum>) -> Self {
+        self.pr = Some(value.into());
+        self
+    }
+
+    /// Sets [`r`](field@Self::r).
+    #[inline]
+    #[must_use]
+    pub fn with_r(mut self, value: impl Into<Quorum>) -> Self {
+        self.r = Some(value.into());
+        self
+    }
+
+    /// Sets [`w`](field@Self::w).
+    #[inline]
+    #[must_use]
+    pub fn with_w(mut self, value: impl Into<Quorum>) -> Self {
+        self.w = Some(value.into());
+        self
+    }
+
+    /// Sets [`pw`](field@Self::pw).
+    #[inline]
+    #[must_use]
+    pub fn with_pw(mut self, value: impl Into<Quorum>) -> Self {
+        self.pw = Some(value.into());
+        self
+    }
+
+    /// Sets [`dw`](field@Self::dw).
+    #[inline]
+    #[must_use]
+    pub fn with_dw(mut self, value: impl Into<Quorum>) -> Self {
+        self.dw = Some(value.into());
+        self
+    }
+
+    /// Sets [`rw`](field@Self::rw).
+    #[inline]
+    #[must_use]
+    pub fn with_rw(mut self, value: impl Into<Quorum>) -> Self {
+        self.rw = Some(value.into());
+        self
+    }
+
+    /// Sets [`basic_quorum`](field@Self::basic_quorum).
+    #[inline]
+    #[must_use]
+    pub fn with_basic_quorum(mut self, value: bool) -> Self {
+        self.basic_quorum = Some(value);
+        self
+    }
+
+    /// Sets [`notfound_ok`](field@Self::notfound_ok).
+    #[inline]
+    #[must_use]
+    pub fn with_notfound_ok(mut self, value: bool) -> Self {
+        self.notfound_ok = Some(value);
+        self
+    }
+
+    /// Sets [`backend`](field@Self::backend).
+    #[inline]
+    #[must_use]
+    pub fn with_backend(mut self, value: impl Into<Blob>) -> Self {
+        self.backend = Some(value.into());
+        self
+    }
+
+    /// Sets [`search`](field@Self::search).
+    #[inline]
+    #[must_use]
+    pub fn with_search(mut self, value: bool) -> Self {
+        self.search = Some(value);
+        self
+    }
+
+    /// Sets [`repl`](field@Self::repl).
+    #[inline]
+    #[must_use]
+    pub fn with_repl(mut self, value: rpb_bucket_props::RpbReplMode) -> Self {
+        self.repl = Some(value);
+        self
+    }
+
+    /// Sets [`search_index`](field@Self::search_index).
+    #[inline]
+    #[must_use]
+    pub fn with_search_index(mut self, value: impl Into<Blob>) -> Self {
+        self.search_index = Some(value.into());
+        self
+    }
+
+    /// Sets [`datatype`](field@Self::datatype).
+    #[inline]
+    #[must_use]
+    pub fn with_datatype(mut self, value: impl Into<Blob>) -> Self {
+        self.datatype = Some(value.into());
+        self
+    }
+
+    /// Sets [`consistent`](field@Self::consistent).
+    #[inline]
+    #[must_use]
+    pub fn with_consistent(mut self, value: bool) -> Self {
+        self.consistent = Some(value);
+        self
+    }
+
+    /// Sets [`write_once`](field@Self::write_once).
+    #[inline]
+    #[must_use]
+    pub fn with_write_once(mut self, value: bool) -> Self {
+        self.write_once = Some(value);
+        self
+    }
+
+    /// Sets [`hll_precision`](field@Self::hll_precision).
+    #[inline]
+    #[must_use]
+    pub fn with_hll_precision(mut self, value: u32) -> Self {
+        self.hll_precision = Some(value);
+        self
+    }
+
+    /// Sets [`node_confirms`](field@Self::node_confirms).
+    #[inline]
+    #[must_use]
+    pub fn with_node_confirms(mut self, value: u32) -> Self {
+        self.node_confirms = Some(value);
+        self
+    }
+
+    /// Sets [`sync_on_write`](field@Self::sync_on_write).
+    #[inline]
+    #[must_use]
+    pub fn with_sync_on_write(mut self, value: rpb_bucket_props::SyncOnWrite) -> Self {
+        self.sync_on_write = Some(value);
+        self
+    }
+
+    /// Sets [`aae_tree_exclude`](field@Self::aae_tree_exclude).
+    #[inline]
+    #[must_use]
+    pub fn with_aae_tree_exclude(mut self, value: bool) -> Self {
+        self.aae_tree_exclude = Some(value);
+        self
     }
 }
 
@@ -2544,6 +2874,12 @@ pub mod rpb_bucket_props {
     }
 
     impl wire::Enumeration for RpbReplMode {
+        const DECLARED_VALUES: &'static [Self] = &[
+            Self::False,
+            Self::Realtime,
+            Self::Fullsync,
+            Self::True,
+        ];
         #[cfg(feature = "json")]
         const TABLE: &'static table::EnumTable = &table::EnumTable::closed(
             "RpbBucketProps.RpbReplMode",
@@ -2562,6 +2898,17 @@ pub mod rpb_bucket_props {
                 1 => Some(Self::Realtime),
                 2 => Some(Self::Fullsync),
                 3 => Some(Self::True),
+                _ => None,
+            }
+        }
+
+        #[inline]
+        fn from_schema_name(schema_name: &str) -> Option<Self> {
+            match schema_name {
+                "FALSE" => Some(Self::False),
+                "REALTIME" => Some(Self::Realtime),
+                "FULLSYNC" => Some(Self::Fullsync),
+                "TRUE" => Some(Self::True),
                 _ => None,
             }
         }
@@ -2594,6 +2941,7 @@ pub mod rpb_bucket_props {
     }
 
     impl wire::Enumeration for SyncOnWrite {
+        const DECLARED_VALUES: &'static [Self] = &[Self::Backend, Self::One, Self::All];
         #[cfg(feature = "json")]
         const TABLE: &'static table::EnumTable = &table::EnumTable::closed(
             "RpbBucketProps.SyncOnWrite",
@@ -2611,6 +2959,16 @@ pub mod rpb_bucket_props {
                 0 => Some(Self::Backend),
                 1 => Some(Self::One),
                 2 => Some(Self::All),
+                _ => None,
+            }
+        }
+
+        #[inline]
+        fn from_schema_name(schema_name: &str) -> Option<Self> {
+            match schema_name {
+                "BACKEND" => Some(Self::Backend),
+                "ONE" => Some(Self::One),
+                "ALL" => Some(Self::All),
                 _ => None,
             }
         }

@@ -218,6 +218,49 @@ impl MapEntry {
     pub fn new(field: MapField) -> Self {
         Self { field, ..Self::default() }
     }
+
+    /// Sets [`counter_value`](field@Self::counter_value).
+    #[inline]
+    #[must_use]
+    pub fn with_counter_value(mut self, value: i64) -> Self {
+        self.counter_value = Some(value);
+        self
+    }
+
+    /// Replaces the values of [`set_value`](field@Self::set_value).
+    #[inline]
+    #[must_use]
+    pub fn with_set_value(
+        mut self,
+        values: impl IntoIterator<Item = impl Into<Blob>>,
+    ) -> Self {
+        self.set_value = values.into_iter().map(Into::into).collect();
+        self
+    }
+
+    /// Sets [`register_value`](field@Self::register_value).
+    #[inline]
+    #[must_use]
+    pub fn with_register_value(mut self, value: impl Into<Blob>) -> Self {
+        self.register_value = Some(value.into());
+        self
+    }
+
+    /// Sets [`flag_value`](field@Self::flag_value).
+    #[inline]
+    #[must_use]
+    pub fn with_flag_value(mut self, value: bool) -> Self {
+        self.flag_value = Some(value);
+        self
+    }
+
+    /// Replaces the values of [`map_value`](field@Self::map_value).
+    #[inline]
+    #[must_use]
+    pub fn with_map_value(mut self, values: impl IntoIterator<Item = MapEntry>) -> Self {
+        self.map_value = values.into_iter().collect();
+        self
+    }
 }
 
 impl Message for MapEntry {
@@ -491,6 +534,78 @@ impl DtFetchReq {
     pub fn include_context(&self) -> bool {
         self.include_context.unwrap_or(true)
     }
+
+    /// Sets [`r`](field@Self::r).
+    #[inline]
+    #[must_use]
+    pub fn with_r(mut self, value: impl Into<Quorum>) -> Self {
+        self.r = Some(value.into());
+        self
+    }
+
+    /// Sets [`pr`](field@Self::pr).
+    #[inline]
+    #[must_use]
+    pub fn with_pr(mut self, value: impl Into<Quorum>) -> Self {
+        self.pr = Some(value.into());
+        self
+    }
+
+    /// Sets [`basic_quorum`](field@Self::basic_quorum).
+    #[inline]
+    #[must_use]
+    pub fn with_basic_quorum(mut self, value: bool) -> Self {
+        self.basic_quorum = Some(value);
+        self
+    }
+
+    /// Sets [`notfound_ok`](field@Self::notfound_ok).
+    #[inline]
+    #[must_use]
+    pub fn with_notfound_ok(mut self, value: bool) -> Self {
+        self.notfound_ok = Some(value);
+        self
+    }
+
+    /// Sets [`timeout`](field@Self::timeout).
+    #[inline]
+    #[must_use]
+    pub fn with_timeout(mut self, value: u32) -> Self {
+        self.timeout = Some(value);
+        self
+    }
+
+    /// Sets [`sloppy_quorum`](field@Self::sloppy_quorum).
+    #[inline]
+    #[must_use]
+    pub fn with_sloppy_quorum(mut self, value: bool) -> Self {
+        self.sloppy_quorum = Some(value);
+        self
+    }
+
+    /// Sets [`n_val`](field@Self::n_val).
+    #[inline]
+    #[must_use]
+    pub fn with_n_val(mut self, value: u32) -> Self {
+        self.n_val = Some(value);
+        self
+    }
+
+    /// Sets [`include_context`](field@Self::include_context).
+    #[inline]
+    #[must_use]
+    pub fn with_include_context(mut self, value: bool) -> Self {
+        self.include_context = Some(value);
+        self
+    }
+
+    /// Sets [`node_confirms`](field@Self::node_confirms).
+    #[inline]
+    #[must_use]
+    pub fn with_node_confirms(mut self, value: u32) -> Self {
+        self.node_confirms = Some(value);
+        self
+    }
 }
 
 impl Message for DtFetchReq {
@@ -737,6 +852,54 @@ pub struct DtValue {
     pub unknown_fields: wire::UnknownFields,
 }
 
+impl DtValue {
+    /// Sets [`counter_value`](field@Self::counter_value).
+    #[inline]
+    #[must_use]
+    pub fn with_counter_value(mut self, value: i64) -> Self {
+        self.counter_value = Some(value);
+        self
+    }
+
+    /// Replaces the values of [`set_value`](field@Self::set_value).
+    #[inline]
+    #[must_use]
+    pub fn with_set_value(
+        mut self,
+        values: impl IntoIterator<Item = impl Into<Blob>>,
+    ) -> Self {
+        self.set_value = values.into_iter().map(Into::into).collect();
+        self
+    }
+
+    /// Replaces the values of [`map_value`](field@Self::map_value).
+    #[inline]
+    #[must_use]
+    pub fn with_map_value(mut self, values: impl IntoIterator<Item = MapEntry>) -> Self {
+        self.map_value = values.into_iter().collect();
+        self
+    }
+
+    /// Sets [`hll_value`](field@Self::hll_value).
+    #[inline]
+    #[must_use]
+    pub fn with_hll_value(mut self, value: u64) -> Self {
+        self.hll_value = Some(value);
+        self
+    }
+
+    /// Replaces the values of [`gset_value`](field@Self::gset_value).
+    #[inline]
+    #[must_use]
+    pub fn with_gset_value(
+        mut self,
+        values: impl IntoIterator<Item = impl Into<Blob>>,
+    ) -> Self {
+        self.gset_value = values.into_iter().map(Into::into).collect();
+        self
+    }
+}
+
 impl Message for DtValue {
     const NAME: &'static str = "DtValue";
     #[cfg(feature = "json")]
@@ -947,6 +1110,22 @@ impl DtFetchResp {
     pub fn new(r#type: dt_fetch_resp::DataType) -> Self {
         Self { r#type, ..Self::default() }
     }
+
+    /// Sets [`context`](field@Self::context).
+    #[inline]
+    #[must_use]
+    pub fn with_context(mut self, value: impl Into<Blob>) -> Self {
+        self.context = Some(value.into());
+        self
+    }
+
+    /// Sets [`value`](field@Self::value).
+    #[inline]
+    #[must_use]
+    pub fn with_value(mut self, value: DtValue) -> Self {
+        self.value = Some(value);
+        self
+    }
 }
 
 impl Message for DtFetchResp {
@@ -1119,6 +1298,16 @@ pub struct CounterOp {
     pub unknown_fields: wire::UnknownFields,
 }
 
+impl CounterOp {
+    /// Sets [`increment`](field@Self::increment).
+    #[inline]
+    #[must_use]
+    pub fn with_increment(mut self, value: i64) -> Self {
+        self.increment = Some(value);
+        self
+    }
+}
+
 impl Message for CounterOp {
     const NAME: &'static str = "CounterOp";
     #[cfg(feature = "json")]
@@ -1218,6 +1407,30 @@ pub struct SetOp {
     pub removes: Vec<Blob>,
     /// Fields that the schema does not declare, kept byte for byte.
     pub unknown_fields: wire::UnknownFields,
+}
+
+impl SetOp {
+    /// Replaces the values of [`adds`](field@Self::adds).
+    #[inline]
+    #[must_use]
+    pub fn with_adds(
+        mut self,
+        values: impl IntoIterator<Item = impl Into<Blob>>,
+    ) -> Self {
+        self.adds = values.into_iter().map(Into::into).collect();
+        self
+    }
+
+    /// Replaces the values of [`removes`](field@Self::removes).
+    #[inline]
+    #[must_use]
+    pub fn with_removes(
+        mut self,
+        values: impl IntoIterator<Item = impl Into<Blob>>,
+    ) -> Self {
+        self.removes = values.into_iter().map(Into::into).collect();
+        self
+    }
 }
 
 impl Message for SetOp {
@@ -1346,6 +1559,19 @@ pub struct GSetOp {
     pub unknown_fields: wire::UnknownFields,
 }
 
+impl GSetOp {
+    /// Replaces the values of [`adds`](field@Self::adds).
+    #[inline]
+    #[must_use]
+    pub fn with_adds(
+        mut self,
+        values: impl IntoIterator<Item = impl Into<Blob>>,
+    ) -> Self {
+        self.adds = values.into_iter().map(Into::into).collect();
+        self
+    }
+}
+
 impl Message for GSetOp {
     const NAME: &'static str = "GSetOp";
     #[cfg(feature = "json")]
@@ -1456,6 +1682,19 @@ pub struct HllOp {
     pub adds: Vec<Blob>,
     /// Fields that the schema does not declare, kept byte for byte.
     pub unknown_fields: wire::UnknownFields,
+}
+
+impl HllOp {
+    /// Replaces the values of [`adds`](field@Self::adds).
+    #[inline]
+    #[must_use]
+    pub fn with_adds(
+        mut self,
+        values: impl IntoIterator<Item = impl Into<Blob>>,
+    ) -> Self {
+        self.adds = values.into_iter().map(Into::into).collect();
+        self
+    }
 }
 
 impl Message for HllOp {
@@ -1586,6 +1825,46 @@ impl MapUpdate {
     #[must_use]
     pub fn new(field: MapField) -> Self {
         Self { field, ..Self::default() }
+    }
+
+    /// Sets [`counter_op`](field@Self::counter_op).
+    #[inline]
+    #[must_use]
+    pub fn with_counter_op(mut self, value: CounterOp) -> Self {
+        self.counter_op = Some(value);
+        self
+    }
+
+    /// Sets [`set_op`](field@Self::set_op).
+    #[inline]
+    #[must_use]
+    pub fn with_set_op(mut self, value: SetOp) -> Self {
+        self.set_op = Some(value);
+        self
+    }
+
+    /// Sets [`register_op`](field@Self::register_op).
+    #[inline]
+    #[must_use]
+    pub fn with_register_op(mut self, value: impl Into<Blob>) -> Self {
+        self.register_op = Some(value.into());
+        self
+    }
+
+    /// Sets [`flag_op`](field@Self::flag_op).
+    #[inline]
+    #[must_use]
+    pub fn with_flag_op(mut self, value: map_update::FlagOp) -> Self {
+        self.flag_op = Some(value);
+        self
+    }
+
+    /// Sets [`map_op`](field@Self::map_op).
+    #[inline]
+    #[must_use]
+    pub fn with_map_op(mut self, value: MapOp) -> Self {
+        self.map_op = Some(value);
+        self
     }
 }
 
@@ -1825,6 +2104,24 @@ pub struct MapOp {
     pub unknown_fields: wire::UnknownFields,
 }
 
+impl MapOp {
+    /// Replaces the values of [`removes`](field@Self::removes).
+    #[inline]
+    #[must_use]
+    pub fn with_removes(mut self, values: impl IntoIterator<Item = MapField>) -> Self {
+        self.removes = values.into_iter().collect();
+        self
+    }
+
+    /// Replaces the values of [`updates`](field@Self::updates).
+    #[inline]
+    #[must_use]
+    pub fn with_updates(mut self, values: impl IntoIterator<Item = MapUpdate>) -> Self {
+        self.updates = values.into_iter().collect();
+        self
+    }
+}
+
 impl Message for MapOp {
     const NAME: &'static str = "MapOp";
     #[cfg(feature = "json")]
@@ -1979,6 +2276,48 @@ pub struct DtOp {
     pub gset_op: Option<GSetOp>,
     /// Fields that the schema does not declare, kept byte for byte.
     pub unknown_fields: wire::UnknownFields,
+}
+
+impl DtOp {
+    /// Sets [`counter_op`](field@Self::counter_op).
+    #[inline]
+    #[must_use]
+    pub fn with_counter_op(mut self, value: CounterOp) -> Self {
+        self.counter_op = Some(value);
+        self
+    }
+
+    /// Sets [`set_op`](field@Self::set_op).
+    #[inline]
+    #[must_use]
+    pub fn with_set_op(mut self, value: SetOp) -> Self {
+        self.set_op = Some(value);
+        self
+    }
+
+    /// Sets [`map_op`](field@Self::map_op).
+    #[inline]
+    #[must_use]
+    pub fn with_map_op(mut self, value: MapOp) -> Self {
+        self.map_op = Some(value);
+        self
+    }
+
+    /// Sets [`hll_op`](field@Self::hll_op).
+    #[inline]
+    #[must_use]
+    pub fn with_hll_op(mut self, value: HllOp) -> Self {
+        self.hll_op = Some(value);
+        self
+    }
+
+    /// Sets [`gset_op`](field@Self::gset_op).
+    #[inline]
+    #[must_use]
+    pub fn with_gset_op(mut self, value: GSetOp) -> Self {
+        self.gset_op = Some(value);
+        self
+    }
 }
 
 impl Message for DtOp {
@@ -2221,6 +2560,94 @@ impl DtUpdateReq {
     #[must_use]
     pub fn include_context(&self) -> bool {
         self.include_context.unwrap_or(true)
+    }
+
+    /// Sets [`key`](field@Self::key).
+    #[inline]
+    #[must_use]
+    pub fn with_key(mut self, value: impl Into<Blob>) -> Self {
+        self.key = Some(value.into());
+        self
+    }
+
+    /// Sets [`context`](field@Self::context).
+    #[inline]
+    #[must_use]
+    pub fn with_context(mut self, value: impl Into<Blob>) -> Self {
+        self.context = Some(value.into());
+        self
+    }
+
+    /// Sets [`w`](field@Self::w).
+    #[inline]
+    #[must_use]
+    pub fn with_w(mut self, value: impl Into<Quorum>) -> Self {
+        self.w = Some(value.into());
+        self
+    }
+
+    /// Sets [`dw`](field@Self::dw).
+    #[inline]
+    #[must_use]
+    pub fn with_dw(mut self, value: impl Into<Quorum>) -> Self {
+        self.dw = Some(value.into());
+        self
+    }
+
+    /// Sets [`pw`](field@Self::pw).
+    #[inline]
+    #[must_use]
+    pub fn with_pw(mut self, value: impl Into<Quorum>) -> Self {
+        self.pw = Some(value.into());
+        self
+    }
+
+    /// Sets [`return_body`](field@Self::return_body).
+    #[inline]
+    #[must_use]
+    pub fn with_return_body(mut self, value: bool) -> Self {
+        self.return_body = Some(value);
+        self
+    }
+
+    /// Sets [`timeout`](field@Self::timeout).
+    #[inline]
+    #[must_use]
+    pub fn with_timeout(mut self, value: u32) -> Self {
+        self.timeout = Some(value);
+        self
+    }
+
+    /// Sets [`sloppy_quorum`](field@Self::sloppy_quorum).
+    #[inline]
+    #[must_use]
+    pub fn with_sloppy_quorum(mut self, value: bool) -> Self {
+        self.sloppy_quorum = Some(value);
+        self
+    }
+
+    /// Sets [`n_val`](field@Self::n_val).
+    #[inline]
+    #[must_use]
+    pub fn with_n_val(mut self, value: u32) -> Self {
+        self.n_val = Some(value);
+        self
+    }
+
+    /// Sets [`include_context`](field@Self::include_context).
+    #[inline]
+    #[must_use]
+    pub fn with_include_context(mut self, value: bool) -> Self {
+        self.include_context = Some(value);
+        self
+    }
+
+    /// Sets [`node_confirms`](field@Self::node_confirms).
+    #[inline]
+    #[must_use]
+    pub fn with_node_confirms(mut self, value: u32) -> Self {
+        self.node_confirms = Some(value);
+        self
     }
 }
 
@@ -2506,6 +2933,70 @@ pub struct DtUpdateResp {
     pub unknown_fields: wire::UnknownFields,
 }
 
+impl DtUpdateResp {
+    /// Sets [`key`](field@Self::key).
+    #[inline]
+    #[must_use]
+    pub fn with_key(mut self, value: impl Into<Blob>) -> Self {
+        self.key = Some(value.into());
+        self
+    }
+
+    /// Sets [`context`](field@Self::context).
+    #[inline]
+    #[must_use]
+    pub fn with_context(mut self, value: impl Into<Blob>) -> Self {
+        self.context = Some(value.into());
+        self
+    }
+
+    /// Sets [`counter_value`](field@Self::counter_value).
+    #[inline]
+    #[must_use]
+    pub fn with_counter_value(mut self, value: i64) -> Self {
+        self.counter_value = Some(value);
+        self
+    }
+
+    /// Replaces the values of [`set_value`](field@Self::set_value).
+    #[inline]
+    #[must_use]
+    pub fn with_set_value(
+        mut self,
+        values: impl IntoIterator<Item = impl Into<Blob>>,
+    ) -> Self {
+        self.set_value = values.into_iter().map(Into::into).collect();
+        self
+    }
+
+    /// Replaces the values of [`map_value`](field@Self::map_value).
+    #[inline]
+    #[must_use]
+    pub fn with_map_value(mut self, values: impl IntoIterator<Item = MapEntry>) -> Self {
+        self.map_value = values.into_iter().collect();
+        self
+    }
+
+    /// Sets [`hll_value`](field@Self::hll_value).
+    #[inline]
+    #[must_use]
+    pub fn with_hll_value(mut self, value: u64) -> Self {
+        self.hll_value = Some(value);
+        self
+    }
+
+    /// Replaces the values of [`gset_value`](field@Self::gset_value).
+    #[inline]
+    #[must_use]
+    pub fn with_gset_value(
+        mut self,
+        values: impl IntoIterator<Item = impl Into<Blob>>,
+    ) -> Self {
+        self.gset_value = values.into_iter().map(Into::into).collect();
+        self
+    }
+}
+
 impl Message for DtUpdateResp {
     const NAME: &'static str = "DtUpdateResp";
     #[cfg(feature = "json")]
@@ -2753,6 +3244,13 @@ pub mod map_field {
     }
 
     impl wire::Enumeration for MapFieldType {
+        const DECLARED_VALUES: &'static [Self] = &[
+            Self::Counter,
+            Self::Set,
+            Self::Register,
+            Self::Flag,
+            Self::Map,
+        ];
         #[cfg(feature = "json")]
         const TABLE: &'static table::EnumTable = &table::EnumTable::closed(
             "MapField.MapFieldType",
@@ -2772,6 +3270,18 @@ pub mod map_field {
                 3 => Some(Self::Register),
                 4 => Some(Self::Flag),
                 5 => Some(Self::Map),
+                _ => None,
+            }
+        }
+
+        #[inline]
+        fn from_schema_name(schema_name: &str) -> Option<Self> {
+            match schema_name {
+                "COUNTER" => Some(Self::Counter),
+                "SET" => Some(Self::Set),
+                "REGISTER" => Some(Self::Register),
+                "FLAG" => Some(Self::Flag),
+                "MAP" => Some(Self::Map),
                 _ => None,
             }
         }
@@ -2818,6 +3328,13 @@ pub mod dt_fetch_resp {
     }
 
     impl wire::Enumeration for DataType {
+        const DECLARED_VALUES: &'static [Self] = &[
+            Self::Counter,
+            Self::Set,
+            Self::Map,
+            Self::Hll,
+            Self::Gset,
+        ];
         #[cfg(feature = "json")]
         const TABLE: &'static table::EnumTable = &table::EnumTable::closed(
             "DtFetchResp.DataType",
@@ -2837,6 +3354,18 @@ pub mod dt_fetch_resp {
                 3 => Some(Self::Map),
                 4 => Some(Self::Hll),
                 5 => Some(Self::Gset),
+                _ => None,
+            }
+        }
+
+        #[inline]
+        fn from_schema_name(schema_name: &str) -> Option<Self> {
+            match schema_name {
+                "COUNTER" => Some(Self::Counter),
+                "SET" => Some(Self::Set),
+                "MAP" => Some(Self::Map),
+                "HLL" => Some(Self::Hll),
+                "GSET" => Some(Self::Gset),
                 _ => None,
             }
         }
@@ -2873,6 +3402,7 @@ pub mod map_update {
     }
 
     impl wire::Enumeration for FlagOp {
+        const DECLARED_VALUES: &'static [Self] = &[Self::Enable, Self::Disable];
         #[cfg(feature = "json")]
         const TABLE: &'static table::EnumTable = &table::EnumTable::closed(
             "MapUpdate.FlagOp",
@@ -2889,6 +3419,15 @@ pub mod map_update {
             match number {
                 1 => Some(Self::Enable),
                 2 => Some(Self::Disable),
+                _ => None,
+            }
+        }
+
+        #[inline]
+        fn from_schema_name(schema_name: &str) -> Option<Self> {
+            match schema_name {
+                "ENABLE" => Some(Self::Enable),
+                "DISABLE" => Some(Self::Disable),
                 _ => None,
             }
         }

@@ -353,6 +353,86 @@ impl RpbContent {
             ..Self::default()
         }
     }
+
+    /// Sets [`content_type`](field@Self::content_type).
+    #[inline]
+    #[must_use]
+    pub fn with_content_type(mut self, value: impl Into<Blob>) -> Self {
+        self.content_type = Some(value.into());
+        self
+    }
+
+    /// Sets [`charset`](field@Self::charset).
+    #[inline]
+    #[must_use]
+    pub fn with_charset(mut self, value: impl Into<Blob>) -> Self {
+        self.charset = Some(value.into());
+        self
+    }
+
+    /// Sets [`content_encoding`](field@Self::content_encoding).
+    #[inline]
+    #[must_use]
+    pub fn with_content_encoding(mut self, value: impl Into<Blob>) -> Self {
+        self.content_encoding = Some(value.into());
+        self
+    }
+
+    /// Sets [`vtag`](field@Self::vtag).
+    #[inline]
+    #[must_use]
+    pub fn with_vtag(mut self, value: impl Into<Blob>) -> Self {
+        self.vtag = Some(value.into());
+        self
+    }
+
+    /// Replaces the values of [`links`](field@Self::links).
+    #[inline]
+    #[must_use]
+    pub fn with_links(mut self, values: impl IntoIterator<Item = RpbLink>) -> Self {
+        self.links = values.into_iter().collect();
+        self
+    }
+
+    /// Sets [`last_mod`](field@Self::last_mod).
+    #[inline]
+    #[must_use]
+    pub fn with_last_mod(mut self, value: u32) -> Self {
+        self.last_mod = Some(value);
+        self
+    }
+
+    /// Sets [`last_mod_usecs`](field@Self::last_mod_usecs).
+    #[inline]
+    #[must_use]
+    pub fn with_last_mod_usecs(mut self, value: u32) -> Self {
+        self.last_mod_usecs = Some(value);
+        self
+    }
+
+    /// Replaces the values of [`usermeta`](field@Self::usermeta).
+    #[inline]
+    #[must_use]
+    pub fn with_usermeta(mut self, values: impl IntoIterator<Item = RpbPair>) -> Self {
+        self.usermeta = values.into_iter().collect();
+        self
+    }
+
+    /// Replaces the values of [`indexes`](field@Self::indexes).
+    #[inline]
+    #[must_use]
+    pub fn with_indexes(mut self, values: impl IntoIterator<Item = RpbPair>) -> Self {
+        self.indexes = values.into_iter().collect();
+        self
+    }
+
+    /// Sets [`deleted`](field@Self::deleted).
+    #[inline]
+    #[must_use]
+    pub fn with_deleted(mut self, value: bool) -> Self {
+        self.deleted = Some(value);
+        self
+    }
 }
 
 impl Message for RpbContent {
@@ -634,6 +714,32 @@ pub struct RpbLink {
     pub unknown_fields: wire::UnknownFields,
 }
 
+impl RpbLink {
+    /// Sets [`bucket`](field@Self::bucket).
+    #[inline]
+    #[must_use]
+    pub fn with_bucket(mut self, value: impl Into<Blob>) -> Self {
+        self.bucket = Some(value.into());
+        self
+    }
+
+    /// Sets [`key`](field@Self::key).
+    #[inline]
+    #[must_use]
+    pub fn with_key(mut self, value: impl Into<Blob>) -> Self {
+        self.key = Some(value.into());
+        self
+    }
+
+    /// Sets [`tag`](field@Self::tag).
+    #[inline]
+    #[must_use]
+    pub fn with_tag(mut self, value: impl Into<Blob>) -> Self {
+        self.tag = Some(value.into());
+        self
+    }
+}
+
 impl Message for RpbLink {
     const NAME: &'static str = "RpbLink";
     #[cfg(feature = "json")]
@@ -804,6 +910,102 @@ impl RpbGetReq {
             key: key.into(),
             ..Self::default()
         }
+    }
+
+    /// Sets [`r`](field@Self::r).
+    #[inline]
+    #[must_use]
+    pub fn with_r(mut self, value: impl Into<Quorum>) -> Self {
+        self.r = Some(value.into());
+        self
+    }
+
+    /// Sets [`pr`](field@Self::pr).
+    #[inline]
+    #[must_use]
+    pub fn with_pr(mut self, value: impl Into<Quorum>) -> Self {
+        self.pr = Some(value.into());
+        self
+    }
+
+    /// Sets [`basic_quorum`](field@Self::basic_quorum).
+    #[inline]
+    #[must_use]
+    pub fn with_basic_quorum(mut self, value: bool) -> Self {
+        self.basic_quorum = Some(value);
+        self
+    }
+
+    /// Sets [`notfound_ok`](field@Self::notfound_ok).
+    #[inline]
+    #[must_use]
+    pub fn with_notfound_ok(mut self, value: bool) -> Self {
+        self.notfound_ok = Some(value);
+        self
+    }
+
+    /// Sets [`if_modified`](field@Self::if_modified).
+    #[inline]
+    #[must_use]
+    pub fn with_if_modified(mut self, value: impl Into<Blob>) -> Self {
+        self.if_modified = Some(value.into());
+        self
+    }
+
+    /// Sets [`head`](field@Self::head).
+    #[inline]
+    #[must_use]
+    pub fn with_head(mut self, value: bool) -> Self {
+        self.head = Some(value);
+        self
+    }
+
+    /// Sets [`deletedvclock`](field@Self::deletedvclock).
+    #[inline]
+    #[must_use]
+    pub fn with_deletedvclock(mut self, value: bool) -> Self {
+        self.deletedvclock = Some(value);
+        self
+    }
+
+    /// Sets [`timeout`](field@Self::timeout).
+    #[inline]
+    #[must_use]
+    pub fn with_timeout(mut self, value: u32) -> Self {
+        self.timeout = Some(value);
+        self
+    }
+
+    /// Sets [`sloppy_quorum`](field@Self::sloppy_quorum).
+    #[inline]
+    #[must_use]
+    pub fn with_sloppy_quorum(mut self, value: bool) -> Self {
+        self.sloppy_quorum = Some(value);
+        self
+    }
+
+    /// Sets [`n_val`](field@Self::n_val).
+    #[inline]
+    #[must_use]
+    pub fn with_n_val(mut self, value: u32) -> Self {
+        self.n_val = Some(value);
+        self
+    }
+
+    /// Sets `type`.
+    #[inline]
+    #[must_use]
+    pub fn with_type(mut self, value: impl Into<Blob>) -> Self {
+        self.r#type = Some(value.into());
+        self
+    }
+
+    /// Sets [`node_confirms`](field@Self::node_confirms).
+    #[inline]
+    #[must_use]
+    pub fn with_node_confirms(mut self, value: u32) -> Self {
+        self.node_confirms = Some(value);
+        self
     }
 }
 
@@ -1066,6 +1268,32 @@ pub struct RpbGetResp {
     pub unknown_fields: wire::UnknownFields,
 }
 
+impl RpbGetResp {
+    /// Replaces the values of [`content`](field@Self::content).
+    #[inline]
+    #[must_use]
+    pub fn with_content(mut self, values: impl IntoIterator<Item = RpbContent>) -> Self {
+        self.content = values.into_iter().collect();
+        self
+    }
+
+    /// Sets [`vclock`](field@Self::vclock).
+    #[inline]
+    #[must_use]
+    pub fn with_vclock(mut self, value: impl Into<Blob>) -> Self {
+        self.vclock = Some(value.into());
+        self
+    }
+
+    /// Sets [`unchanged`](field@Self::unchanged).
+    #[inline]
+    #[must_use]
+    pub fn with_unchanged(mut self, value: bool) -> Self {
+        self.unchanged = Some(value);
+        self
+    }
+}
+
 impl Message for RpbGetResp {
     const NAME: &'static str = "RpbGetResp";
     #[cfg(feature = "json")]
@@ -1297,6 +1525,134 @@ impl RpbPutReq {
             content,
             ..Self::default()
         }
+    }
+
+    /// Sets [`key`](field@Self::key).
+    #[inline]
+    #[must_use]
+    pub fn with_key(mut self, value: impl Into<Blob>) -> Self {
+        self.key = Some(value.into());
+        self
+    }
+
+    /// Sets [`vclock`](field@Self::vclock).
+    #[inline]
+    #[must_use]
+    pub fn with_vclock(mut self, value: impl Into<Blob>) -> Self {
+        self.vclock = Some(value.into());
+        self
+    }
+
+    /// Sets [`w`](field@Self::w).
+    #[inline]
+    #[must_use]
+    pub fn with_w(mut self, value: impl Into<Quorum>) -> Self {
+        self.w = Some(value.into());
+        self
+    }
+
+    /// Sets [`dw`](field@Self::dw).
+    #[inline]
+    #[must_use]
+    pub fn with_dw(mut self, value: impl Into<Quorum>) -> Self {
+        self.dw = Some(value.into());
+        self
+    }
+
+    /// Sets [`return_body`](field@Self::return_body).
+    #[inline]
+    #[must_use]
+    pub fn with_return_body(mut self, value: bool) -> Self {
+        self.return_body = Some(value);
+        self
+    }
+
+    /// Sets [`pw`](field@Self::pw).
+    #[inline]
+    #[must_use]
+    pub fn with_pw(mut self, value: impl Into<Quorum>) -> Self {
+        self.pw = Some(value.into());
+        self
+    }
+
+    /// Sets [`if_not_modified`](field@Self::if_not_modified).
+    #[inline]
+    #[must_use]
+    pub fn with_if_not_modified(mut self, value: bool) -> Self {
+        self.if_not_modified = Some(value);
+        self
+    }
+
+    /// Sets [`if_none_match`](field@Self::if_none_match).
+    #[inline]
+    #[must_use]
+    pub fn with_if_none_match(mut self, value: bool) -> Self {
+        self.if_none_match = Some(value);
+        self
+    }
+
+    /// Sets [`return_head`](field@Self::return_head).
+    #[inline]
+    #[must_use]
+    pub fn with_return_head(mut self, value: bool) -> Self {
+        self.return_head = Some(value);
+        self
+    }
+
+    /// Sets [`timeout`](field@Self::timeout).
+    #[inline]
+    #[must_use]
+    pub fn with_timeout(mut self, value: u32) -> Self {
+        self.timeout = Some(value);
+        self
+    }
+
+    /// Sets [`asis`](field@Self::asis).
+    #[inline]
+    #[must_use]
+    pub fn with_asis(mut self, value: bool) -> Self {
+        self.asis = Some(value);
+        self
+    }
+
+    /// Sets [`sloppy_quorum`](field@Self::sloppy_quorum).
+    #[inline]
+    #[must_use]
+    pub fn with_sloppy_quorum(mut self, value: bool) -> Self {
+        self.sloppy_quorum = Some(value);
+        self
+    }
+
+    /// Sets [`n_val`](field@Self::n_val).
+    #[inline]
+    #[must_use]
+    pub fn with_n_val(mut self, value: u32) -> Self {
+        self.n_val = Some(value);
+        self
+    }
+
+    /// Sets `type`.
+    #[inline]
+    #[must_use]
+    pub fn with_type(mut self, value: impl Into<Blob>) -> Self {
+        self.r#type = Some(value.into());
+        self
+    }
+
+    /// Sets [`node_confirms`](field@Self::node_confirms).
+    #[inline]
+    #[must_use]
+    pub fn with_node_confirms(mut self, value: u32) -> Self {
+        self.node_confirms = Some(value);
+        self
+    }
+
+    /// Sets [`sync_on_write`](field@Self::sync_on_write).
+    #[inline]
+    #[must_use]
+    pub fn with_sync_on_write(mut self, value: impl Into<Blob>) -> Self {
+        self.sync_on_write = Some(value.into());
+        self
     }
 }
 
@@ -1606,6 +1962,32 @@ pub struct RpbPutResp {
     pub unknown_fields: wire::UnknownFields,
 }
 
+impl RpbPutResp {
+    /// Replaces the values of [`content`](field@Self::content).
+    #[inline]
+    #[must_use]
+    pub fn with_content(mut self, values: impl IntoIterator<Item = RpbContent>) -> Self {
+        self.content = values.into_iter().collect();
+        self
+    }
+
+    /// Sets [`vclock`](field@Self::vclock).
+    #[inline]
+    #[must_use]
+    pub fn with_vclock(mut self, value: impl Into<Blob>) -> Self {
+        self.vclock = Some(value.into());
+        self
+    }
+
+    /// Sets [`key`](field@Self::key).
+    #[inline]
+    #[must_use]
+    pub fn with_key(mut self, value: impl Into<Blob>) -> Self {
+        self.key = Some(value.into());
+        self
+    }
+}
+
 impl Message for RpbPutResp {
     const NAME: &'static str = "RpbPutResp";
     #[cfg(feature = "json")]
@@ -1803,6 +2185,94 @@ impl RpbDelReq {
             key: key.into(),
             ..Self::default()
         }
+    }
+
+    /// Sets [`rw`](field@Self::rw).
+    #[inline]
+    #[must_use]
+    pub fn with_rw(mut self, value: impl Into<Quorum>) -> Self {
+        self.rw = Some(value.into());
+        self
+    }
+
+    /// Sets [`vclock`](field@Self::vclock).
+    #[inline]
+    #[must_use]
+    pub fn with_vclock(mut self, value: impl Into<Blob>) -> Self {
+        self.vclock = Some(value.into());
+        self
+    }
+
+    /// Sets [`r`](field@Self::r).
+    #[inline]
+    #[must_use]
+    pub fn with_r(mut self, value: impl Into<Quorum>) -> Self {
+        self.r = Some(value.into());
+        self
+    }
+
+    /// Sets [`w`](field@Self::w).
+    #[inline]
+    #[must_use]
+    pub fn with_w(mut self, value: impl Into<Quorum>) -> Self {
+        self.w = Some(value.into());
+        self
+    }
+
+    /// Sets [`pr`](field@Self::pr).
+    #[inline]
+    #[must_use]
+    pub fn with_pr(mut self, value: impl Into<Quorum>) -> Self {
+        self.pr = Some(value.into());
+        self
+    }
+
+    /// Sets [`pw`](field@Self::pw).
+    #[inline]
+    #[must_use]
+    pub fn with_pw(mut self, value: impl Into<Quorum>) -> Self {
+        self.pw = Some(value.into());
+        self
+    }
+
+    /// Sets [`dw`](field@Self::dw).
+    #[inline]
+    #[must_use]
+    pub fn with_dw(mut self, value: impl Into<Quorum>) -> Self {
+        self.dw = Some(value.into());
+        self
+    }
+
+    /// Sets [`timeout`](field@Self::timeout).
+    #[inline]
+    #[must_use]
+    pub fn with_timeout(mut self, value: u32) -> Self {
+        self.timeout = Some(value);
+        self
+    }
+
+    /// Sets [`sloppy_quorum`](field@Self::sloppy_quorum).
+    #[inline]
+    #[must_use]
+    pub fn with_sloppy_quorum(mut self, value: bool) -> Self {
+        self.sloppy_quorum = Some(value);
+        self
+    }
+
+    /// Sets [`n_val`](field@Self::n_val).
+    #[inline]
+    #[must_use]
+    pub fn with_n_val(mut self, value: u32) -> Self {
+        self.n_val = Some(value);
+        self
+    }
+
+    /// Sets `type`.
+    #[inline]
+    #[must_use]
+    pub fn with_type(mut self, value: impl Into<Blob>) -> Self {
+        self.r#type = Some(value.into());
+        self
     }
 }
 
@@ -2050,6 +2520,32 @@ pub struct RpbListBucketsReq {
     pub unknown_fields: wire::UnknownFields,
 }
 
+impl RpbListBucketsReq {
+    /// Sets [`timeout`](field@Self::timeout).
+    #[inline]
+    #[must_use]
+    pub fn with_timeout(mut self, value: u32) -> Self {
+        self.timeout = Some(value);
+        self
+    }
+
+    /// Sets [`stream`](field@Self::stream).
+    #[inline]
+    #[must_use]
+    pub fn with_stream(mut self, value: bool) -> Self {
+        self.stream = Some(value);
+        self
+    }
+
+    /// Sets `type`.
+    #[inline]
+    #[must_use]
+    pub fn with_type(mut self, value: impl Into<Blob>) -> Self {
+        self.r#type = Some(value.into());
+        self
+    }
+}
+
 impl Message for RpbListBucketsReq {
     const NAME: &'static str = "RpbListBucketsReq";
     #[cfg(feature = "json")]
@@ -2187,6 +2683,27 @@ pub struct RpbListBucketsResp {
     pub done: Option<bool>,
     /// Fields that the schema does not declare, kept byte for byte.
     pub unknown_fields: wire::UnknownFields,
+}
+
+impl RpbListBucketsResp {
+    /// Replaces the values of [`buckets`](field@Self::buckets).
+    #[inline]
+    #[must_use]
+    pub fn with_buckets(
+        mut self,
+        values: impl IntoIterator<Item = impl Into<Blob>>,
+    ) -> Self {
+        self.buckets = values.into_iter().map(Into::into).collect();
+        self
+    }
+
+    /// Sets [`done`](field@Self::done).
+    #[inline]
+    #[must_use]
+    pub fn with_done(mut self, value: bool) -> Self {
+        self.done = Some(value);
+        self
+    }
 }
 
 impl Message for RpbListBucketsResp {
@@ -2348,6 +2865,22 @@ impl RpbListKeysReq {
             ..Self::default()
         }
     }
+
+    /// Sets [`timeout`](field@Self::timeout).
+    #[inline]
+    #[must_use]
+    pub fn with_timeout(mut self, value: u32) -> Self {
+        self.timeout = Some(value);
+        self
+    }
+
+    /// Sets `type`.
+    #[inline]
+    #[must_use]
+    pub fn with_type(mut self, value: impl Into<Blob>) -> Self {
+        self.r#type = Some(value.into());
+        self
+    }
 }
 
 impl Message for RpbListKeysReq {
@@ -2501,6 +3034,27 @@ pub struct RpbListKeysResp {
     pub done: Option<bool>,
     /// Fields that the schema does not declare, kept byte for byte.
     pub unknown_fields: wire::UnknownFields,
+}
+
+impl RpbListKeysResp {
+    /// Replaces the values of [`keys`](field@Self::keys).
+    #[inline]
+    #[must_use]
+    pub fn with_keys(
+        mut self,
+        values: impl IntoIterator<Item = impl Into<Blob>>,
+    ) -> Self {
+        self.keys = values.into_iter().map(Into::into).collect();
+        self
+    }
+
+    /// Sets [`done`](field@Self::done).
+    #[inline]
+    #[must_use]
+    pub fn with_done(mut self, value: bool) -> Self {
+        self.done = Some(value);
+        self
+    }
 }
 
 impl Message for RpbListKeysResp {
@@ -2706,6 +3260,110 @@ impl RpbIndexReq {
             qtype,
             ..Self::default()
         }
+    }
+
+    /// Sets [`key`](field@Self::key).
+    #[inline]
+    #[must_use]
+    pub fn with_key(mut self, value: impl Into<Blob>) -> Self {
+        self.key = Some(value.into());
+        self
+    }
+
+    /// Sets [`range_min`](field@Self::range_min).
+    #[inline]
+    #[must_use]
+    pub fn with_range_min(mut self, value: impl Into<Blob>) -> Self {
+        self.range_min = Some(value.into());
+        self
+    }
+
+    /// Sets [`range_max`](field@Self::range_max).
+    #[inline]
+    #[must_use]
+    pub fn with_range_max(mut self, value: impl Into<Blob>) -> Self {
+        self.range_max = Some(value.into());
+        self
+    }
+
+    /// Sets [`return_terms`](field@Self::return_terms).
+    #[inline]
+    #[must_use]
+    pub fn with_return_terms(mut self, value: bool) -> Self {
+        self.return_terms = Some(value);
+        self
+    }
+
+    /// Sets [`stream`](field@Self::stream).
+    #[inline]
+    #[must_use]
+    pub fn with_stream(mut self, value: bool) -> Self {
+        self.stream = Some(value);
+        self
+    }
+
+    /// Sets [`max_results`](field@Self::max_results).
+    #[inline]
+    #[must_use]
+    pub fn with_max_results(mut self, value: u32) -> Self {
+        self.max_results = Some(value);
+        self
+    }
+
+    /// Sets [`continuation`](field@Self::continuation).
+    #[inline]
+    #[must_use]
+    pub fn with_continuation(mut self, value: impl Into<Blob>) -> Self {
+        self.continuation = Some(value.into());
+        self
+    }
+
+    /// Sets [`timeout`](field@Self::timeout).
+    #[inline]
+    #[must_use]
+    pub fn with_timeout(mut self, value: u32) -> Self {
+        self.timeout = Some(value);
+        self
+    }
+
+    /// Sets `type`.
+    #[inline]
+    #[must_use]
+    pub fn with_type(mut self, value: impl Into<Blob>) -> Self {
+        self.r#type = Some(value.into());
+        self
+    }
+
+    /// Sets [`term_regex`](field@Self::term_regex).
+    #[inline]
+    #[must_use]
+    pub fn with_term_regex(mut self, value: impl Into<Blob>) -> Self {
+        self.term_regex = Some(value.into());
+        self
+    }
+
+    /// Sets [`pagination_sort`](field@Self::pagination_sort).
+    #[inline]
+    #[must_use]
+    pub fn with_pagination_sort(mut self, value: bool) -> Self {
+        self.pagination_sort = Some(value);
+        self
+    }
+
+    /// Sets [`cover_context`](field@Self::cover_context).
+    #[inline]
+    #[must_use]
+    pub fn with_cover_context(mut self, value: impl Into<Blob>) -> Self {
+        self.cover_context = Some(value.into());
+        self
+    }
+
+    /// Sets [`return_body`](field@Self::return_body).
+    #[inline]
+    #[must_use]
+    pub fn with_return_body(mut self, value: bool) -> Self {
+        self.return_body = Some(value);
+        self
     }
 }
 
@@ -3011,6 +3669,43 @@ pub struct RpbIndexResp {
     pub unknown_fields: wire::UnknownFields,
 }
 
+impl RpbIndexResp {
+    /// Replaces the values of [`keys`](field@Self::keys).
+    #[inline]
+    #[must_use]
+    pub fn with_keys(
+        mut self,
+        values: impl IntoIterator<Item = impl Into<Blob>>,
+    ) -> Self {
+        self.keys = values.into_iter().map(Into::into).collect();
+        self
+    }
+
+    /// Replaces the values of [`results`](field@Self::results).
+    #[inline]
+    #[must_use]
+    pub fn with_results(mut self, values: impl IntoIterator<Item = RpbPair>) -> Self {
+        self.results = values.into_iter().collect();
+        self
+    }
+
+    /// Sets [`continuation`](field@Self::continuation).
+    #[inline]
+    #[must_use]
+    pub fn with_continuation(mut self, value: impl Into<Blob>) -> Self {
+        self.continuation = Some(value.into());
+        self
+    }
+
+    /// Sets [`done`](field@Self::done).
+    #[inline]
+    #[must_use]
+    pub fn with_done(mut self, value: bool) -> Self {
+        self.done = Some(value);
+        self
+    }
+}
+
 impl Message for RpbIndexResp {
     const NAME: &'static str = "RpbIndexResp";
     #[cfg(feature = "json")]
@@ -3195,6 +3890,35 @@ pub struct RpbIndexBodyResp {
     pub done: Option<bool>,
     /// Fields that the schema does not declare, kept byte for byte.
     pub unknown_fields: wire::UnknownFields,
+}
+
+impl RpbIndexBodyResp {
+    /// Replaces the values of [`objects`](field@Self::objects).
+    #[inline]
+    #[must_use]
+    pub fn with_objects(
+        mut self,
+        values: impl IntoIterator<Item = RpbIndexObject>,
+    ) -> Self {
+        self.objects = values.into_iter().collect();
+        self
+    }
+
+    /// Sets [`continuation`](field@Self::continuation).
+    #[inline]
+    #[must_use]
+    pub fn with_continuation(mut self, value: impl Into<Blob>) -> Self {
+        self.continuation = Some(value.into());
+        self
+    }
+
+    /// Sets [`done`](field@Self::done).
+    #[inline]
+    #[must_use]
+    pub fn with_done(mut self, value: bool) -> Self {
+        self.done = Some(value);
+        self
+    }
 }
 
 impl Message for RpbIndexBodyResp {
@@ -3587,6 +4311,70 @@ impl RpbCSBucketReq {
     pub fn end_incl(&self) -> bool {
         self.end_incl.unwrap_or(false)
     }
+
+    /// Sets [`end_key`](field@Self::end_key).
+    #[inline]
+    #[must_use]
+    pub fn with_end_key(mut self, value: impl Into<Blob>) -> Self {
+        self.end_key = Some(value.into());
+        self
+    }
+
+    /// Sets [`start_incl`](field@Self::start_incl).
+    #[inline]
+    #[must_use]
+    pub fn with_start_incl(mut self, value: bool) -> Self {
+        self.start_incl = Some(value);
+        self
+    }
+
+    /// Sets [`end_incl`](field@Self::end_incl).
+    #[inline]
+    #[must_use]
+    pub fn with_end_incl(mut self, value: bool) -> Self {
+        self.end_incl = Some(value);
+        self
+    }
+
+    /// Sets [`continuation`](field@Self::continuation).
+    #[inline]
+    #[must_use]
+    pub fn with_continuation(mut self, value: impl Into<Blob>) -> Self {
+        self.continuation = Some(value.into());
+        self
+    }
+
+    /// Sets [`max_results`](field@Self::max_results).
+    #[inline]
+    #[must_use]
+    pub fn with_max_results(mut self, value: u32) -> Self {
+        self.max_results = Some(value);
+        self
+    }
+
+    /// Sets [`timeout`](field@Self::timeout).
+    #[inline]
+    #[must_use]
+    pub fn with_timeout(mut self, value: u32) -> Self {
+        self.timeout = Some(value);
+        self
+    }
+
+    /// Sets `type`.
+    #[inline]
+    #[must_use]
+    pub fn with_type(mut self, value: impl Into<Blob>) -> Self {
+        self.r#type = Some(value.into());
+        self
+    }
+
+    /// Sets [`cover_context`](field@Self::cover_context).
+    #[inline]
+    #[must_use]
+    pub fn with_cover_context(mut self, value: impl Into<Blob>) -> Self {
+        self.cover_context = Some(value.into());
+        self
+    }
 }
 
 impl Message for RpbCSBucketReq {
@@ -3809,6 +4597,35 @@ pub struct RpbCSBucketResp {
     pub done: Option<bool>,
     /// Fields that the schema does not declare, kept byte for byte.
     pub unknown_fields: wire::UnknownFields,
+}
+
+impl RpbCSBucketResp {
+    /// Replaces the values of [`objects`](field@Self::objects).
+    #[inline]
+    #[must_use]
+    pub fn with_objects(
+        mut self,
+        values: impl IntoIterator<Item = RpbIndexObject>,
+    ) -> Self {
+        self.objects = values.into_iter().collect();
+        self
+    }
+
+    /// Sets [`continuation`](field@Self::continuation).
+    #[inline]
+    #[must_use]
+    pub fn with_continuation(mut self, value: impl Into<Blob>) -> Self {
+        self.continuation = Some(value.into());
+        self
+    }
+
+    /// Sets [`done`](field@Self::done).
+    #[inline]
+    #[must_use]
+    pub fn with_done(mut self, value: bool) -> Self {
+        self.done = Some(value);
+        self
+    }
 }
 
 impl Message for RpbCSBucketResp {
@@ -4150,6 +4967,32 @@ pub struct RpbMapRedResp {
     pub unknown_fields: wire::UnknownFields,
 }
 
+impl RpbMapRedResp {
+    /// Sets [`phase`](field@Self::phase).
+    #[inline]
+    #[must_use]
+    pub fn with_phase(mut self, value: u32) -> Self {
+        self.phase = Some(value);
+        self
+    }
+
+    /// Sets [`response`](field@Self::response).
+    #[inline]
+    #[must_use]
+    pub fn with_response(mut self, value: impl Into<Blob>) -> Self {
+        self.response = Some(value.into());
+        self
+    }
+
+    /// Sets [`done`](field@Self::done).
+    #[inline]
+    #[must_use]
+    pub fn with_done(mut self, value: bool) -> Self {
+        self.done = Some(value);
+        self
+    }
+}
+
 impl Message for RpbMapRedResp {
     const NAME: &'static str = "RpbMapRedResp";
     #[cfg(feature = "json")]
@@ -4327,6 +5170,46 @@ impl RpbCounterUpdateReq {
             amount,
             ..Self::default()
         }
+    }
+
+    /// Sets [`w`](field@Self::w).
+    #[inline]
+    #[must_use]
+    pub fn with_w(mut self, value: impl Into<Quorum>) -> Self {
+        self.w = Some(value.into());
+        self
+    }
+
+    /// Sets [`dw`](field@Self::dw).
+    #[inline]
+    #[must_use]
+    pub fn with_dw(mut self, value: impl Into<Quorum>) -> Self {
+        self.dw = Some(value.into());
+        self
+    }
+
+    /// Sets [`pw`](field@Self::pw).
+    #[inline]
+    #[must_use]
+    pub fn with_pw(mut self, value: impl Into<Quorum>) -> Self {
+        self.pw = Some(value.into());
+        self
+    }
+
+    /// Sets [`returnvalue`](field@Self::returnvalue).
+    #[inline]
+    #[must_use]
+    pub fn with_returnvalue(mut self, value: bool) -> Self {
+        self.returnvalue = Some(value);
+        self
+    }
+
+    /// Sets [`node_confirms`](field@Self::node_confirms).
+    #[inline]
+    #[must_use]
+    pub fn with_node_confirms(mut self, value: u32) -> Self {
+        self.node_confirms = Some(value);
+        self
     }
 }
 
@@ -4533,6 +5416,16 @@ pub struct RpbCounterUpdateResp {
     pub unknown_fields: wire::UnknownFields,
 }
 
+impl RpbCounterUpdateResp {
+    /// Sets [`value`](field@Self::value).
+    #[inline]
+    #[must_use]
+    pub fn with_value(mut self, value: i64) -> Self {
+        self.value = Some(value);
+        self
+    }
+}
+
 impl Message for RpbCounterUpdateResp {
     const NAME: &'static str = "RpbCounterUpdateResp";
     #[cfg(feature = "json")]
@@ -4667,6 +5560,46 @@ impl RpbCounterGetReq {
             key: key.into(),
             ..Self::default()
         }
+    }
+
+    /// Sets [`r`](field@Self::r).
+    #[inline]
+    #[must_use]
+    pub fn with_r(mut self, value: impl Into<Quorum>) -> Self {
+        self.r = Some(value.into());
+        self
+    }
+
+    /// Sets [`pr`](field@Self::pr).
+    #[inline]
+    #[must_use]
+    pub fn with_pr(mut self, value: impl Into<Quorum>) -> Self {
+        self.pr = Some(value.into());
+        self
+    }
+
+    /// Sets [`basic_quorum`](field@Self::basic_quorum).
+    #[inline]
+    #[must_use]
+    pub fn with_basic_quorum(mut self, value: bool) -> Self {
+        self.basic_quorum = Some(value);
+        self
+    }
+
+    /// Sets [`notfound_ok`](field@Self::notfound_ok).
+    #[inline]
+    #[must_use]
+    pub fn with_notfound_ok(mut self, value: bool) -> Self {
+        self.notfound_ok = Some(value);
+        self
+    }
+
+    /// Sets [`node_confirms`](field@Self::node_confirms).
+    #[inline]
+    #[must_use]
+    pub fn with_node_confirms(mut self, value: u32) -> Self {
+        self.node_confirms = Some(value);
+        self
     }
 }
 
@@ -4859,6 +5792,16 @@ pub struct RpbCounterGetResp {
     pub unknown_fields: wire::UnknownFields,
 }
 
+impl RpbCounterGetResp {
+    /// Sets [`value`](field@Self::value).
+    #[inline]
+    #[must_use]
+    pub fn with_value(mut self, value: i64) -> Self {
+        self.value = Some(value);
+        self
+    }
+}
+
 impl Message for RpbCounterGetResp {
     const NAME: &'static str = "RpbCounterGetResp";
     #[cfg(feature = "json")]
@@ -4981,6 +5924,14 @@ impl RpbGetBucketKeyPreflistReq {
             key: key.into(),
             ..Self::default()
         }
+    }
+
+    /// Sets `type`.
+    #[inline]
+    #[must_use]
+    pub fn with_type(mut self, value: impl Into<Blob>) -> Self {
+        self.r#type = Some(value.into());
+        self
     }
 }
 
@@ -5138,6 +6089,19 @@ pub struct RpbGetBucketKeyPreflistResp {
     pub preflist: Vec<RpbBucketKeyPreflistItem>,
     /// Fields that the schema does not declare, kept byte for byte.
     pub unknown_fields: wire::UnknownFields,
+}
+
+impl RpbGetBucketKeyPreflistResp {
+    /// Replaces the values of [`preflist`](field@Self::preflist).
+    #[inline]
+    #[must_use]
+    pub fn with_preflist(
+        mut self,
+        values: impl IntoIterator<Item = RpbBucketKeyPreflistItem>,
+    ) -> Self {
+        self.preflist = values.into_iter().collect();
+        self
+    }
 }
 
 impl Message for RpbGetBucketKeyPreflistResp {
@@ -5483,6 +6447,41 @@ impl RpbCoverageReq {
             ..Self::default()
         }
     }
+
+    /// Sets `type`.
+    #[inline]
+    #[must_use]
+    pub fn with_type(mut self, value: impl Into<Blob>) -> Self {
+        self.r#type = Some(value.into());
+        self
+    }
+
+    /// Sets [`min_partitions`](field@Self::min_partitions).
+    #[inline]
+    #[must_use]
+    pub fn with_min_partitions(mut self, value: u32) -> Self {
+        self.min_partitions = Some(value);
+        self
+    }
+
+    /// Sets [`replace_cover`](field@Self::replace_cover).
+    #[inline]
+    #[must_use]
+    pub fn with_replace_cover(mut self, value: impl Into<Blob>) -> Self {
+        self.replace_cover = Some(value.into());
+        self
+    }
+
+    /// Replaces the values of [`unavailable_cover`](field@Self::unavailable_cover).
+    #[inline]
+    #[must_use]
+    pub fn with_unavailable_cover(
+        mut self,
+        values: impl IntoIterator<Item = impl Into<Blob>>,
+    ) -> Self {
+        self.unavailable_cover = values.into_iter().map(Into::into).collect();
+        self
+    }
 }
 
 impl Message for RpbCoverageReq {
@@ -5676,6 +6675,19 @@ pub struct RpbCoverageResp {
     pub unknown_fields: wire::UnknownFields,
 }
 
+impl RpbCoverageResp {
+    /// Replaces the values of [`entries`](field@Self::entries).
+    #[inline]
+    #[must_use]
+    pub fn with_entries(
+        mut self,
+        values: impl IntoIterator<Item = RpbCoverageEntry>,
+    ) -> Self {
+        self.entries = values.into_iter().collect();
+        self
+    }
+}
+
 impl Message for RpbCoverageResp {
     const NAME: &'static str = "RpbCoverageResp";
     #[cfg(feature = "json")]
@@ -5820,6 +6832,14 @@ impl RpbCoverageEntry {
             cover_context: cover_context.into(),
             ..Self::default()
         }
+    }
+
+    /// Sets [`keyspace_desc`](field@Self::keyspace_desc).
+    #[inline]
+    #[must_use]
+    pub fn with_keyspace_desc(mut self, value: impl Into<Blob>) -> Self {
+        self.keyspace_desc = Some(value.into());
+        self
     }
 }
 
@@ -6004,6 +7024,16 @@ pub struct RpbMembershipReq {
     pub unknown_fields: wire::UnknownFields,
 }
 
+impl RpbMembershipReq {
+    /// Sets [`queuename`](field@Self::queuename).
+    #[inline]
+    #[must_use]
+    pub fn with_queuename(mut self, value: impl Into<Blob>) -> Self {
+        self.queuename = Some(value.into());
+        self
+    }
+}
+
 impl Message for RpbMembershipReq {
     const NAME: &'static str = "RpbMembershipReq";
     #[cfg(feature = "json")]
@@ -6119,6 +7149,19 @@ pub struct RpbMembershipResp {
     pub up_nodes: Vec<RpbClusterMemberEntry>,
     /// Fields that the schema does not declare, kept byte for byte.
     pub unknown_fields: wire::UnknownFields,
+}
+
+impl RpbMembershipResp {
+    /// Replaces the values of [`up_nodes`](field@Self::up_nodes).
+    #[inline]
+    #[must_use]
+    pub fn with_up_nodes(
+        mut self,
+        values: impl IntoIterator<Item = RpbClusterMemberEntry>,
+    ) -> Self {
+        self.up_nodes = values.into_iter().collect();
+        self
+    }
 }
 
 impl Message for RpbMembershipResp {
@@ -6445,6 +7488,70 @@ impl RpbRTEReq {
             ..Self::default()
         }
     }
+
+    /// Sets [`r`](field@Self::r).
+    #[inline]
+    #[must_use]
+    pub fn with_r(mut self, value: impl Into<Quorum>) -> Self {
+        self.r = Some(value.into());
+        self
+    }
+
+    /// Sets [`pr`](field@Self::pr).
+    #[inline]
+    #[must_use]
+    pub fn with_pr(mut self, value: impl Into<Quorum>) -> Self {
+        self.pr = Some(value.into());
+        self
+    }
+
+    /// Sets [`basic_quorum`](field@Self::basic_quorum).
+    #[inline]
+    #[must_use]
+    pub fn with_basic_quorum(mut self, value: bool) -> Self {
+        self.basic_quorum = Some(value);
+        self
+    }
+
+    /// Sets [`notfound_ok`](field@Self::notfound_ok).
+    #[inline]
+    #[must_use]
+    pub fn with_notfound_ok(mut self, value: bool) -> Self {
+        self.notfound_ok = Some(value);
+        self
+    }
+
+    /// Sets [`timeout`](field@Self::timeout).
+    #[inline]
+    #[must_use]
+    pub fn with_timeout(mut self, value: u32) -> Self {
+        self.timeout = Some(value);
+        self
+    }
+
+    /// Sets [`sloppy_quorum`](field@Self::sloppy_quorum).
+    #[inline]
+    #[must_use]
+    pub fn with_sloppy_quorum(mut self, value: bool) -> Self {
+        self.sloppy_quorum = Some(value);
+        self
+    }
+
+    /// Sets [`n_val`](field@Self::n_val).
+    #[inline]
+    #[must_use]
+    pub fn with_n_val(mut self, value: u32) -> Self {
+        self.n_val = Some(value);
+        self
+    }
+
+    /// Sets `type`.
+    #[inline]
+    #[must_use]
+    pub fn with_type(mut self, value: impl Into<Blob>) -> Self {
+        self.r#type = Some(value.into());
+        self
+    }
 }
 
 impl Message for RpbRTEReq {
@@ -6673,6 +7780,14 @@ impl RpbFetchReq {
             ..Self::default()
         }
     }
+
+    /// Sets [`encoding`](field@Self::encoding).
+    #[inline]
+    #[must_use]
+    pub fn with_encoding(mut self, value: impl Into<Blob>) -> Self {
+        self.encoding = Some(value.into());
+        self
+    }
 }
 
 impl Message for RpbFetchReq {
@@ -6842,6 +7957,54 @@ impl RpbFetchResp {
             queue_empty,
             ..Self::default()
         }
+    }
+
+    /// Sets [`deleted`](field@Self::deleted).
+    #[inline]
+    #[must_use]
+    pub fn with_deleted(mut self, value: bool) -> Self {
+        self.deleted = Some(value);
+        self
+    }
+
+    /// Sets [`crc_check`](field@Self::crc_check).
+    #[inline]
+    #[must_use]
+    pub fn with_crc_check(mut self, value: u32) -> Self {
+        self.crc_check = Some(value);
+        self
+    }
+
+    /// Sets [`replencoded_object`](field@Self::replencoded_object).
+    #[inline]
+    #[must_use]
+    pub fn with_replencoded_object(mut self, value: impl Into<Blob>) -> Self {
+        self.replencoded_object = Some(value.into());
+        self
+    }
+
+    /// Sets [`deleted_vclock`](field@Self::deleted_vclock).
+    #[inline]
+    #[must_use]
+    pub fn with_deleted_vclock(mut self, value: impl Into<Blob>) -> Self {
+        self.deleted_vclock = Some(value.into());
+        self
+    }
+
+    /// Sets [`segment_id`](field@Self::segment_id).
+    #[inline]
+    #[must_use]
+    pub fn with_segment_id(mut self, value: u32) -> Self {
+        self.segment_id = Some(value);
+        self
+    }
+
+    /// Sets [`segment_hash`](field@Self::segment_hash).
+    #[inline]
+    #[must_use]
+    pub fn with_segment_hash(mut self, value: u32) -> Self {
+        self.segment_hash = Some(value);
+        self
     }
 }
 
@@ -7070,6 +8233,17 @@ impl RpbPushReq {
             ..Self::default()
         }
     }
+
+    /// Replaces the values of [`keys_value`](field@Self::keys_value).
+    #[inline]
+    #[must_use]
+    pub fn with_keys_value(
+        mut self,
+        values: impl IntoIterator<Item = RpbKeysValue>,
+    ) -> Self {
+        self.keys_value = values.into_iter().collect();
+        self
+    }
 }
 
 impl Message for RpbPushReq {
@@ -7250,6 +8424,38 @@ impl RpbPushResp {
             queue_exists,
             ..Self::default()
         }
+    }
+
+    /// Sets [`queuename`](field@Self::queuename).
+    #[inline]
+    #[must_use]
+    pub fn with_queuename(mut self, value: impl Into<Blob>) -> Self {
+        self.queuename = Some(value.into());
+        self
+    }
+
+    /// Sets [`foldq_length`](field@Self::foldq_length).
+    #[inline]
+    #[must_use]
+    pub fn with_foldq_length(mut self, value: u32) -> Self {
+        self.foldq_length = Some(value);
+        self
+    }
+
+    /// Sets [`fsync_length`](field@Self::fsync_length).
+    #[inline]
+    #[must_use]
+    pub fn with_fsync_length(mut self, value: u32) -> Self {
+        self.fsync_length = Some(value);
+        self
+    }
+
+    /// Sets [`realt_length`](field@Self::realt_length).
+    #[inline]
+    #[must_use]
+    pub fn with_realt_length(mut self, value: u32) -> Self {
+        self.realt_length = Some(value);
+        self
     }
 }
 
@@ -7575,6 +8781,14 @@ impl RpbAaeFoldMergeBranchNValReq {
     pub fn new(n_val: u32) -> Self {
         Self { n_val, ..Self::default() }
     }
+
+    /// Replaces the values of [`id_filter`](field@Self::id_filter).
+    #[inline]
+    #[must_use]
+    pub fn with_id_filter(mut self, values: impl IntoIterator<Item = u32>) -> Self {
+        self.id_filter = values.into_iter().collect();
+        self
+    }
 }
 
 impl Message for RpbAaeFoldMergeBranchNValReq {
@@ -7779,6 +8993,73 @@ impl RpbAaeFoldMergeTreesRangeReq {
             use_prehash,
             ..Self::default()
         }
+    }
+
+    /// Sets `type`.
+    #[inline]
+    #[must_use]
+    pub fn with_type(mut self, value: impl Into<Blob>) -> Self {
+        self.r#type = Some(value.into());
+        self
+    }
+
+    /// Sets [`start_key`](field@Self::start_key).
+    #[inline]
+    #[must_use]
+    pub fn with_start_key(mut self, value: impl Into<Blob>) -> Self {
+        self.start_key = Some(value.into());
+        self
+    }
+
+    /// Sets [`end_key`](field@Self::end_key).
+    #[inline]
+    #[must_use]
+    pub fn with_end_key(mut self, value: impl Into<Blob>) -> Self {
+        self.end_key = Some(value.into());
+        self
+    }
+
+    /// Replaces the values of [`id_filter`](field@Self::id_filter).
+    #[inline]
+    #[must_use]
+    pub fn with_id_filter(mut self, values: impl IntoIterator<Item = u32>) -> Self {
+        self.id_filter = values.into_iter().collect();
+        self
+    }
+
+    /// Sets [`filter_tree_size`](field@Self::filter_tree_size).
+    #[inline]
+    #[must_use]
+    pub fn with_filter_tree_size(
+        mut self,
+        value: rpb_aae_fold_merge_trees_range_req::RpbTreeSize,
+    ) -> Self {
+        self.filter_tree_size = Some(value);
+        self
+    }
+
+    /// Sets [`last_mod_start`](field@Self::last_mod_start).
+    #[inline]
+    #[must_use]
+    pub fn with_last_mod_start(mut self, value: u32) -> Self {
+        self.last_mod_start = Some(value);
+        self
+    }
+
+    /// Sets [`last_mod_end`](field@Self::last_mod_end).
+    #[inline]
+    #[must_use]
+    pub fn with_last_mod_end(mut self, value: u32) -> Self {
+        self.last_mod_end = Some(value);
+        self
+    }
+
+    /// Sets [`init_vector`](field@Self::init_vector).
+    #[inline]
+    #[must_use]
+    pub fn with_init_vector(mut self, value: u32) -> Self {
+        self.init_vector = Some(value);
+        self
     }
 }
 
@@ -8154,6 +9435,25 @@ impl RpbAaeFoldTreeResp {
     pub fn new(size: rpb_aae_fold_tree_resp::RpbTreeSize) -> Self {
         Self { size, ..Self::default() }
     }
+
+    /// Sets [`level_one`](field@Self::level_one).
+    #[inline]
+    #[must_use]
+    pub fn with_level_one(mut self, value: impl Into<Blob>) -> Self {
+        self.level_one = Some(value.into());
+        self
+    }
+
+    /// Replaces the values of [`level_two`](field@Self::level_two).
+    #[inline]
+    #[must_use]
+    pub fn with_level_two(
+        mut self,
+        values: impl IntoIterator<Item = impl Into<Blob>>,
+    ) -> Self {
+        self.level_two = values.into_iter().map(Into::into).collect();
+        self
+    }
 }
 
 impl Message for RpbAaeFoldTreeResp {
@@ -8358,6 +9658,38 @@ impl RpbAaeFoldFetchClocksNValReq {
     #[must_use]
     pub fn new(n_val: u32) -> Self {
         Self { n_val, ..Self::default() }
+    }
+
+    /// Replaces the values of [`id_filter`](field@Self::id_filter).
+    #[inline]
+    #[must_use]
+    pub fn with_id_filter(mut self, values: impl IntoIterator<Item = u32>) -> Self {
+        self.id_filter = values.into_iter().collect();
+        self
+    }
+
+    /// Sets [`modified_range`](field@Self::modified_range).
+    #[inline]
+    #[must_use]
+    pub fn with_modified_range(mut self, value: bool) -> Self {
+        self.modified_range = Some(value);
+        self
+    }
+
+    /// Sets [`last_mod_start`](field@Self::last_mod_start).
+    #[inline]
+    #[must_use]
+    pub fn with_last_mod_start(mut self, value: u32) -> Self {
+        self.last_mod_start = Some(value);
+        self
+    }
+
+    /// Sets [`last_mod_end`](field@Self::last_mod_end).
+    #[inline]
+    #[must_use]
+    pub fn with_last_mod_end(mut self, value: u32) -> Self {
+        self.last_mod_end = Some(value);
+        self
     }
 }
 
@@ -8574,6 +9906,65 @@ impl RpbAaeFoldFetchClocksRangeReq {
             modified_range,
             ..Self::default()
         }
+    }
+
+    /// Sets `type`.
+    #[inline]
+    #[must_use]
+    pub fn with_type(mut self, value: impl Into<Blob>) -> Self {
+        self.r#type = Some(value.into());
+        self
+    }
+
+    /// Sets [`start_key`](field@Self::start_key).
+    #[inline]
+    #[must_use]
+    pub fn with_start_key(mut self, value: impl Into<Blob>) -> Self {
+        self.start_key = Some(value.into());
+        self
+    }
+
+    /// Sets [`end_key`](field@Self::end_key).
+    #[inline]
+    #[must_use]
+    pub fn with_end_key(mut self, value: impl Into<Blob>) -> Self {
+        self.end_key = Some(value.into());
+        self
+    }
+
+    /// Replaces the values of [`id_filter`](field@Self::id_filter).
+    #[inline]
+    #[must_use]
+    pub fn with_id_filter(mut self, values: impl IntoIterator<Item = u32>) -> Self {
+        self.id_filter = values.into_iter().collect();
+        self
+    }
+
+    /// Sets [`filter_tree_size`](field@Self::filter_tree_size).
+    #[inline]
+    #[must_use]
+    pub fn with_filter_tree_size(
+        mut self,
+        value: rpb_aae_fold_fetch_clocks_range_req::RpbTreeSize,
+    ) -> Self {
+        self.filter_tree_size = Some(value);
+        self
+    }
+
+    /// Sets [`last_mod_start`](field@Self::last_mod_start).
+    #[inline]
+    #[must_use]
+    pub fn with_last_mod_start(mut self, value: u32) -> Self {
+        self.last_mod_start = Some(value);
+        self
+    }
+
+    /// Sets [`last_mod_end`](field@Self::last_mod_end).
+    #[inline]
+    #[must_use]
+    pub fn with_last_mod_end(mut self, value: u32) -> Self {
+        self.last_mod_end = Some(value);
+        self
     }
 }
 
@@ -8906,6 +10297,65 @@ impl RpbAaeFoldFindTombsReq {
             ..Self::default()
         }
     }
+
+    /// Sets `type`.
+    #[inline]
+    #[must_use]
+    pub fn with_type(mut self, value: impl Into<Blob>) -> Self {
+        self.r#type = Some(value.into());
+        self
+    }
+
+    /// Sets [`start_key`](field@Self::start_key).
+    #[inline]
+    #[must_use]
+    pub fn with_start_key(mut self, value: impl Into<Blob>) -> Self {
+        self.start_key = Some(value.into());
+        self
+    }
+
+    /// Sets [`end_key`](field@Self::end_key).
+    #[inline]
+    #[must_use]
+    pub fn with_end_key(mut self, value: impl Into<Blob>) -> Self {
+        self.end_key = Some(value.into());
+        self
+    }
+
+    /// Replaces the values of [`id_filter`](field@Self::id_filter).
+    #[inline]
+    #[must_use]
+    pub fn with_id_filter(mut self, values: impl IntoIterator<Item = u32>) -> Self {
+        self.id_filter = values.into_iter().collect();
+        self
+    }
+
+    /// Sets [`filter_tree_size`](field@Self::filter_tree_size).
+    #[inline]
+    #[must_use]
+    pub fn with_filter_tree_size(
+        mut self,
+        value: rpb_aae_fold_find_tombs_req::RpbTreeSize,
+    ) -> Self {
+        self.filter_tree_size = Some(value);
+        self
+    }
+
+    /// Sets [`last_mod_start`](field@Self::last_mod_start).
+    #[inline]
+    #[must_use]
+    pub fn with_last_mod_start(mut self, value: u32) -> Self {
+        self.last_mod_start = Some(value);
+        self
+    }
+
+    /// Sets [`last_mod_end`](field@Self::last_mod_end).
+    #[inline]
+    #[must_use]
+    pub fn with_last_mod_end(mut self, value: u32) -> Self {
+        self.last_mod_end = Some(value);
+        self
+    }
 }
 
 impl Message for RpbAaeFoldFindTombsReq {
@@ -9208,6 +10658,17 @@ impl RpbAaeFoldKeyValueResp {
             ..Self::default()
         }
     }
+
+    /// Replaces the values of [`keys_value`](field@Self::keys_value).
+    #[inline]
+    #[must_use]
+    pub fn with_keys_value(
+        mut self,
+        values: impl IntoIterator<Item = RpbKeysValue>,
+    ) -> Self {
+        self.keys_value = values.into_iter().collect();
+        self
+    }
 }
 
 impl Message for RpbAaeFoldKeyValueResp {
@@ -9392,6 +10853,14 @@ impl RpbKeysValue {
             value: value.into(),
             ..Self::default()
         }
+    }
+
+    /// Sets `type`.
+    #[inline]
+    #[must_use]
+    pub fn with_type(mut self, value: impl Into<Blob>) -> Self {
+        self.r#type = Some(value.into());
+        self
     }
 }
 
@@ -9612,6 +11081,46 @@ impl RpbAaeFoldFindKeysReq {
             find_limit,
             ..Self::default()
         }
+    }
+
+    /// Sets `type`.
+    #[inline]
+    #[must_use]
+    pub fn with_type(mut self, value: impl Into<Blob>) -> Self {
+        self.r#type = Some(value.into());
+        self
+    }
+
+    /// Sets [`start_key`](field@Self::start_key).
+    #[inline]
+    #[must_use]
+    pub fn with_start_key(mut self, value: impl Into<Blob>) -> Self {
+        self.start_key = Some(value.into());
+        self
+    }
+
+    /// Sets [`end_key`](field@Self::end_key).
+    #[inline]
+    #[must_use]
+    pub fn with_end_key(mut self, value: impl Into<Blob>) -> Self {
+        self.end_key = Some(value.into());
+        self
+    }
+
+    /// Sets [`last_mod_start`](field@Self::last_mod_start).
+    #[inline]
+    #[must_use]
+    pub fn with_last_mod_start(mut self, value: u32) -> Self {
+        self.last_mod_start = Some(value);
+        self
+    }
+
+    /// Sets [`last_mod_end`](field@Self::last_mod_end).
+    #[inline]
+    #[must_use]
+    pub fn with_last_mod_end(mut self, value: u32) -> Self {
+        self.last_mod_end = Some(value);
+        self
     }
 }
 
@@ -9905,6 +11414,46 @@ impl RpbAaeFoldObjectStatsReq {
             ..Self::default()
         }
     }
+
+    /// Sets `type`.
+    #[inline]
+    #[must_use]
+    pub fn with_type(mut self, value: impl Into<Blob>) -> Self {
+        self.r#type = Some(value.into());
+        self
+    }
+
+    /// Sets [`start_key`](field@Self::start_key).
+    #[inline]
+    #[must_use]
+    pub fn with_start_key(mut self, value: impl Into<Blob>) -> Self {
+        self.start_key = Some(value.into());
+        self
+    }
+
+    /// Sets [`end_key`](field@Self::end_key).
+    #[inline]
+    #[must_use]
+    pub fn with_end_key(mut self, value: impl Into<Blob>) -> Self {
+        self.end_key = Some(value.into());
+        self
+    }
+
+    /// Sets [`last_mod_start`](field@Self::last_mod_start).
+    #[inline]
+    #[must_use]
+    pub fn with_last_mod_start(mut self, value: u32) -> Self {
+        self.last_mod_start = Some(value);
+        self
+    }
+
+    /// Sets [`last_mod_end`](field@Self::last_mod_end).
+    #[inline]
+    #[must_use]
+    pub fn with_last_mod_end(mut self, value: u32) -> Self {
+        self.last_mod_end = Some(value);
+        self
+    }
 }
 
 impl Message for RpbAaeFoldObjectStatsReq {
@@ -10155,6 +11704,46 @@ impl RpbAaeFoldReplKeysReq {
             queuename: queuename.into(),
             ..Self::default()
         }
+    }
+
+    /// Sets `type`.
+    #[inline]
+    #[must_use]
+    pub fn with_type(mut self, value: impl Into<Blob>) -> Self {
+        self.r#type = Some(value.into());
+        self
+    }
+
+    /// Sets [`start_key`](field@Self::start_key).
+    #[inline]
+    #[must_use]
+    pub fn with_start_key(mut self, value: impl Into<Blob>) -> Self {
+        self.start_key = Some(value.into());
+        self
+    }
+
+    /// Sets [`end_key`](field@Self::end_key).
+    #[inline]
+    #[must_use]
+    pub fn with_end_key(mut self, value: impl Into<Blob>) -> Self {
+        self.end_key = Some(value.into());
+        self
+    }
+
+    /// Sets [`last_mod_start`](field@Self::last_mod_start).
+    #[inline]
+    #[must_use]
+    pub fn with_last_mod_start(mut self, value: u32) -> Self {
+        self.last_mod_start = Some(value);
+        self
+    }
+
+    /// Sets [`last_mod_end`](field@Self::last_mod_end).
+    #[inline]
+    #[must_use]
+    pub fn with_last_mod_end(mut self, value: u32) -> Self {
+        self.last_mod_end = Some(value);
+        self
     }
 }
 
@@ -10413,6 +12002,46 @@ impl RpbAaeFoldRepairKeysReq {
             modified_range,
             ..Self::default()
         }
+    }
+
+    /// Sets `type`.
+    #[inline]
+    #[must_use]
+    pub fn with_type(mut self, value: impl Into<Blob>) -> Self {
+        self.r#type = Some(value.into());
+        self
+    }
+
+    /// Sets [`start_key`](field@Self::start_key).
+    #[inline]
+    #[must_use]
+    pub fn with_start_key(mut self, value: impl Into<Blob>) -> Self {
+        self.start_key = Some(value.into());
+        self
+    }
+
+    /// Sets [`end_key`](field@Self::end_key).
+    #[inline]
+    #[must_use]
+    pub fn with_end_key(mut self, value: impl Into<Blob>) -> Self {
+        self.end_key = Some(value.into());
+        self
+    }
+
+    /// Sets [`last_mod_start`](field@Self::last_mod_start).
+    #[inline]
+    #[must_use]
+    pub fn with_last_mod_start(mut self, value: u32) -> Self {
+        self.last_mod_start = Some(value);
+        self
+    }
+
+    /// Sets [`last_mod_end`](field@Self::last_mod_end).
+    #[inline]
+    #[must_use]
+    pub fn with_last_mod_end(mut self, value: u32) -> Self {
+        self.last_mod_end = Some(value);
+        self
     }
 }
 
@@ -10676,6 +12305,73 @@ impl RpbAaeFoldReapTombsReq {
             change_method,
             ..Self::default()
         }
+    }
+
+    /// Sets `type`.
+    #[inline]
+    #[must_use]
+    pub fn with_type(mut self, value: impl Into<Blob>) -> Self {
+        self.r#type = Some(value.into());
+        self
+    }
+
+    /// Sets [`start_key`](field@Self::start_key).
+    #[inline]
+    #[must_use]
+    pub fn with_start_key(mut self, value: impl Into<Blob>) -> Self {
+        self.start_key = Some(value.into());
+        self
+    }
+
+    /// Sets [`end_key`](field@Self::end_key).
+    #[inline]
+    #[must_use]
+    pub fn with_end_key(mut self, value: impl Into<Blob>) -> Self {
+        self.end_key = Some(value.into());
+        self
+    }
+
+    /// Replaces the values of [`id_filter`](field@Self::id_filter).
+    #[inline]
+    #[must_use]
+    pub fn with_id_filter(mut self, values: impl IntoIterator<Item = u32>) -> Self {
+        self.id_filter = values.into_iter().collect();
+        self
+    }
+
+    /// Sets [`filter_tree_size`](field@Self::filter_tree_size).
+    #[inline]
+    #[must_use]
+    pub fn with_filter_tree_size(
+        mut self,
+        value: rpb_aae_fold_reap_tombs_req::RpbTreeSize,
+    ) -> Self {
+        self.filter_tree_size = Some(value);
+        self
+    }
+
+    /// Sets [`last_mod_start`](field@Self::last_mod_start).
+    #[inline]
+    #[must_use]
+    pub fn with_last_mod_start(mut self, value: u32) -> Self {
+        self.last_mod_start = Some(value);
+        self
+    }
+
+    /// Sets [`last_mod_end`](field@Self::last_mod_end).
+    #[inline]
+    #[must_use]
+    pub fn with_last_mod_end(mut self, value: u32) -> Self {
+        self.last_mod_end = Some(value);
+        self
+    }
+
+    /// Sets [`job_id`](field@Self::job_id).
+    #[inline]
+    #[must_use]
+    pub fn with_job_id(mut self, value: u32) -> Self {
+        self.job_id = Some(value);
+        self
     }
 }
 
@@ -11070,6 +12766,73 @@ impl RpbAaeFoldEraseKeysReq {
             ..Self::default()
         }
     }
+
+    /// Sets `type`.
+    #[inline]
+    #[must_use]
+    pub fn with_type(mut self, value: impl Into<Blob>) -> Self {
+        self.r#type = Some(value.into());
+        self
+    }
+
+    /// Sets [`start_key`](field@Self::start_key).
+    #[inline]
+    #[must_use]
+    pub fn with_start_key(mut self, value: impl Into<Blob>) -> Self {
+        self.start_key = Some(value.into());
+        self
+    }
+
+    /// Sets [`end_key`](field@Self::end_key).
+    #[inline]
+    #[must_use]
+    pub fn with_end_key(mut self, value: impl Into<Blob>) -> Self {
+        self.end_key = Some(value.into());
+        self
+    }
+
+    /// Replaces the values of [`id_filter`](field@Self::id_filter).
+    #[inline]
+    #[must_use]
+    pub fn with_id_filter(mut self, values: impl IntoIterator<Item = u32>) -> Self {
+        self.id_filter = values.into_iter().collect();
+        self
+    }
+
+    /// Sets [`filter_tree_size`](field@Self::filter_tree_size).
+    #[inline]
+    #[must_use]
+    pub fn with_filter_tree_size(
+        mut self,
+        value: rpb_aae_fold_erase_keys_req::RpbTreeSize,
+    ) -> Self {
+        self.filter_tree_size = Some(value);
+        self
+    }
+
+    /// Sets [`last_mod_start`](field@Self::last_mod_start).
+    #[inline]
+    #[must_use]
+    pub fn with_last_mod_start(mut self, value: u32) -> Self {
+        self.last_mod_start = Some(value);
+        self
+    }
+
+    /// Sets [`last_mod_end`](field@Self::last_mod_end).
+    #[inline]
+    #[must_use]
+    pub fn with_last_mod_end(mut self, value: u32) -> Self {
+        self.last_mod_end = Some(value);
+        self
+    }
+
+    /// Sets [`job_id`](field@Self::job_id).
+    #[inline]
+    #[must_use]
+    pub fn with_job_id(mut self, value: u32) -> Self {
+        self.job_id = Some(value);
+        self
+    }
 }
 
 impl Message for RpbAaeFoldEraseKeysReq {
@@ -11430,6 +13193,17 @@ impl RpbAaeFoldKeyCountResp {
             ..Self::default()
         }
     }
+
+    /// Replaces the values of [`keys_count`](field@Self::keys_count).
+    #[inline]
+    #[must_use]
+    pub fn with_keys_count(
+        mut self,
+        values: impl IntoIterator<Item = RpbKeysCount>,
+    ) -> Self {
+        self.keys_count = values.into_iter().collect();
+        self
+    }
 }
 
 impl Message for RpbAaeFoldKeyCountResp {
@@ -11610,6 +13384,14 @@ impl RpbKeysCount {
             ..Self::default()
         }
     }
+
+    /// Sets [`order`](field@Self::order).
+    #[inline]
+    #[must_use]
+    pub fn with_order(mut self, value: u32) -> Self {
+        self.order = Some(value);
+        self
+    }
 }
 
 impl Message for RpbKeysCount {
@@ -11772,6 +13554,16 @@ pub struct RpbAaeFoldListBucketsReq {
     pub unknown_fields: wire::UnknownFields,
 }
 
+impl RpbAaeFoldListBucketsReq {
+    /// Sets [`n_val`](field@Self::n_val).
+    #[inline]
+    #[must_use]
+    pub fn with_n_val(mut self, value: u32) -> Self {
+        self.n_val = Some(value);
+        self
+    }
+}
+
 impl Message for RpbAaeFoldListBucketsReq {
     const NAME: &'static str = "RpbAaeFoldListBucketsReq";
     #[cfg(feature = "json")]
@@ -11879,6 +13671,19 @@ pub struct RpbAaeFoldListBucketsResp {
     pub bucket_list: Vec<RpbAaeFoldBucket>,
     /// Fields that the schema does not declare, kept byte for byte.
     pub unknown_fields: wire::UnknownFields,
+}
+
+impl RpbAaeFoldListBucketsResp {
+    /// Replaces the values of [`bucket_list`](field@Self::bucket_list).
+    #[inline]
+    #[must_use]
+    pub fn with_bucket_list(
+        mut self,
+        values: impl IntoIterator<Item = RpbAaeFoldBucket>,
+    ) -> Self {
+        self.bucket_list = values.into_iter().collect();
+        self
+    }
 }
 
 impl Message for RpbAaeFoldListBucketsResp {
@@ -12020,6 +13825,14 @@ impl RpbAaeFoldBucket {
             bucket: bucket.into(),
             ..Self::default()
         }
+    }
+
+    /// Sets `type`.
+    #[inline]
+    #[must_use]
+    pub fn with_type(mut self, value: impl Into<Blob>) -> Self {
+        self.r#type = Some(value.into());
+        self
     }
 }
 
@@ -12186,6 +13999,7 @@ pub mod rpb_index_req {
     }
 
     impl wire::Enumeration for IndexQueryType {
+        const DECLARED_VALUES: &'static [Self] = &[Self::Eq, Self::Range];
         #[cfg(feature = "json")]
         const TABLE: &'static table::EnumTable = &table::EnumTable::closed(
             "RpbIndexReq.IndexQueryType",
@@ -12202,6 +14016,15 @@ pub mod rpb_index_req {
             match number {
                 0 => Some(Self::Eq),
                 1 => Some(Self::Range),
+                _ => None,
+            }
+        }
+
+        #[inline]
+        fn from_schema_name(schema_name: &str) -> Option<Self> {
+            match schema_name {
+                "eq" => Some(Self::Eq),
+                "range" => Some(Self::Range),
                 _ => None,
             }
         }
@@ -12251,6 +14074,14 @@ pub mod rpb_aae_fold_merge_trees_range_req {
     }
 
     impl wire::Enumeration for RpbTreeSize {
+        const DECLARED_VALUES: &'static [Self] = &[
+            Self::Xxsmall,
+            Self::Xsmall,
+            Self::Small,
+            Self::Medium,
+            Self::Large,
+            Self::Xlarge,
+        ];
         #[cfg(feature = "json")]
         const TABLE: &'static table::EnumTable = &table::EnumTable::closed(
             "RpbAaeFoldMergeTreesRangeReq.RpbTreeSize",
@@ -12278,6 +14109,19 @@ pub mod rpb_aae_fold_merge_trees_range_req {
                 3 => Some(Self::Medium),
                 4 => Some(Self::Large),
                 5 => Some(Self::Xlarge),
+                _ => None,
+            }
+        }
+
+        #[inline]
+        fn from_schema_name(schema_name: &str) -> Option<Self> {
+            match schema_name {
+                "xxsmall" => Some(Self::Xxsmall),
+                "xsmall" => Some(Self::Xsmall),
+                "small" => Some(Self::Small),
+                "medium" => Some(Self::Medium),
+                "large" => Some(Self::Large),
+                "xlarge" => Some(Self::Xlarge),
                 _ => None,
             }
         }
@@ -12327,6 +14171,14 @@ pub mod rpb_aae_fold_tree_resp {
     }
 
     impl wire::Enumeration for RpbTreeSize {
+        const DECLARED_VALUES: &'static [Self] = &[
+            Self::Xxsmall,
+            Self::Xsmall,
+            Self::Small,
+            Self::Medium,
+            Self::Large,
+            Self::Xlarge,
+        ];
         #[cfg(feature = "json")]
         const TABLE: &'static table::EnumTable = &table::EnumTable::closed(
             "RpbAaeFoldTreeResp.RpbTreeSize",
@@ -12354,6 +14206,19 @@ pub mod rpb_aae_fold_tree_resp {
                 3 => Some(Self::Medium),
                 4 => Some(Self::Large),
                 5 => Some(Self::Xlarge),
+                _ => None,
+            }
+        }
+
+        #[inline]
+        fn from_schema_name(schema_name: &str) -> Option<Self> {
+            match schema_name {
+                "xxsmall" => Some(Self::Xxsmall),
+                "xsmall" => Some(Self::Xsmall),
+                "small" => Some(Self::Small),
+                "medium" => Some(Self::Medium),
+                "large" => Some(Self::Large),
+                "xlarge" => Some(Self::Xlarge),
                 _ => None,
             }
         }
@@ -12403,6 +14268,14 @@ pub mod rpb_aae_fold_fetch_clocks_range_req {
     }
 
     impl wire::Enumeration for RpbTreeSize {
+        const DECLARED_VALUES: &'static [Self] = &[
+            Self::Xxsmall,
+            Self::Xsmall,
+            Self::Small,
+            Self::Medium,
+            Self::Large,
+            Self::Xlarge,
+        ];
         #[cfg(feature = "json")]
         const TABLE: &'static table::EnumTable = &table::EnumTable::closed(
             "RpbAaeFoldFetchClocksRangeReq.RpbTreeSize",
@@ -12430,6 +14303,19 @@ pub mod rpb_aae_fold_fetch_clocks_range_req {
                 3 => Some(Self::Medium),
                 4 => Some(Self::Large),
                 5 => Some(Self::Xlarge),
+                _ => None,
+            }
+        }
+
+        #[inline]
+        fn from_schema_name(schema_name: &str) -> Option<Self> {
+            match schema_name {
+                "xxsmall" => Some(Self::Xxsmall),
+                "xsmall" => Some(Self::Xsmall),
+                "small" => Some(Self::Small),
+                "medium" => Some(Self::Medium),
+                "large" => Some(Self::Large),
+                "xlarge" => Some(Self::Xlarge),
                 _ => None,
             }
         }
@@ -12479,6 +14365,14 @@ pub mod rpb_aae_fold_find_tombs_req {
     }
 
     impl wire::Enumeration for RpbTreeSize {
+        const DECLARED_VALUES: &'static [Self] = &[
+            Self::Xxsmall,
+            Self::Xsmall,
+            Self::Small,
+            Self::Medium,
+            Self::Large,
+            Self::Xlarge,
+        ];
         #[cfg(feature = "json")]
         const TABLE: &'static table::EnumTable = &table::EnumTable::closed(
             "RpbAaeFoldFindTombsReq.RpbTreeSize",
@@ -12506,6 +14400,19 @@ pub mod rpb_aae_fold_find_tombs_req {
                 3 => Some(Self::Medium),
                 4 => Some(Self::Large),
                 5 => Some(Self::Xlarge),
+                _ => None,
+            }
+        }
+
+        #[inline]
+        fn from_schema_name(schema_name: &str) -> Option<Self> {
+            match schema_name {
+                "xxsmall" => Some(Self::Xxsmall),
+                "xsmall" => Some(Self::Xsmall),
+                "small" => Some(Self::Small),
+                "medium" => Some(Self::Medium),
+                "large" => Some(Self::Large),
+                "xlarge" => Some(Self::Xlarge),
                 _ => None,
             }
         }
@@ -12542,6 +14449,7 @@ pub mod rpb_aae_fold_find_keys_req {
     }
 
     impl wire::Enumeration for FindType {
+        const DECLARED_VALUES: &'static [Self] = &[Self::SiblingCount, Self::ObjectSize];
         #[cfg(feature = "json")]
         const TABLE: &'static table::EnumTable = &table::EnumTable::closed(
             "RpbAaeFoldFindKeysReq.FindType",
@@ -12558,6 +14466,15 @@ pub mod rpb_aae_fold_find_keys_req {
             match number {
                 0 => Some(Self::SiblingCount),
                 1 => Some(Self::ObjectSize),
+                _ => None,
+            }
+        }
+
+        #[inline]
+        fn from_schema_name(schema_name: &str) -> Option<Self> {
+            match schema_name {
+                "sibling_count" => Some(Self::SiblingCount),
+                "object_size" => Some(Self::ObjectSize),
                 _ => None,
             }
         }
@@ -12607,6 +14524,14 @@ pub mod rpb_aae_fold_reap_tombs_req {
     }
 
     impl wire::Enumeration for RpbTreeSize {
+        const DECLARED_VALUES: &'static [Self] = &[
+            Self::Xxsmall,
+            Self::Xsmall,
+            Self::Small,
+            Self::Medium,
+            Self::Large,
+            Self::Xlarge,
+        ];
         #[cfg(feature = "json")]
         const TABLE: &'static table::EnumTable = &table::EnumTable::closed(
             "RpbAaeFoldReapTombsReq.RpbTreeSize",
@@ -12634,6 +14559,19 @@ pub mod rpb_aae_fold_reap_tombs_req {
                 3 => Some(Self::Medium),
                 4 => Some(Self::Large),
                 5 => Some(Self::Xlarge),
+                _ => None,
+            }
+        }
+
+        #[inline]
+        fn from_schema_name(schema_name: &str) -> Option<Self> {
+            match schema_name {
+                "xxsmall" => Some(Self::Xxsmall),
+                "xsmall" => Some(Self::Xsmall),
+                "small" => Some(Self::Small),
+                "medium" => Some(Self::Medium),
+                "large" => Some(Self::Large),
+                "xlarge" => Some(Self::Xlarge),
                 _ => None,
             }
         }
@@ -12666,6 +14604,7 @@ pub mod rpb_aae_fold_reap_tombs_req {
     }
 
     impl wire::Enumeration for ChangeMethod {
+        const DECLARED_VALUES: &'static [Self] = &[Self::Job, Self::Local, Self::Count];
         #[cfg(feature = "json")]
         const TABLE: &'static table::EnumTable = &table::EnumTable::closed(
             "RpbAaeFoldReapTombsReq.ChangeMethod",
@@ -12683,6 +14622,16 @@ pub mod rpb_aae_fold_reap_tombs_req {
                 0 => Some(Self::Job),
                 1 => Some(Self::Local),
                 2 => Some(Self::Count),
+                _ => None,
+            }
+        }
+
+        #[inline]
+        fn from_schema_name(schema_name: &str) -> Option<Self> {
+            match schema_name {
+                "job" => Some(Self::Job),
+                "local" => Some(Self::Local),
+                "count" => Some(Self::Count),
                 _ => None,
             }
         }
@@ -12732,6 +14681,14 @@ pub mod rpb_aae_fold_erase_keys_req {
     }
 
     impl wire::Enumeration for RpbTreeSize {
+        const DECLARED_VALUES: &'static [Self] = &[
+            Self::Xxsmall,
+            Self::Xsmall,
+            Self::Small,
+            Self::Medium,
+            Self::Large,
+            Self::Xlarge,
+        ];
         #[cfg(feature = "json")]
         const TABLE: &'static table::EnumTable = &table::EnumTable::closed(
             "RpbAaeFoldEraseKeysReq.RpbTreeSize",
@@ -12759,6 +14716,19 @@ pub mod rpb_aae_fold_erase_keys_req {
                 3 => Some(Self::Medium),
                 4 => Some(Self::Large),
                 5 => Some(Self::Xlarge),
+                _ => None,
+            }
+        }
+
+        #[inline]
+        fn from_schema_name(schema_name: &str) -> Option<Self> {
+            match schema_name {
+                "xxsmall" => Some(Self::Xxsmall),
+                "xsmall" => Some(Self::Xsmall),
+                "small" => Some(Self::Small),
+                "medium" => Some(Self::Medium),
+                "large" => Some(Self::Large),
+                "xlarge" => Some(Self::Xlarge),
                 _ => None,
             }
         }
@@ -12791,6 +14761,7 @@ pub mod rpb_aae_fold_erase_keys_req {
     }
 
     impl wire::Enumeration for ChangeMethod {
+        const DECLARED_VALUES: &'static [Self] = &[Self::Job, Self::Local, Self::Count];
         #[cfg(feature = "json")]
         const TABLE: &'static table::EnumTable = &table::EnumTable::closed(
             "RpbAaeFoldEraseKeysReq.ChangeMethod",
@@ -12808,6 +14779,16 @@ pub mod rpb_aae_fold_erase_keys_req {
                 0 => Some(Self::Job),
                 1 => Some(Self::Local),
                 2 => Some(Self::Count),
+                _ => None,
+            }
+        }
+
+        #[inline]
+        fn from_schema_name(schema_name: &str) -> Option<Self> {
+            match schema_name {
+                "job" => Some(Self::Job),
+                "local" => Some(Self::Local),
+                "count" => Some(Self::Count),
                 _ => None,
             }
         }

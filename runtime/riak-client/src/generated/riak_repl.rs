@@ -64,6 +64,78 @@ impl RpbReplGetReq {
             ..Self::default()
         }
     }
+
+    /// Sets [`r`](field@Self::r).
+    #[inline]
+    #[must_use]
+    pub fn with_r(mut self, value: impl Into<Quorum>) -> Self {
+        self.r = Some(value.into());
+        self
+    }
+
+    /// Sets [`pr`](field@Self::pr).
+    #[inline]
+    #[must_use]
+    pub fn with_pr(mut self, value: impl Into<Quorum>) -> Self {
+        self.pr = Some(value.into());
+        self
+    }
+
+    /// Sets [`basic_quorum`](field@Self::basic_quorum).
+    #[inline]
+    #[must_use]
+    pub fn with_basic_quorum(mut self, value: bool) -> Self {
+        self.basic_quorum = Some(value);
+        self
+    }
+
+    /// Sets [`notfound_ok`](field@Self::notfound_ok).
+    #[inline]
+    #[must_use]
+    pub fn with_notfound_ok(mut self, value: bool) -> Self {
+        self.notfound_ok = Some(value);
+        self
+    }
+
+    /// Sets [`if_modified`](field@Self::if_modified).
+    #[inline]
+    #[must_use]
+    pub fn with_if_modified(mut self, value: impl Into<Blob>) -> Self {
+        self.if_modified = Some(value.into());
+        self
+    }
+
+    /// Sets [`head`](field@Self::head).
+    #[inline]
+    #[must_use]
+    pub fn with_head(mut self, value: bool) -> Self {
+        self.head = Some(value);
+        self
+    }
+
+    /// Sets [`deletedvclock`](field@Self::deletedvclock).
+    #[inline]
+    #[must_use]
+    pub fn with_deletedvclock(mut self, value: bool) -> Self {
+        self.deletedvclock = Some(value);
+        self
+    }
+
+    /// Sets [`sloppy_quorum`](field@Self::sloppy_quorum).
+    #[inline]
+    #[must_use]
+    pub fn with_sloppy_quorum(mut self, value: bool) -> Self {
+        self.sloppy_quorum = Some(value);
+        self
+    }
+
+    /// Sets [`n_val`](field@Self::n_val).
+    #[inline]
+    #[must_use]
+    pub fn with_n_val(mut self, value: u32) -> Self {
+        self.n_val = Some(value);
+        self
+    }
 }
 
 impl Message for RpbReplGetReq {

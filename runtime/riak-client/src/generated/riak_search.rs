@@ -52,6 +52,70 @@ impl RpbSearchQueryReq {
             ..Self::default()
         }
     }
+
+    /// Sets [`rows`](field@Self::rows).
+    #[inline]
+    #[must_use]
+    pub fn with_rows(mut self, value: u32) -> Self {
+        self.rows = Some(value);
+        self
+    }
+
+    /// Sets [`start`](field@Self::start).
+    #[inline]
+    #[must_use]
+    pub fn with_start(mut self, value: u32) -> Self {
+        self.start = Some(value);
+        self
+    }
+
+    /// Sets [`sort`](field@Self::sort).
+    #[inline]
+    #[must_use]
+    pub fn with_sort(mut self, value: impl Into<Blob>) -> Self {
+        self.sort = Some(value.into());
+        self
+    }
+
+    /// Sets [`filter`](field@Self::filter).
+    #[inline]
+    #[must_use]
+    pub fn with_filter(mut self, value: impl Into<Blob>) -> Self {
+        self.filter = Some(value.into());
+        self
+    }
+
+    /// Sets [`df`](field@Self::df).
+    #[inline]
+    #[must_use]
+    pub fn with_df(mut self, value: impl Into<Blob>) -> Self {
+        self.df = Some(value.into());
+        self
+    }
+
+    /// Sets [`op`](field@Self::op).
+    #[inline]
+    #[must_use]
+    pub fn with_op(mut self, value: impl Into<Blob>) -> Self {
+        self.op = Some(value.into());
+        self
+    }
+
+    /// Replaces the values of [`fl`](field@Self::fl).
+    #[inline]
+    #[must_use]
+    pub fn with_fl(mut self, values: impl IntoIterator<Item = impl Into<Blob>>) -> Self {
+        self.fl = values.into_iter().map(Into::into).collect();
+        self
+    }
+
+    /// Sets [`presort`](field@Self::presort).
+    #[inline]
+    #[must_use]
+    pub fn with_presort(mut self, value: impl Into<Blob>) -> Self {
+        self.presort = Some(value.into());
+        self
+    }
 }
 
 impl Message for RpbSearchQueryReq {
@@ -266,6 +330,16 @@ pub struct RpbSearchDoc {
     pub unknown_fields: wire::UnknownFields,
 }
 
+impl RpbSearchDoc {
+    /// Replaces the values of [`fields`](field@Self::fields).
+    #[inline]
+    #[must_use]
+    pub fn with_fields(mut self, values: impl IntoIterator<Item = RpbPair>) -> Self {
+        self.fields = values.into_iter().collect();
+        self
+    }
+}
+
 impl Message for RpbSearchDoc {
     const NAME: &'static str = "RpbSearchDoc";
     #[cfg(feature = "json")]
@@ -376,6 +450,32 @@ pub struct RpbSearchQueryResp {
     pub num_found: Option<u32>,
     /// Fields that the schema does not declare, kept byte for byte.
     pub unknown_fields: wire::UnknownFields,
+}
+
+impl RpbSearchQueryResp {
+    /// Replaces the values of [`docs`](field@Self::docs).
+    #[inline]
+    #[must_use]
+    pub fn with_docs(mut self, values: impl IntoIterator<Item = RpbSearchDoc>) -> Self {
+        self.docs = values.into_iter().collect();
+        self
+    }
+
+    /// Sets [`max_score`](field@Self::max_score).
+    #[inline]
+    #[must_use]
+    pub fn with_max_score(mut self, value: f32) -> Self {
+        self.max_score = Some(value);
+        self
+    }
+
+    /// Sets [`num_found`](field@Self::num_found).
+    #[inline]
+    #[must_use]
+    pub fn with_num_found(mut self, value: u32) -> Self {
+        self.num_found = Some(value);
+        self
+    }
 }
 
 impl Message for RpbSearchQueryResp {

@@ -1623,8 +1623,7 @@ impl<C: Call + Clone> RiakSecurity<C> {
     /// refusal.
     ///
     /// Sends [`RpbAuthReq`] (code 253) and receives [`RpbAuthResp`] (code 254). Not
-    /// retried automatically if it may have been applied. Since 2.0.0. Served by
-    /// `api`.
+    /// retried automatically if it may have been applied. Since 2.0.0. Served by `api`.
     ///
     /// # Errors
     ///
@@ -1880,8 +1879,8 @@ impl<C: Call + Clone> RiakBucket<C> {
     ///
     /// A retry changes nothing.
     ///
-    /// Sends [`RpbGetBucketReq`] (code 19) and receives [`RpbGetBucketResp`] (code
-    /// 20). May be retried automatically. Since 1.2.0. Served by `core`.
+    /// Sends [`RpbGetBucketReq`] (code 19) and receives [`RpbGetBucketResp`] (code 20).
+    /// May be retried automatically. Since 1.2.0. Served by `core`.
     ///
     /// # Errors
     ///
@@ -1898,9 +1897,8 @@ impl<C: Call + Clone> RiakBucket<C> {
     /// A retry can undo what another client has set in the meantime. If the
     /// outcome is unknown, read the properties.
     ///
-    /// Sends [`RpbSetBucketReq`] (code 21) and receives [`RpbSetBucketResp`] (code
-    /// 22). Retried automatically only if it was not sent. Since 1.2.0. Served by
-    /// `core`.
+    /// Sends [`RpbSetBucketReq`] (code 21) and receives [`RpbSetBucketResp`] (code 22).
+    /// Retried automatically only if it was not sent. Since 1.2.0. Served by `core`.
     ///
     /// # Errors
     ///
@@ -2887,9 +2885,8 @@ impl<C: Call + Clone> RiakKv<C> {
     ///
     /// A retry changes nothing.
     ///
-    /// Sends [`RpbCoverageReq`] (code 70) and receives [`RpbCoverageResp`] (code
-    /// 71). May take minutes. May be retried automatically. Since 2.1.1.0. Served
-    /// by `ts`.
+    /// Sends [`RpbCoverageReq`] (code 70) and receives [`RpbCoverageResp`] (code 71).
+    /// May take minutes. May be retried automatically. Since 2.1.1.0. Served by `ts`.
     ///
     /// # Errors
     ///
@@ -3339,8 +3336,7 @@ impl<C: Call + Clone> RiakDt<C> {
     /// neither is a problem.
     ///
     /// Sends [`DtUpdateReq`] (code 82) and receives [`DtUpdateResp`] (code 83). Not
-    /// retried automatically if it may have been applied. Since 2.0.0. Served by
-    /// `kv`.
+    /// retried automatically if it may have been applied. Since 2.0.0. Served by `kv`.
     ///
     /// # Errors
     ///
@@ -3713,8 +3709,8 @@ impl<C: Call + Clone> RiakSearch<C> {
     /// A retry changes nothing.
     ///
     /// Sends [`RpbYokozunaIndexGetReq`] (code 54) and receives
-    /// [`RpbYokozunaIndexGetResp`] (code 55). May be retried automatically. Since
-    /// 2.0.0. Served by `yokozuna`.
+    /// [`RpbYokozunaIndexGetResp`] (code 55). May be retried automatically. Since 2.0.0.
+    /// Served by `yokozuna`.
     ///
     /// # Errors
     ///
@@ -3731,9 +3727,9 @@ impl<C: Call + Clone> RiakSearch<C> {
     ///
     /// A retry can restore an index that was deleted in the meantime.
     ///
-    /// Sends [`RpbYokozunaIndexPutReq`] (code 56) and receives [`RpbPutResp`] (code
-    /// 12). May take minutes. Retried automatically only if it was not sent. Since
-    /// 2.0.0. Served by `yokozuna`.
+    /// Sends [`RpbYokozunaIndexPutReq`] (code 56) and receives [`RpbPutResp`] (code 12).
+    /// May take minutes. Retried automatically only if it was not sent. Since 2.0.0.
+    /// Served by `yokozuna`.
     ///
     /// # Errors
     ///
@@ -3769,8 +3765,8 @@ impl<C: Call + Clone> RiakSearch<C> {
     /// A retry changes nothing.
     ///
     /// Sends [`RpbYokozunaSchemaGetReq`] (code 58) and receives
-    /// [`RpbYokozunaSchemaGetResp`] (code 59). May be retried automatically. Since
-    /// 2.0.0. Served by `yokozuna`.
+    /// [`RpbYokozunaSchemaGetResp`] (code 59). May be retried automatically. Since 2.0.0.
+    /// Served by `yokozuna`.
     ///
     /// # Errors
     ///
@@ -4159,8 +4155,7 @@ impl<C: Call + Clone> RiakTs<C> {
     /// others have written in the meantime.
     ///
     /// Sends [`TsQueryReq`] (code 90) and receives [`TsQueryResp`] (code 91).
-    /// Retried automatically only if it was not sent. Since 2.1.1.0. Served by
-    /// `ts`.
+    /// Retried automatically only if it was not sent. Since 2.1.1.0. Served by `ts`.
     ///
     /// # Errors
     ///
@@ -4271,9 +4266,8 @@ impl<C: Call + Clone> RiakTs<C> {
     ///
     /// A retry changes nothing.
     ///
-    /// Sends [`TsCoverageReq`] (code 100) and receives [`TsCoverageResp`] (code
-    /// 101). May take minutes. May be retried automatically. Since 2.1.4.2. Served
-    /// by `ts`.
+    /// Sends [`TsCoverageReq`] (code 100) and receives [`TsCoverageResp`] (code 101).
+    /// May take minutes. May be retried automatically. Since 2.1.4.2. Served by `ts`.
     ///
     /// # Errors
     ///

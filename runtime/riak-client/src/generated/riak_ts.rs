@@ -42,6 +42,13 @@ impl TsColumnType {
 }
 
 impl wire::Enumeration for TsColumnType {
+    const DECLARED_VALUES: &'static [Self] = &[
+        Self::Varchar,
+        Self::Sint64,
+        Self::Double,
+        Self::Timestamp,
+        Self::Boolean,
+    ];
     #[cfg(feature = "json")]
     const TABLE: &'static table::EnumTable = &table::EnumTable::closed(
         "TsColumnType",
@@ -61,6 +68,18 @@ impl wire::Enumeration for TsColumnType {
             2 => Some(Self::Double),
             3 => Some(Self::Timestamp),
             4 => Some(Self::Boolean),
+            _ => None,
+        }
+    }
+
+    #[inline]
+    fn from_schema_name(schema_name: &str) -> Option<Self> {
+        match schema_name {
+            "VARCHAR" => Some(Self::Varchar),
+            "SINT64" => Some(Self::Sint64),
+            "DOUBLE" => Some(Self::Double),
+            "TIMESTAMP" => Some(Self::Timestamp),
+            "BOOLEAN" => Some(Self::Boolean),
             _ => None,
         }
     }
@@ -87,6 +106,14 @@ impl TsColumnDescription {
             name: name.into(),
             ..Self::default()
         }
+    }
+
+    /// Sets `type`.
+    #[inline]
+    #[must_use]
+    pub fn with_type(mut self, value: TsColumnType) -> Self {
+        self.r#type = Some(value);
+        self
     }
 }
 
@@ -262,6 +289,48 @@ pub struct TsCell {
     pub unknown_fields: wire::UnknownFields,
 }
 
+impl TsCell {
+    /// Sets [`varchar_value`](field@Self::varchar_value).
+    #[inline]
+    #[must_use]
+    pub fn with_varchar_value(mut self, value: impl Into<Blob>) -> Self {
+        self.varchar_value = Some(value.into());
+        self
+    }
+
+    /// Sets [`sint64_value`](field@Self::sint64_value).
+    #[inline]
+    #[must_use]
+    pub fn with_sint64_value(mut self, value: i64) -> Self {
+        self.sint64_value = Some(value);
+        self
+    }
+
+    /// Sets [`timestamp_value`](field@Self::timestamp_value).
+    #[inline]
+    #[must_use]
+    pub fn with_timestamp_value(mut self, value: i64) -> Self {
+        self.timestamp_value = Some(value);
+        self
+    }
+
+    /// Sets [`boolean_value`](field@Self::boolean_value).
+    #[inline]
+    #[must_use]
+    pub fn with_boolean_value(mut self, value: bool) -> Self {
+        self.boolean_value = Some(value);
+        self
+    }
+
+    /// Sets [`double_value`](field@Self::double_value).
+    #[inline]
+    #[must_use]
+    pub fn with_double_value(mut self, value: f64) -> Self {
+        self.double_value = Some(value);
+        self
+    }
+}
+
 impl Message for TsCell {
     const NAME: &'static str = "TsCell";
     #[cfg(feature = "json")]
@@ -410,6 +479,16 @@ pub struct TsRow {
     pub unknown_fields: wire::UnknownFields,
 }
 
+impl TsRow {
+    /// Replaces the values of [`cells`](field@Self::cells).
+    #[inline]
+    #[must_use]
+    pub fn with_cells(mut self, values: impl IntoIterator<Item = TsCell>) -> Self {
+        self.cells = values.into_iter().collect();
+        self
+    }
+}
+
 impl Message for TsRow {
     const NAME: &'static str = "TsRow";
     #[cfg(feature = "json")]
@@ -526,6 +605,17 @@ impl TsInterpolation {
             base: base.into(),
             ..Self::default()
         }
+    }
+
+    /// Replaces the values of [`interpolations`](field@Self::interpolations).
+    #[inline]
+    #[must_use]
+    pub fn with_interpolations(
+        mut self,
+        values: impl IntoIterator<Item = RpbPair>,
+    ) -> Self {
+        self.interpolations = values.into_iter().collect();
+        self
     }
 }
 
@@ -705,6 +795,30 @@ impl TsQueryReq {
     pub fn stream(&self) -> bool {
         self.stream.unwrap_or(false)
     }
+
+    /// Sets [`query`](field@Self::query).
+    #[inline]
+    #[must_use]
+    pub fn with_query(mut self, value: TsInterpolation) -> Self {
+        self.query = Some(value);
+        self
+    }
+
+    /// Sets [`stream`](field@Self::stream).
+    #[inline]
+    #[must_use]
+    pub fn with_stream(mut self, value: bool) -> Self {
+        self.stream = Some(value);
+        self
+    }
+
+    /// Sets [`cover_context`](field@Self::cover_context).
+    #[inline]
+    #[must_use]
+    pub fn with_cover_context(mut self, value: impl Into<Blob>) -> Self {
+        self.cover_context = Some(value.into());
+        self
+    }
 }
 
 impl Message for TsQueryReq {
@@ -865,6 +979,33 @@ impl TsQueryResp {
     #[must_use]
     pub fn done(&self) -> bool {
         self.done.unwrap_or(true)
+    }
+
+    /// Replaces the values of [`columns`](field@Self::columns).
+    #[inline]
+    #[must_use]
+    pub fn with_columns(
+        mut self,
+        values: impl IntoIterator<Item = TsColumnDescription>,
+    ) -> Self {
+        self.columns = values.into_iter().collect();
+        self
+    }
+
+    /// Replaces the values of [`rows`](field@Self::rows).
+    #[inline]
+    #[must_use]
+    pub fn with_rows(mut self, values: impl IntoIterator<Item = TsRow>) -> Self {
+        self.rows = values.into_iter().collect();
+        self
+    }
+
+    /// Sets [`done`](field@Self::done).
+    #[inline]
+    #[must_use]
+    pub fn with_done(mut self, value: bool) -> Self {
+        self.done = Some(value);
+        self
     }
 }
 
@@ -1042,6 +1183,25 @@ impl TsPutReq {
             table: table.into(),
             ..Self::default()
         }
+    }
+
+    /// Replaces the values of [`columns`](field@Self::columns).
+    #[inline]
+    #[must_use]
+    pub fn with_columns(
+        mut self,
+        values: impl IntoIterator<Item = TsColumnDescription>,
+    ) -> Self {
+        self.columns = values.into_iter().collect();
+        self
+    }
+
+    /// Replaces the values of [`rows`](field@Self::rows).
+    #[inline]
+    #[must_use]
+    pub fn with_rows(mut self, values: impl IntoIterator<Item = TsRow>) -> Self {
+        self.rows = values.into_iter().collect();
+        self
     }
 }
 
@@ -1329,6 +1489,22 @@ impl TsGetReq {
             ..Self::default()
         }
     }
+
+    /// Replaces the values of [`key`](field@Self::key).
+    #[inline]
+    #[must_use]
+    pub fn with_key(mut self, values: impl IntoIterator<Item = TsCell>) -> Self {
+        self.key = values.into_iter().collect();
+        self
+    }
+
+    /// Sets [`timeout`](field@Self::timeout).
+    #[inline]
+    #[must_use]
+    pub fn with_timeout(mut self, value: u32) -> Self {
+        self.timeout = Some(value);
+        self
+    }
 }
 
 impl Message for TsGetReq {
@@ -1488,6 +1664,27 @@ pub struct TsGetResp {
     pub unknown_fields: wire::UnknownFields,
 }
 
+impl TsGetResp {
+    /// Replaces the values of [`columns`](field@Self::columns).
+    #[inline]
+    #[must_use]
+    pub fn with_columns(
+        mut self,
+        values: impl IntoIterator<Item = TsColumnDescription>,
+    ) -> Self {
+        self.columns = values.into_iter().collect();
+        self
+    }
+
+    /// Replaces the values of [`rows`](field@Self::rows).
+    #[inline]
+    #[must_use]
+    pub fn with_rows(mut self, values: impl IntoIterator<Item = TsRow>) -> Self {
+        self.rows = values.into_iter().collect();
+        self
+    }
+}
+
 impl Message for TsGetResp {
     const NAME: &'static str = "TsGetResp";
     #[cfg(feature = "json")]
@@ -1644,6 +1841,30 @@ impl TsDelReq {
             table: table.into(),
             ..Self::default()
         }
+    }
+
+    /// Replaces the values of [`key`](field@Self::key).
+    #[inline]
+    #[must_use]
+    pub fn with_key(mut self, values: impl IntoIterator<Item = TsCell>) -> Self {
+        self.key = values.into_iter().collect();
+        self
+    }
+
+    /// Sets [`vclock`](field@Self::vclock).
+    #[inline]
+    #[must_use]
+    pub fn with_vclock(mut self, value: impl Into<Blob>) -> Self {
+        self.vclock = Some(value.into());
+        self
+    }
+
+    /// Sets [`timeout`](field@Self::timeout).
+    #[inline]
+    #[must_use]
+    pub fn with_timeout(mut self, value: u32) -> Self {
+        self.timeout = Some(value);
+        self
     }
 }
 
@@ -1919,6 +2140,14 @@ impl TsListKeysReq {
             ..Self::default()
         }
     }
+
+    /// Sets [`timeout`](field@Self::timeout).
+    #[inline]
+    #[must_use]
+    pub fn with_timeout(mut self, value: u32) -> Self {
+        self.timeout = Some(value);
+        self
+    }
 }
 
 impl Message for TsListKeysReq {
@@ -2063,6 +2292,24 @@ pub struct TsListKeysResp {
     pub done: Option<bool>,
     /// Fields that the schema does not declare, kept byte for byte.
     pub unknown_fields: wire::UnknownFields,
+}
+
+impl TsListKeysResp {
+    /// Replaces the values of [`keys`](field@Self::keys).
+    #[inline]
+    #[must_use]
+    pub fn with_keys(mut self, values: impl IntoIterator<Item = TsRow>) -> Self {
+        self.keys = values.into_iter().collect();
+        self
+    }
+
+    /// Sets [`done`](field@Self::done).
+    #[inline]
+    #[must_use]
+    pub fn with_done(mut self, value: bool) -> Self {
+        self.done = Some(value);
+        self
+    }
 }
 
 impl Message for TsListKeysResp {
@@ -2215,6 +2462,33 @@ impl TsCoverageReq {
             table: table.into(),
             ..Self::default()
         }
+    }
+
+    /// Sets [`query`](field@Self::query).
+    #[inline]
+    #[must_use]
+    pub fn with_query(mut self, value: TsInterpolation) -> Self {
+        self.query = Some(value);
+        self
+    }
+
+    /// Sets [`replace_cover`](field@Self::replace_cover).
+    #[inline]
+    #[must_use]
+    pub fn with_replace_cover(mut self, value: impl Into<Blob>) -> Self {
+        self.replace_cover = Some(value.into());
+        self
+    }
+
+    /// Replaces the values of [`unavailable_cover`](field@Self::unavailable_cover).
+    #[inline]
+    #[must_use]
+    pub fn with_unavailable_cover(
+        mut self,
+        values: impl IntoIterator<Item = impl Into<Blob>>,
+    ) -> Self {
+        self.unavailable_cover = values.into_iter().map(Into::into).collect();
+        self
     }
 }
 
@@ -2408,6 +2682,19 @@ pub struct TsCoverageResp {
     pub unknown_fields: wire::UnknownFields,
 }
 
+impl TsCoverageResp {
+    /// Replaces the values of [`entries`](field@Self::entries).
+    #[inline]
+    #[must_use]
+    pub fn with_entries(
+        mut self,
+        values: impl IntoIterator<Item = TsCoverageEntry>,
+    ) -> Self {
+        self.entries = values.into_iter().collect();
+        self
+    }
+}
+
 impl Message for TsCoverageResp {
     const NAME: &'static str = "TsCoverageResp";
     #[cfg(feature = "json")]
@@ -2553,6 +2840,14 @@ impl TsCoverageEntry {
             cover_context: cover_context.into(),
             ..Self::default()
         }
+    }
+
+    /// Sets [`range`](field@Self::range).
+    #[inline]
+    #[must_use]
+    pub fn with_range(mut self, value: TsRange) -> Self {
+        self.range = Some(value);
+        self
     }
 }
 

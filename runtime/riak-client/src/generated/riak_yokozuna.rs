@@ -32,6 +32,22 @@ impl RpbYokozunaIndex {
             ..Self::default()
         }
     }
+
+    /// Sets [`schema`](field@Self::schema).
+    #[inline]
+    #[must_use]
+    pub fn with_schema(mut self, value: impl Into<Blob>) -> Self {
+        self.schema = Some(value.into());
+        self
+    }
+
+    /// Sets [`n_val`](field@Self::n_val).
+    #[inline]
+    #[must_use]
+    pub fn with_n_val(mut self, value: u32) -> Self {
+        self.n_val = Some(value);
+        self
+    }
 }
 
 impl Message for RpbYokozunaIndex {
@@ -189,6 +205,16 @@ pub struct RpbYokozunaIndexGetReq {
     pub unknown_fields: wire::UnknownFields,
 }
 
+impl RpbYokozunaIndexGetReq {
+    /// Sets [`name`](field@Self::name).
+    #[inline]
+    #[must_use]
+    pub fn with_name(mut self, value: impl Into<Blob>) -> Self {
+        self.name = Some(value.into());
+        self
+    }
+}
+
 impl Message for RpbYokozunaIndexGetReq {
     const NAME: &'static str = "RpbYokozunaIndexGetReq";
     #[cfg(feature = "json")]
@@ -305,6 +331,19 @@ pub struct RpbYokozunaIndexGetResp {
     pub index: Vec<RpbYokozunaIndex>,
     /// Fields that the schema does not declare, kept byte for byte.
     pub unknown_fields: wire::UnknownFields,
+}
+
+impl RpbYokozunaIndexGetResp {
+    /// Replaces the values of [`index`](field@Self::index).
+    #[inline]
+    #[must_use]
+    pub fn with_index(
+        mut self,
+        values: impl IntoIterator<Item = RpbYokozunaIndex>,
+    ) -> Self {
+        self.index = values.into_iter().collect();
+        self
+    }
 }
 
 impl Message for RpbYokozunaIndexGetResp {
@@ -436,6 +475,14 @@ impl RpbYokozunaIndexPutReq {
     #[must_use]
     pub fn new(index: RpbYokozunaIndex) -> Self {
         Self { index, ..Self::default() }
+    }
+
+    /// Sets [`timeout`](field@Self::timeout).
+    #[inline]
+    #[must_use]
+    pub fn with_timeout(mut self, value: u32) -> Self {
+        self.timeout = Some(value);
+        self
     }
 }
 
@@ -739,6 +786,14 @@ impl RpbYokozunaSchema {
             name: name.into(),
             ..Self::default()
         }
+    }
+
+    /// Sets [`content`](field@Self::content).
+    #[inline]
+    #[must_use]
+    pub fn with_content(mut self, value: impl Into<Blob>) -> Self {
+        self.content = Some(value.into());
+        self
     }
 }
 

@@ -1,0 +1,49 @@
+//! Decides whether Markdown is inert: whether rustdoc only shows it, wherever it stands among other paragraphs.
+
+use pulldown_cmark::{BrokenLink, CodeBlockKind, Event, LinkType, Options, Parser, Tag, TagEnd};
+
+use super::escape::starts_url;
+use super::fence;
+
+/// The extensions of Markdown that rustdoc enables.
+const RUSTDOC_OPTIONS: Options = Options::ENABLE_TABLES
+    .union(Options::ENABLE_FOOTNOTES)
+    .union(Options::ENABLE_STRIKETHROUGH)
+    .union(Options::ENABLE_TASKLISTS)
+    .union(Options::ENABLE_SMART_PUNCTUATION);
+
+/// Lists that are nested more deeply are not meant to be lists, and browsers do not show them.
+const MAX_LIST_DEPTH: usize = 16;
+
+/// Reports whether Markdown has no HTML, no image, no doctest, and no links except to URLs.
+pub(super) fn is_inert(markdown: &str) -> bool {
+    // rustdoc treats an unknown reference as a link to an item.
+    let as_link = |link: BrokenLink<'_>| Some((link.reference.into_static(), "".into()));
+    let mut parser = Parser::new_with_broken_link_callback(markdown, RUSTDOC_OPTIONS, Some(as_link));
+    // A definition could change the target of a link that the generator writes beside the comment.
+    let has_definitions = parser.reference_definitions().iter().next().is_some();
+    let mut list_depth = 0;
+    !has_definitions
+        && parser.all(|event| {
+            match event {
+                Event::Start(Tag::List(_)) => list_depth += 1,
+                Event::End(TagEnd::List(_)) => list_depth -= 1,
+                _ => {}
+            }
+            list_depth <= MAX_LIST_DEPTH && is_inert_event(&event)
+        })
+}
+
+fn is_inert_event(event: &Event<'_>) -> bool {
+    match event {
+        Event::Start(Tag::CodeBlock(CodeBlockKind::Fenced(info))) => fence::language(info) == &**info,
+        Event::Start(Tag::Link { link_type, dest_url, .. }) => {
+            matches!(link_type, LinkType::Inline | LinkType::Autolink) && starts_url(dest_url)
+        }
+        Event::Start(Tag::CodeBlock(CodeBlockKind::Indented) | Tag::Image { .. } | Tag::FootnoteDefinition(_))
+        | Event::FootnoteReference(_)
+        | Event::Html(_)
+        | Event::InlineHtml(_) => false,
+        _ => true,
+    }
+}

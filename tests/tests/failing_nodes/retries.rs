@@ -60,8 +60,7 @@ async fn a_refused_write_is_sent_to_another_node() {
         "all_nodes_down",
         "Unknown message code: 11",
         "Error processing incoming message: error:function_clause:[{orddict,fetch,[riak_kv_pb_object,[]],[]}]",
-        "{format,timeout}",
-        "{format,{r_val_unsatisfied,2,1}}",
+        "{r_val_unsatisfied,2,1}",
     ] {
         let [good, isolated] = Server::start();
         isolated.fail_with(error);

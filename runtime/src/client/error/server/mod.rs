@@ -50,8 +50,9 @@ pub struct ServerError {
 }
 
 /// The beginning of an error of a put with a condition whose read has failed, on `OpenRiak` 3.4 with
-/// `conditional_put_mode = prefer_token`.
-const FAILED_READ: &[u8] = b"{format,";
+/// `conditional_put_mode = prefer_token`. The put may have been applied nevertheless: a node that has forwarded it, and
+/// has no acknowledgement after 3 seconds, checks the condition again while the first coordinator may still write.
+const FAILED_CHECK: &[u8] = b"{format,";
 
 /// The service that responded, as far as the operation tells.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -357,14 +358,8 @@ impl ServerError {
         let text = text.strip_prefix(b"\"").and_then(|text| text.strip_suffix(b"\"")).unwrap_or(text);
         // Streams of index results and objects send the whole `{error, Reason}` tuple; other requests send
         // the reason alone.
-        let reason = text.strip_prefix(b"{error,").or_else(|| text.strip_prefix(FAILED_READ));
+        let reason = text.strip_prefix(b"{error,").or_else(|| text.strip_prefix(FAILED_CHECK));
         reason.and_then(|text| text.strip_suffix(b"}")).map_or(text, <[u8]>::trim_ascii)
-    }
-
-    /// Reports whether a read has failed. Some writes begin with a read: a put with a condition, or a delete without a
-    /// vector clock. They have written nothing then.
-    fn is_failed_read(&self) -> bool {
-        self.text.trim_ascii().starts_with(FAILED_READ) || self.detail() == Some(Detail::ReadFailed)
     }
 
     /// Reports whether the server applies the request before it knows whether it can respond.
@@ -381,7 +376,11 @@ impl ServerError {
         if self.flags().nothing_applied || self.service == Service::Other {
             return self.flags().nothing_applied || self.meaning().is_refusal();
         }
-        let failed_before_write = self.kind() == Kind::Unavailable || self.is_failed_read();
+        if self.text.trim_ascii().starts_with(FAILED_CHECK) {
+            return false;
+        }
+        // Some writes begin with a read: a put with a condition, or a delete without a vector clock.
+        let failed_before_write = self.kind() == Kind::Unavailable || self.detail() == Some(Detail::ReadFailed);
         if failed_before_write { !self.is_applied_before_response() } else { self.kind().is_refusal() }
     }
 
@@ -399,8 +398,7 @@ impl ServerError {
     /// Reports whether the server has changed nothing because it is starting or shutting down.
     pub(crate) fn is_restarting(&self) -> bool {
         let is_riak = self.service != Service::Other;
-        self.is_shutting_down()
-            || is_riak && !self.is_applied_before_response() && self.detail() == Some(Detail::NoReplica)
+        self.is_shutting_down() || is_riak && self.is_refusal() && self.detail() == Some(Detail::NoReplica)
     }
 
     /// Reports whether the server has crashed on the request. It then closes the connection, and the text of the error

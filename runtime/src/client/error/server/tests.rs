@@ -170,10 +170,11 @@ fn a_write_whose_read_lacked_replicas_was_not_applied() {
     for (text, expected) in [
         ("{pr_val_unsatisfied,2,1}", false),
         ("{error,{r_val_unsatisfied,2,1}}", false),
-        // Sent by `OpenRiak` 3.4 with `conditional_put_mode = prefer_token`.
-        ("{format,timeout}", false),
-        ("{format,{r_val_unsatisfied,2,1}}", false),
-        ("{format,\n    {pr_val_unsatisfied,2,1}}", false),
+        // Sent by `OpenRiak` 3.4 with `conditional_put_mode = prefer_token`, also if it checks a forwarded put again.
+        ("{format,timeout}", true),
+        ("{format,{r_val_unsatisfied,2,1}}", true),
+        ("{format,{insufficient_vnodes,0,need,2}}", true),
+        ("{format,\n    {pr_val_unsatisfied,2,1}}", true),
         ("timeout", true),
         ("{pw_val_unsatisfied,2,1}", true),
         ("{w_val_unsatisfied,2,1}", true),

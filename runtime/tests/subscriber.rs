@@ -51,6 +51,11 @@ impl Visit for Fields<'_> {
         self.0.insert(field.name(), format!("{value:?}"));
     }
 
+    fn record_u64(&mut self, field: &Field, value: u64) {
+        // `tracing-opentelemetry` exports these as strings.
+        self.0.insert(field.name(), format!("{value} (unsigned)"));
+    }
+
     fn record_str(&mut self, field: &Field, value: &str) {
         self.0.insert(field.name(), value.to_owned());
     }

@@ -95,7 +95,7 @@ pub const PARAMETERS: &[Parameter] = &[
     option!("connect_timeout", TIME, "5s", time_above_zero => connection.connect_timeout,
         "how long a TCP connect may take"),
     option!("wait_timeout", TIME, "10s", set: set_wait_timeout,
-        "how long a short call may wait for a connection, but at most half of the time until its deadline; streams and long calls may wait 60 times as long"),
+        "how long a short call may wait for a connection, but at most half of the time until its deadline; calls may wait 60 times as long behind streams, long calls and large responses"),
     option!("pool_min", COUNT, "1", count => cluster.pool.min_connections,
         "connections to each node that stay open when idle"),
     option!("max_streams", COUNT, "8", count => cluster.pool.max_streams,
@@ -178,7 +178,7 @@ fn set_tls(config: &mut ClientConfig, change: impl FnOnce(TlsConfig) -> TlsConfi
 }
 
 fn set_wait_timeout(config: &mut ClientConfig, value: &str) -> Result<(), String> {
-    let timeout = time(value)?;
+    let timeout = time_above_zero(value)?;
     config.cluster.pool.wait_timeout = timeout;
     config.connection.wait_timeout = Some(timeout);
     Ok(())
@@ -471,6 +471,7 @@ mod tests {
             ("decode_memory", "0"),
             ("connect_timeout", "0s"),
             ("probe_timeout", "0ms"),
+            ("wait_timeout", "0ms"),
         ] {
             let error = ClientConfig::default().set(name, zero).unwrap_err().to_string();
             assert!(error.contains("must be above zero"), "{error}");

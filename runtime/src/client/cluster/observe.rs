@@ -40,7 +40,7 @@ impl AttemptReport {
             self.span.record("outcome", outcome(result));
             match result {
                 Ok(bytes) => {
-                    self.span.record("bytes_in", bytes);
+                    self.span.record("bytes_in", integer(bytes));
                 }
                 Err(error) => report_failure(&self.span, error),
             }
@@ -59,7 +59,7 @@ fn span(request: &Outgoing<'_>, node: &Node, attempt: usize) -> tracing::Span {
         "call",
         operation = request.operation().name,
         %node,
-        attempt,
+        attempt = integer(attempt),
         bucket_type = Empty,
         bytes_out = Empty,
         bytes_in = Empty,
@@ -72,16 +72,22 @@ fn span(request: &Outgoing<'_>, node: &Node, attempt: usize) -> tracing::Span {
         db.system.name = "riak",
         db.operation.name = request.operation().name,
         server.address = node.host(),
-        server.port = node.port(),
+        server.port = i64::from(node.port()),
         "error.type" = Empty,
     );
     if !span.is_disabled() {
         if let Some(bucket_type) = request.bucket_type() {
             span.record("bucket_type", tracing::field::display(String::from_utf8_lossy(bucket_type)));
         }
-        span.record("bytes_out", request.body_len());
+        span.record("bytes_out", integer(request.body_len()));
     }
     span
+}
+
+/// Converts a number for a span. `tracing-opentelemetry` exports unsigned numbers as strings.
+#[cfg(feature = "tracing")]
+fn integer(number: usize) -> i64 {
+    i64::try_from(number).unwrap_or(i64::MAX)
 }
 
 /// Marks the span of an attempt as failed, and adds an event with the error.

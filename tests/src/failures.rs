@@ -124,7 +124,10 @@ impl<S: Service> Service for FailingService<S> {
         self.failures.wait_for_delay().await;
         self.failures.wait_until_thawed().await;
         if let Some(text) = self.failures.take_error(request.code) {
-            return Err(ErrorReply::new(text).into());
+            // Riak closes the connection after a crash.
+            let is_crash = text.starts_with(b"Error processing ");
+            let error = ErrorReply::new(text);
+            return Err(if is_crash { error.and_close() } else { error }.into());
         }
         // Since `serves` was called, another connection may have received the error, or the node may have been frozen.
         if !self.service.serves(request.code) {

@@ -9,7 +9,7 @@ use riak_client::riak_kv::{RpbDelReq, RpbGetReq, RpbGetResp, RpbIndexReq, RpbLis
 use riak_client::riak_services::{RpbPingReq, RpbPingResp};
 use riak_client::{
     BreakerState, CallError, CallOptions, ClientConfig, Cluster, ConnectionConfig, Discovery, Membership,
-    Node as NodeAddress, NotSent, Riak, ServerErrorKind,
+    Node as NodeAddress, NotSent, Quorums, Riak, ServerErrorKind,
 };
 use riak_runtime::client::{Discover, DiscoverError, Discovering, Dns};
 use riak_runtime::server::{Server, Service, unary};
@@ -35,6 +35,16 @@ async fn results_and_pages_can_be_moved_to_other_tasks() {
     assert_eq!(quick.await.unwrap().unwrap().content.len(), 1);
     let page = tokio::spawn(async move { pages.next().await }).await.unwrap();
     assert_eq!(page.unwrap().unwrap().len(), 1);
+}
+
+#[tokio::test]
+async fn a_client_with_options_and_quorums_has_statistics_and_can_be_closed() {
+    let riak = connect().await;
+    let strict = riak.with(CallOptions::new().timeout(Duration::from_secs(60))).with_quorums(Quorums::new().r(1));
+    strict.kv().get(get(1)).await.unwrap();
+    assert_eq!(strict.stats().nodes[0].calls, 1);
+    strict.close().await;
+    assert!(matches!(riak.kv().get(get(1)).await.unwrap_err().cause(), CallError::NotSent(NotSent::Closed)));
 }
 
 #[tokio::test]
@@ -210,7 +220,8 @@ async fn a_working_node_stays_although_the_cluster_does_not_report_its_address()
     let named = Node::start().await.unwrap();
     let unnamed = Node::builder().advertise(named.addr()).start().await.unwrap();
     let nodes = [&named, &unnamed].map(|node| NodeAddress::from(node.addr()));
-    let riak = Riak::connect(nodes.to_vec()).await.unwrap();
+    // Without the comparison of cluster ids, by which one of the two nodes would be outside.
+    let riak = Riak::over(ClientConfig::new(nodes.clone()).build().unwrap());
     riak.carrier().discover(&Membership).await.unwrap();
     assert_eq!(riak.carrier().nodes(), nodes);
     drop(unnamed);

@@ -13,6 +13,7 @@ mod command;
 #[cfg(feature = "command")]
 mod data_file;
 mod data_types;
+mod first_call;
 mod index_pages;
 mod index_ranges;
 mod listings;
@@ -33,16 +34,19 @@ mod replay_codes;
 mod second_reads;
 mod secured;
 mod server_timeouts;
+mod slow_links;
 mod typed;
 mod typed_maps;
 
 use std::net::SocketAddr;
+use std::sync::Arc;
 
+use riak_client::client::{Connecting, Connector, TcpConnector};
 use riak_client::riak::RpbBucketProps;
 use riak_client::riak_kv::{RpbContent, RpbPutReq};
-use riak_client::{Blob, Riak};
+use riak_client::{Blob, ClientConfig, Connection, ConnectionConfig, Riak};
 use riak_runtime::server::Service;
-use riak_testkit::{Node, NodeBuilder};
+use riak_testkit::{Network, Node, NodeBuilder};
 
 /// Returns a client of a node without objects: the real node that the environment variable `RIAK_ADDR` names, or else a
 /// new in-memory node. Both have a bucket type for each data type, `siblings`, whose buckets keep siblings, and
@@ -80,6 +84,35 @@ async fn start_and_connect<S: Service>(node: NodeBuilder<S>) -> (Node, Riak) {
     let node = node.start().await.unwrap();
     let riak = Riak::connect(node.addr()).await.unwrap();
     (node, riak)
+}
+
+/// Returns the configuration for nodes in a network in memory. `options` is the query of a URL.
+fn in_network(network: &Network, nodes: impl IntoIterator<Item = SocketAddr>, options: &str) -> ClientConfig {
+    let nodes: Vec<String> = nodes.into_iter().map(|address| address.to_string()).collect();
+    let mut config: ClientConfig = format!("riak://{}?{options}", nodes.join(",")).parse().unwrap();
+    let connector = NetworkConnector { network: network.clone(), config: std::mem::take(&mut config.connection) };
+    config.custom_connector(Arc::new(connector))
+}
+
+#[derive(Debug)]
+struct NetworkConnector {
+    network: Network,
+    config: ConnectionConfig,
+}
+
+impl Connector for NetworkConnector {
+    fn connect<'a>(&'a self, node: &'a riak_client::Node) -> Connecting<'a> {
+        Box::pin(async move {
+            let stream = self.network.connect(node.to_string().parse().unwrap())?;
+            let (connection, driver) = Connection::new(stream, self.config.clone());
+            tokio::spawn(driver);
+            Ok(connection)
+        })
+    }
+
+    fn queue_limits(&self) -> (usize, usize) {
+        TcpConnector::new(self.config.clone()).queue_limits()
+    }
 }
 
 /// Returns a put of the bucket `b`.

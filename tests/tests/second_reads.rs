@@ -8,16 +8,16 @@ use riak_client::riak::{RpbBucketProps, RpbSetBucketReq};
 use riak_client::riak_dt::{CounterOp, DtFetchReq, DtFetchResp, DtOp, DtUpdateReq};
 use riak_client::riak_kv::{RpbContent, RpbGetReq, RpbGetResp, RpbPutReq};
 use riak_client::{
-    Call, CallError, CallOptions, Coded, Counter, DataType, Decode, Fetched, Frame, Location, Newest, ObjectError,
-    Quorum, Quorums, Riak, RiakMap, RiakObject, ServerError, ServerErrorKind, SetUpdate, Update,
+    BreakerState, Call, CallError, Coded, Counter, DataType, Decode, Fetched, Frame, Location, Newest, ObjectError,
+    Quorum, Quorums, Riak, RiakMap, RiakObject, ServerErrorKind, SetUpdate, Update,
 };
 use riak_runtime::Blob;
 use riak_runtime::client::{Answered, FrameStream, Outgoing};
-use riak_testkit::{DeleteMode, Faults, Node, Proxy};
+use riak_testkit::{Cluster, DeleteMode, Faults, Network, Node, Proxy};
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
-use crate::{connect, start_and_connect};
+use crate::{connect, in_network, start_and_connect};
 
 /// Responds to reads like a node while two of three primaries are down: the fallbacks respond first, with `not found`,
 /// unless the read requires a replica that has the object.
@@ -26,13 +26,11 @@ pub(crate) struct FallbackResponses<C> {
     call: C,
     /// The reads of objects.
     reads: Arc<Mutex<Vec<RpbGetReq>>>,
-    /// Whether a replica is frozen, for which each second read waits until its timeout.
-    waits_for_replica: bool,
 }
 
 impl<C> FallbackResponses<C> {
     pub(crate) fn new(call: C) -> Self {
-        Self { call, reads: Arc::default(), waits_for_replica: false }
+        Self { call, reads: Arc::default() }
     }
 
     fn take_reads(&self) -> Vec<RpbGetReq> {
@@ -47,12 +45,10 @@ impl<C: Call> Call for FallbackResponses<C> {
             (r, pr, node_confirms) == (Some(Quorum::ONE), Some(Quorum(0)), Some(0))
                 && (notfound_ok, basic_quorum) == (Some(false), Some(false))
         };
-        let mut server_timeout = None;
         let (is_from_any_replica, code) = match request.operation().request {
             RpbGetReq::CODE => {
                 let read = RpbGetReq::decode(&request.body().unwrap()).unwrap();
                 let &RpbGetReq { r, pr, notfound_ok, basic_quorum, node_confirms, .. } = &read;
-                server_timeout = read.timeout.map(|millis| Duration::from_millis(millis.into()));
                 self.reads.lock().unwrap().push(read);
                 (is_from_any_replica(r, pr, notfound_ok, basic_quorum, node_confirms), RpbGetResp::CODE)
             }
@@ -64,10 +60,6 @@ impl<C: Call> Call for FallbackResponses<C> {
             _ => return self.call.unary(request).await,
         };
         if is_from_any_replica {
-            if let Some(timeout) = server_timeout.filter(|_| self.waits_for_replica) {
-                tokio::time::sleep(timeout).await;
-                return Err(CallError::Server(ServerError::new("timeout", 0)));
-            }
             return self.call.unary(request).await;
         }
         let body = if code == DtFetchResp::CODE { Blob::from_static(&[0x10, 1]) } else { Blob::new() };
@@ -350,43 +342,129 @@ async fn reads_are_not_repeated_if_their_quorums_are_set_or_they_find_a_tombston
     assert_eq!(calls(), before + 1);
 }
 
-/// A second read waits for frozen nodes until Riak's own timeout.
+/// Starts five nodes in a network in memory, and a client of the last two with these options.
+async fn start_five(options: &str) -> (Cluster, Riak) {
+    let network = Network::new();
+    let builder = Node::builder().network(&network).data_types().bucket_type("siblings", &RpbBucketProps::default());
+    let cluster = builder.nodes(5).start().await.unwrap();
+    let riak = Riak::connect(in_network(&network, cluster.addrs()[3..].to_vec(), options)).await.unwrap();
+    (cluster, riak)
+}
+
+#[track_caller]
+fn assert_no_blame(riak: &Riak) {
+    for node in riak.stats().nodes {
+        assert_eq!((node.breaker, node.failures), (BreakerState::Closed, 0), "{node:?}");
+        assert!(node.latency < Duration::from_millis(5), "{node:?}");
+    }
+}
+
 #[tokio::test(start_paused = true)]
-async fn the_first_result_holds_if_the_second_read_takes_too_long() {
-    let (_node, riak) = start().await;
-    let location = Location::new("b", "k").of_type("siblings");
-    riak.typed::<Order>().create(&order("1", &[])).await.unwrap();
-    let calls = FallbackResponses { waits_for_replica: true, ..FallbackResponses::new(riak.carrier()) };
-    let behind = Riak::over(calls.clone());
-    let (ms, started) = (Duration::from_millis, Instant::now);
-    let assert_took = |start: Instant, expected| {
-        assert!(
-            (expected..expected + ms(10)).contains(&start.elapsed()),
-            "{:?} instead of {expected:?}",
-            start.elapsed()
-        );
-    };
+async fn new_objects_are_written_beside_a_frozen_replica_with_any_timeout() {
+    // The longest waits for the frozen replica, without and with a write after it.
+    for (timeout, waits) in [("100ms", [25, 25]), ("2s", [500, 500]), ("6s", [1000, 1500]), ("off", [1000, 2000])] {
+        let (cluster, riak) = start_five(&format!("timeout={timeout}")).await;
+        cluster[0].freeze();
+        let (orders, mut longest) = (riak.typed::<Order>(), [0, 0]);
+        for number in 0..20 {
+            let (key, started) = (number.to_string(), Instant::now());
+            assert_eq!(orders.get(&key).await.unwrap(), None);
+            let read_at = Instant::now();
+            orders.create(&order(&key, &[])).await.unwrap();
+            longest = longest.max([read_at - started, read_at.elapsed()].map(|time| time.as_millis()));
+            orders.update_or_create(&order(&format!("other {key}"), &[]), |_| ()).await.unwrap();
+            riak.typed_map::<Profile>("profiles", key).edit(|profile| profile.visits += 1).await.unwrap();
+            assert_no_blame(&riak);
+        }
+        assert!((0..2).all(|index| longest[index].abs_diff(waits[index]) <= 2), "{timeout}: {longest:?}");
+        assert_eq!(riak.stats().repeats, 0, "{timeout}");
+    }
+}
 
-    let start = started();
-    assert_eq!(behind.objects().fetch(&location).await.unwrap(), Fetched::NotFound);
-    assert_took(start, ms(1000));
-    let start = started();
-    behind.objects().create(&location, RpbContent::new("new")).await.unwrap();
-    assert_took(start, ms(2000));
-    let start = started();
-    assert!(behind.objects().fetch_or_fail(location.get()).await.unwrap_err().is_timeout());
-    assert_took(start, ms(2000));
-    // A write needs the other half of the time.
-    let start = started();
-    let limited = behind.with(CallOptions::new().timeout(ms(300)));
-    limited.objects().create(&Location::new("b", "other"), RpbContent::new("new")).await.unwrap();
-    assert_took(start, ms(150));
+/// Neither timeouts of the client nor the silence of nodes that wait for the frozen node open a breaker.
+#[tokio::test(start_paused = true)]
+async fn nodes_that_wait_for_a_frozen_replica_stay_up() {
+    let (cluster, riak) = start_five("timeout=900ms").await;
+    cluster[0].freeze();
+    let strict = riak.with_quorums(Quorums::new().r(Quorum::ALL));
+    let mut reads = tokio::task::JoinSet::new();
+    for number in 0..300 {
+        // Riak ignores the timeout of this request.
+        let (strict, location) = (strict.clone(), Location::new("b", number.to_string()).of_type("sets"));
+        reads.spawn(async move { strict.convergent().fetch(&location).await.is_err() });
+        tokio::time::sleep(Duration::from_millis(20)).await;
+        assert!(riak.stats().nodes.iter().all(|node| node.breaker == BreakerState::Closed), "{:?}", riak.stats());
+    }
+    assert!(reads.join_all().await.contains(&true), "no read has waited for the frozen node");
+}
 
-    // A query waits once, and then makes no second reads for a second.
-    calls.take_reads();
-    let start = started();
-    let keys = (0..1000).map(|number| number.to_string());
-    assert_eq!(behind.typed::<Order>().get_many(keys).all().await.unwrap(), []);
-    assert_took(start, ms(1000));
-    assert_eq!(calls.take_reads().len(), 1064);
+/// Two primary nodes are down, and the third, which has the object, is frozen.
+#[tokio::test(start_paused = true)]
+async fn without_a_majority_of_the_primary_replicas_no_object_is_missing() {
+    let (cluster, riak) = start_five("timeout=2s").await;
+    let orders = riak.typed::<Order>();
+    for number in 0..30 {
+        orders.create(&order(&number.to_string(), &[])).await.unwrap();
+    }
+    cluster[..2].iter().for_each(Node::stop);
+    cluster[2].freeze();
+    let mut errors = 0;
+    for number in 0..30 {
+        let found = orders.get(number.to_string()).await;
+        assert!(!matches!(found, Ok(None)), "{number}");
+        errors += usize::from(found.is_err_and(|error| error.to_string().contains("pr_val_unsatisfied")));
+    }
+    assert!(errors > 0, "no object has these three primary nodes");
+}
+
+#[tokio::test]
+async fn the_error_of_a_second_read_is_the_error_of_the_method() {
+    let (node, failing) = start().await;
+    node.fail_next(RpbGetReq::CODE, "overload", usize::MAX);
+    let behind = Riak::over(FallbackResponses::new(failing.carrier()));
+    let (orders, map) = (behind.typed::<Order>(), behind.typed_map::<Profile>("profiles", "ada"));
+    let errors = [
+        orders.get("1").await.unwrap_err(),
+        orders.fetch("1").await.unwrap_err(),
+        orders.get_many(["1"]).all().await.unwrap_err(),
+        orders.delete("1").await.unwrap_err(),
+        orders.create(&order("1", &[])).await.unwrap_err(),
+        orders.update("1", |_| ()).await.unwrap_err(),
+        map.get().await.unwrap_err(),
+        map.edit(|profile| profile.visits += 1).await.unwrap_err(),
+        map.delete().await.unwrap_err(),
+    ];
+    assert!(errors.iter().all(|error| error.to_string().contains("overload")), "{errors:?}");
+    assert!(node.store().is_empty());
+}
+
+/// Makes reads of a single replica at a node that has missed a delete, and other calls at a node that has the tombstone.
+struct StaleReplica<C> {
+    stale: C,
+    current: C,
+}
+
+impl<C: Call> Call for StaleReplica<C> {
+    async fn unary(&self, request: &Outgoing<'_>) -> Result<Answered, CallError> {
+        let get_quorum = request.original::<RpbGetReq>().and_then(|get| get.r);
+        let quorum = get_quorum.or(request.original::<DtFetchReq>().and_then(|fetch| fetch.r));
+        if quorum == Some(Quorum::ONE) { self.stale.unary(request).await } else { self.current.unary(request).await }
+    }
+
+    async fn stream(&self, request: &Outgoing<'_>) -> Result<FrameStream, CallError> {
+        self.current.stream(request).await
+    }
+}
+
+#[tokio::test]
+async fn a_deleted_data_type_does_not_come_back_from_a_stale_replica() {
+    let builder = || Node::builder().data_types().delete_mode(DeleteMode::Keep);
+    let ((_stale_node, stale), (_current_node, current)) =
+        (start_and_connect(builder()).await, start_and_connect(builder()).await);
+    for riak in [&stale, &current] {
+        riak.typed_map::<Profile>("profiles", "ada").edit(|profile| profile.visits += 1).await.unwrap();
+    }
+    current.typed_map::<Profile>("profiles", "ada").delete().await.unwrap();
+    let riak = Riak::over(StaleReplica { stale: stale.carrier(), current: current.carrier() });
+    assert_eq!(riak.typed_map::<Profile>("profiles", "ada").get().await.unwrap(), None);
 }

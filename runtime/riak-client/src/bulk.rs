@@ -6,17 +6,16 @@
 use std::fmt;
 use std::pin::Pin;
 use std::task::{Context, Poll};
-use std::time::Duration;
 
 use futures_util::stream::{self, BoxStream};
 use futures_util::{Stream, StreamExt};
-use riak_runtime::Request;
 use riak_runtime::client::{Call, CallError, unary};
-use riak_runtime::operation::Retry;
-use tokio::time::Instant;
+use riak_runtime::operation::{Cost, Retry};
+use riak_runtime::{Message, Request};
 
 use crate::Riak;
 use crate::checked::Checked;
+use crate::jobs::{Job, ResultOrder, run_jobs};
 use crate::riak_kv::{RpbDelReq, RpbGetReq, RpbGetResp, RpbPutReq, RpbPutResp};
 use crate::riak_services::RpbDelResp;
 
@@ -30,7 +29,7 @@ pub(crate) const DEFAULT_CONCURRENCY: usize = 64;
 pub struct Bulk<C> {
     call: Checked<C>,
     concurrency: usize,
-    is_ordered: bool,
+    order: ResultOrder,
 }
 
 impl<C: Call> Riak<C> {
@@ -58,14 +57,19 @@ impl<C: Call> Riak<C> {
     where
         C: Clone,
     {
-        Bulk { call: Checked::new(self.carrier().clone()), concurrency: DEFAULT_CONCURRENCY, is_ordered: false }
+        Bulk {
+            call: Checked::new(self.carrier().clone()),
+            concurrency: DEFAULT_CONCURRENCY,
+            order: ResultOrder::OfArrival,
+        }
     }
 }
 
 impl<C: Call + Clone> Bulk<C> {
-    /// Sets how many calls are in flight at once.
+    /// Sets how many calls are in flight at most.
     ///
-    /// Default 64; 0 counts as 1. Calls beyond the number of connections to a node (`pool_max`) wait for a connection.
+    /// Default 64; 0 counts as 1. There are fewer before the first response, if their requests and responses have more
+    /// than 16 MiB together, and if a call would take more than a third of the timeout, or of 10 seconds. Calls beyond the number of connections to a node (`pool_max`) wait for a connection.
     /// Over a single connection ([`Riak::connect_one`]) the number never exceeds its `max_owed`, 128 by default.
     #[must_use]
     pub fn concurrency(mut self, calls: usize) -> Self {
@@ -78,7 +82,7 @@ impl<C: Call + Clone> Bulk<C> {
     /// A slow call then holds up the results after it.
     #[must_use]
     pub fn ordered(mut self) -> Self {
-        self.is_ordered = true;
+        self.order = ResultOrder::OfJobs;
         self
     }
 
@@ -113,7 +117,8 @@ impl<C: Call + Clone> Bulk<C> {
 
     /// Makes many calls with requests of one type, each of which gets a single response.
     ///
-    /// A read that fails because its timeout passed while the results were not polled is made once more.
+    /// A call that times out because of the other calls, or because the results were not polled, is made once more,
+    /// unless it may have changed data.
     ///
     /// Requests are taken from the iterator as they are sent.
     pub fn call_many<'c, R, I>(self, requests: I) -> Results<'c, R::Response>
@@ -122,46 +127,36 @@ impl<C: Call + Clone> Bulk<C> {
         I: IntoIterator<Item = R, IntoIter: Send + 'c>,
         C: 'c,
     {
-        let call = self.call;
-        let concurrency = allowed_concurrency(&call, self.concurrency);
-        let calls = stream::iter(requests.into_iter().enumerate()).map(move |(index, request)| {
-            let call = call.clone();
-            async move {
-                let make = || unary(&call, &request);
-                let is_read = R::OPERATION.retry == Retry::ReadOnly;
-                (index, if is_read { read_ahead(call.timeout(), make).await } else { make().await })
-            }
-        });
-        let results = if self.is_ordered {
-            calls.buffered(concurrency).boxed()
-        } else {
-            calls.buffer_unordered(concurrency).boxed()
-        };
-        Results { results }
+        let call = self.call.clone();
+        let jobs = stream::iter(requests).map(move |request| SingleCall { call: call.clone(), request });
+        let results = run_jobs(&self.call, jobs, self.concurrency, self.order);
+        Results { results: results.map(|(index, _, result)| (index, result)).boxed() }
     }
 }
 
-/// Returns how many of `requested` calls may be in flight at once. The number is limited because dropping the results
-/// cancels all of these calls, and a single connection closes if more than `max_owed` calls are cancelled.
-pub(crate) fn allowed_concurrency(call: &impl Call, requested: usize) -> usize {
-    call.max_owed().map_or(requested, |limit| requested.min(limit.max(1)))
+/// The call for one request.
+struct SingleCall<C, R> {
+    call: C,
+    request: R,
 }
 
-/// How late an error may arrive because the system or the runtime is busy.
-const MAX_SCHEDULING_DELAY: Duration = Duration::from_millis(10);
+impl<C: Call, R: Request> Job for SingleCall<C, R> {
+    type Output = R::Response;
 
-/// Makes a read whose result the caller will need later, and makes it once more if it fails after its `timeout`.
-///
-/// While the caller works on an earlier result, nobody polls the read. Its deadline can then pass before a failed attempt
-/// is retried.
-pub(crate) async fn read_ahead<T, E, F>(timeout: Option<Duration>, read: impl Fn() -> F) -> Result<T, E>
-where
-    F: Future<Output = Result<T, E>>,
-{
-    let started = Instant::now();
-    let result = read().await;
-    let is_late = || timeout.is_some_and(|timeout| started.elapsed().saturating_sub(MAX_SCHEDULING_DELAY) > timeout);
-    if result.is_err() && is_late() { read().await } else { result }
+    const IS_READ: bool = matches!(R::OPERATION.retry, Retry::ReadOnly);
+    const IS_LONG: bool = matches!(R::OPERATION.cost, Cost::Long);
+
+    fn run(&self) -> impl Future<Output = Result<R::Response, CallError>> + Send {
+        unary(&self.call, &self.request)
+    }
+
+    fn request_len(&self) -> usize {
+        self.request.encoded_len()
+    }
+
+    fn response_len(response: &R::Response) -> usize {
+        response.encoded_len()
+    }
 }
 
 /// The results of many calls, each with the index of its request.

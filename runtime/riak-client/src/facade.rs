@@ -69,7 +69,8 @@ pub struct Riak<C = Cluster> {
 }
 
 impl Riak {
-    /// Connects to all nodes of a cluster at once, and returns as soon as one node is connected.
+    /// Connects to all nodes of a cluster at once, and returns as soon as one node is connected, and it is known which
+    /// nodes belong to the cluster. A node that is down or frozen delays this by 200 ms at most.
     ///
     /// Starts [discovery](crate::Discovery) if that is configured.
     ///
@@ -85,14 +86,15 @@ impl Riak {
     /// Panics outside of a tokio runtime with timers and IO.
     pub async fn connect(to: impl IntoConfig) -> Result<Self, ConnectError> {
         let config = to.into_config()?;
-        let riak = Self::over(config.build()?);
+        let (riak, cluster_ids) = (Self::over(config.build()?), Arc::new(ClusterIds::default()));
+        riak.call.place_by_default(cluster_ids.clone());
+        riak.call.keep_placing(cluster_ids);
         riak.call.connect().await?;
         // The test for HTTP opens a socket of its own, which would bypass a custom connector.
         if !config.has_custom_connector() && config.nodes.iter().all(|node| is_http_port(node.port())) {
             riak.fail_if_http(&config).await?;
         }
         config.discovery.start(&riak.call, &config.nodes);
-        riak.call.keep_placing(Arc::new(ClusterIds::default()));
         Ok(riak)
     }
 
@@ -115,23 +117,27 @@ impl Riak {
         Ok(())
     }
 
-    /// Creates a client that connects at its first call.
-    ///
-    /// Discovery is not started: call [`Discovery::start`](crate::Discovery::start) for that.
+    /// Creates a client that connects at its first call, which also starts [discovery](crate::Discovery) if that is
+    /// configured.
     ///
     /// # Errors
     ///
     /// Fails if the configuration is invalid.
     pub fn lazy(to: impl IntoConfig) -> Result<Self, InvalidConfig> {
-        let riak = Self::over(to.into_config()?.build()?);
+        let config = to.into_config()?;
+        let riak = Self::over(config.build()?);
         riak.call.place_by_default(Arc::new(ClusterIds::default()));
+        config.discovery.start_with_next_call(&riak.call, &config.nodes);
         Ok(riak)
     }
+}
 
+/// For clients of a cluster, also those that [`Riak::with`] and [`Riak::with_quorums`] return.
+impl<C: AsRef<Cluster>> Riak<C> {
     /// Returns a snapshot of each node's circuit breaker, latency, calls and connections.
     #[must_use]
     pub fn stats(&self) -> ClusterStats {
-        self.call.stats()
+        self.call.as_ref().stats()
     }
 
     /// Refuses new calls, waits for calls in flight, and closes all connections.
@@ -142,7 +148,7 @@ impl Riak {
     /// An operation that makes several calls, such as an update of an object, fails if the client is closed between
     /// them. When a program ends, wait for its own tasks first.
     pub async fn close(&self) {
-        self.call.close().await;
+        self.call.as_ref().close().await;
     }
 }
 

@@ -115,6 +115,8 @@ mod bucket_type_cache;
 #[cfg(feature = "client")]
 mod bulk;
 #[cfg(feature = "client")]
+mod call_window;
+#[cfg(feature = "client")]
 mod config;
 #[cfg(feature = "client")]
 mod data_type;
@@ -126,6 +128,9 @@ mod generated;
 mod checked;
 #[cfg(feature = "client")]
 mod index;
+#[cfg(feature = "client")]
+#[doc(hidden)]
+pub mod jobs;
 #[cfg(feature = "derive")]
 mod map_reduce;
 #[cfg(feature = "client")]

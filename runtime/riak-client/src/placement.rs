@@ -3,23 +3,37 @@
 //! Each cluster has an id. A node that is about to join takes over the id of the cluster. A node that has left, or has
 //! lost its data, is a cluster of its own with a new id. What is written to it never reaches the other nodes. The
 //! client uses the cluster that most of its nodes belong to.
+//!
+//! The first calls wait for this choice, so it is made without nodes that are slow to respond: see
+//! [`Member::wait_for_others`]. Each later response can correct it.
 
 use std::future::Future;
 use std::pin::Pin;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard};
 use std::time::Duration;
 
-use futures_util::future::join_all;
+use futures_util::StreamExt;
+use futures_util::future::join;
+use futures_util::stream::FuturesUnordered;
 use riak_runtime::Blob;
 use riak_runtime::client::{CallOptions, Node, Outgoing, Placement, Pool, With};
+use tokio::time::{Instant, timeout_at};
 
 use crate::config::PROBE_BUCKET;
 use crate::release::Release;
 use crate::riak_kv::RpbGetBucketKeyPreflistReq;
 use crate::{Riak, ServerErrorKind};
 
-/// The limit for each request. A node that does not respond delays the result for all nodes by this time.
+/// The limit for each request.
 const TIMEOUT: Duration = Duration::from_secs(1);
+
+/// How long the choice waits for silent nodes if the nodes that have responded are alone in their clusters, as empty nodes
+/// are.
+const WAIT_AFTER_LONE_NODE: Duration = Duration::from_millis(200);
+
+/// How long the choice waits for other nodes after any other node has responded.
+const WAIT_AFTER_MEMBER: Duration = Duration::from_millis(20);
 
 /// The cluster of each node that the client knows.
 #[derive(Debug, Default)]
@@ -43,8 +57,10 @@ struct Member {
 /// What is known about the cluster of a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Membership {
-    /// The node has never returned the id of its cluster. [Some releases](Release::has_cluster_id) cannot.
+    /// The node has not responded yet.
     Unknown,
+    /// The node's release [has no id](Release::has_cluster_id) for its cluster, so the node gets calls in any case.
+    WithoutId,
     /// The node starts. It belongs to no cluster until it is known whether it still has its data.
     Starting,
     /// The node belongs to the cluster with this id.
@@ -59,14 +75,9 @@ impl Placement for ClusterIds {
     fn update<'a>(&'a self, pools: &'a [Pool]) -> Pin<Box<dyn Future<Output = ()> + Send + 'a>> {
         Box::pin(async move {
             // A single node gets all calls anyway.
-            if pools.len() < 2 {
-                return;
+            if pools.len() > 1 {
+                self.read_all(pools).await;
             }
-            let known = |pool: &Pool| self.state().members.iter().find(|member| member.node == *pool.node()).cloned();
-            let members = join_all(pools.iter().map(|pool| Member::read(pool, known(pool)))).await;
-            let mut state = self.0.write().unwrap_or_else(PoisonError::into_inner);
-            let cluster_id = choose_cluster(&members, state.cluster_id.take());
-            *state = State { members, cluster_id };
         })
     }
 
@@ -74,50 +85,93 @@ impl Placement for ClusterIds {
         let state = self.state();
         let member = state.members.iter().find(|member| member.node == *node);
         member.is_some_and(|member| match &member.membership {
-            Membership::Unknown => false,
+            Membership::Unknown | Membership::WithoutId => false,
             Membership::Starting => true,
             Membership::Of(id) => state.cluster_id.as_ref() != Some(id),
         })
     }
+
+    fn is_unconfirmed(&self, node: &Node) -> bool {
+        !self.state().members.iter().any(|member| member.node == *node && member.membership != Membership::Unknown)
+    }
 }
 
 impl ClusterIds {
+    /// Asks all nodes for their clusters, and updates the state as their responses arrive.
+    async fn read_all(&self, pools: &[Pool]) {
+        let present = self.state().cluster_id.clone();
+        let mut members: Vec<Member> = pools.iter().map(|pool| self.member(pool.node())).collect();
+        // The nodes that have sent the first of several responses, and are therefore not frozen.
+        let responding = &AtomicUsize::new(0);
+        let read =
+            |(index, (pool, member)): (usize, (_, Member))| async move { (index, member.read(pool, responding).await) };
+        let mut reads: FuturesUnordered<_> = pools.iter().zip(members.clone()).enumerate().map(read).collect();
+        let mut choose_at: Option<Instant> = None;
+        while !reads.is_empty() {
+            let next = match choose_at.filter(|choose_at| Instant::now() < *choose_at) {
+                Some(choose_at) => timeout_at(choose_at, reads.next()).await.ok().flatten(),
+                None => reads.next().await,
+            };
+            if let Some((index, member)) = next {
+                choose_at =
+                    choose_at.into_iter().chain(member.wait_for_others().map(|wait| Instant::now() + wait)).min();
+                members[index] = member;
+            }
+            let is_due = choose_at.is_some_and(|choose_at| choose_at <= Instant::now());
+            let may_miss_cluster =
+                responding.load(Ordering::Relaxed) > 0 && !members.iter().any(|member| member.has_peers);
+            if reads.is_empty() || is_due && !may_miss_cluster {
+                let cluster_id = choose_cluster(&members, present.clone());
+                *self.0.write().unwrap_or_else(PoisonError::into_inner) =
+                    State { members: members.clone(), cluster_id };
+            }
+        }
+    }
+
+    /// Returns what is known about a node.
+    fn member(&self, node: &Node) -> Member {
+        let known = self.state().members.iter().find(|member| member.node == *node).cloned();
+        known.unwrap_or_else(|| Member { node: node.clone(), membership: Membership::Unknown, has_peers: false })
+    }
+
     fn state(&self) -> RwLockReadGuard<'_, State> {
         self.0.read().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
 impl Member {
-    /// Asks a node for its cluster. `known` is what the client knows from earlier responses:
-    ///
-    /// | membership before | response | membership after |
-    /// |--|--|--|
-    /// | `Unknown` | an id | `Of` this id |
-    /// | `Unknown` | an error, or none in time | `Unknown` |
-    /// | `Starting` or `Of` | an id | `Of` this id |
-    /// | `Starting` or `Of` | an error that says that the node starts | `Starting` |
-    /// | `Starting` or `Of` | another error, or none in time | the same as before |
-    async fn read(pool: &Pool, known: Option<Self>) -> Self {
+    /// Asks a node for its cluster, and returns what is then known about it. `responding` counts the node while it has
+    /// responded to the first request, and not yet to the last one.
+    async fn read(self, pool: &Pool, responding: &AtomicUsize) -> Self {
         let riak = Riak::over(pool.clone()).with(CallOptions::new().timeout(TIMEOUT));
-        match known.filter(|member| member.membership != Membership::Unknown) {
-            Some(member) => Self { membership: member.membership.update(&riak).await, ..member },
-            None => Self::first_read(&riak, pool.node().clone()).await,
+        if let Membership::Of(_) = self.membership {
+            return Self { membership: self.membership.update(&riak).await, ..self };
         }
+        match riak.server().get_server_info().await {
+            Ok(info) if Release::of(&info).is_some_and(Release::has_cluster_id) => {}
+            Err(error) if error.server_error().is_none() => return self,
+            _ => return Self { membership: Membership::WithoutId, ..self },
+        }
+        responding.fetch_add(1, Ordering::Relaxed);
+        let (membership, has_peers) = join(self.membership.update(&riak), has_peers(&riak)).await;
+        responding.fetch_sub(1, Ordering::Relaxed);
+        let has_peers = has_peers && matches!(membership, Membership::Of(_));
+        Self { node: self.node, membership, has_peers }
     }
 
-    /// Asks a node that has never returned the id of its cluster.
-    async fn first_read(riak: &Riak<With<Pool>>, node: Node) -> Self {
-        if has_cluster_id(riak).await
-            && let Ok(response) = riak.replication().get_cluster_id().await
-        {
-            return Self { node, membership: Membership::Of(response.cluster_id), has_peers: has_peers(riak).await };
+    /// Returns how long the choice of a cluster waits for the other nodes after this node's response; `None` if the
+    /// response does not allow a choice.
+    fn wait_for_others(&self) -> Option<Duration> {
+        match self.membership {
+            Membership::Unknown | Membership::Starting => None,
+            Membership::Of(_) if !self.has_peers => Some(WAIT_AFTER_LONE_NODE),
+            Membership::Of(_) | Membership::WithoutId => Some(WAIT_AFTER_MEMBER),
         }
-        Self { node, membership: Membership::Unknown, has_peers: false }
     }
 }
 
 impl Membership {
-    /// Asks a node that has returned the id of its cluster before.
+    /// Asks a node for the id of its cluster. If that fails, the membership stays as it is.
     async fn update(self, riak: &Riak<With<Pool>>) -> Self {
         match riak.replication().get_cluster_id().await {
             Ok(response) => Self::Of(response.cluster_id),
@@ -126,12 +180,6 @@ impl Membership {
             Err(_) => self,
         }
     }
-}
-
-/// Reports whether a node can return the id of its cluster.
-async fn has_cluster_id(riak: &Riak<With<Pool>>) -> bool {
-    let info = riak.server().get_server_info().await;
-    info.is_ok_and(|info| Release::of(&info).is_some_and(Release::has_cluster_id))
 }
 
 /// Reports whether a node's cluster has other nodes.
@@ -150,7 +198,7 @@ fn choose_cluster(members: &[Member], present: Option<Blob>) -> Option<Blob> {
     let ids = || {
         members.iter().filter_map(|member| match &member.membership {
             Membership::Of(id) => Some((id, member.has_peers)),
-            Membership::Unknown | Membership::Starting => None,
+            Membership::Unknown | Membership::WithoutId | Membership::Starting => None,
         })
     };
     let size = |id: &Blob| ids().filter(|(other, _)| *other == id).count();

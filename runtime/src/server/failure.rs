@@ -108,12 +108,16 @@ impl From<FrameError> for Failure {
 }
 
 /// For proxies, and handlers that call another server. The client gets the error of that server, or the reason why the
-/// call failed, which may contain the address of the server.
+/// call failed, which may contain the address of the server. After the text of a crash, the connection is closed, as in
+/// Riak, because some clients send the requests behind such a text again.
 #[cfg(feature = "client")]
 impl From<CallError> for Failure {
     fn from(error: CallError) -> Self {
         match error.server_error() {
-            Some(error) => ErrorReply::new(error.text.clone()).with_number(error.number).into(),
+            Some(error) => {
+                let reply = ErrorReply::new(error.text.clone()).with_number(error.number);
+                ErrorReply { close: error.is_crash(), ..reply }.into()
+            }
             None => ErrorReply::new(error.to_string()).into(),
         }
     }
@@ -288,6 +292,8 @@ mod tests {
         let error = crate::client::ServerError::new("t is not an active table.", 1019);
         let expected = ErrorReply::new("t is not an active table.").with_number(1019);
         assert_eq!(Failure::from(CallError::Server(error)), expected.into());
+        let crash = crate::client::ServerError::new("Error processing incoming message: badarg", 0);
+        assert_eq!(Failure::from(CallError::Server(crash)), Failure::unprocessable("badarg"));
         let lost = CallError::Timeout { after: std::time::Duration::from_secs(1), sent: true };
         assert_eq!(Failure::from(lost.clone()), ErrorReply::new(lost.to_string()).into());
     }

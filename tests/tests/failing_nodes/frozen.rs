@@ -212,7 +212,9 @@ async fn unsent_writes_fail_over_from_a_frozen_node() {
 /// The client's own pings are the only other requests.
 #[tokio::test]
 async fn a_client_with_a_url_pings_a_frozen_node() {
-    let (responsive, freezing) = (Node::start().await.unwrap(), Node::start().await.unwrap());
+    // With the same seed, the nodes have the same cluster id, although they share no replicas.
+    let start = || Node::builder().seed(1).start();
+    let (responsive, freezing) = (start().await.unwrap(), start().await.unwrap());
     let url = format!("riak://{},{}?attempt_timeout=2s", responsive.addr(), freezing.addr());
     let riak = Riak::connect(url).await.unwrap();
     freezing.freeze();

@@ -282,7 +282,7 @@ async fn a_second_read_that_times_out_has_no_consequences_for_the_node() {
         calls(&riak, CALLS, |riak| async move { riak.objects().fetch(&Location::new("b", "k")).await.unwrap() });
     assert_eq!(reads.join_all().await, vec![Fetched::NotFound; CALLS]);
     let requests: usize = servers.iter().map(|server| server.requests()).sum();
-    assert_eq!(requests, 2 * CALLS, "a second read was retried");
+    assert_eq!(requests, 3 * CALLS, "each is followed by a read of the primary replicas, and none is retried");
     gets(&cluster, CALLS).await;
     for node in cluster.stats().nodes {
         assert_eq!((node.breaker, node.failures), (BreakerState::Closed, 0));

@@ -117,7 +117,8 @@ async fn deadlines_below_the_latency_are_no_failures_of_the_node() {
     }
     // Timeouts well above the usual latency do count.
     server.set_latency(60_000);
-    for _ in 0..5 {
+    // The sixth call starts the probe, which takes a second.
+    for _ in 0..16 {
         impatient(100).kv().get(get()).await.unwrap_err();
     }
     assert_ne!(riak.stats().nodes[0].breaker, BreakerState::Closed);
@@ -163,7 +164,7 @@ async fn a_node_that_responds_slowly_can_be_connected_to_again() {
 #[tokio::test(start_paused = true)]
 async fn a_call_that_cannot_fail_over_is_never_a_probe() {
     let [slow, quick] = Server::start();
-    slow.set_slow_key(60_000);
+    slow.set_latency(60_000);
     let config = ClusterConfig::new().retry(RetryConfig::new().max_attempts(1));
     let riak = Riak::over(cluster(&[&slow, &quick], config));
     let impatient = riak.with(CallOptions::new().timeout(ms(50)));
@@ -171,6 +172,7 @@ async fn a_call_that_cannot_fail_over_is_never_a_probe() {
         let _ = impatient.kv().get(slow_get()).await;
         sleep(ms(500)).await;
     }
+    slow.set_slow_key(60_000);
     let mut running = JoinSet::new();
     let mut get_until_received = async |get: fn() -> RpbGetReq| {
         let (before, start) = (slow.requests(), Instant::now());

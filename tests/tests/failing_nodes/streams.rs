@@ -4,22 +4,24 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use riak_client::riak_kv::{RpbListKeysReq, RpbListKeysResp};
-use riak_client::{CallError, CallOptions, Responses, Riak};
-use riak_runtime::client::{BreakerConfig, BreakerState, ClusterConfig};
+use riak_client::riak_services::RpbPingReq;
+use riak_client::{CallError, CallOptions, Request, Responses, Riak};
+use riak_runtime::client::{BreakerConfig, BreakerState, Cluster, ClusterConfig};
 use tokio::time::{sleep, timeout};
 
-use super::server::{LIST_KEYS, PING, Server, cluster, frame};
+use super::server::{DirectConnector, LIST_KEYS, PING, Server, frame};
 use super::{get, ms};
 
 /// Starts a node that sends some keys for a listing and then nothing, and does not respond to gets. Its breaker opens
-/// for an hour after two failures.
+/// for an hour after two failures, because there is no probe.
 fn hanging_node(keys: Vec<u8>) -> (Arc<Server>, Riak) {
     let [server] = Server::start();
     server.set_latencies(|request| ms(if matches!(request.code, PING | LIST_KEYS) { 1 } else { 3_600_000 }));
     server.set_responses(move |request| (request.code == LIST_KEYS).then(|| keys.clone()));
     let hour = Duration::from_secs(3600);
     let breaker = BreakerConfig::new().failures(2).open_min(hour).open_max(hour);
-    let riak = Riak::over(cluster(&[&server], ClusterConfig::new().breaker(breaker)));
+    let config = ClusterConfig::new().breaker(breaker).ping(RpbPingReq::OPERATION);
+    let riak = Riak::over(Cluster::new([server.node.clone()], Arc::new(DirectConnector::default()), config));
     (server, riak)
 }
 

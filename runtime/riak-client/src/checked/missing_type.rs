@@ -49,10 +49,7 @@ pub(super) async fn fail_if_missing<T>(
             return Err(error);
         }
     }
-    // A single connection cannot look the type up while a long request is in flight.
-    if call.max_owed().is_some() {
-        return response.await;
-    }
+    // Over a single connection, this lookup is queued behind the request, and cancelled by its response.
     let late_lookup = pin!(async {
         sleep(LOOKUP_TIMEOUT).await;
         look_up().await

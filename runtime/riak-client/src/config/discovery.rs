@@ -5,7 +5,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use riak_runtime::client::{Cluster, Dns, Node};
+use riak_runtime::client::{Cluster, Discover, Dns, Node};
 
 use crate::Membership;
 
@@ -80,18 +80,29 @@ impl Discovery {
 
     /// Makes a cluster query the source from now on. `nodes` are the hosts whose names the DNS source resolves.
     ///
-    /// [`Riak::connect`](crate::Riak::connect) does this; [`Riak::lazy`](crate::Riak::lazy) does not.
+    /// [`Riak::connect`](crate::Riak::connect) does this, and [`Riak::lazy`](crate::Riak::lazy) with its first call.
     ///
     /// # Panics
     ///
     /// Panics outside of a tokio runtime with timers and IO, unless the source is [`DiscoverySource::Off`].
     pub fn start(&self, cluster: &Cluster, nodes: &[Node]) {
+        if let Some(source) = self.source_for(nodes) {
+            cluster.keep_discovering(source, self.every);
+        }
+    }
+
+    /// Does the same as [`Discovery::start`], but begins with the next call, so that no runtime is needed yet.
+    pub(crate) fn start_with_next_call(&self, cluster: &Cluster, nodes: &[Node]) {
+        if let Some(source) = self.source_for(nodes) {
+            cluster.discover_from_next_call(source, self.every);
+        }
+    }
+
+    fn source_for(&self, nodes: &[Node]) -> Option<Arc<dyn Discover>> {
         match self.source {
-            DiscoverySource::Off => {}
-            DiscoverySource::Dns => {
-                cluster.keep_discovering(Arc::new(Dns::new(nodes.iter().cloned())), self.every);
-            }
-            DiscoverySource::Membership => cluster.keep_discovering(Arc::new(Membership), self.every),
+            DiscoverySource::Off => None,
+            DiscoverySource::Dns => Some(Arc::new(Dns::new(nodes.iter().cloned()))),
+            DiscoverySource::Membership => Some(Arc::new(Membership)),
         }
     }
 }

@@ -72,23 +72,24 @@ impl<C: Call> Riak<C> {
 impl<C: Call> DataTypes<'_, C> {
     /// Fetches a data type, with the context that a removal needs; `None` if there is no data type at the key.
     ///
-    /// Finds existing data types while nodes are down, as [`Objects`](crate::Objects) describes.
+    /// A data type that is not found is read again, as [`Objects`](crate::Objects) describes.
     ///
     /// # Errors
     ///
     /// Fails if the call fails.
     pub async fn fetch(self, location: &Location) -> Result<Option<DataType>, CallError> {
-        self.fetch_with(location, &ReplicaReader::new()).await
+        self.fetch_with(location, ReplicaReader::DEFAULT).await
     }
 
     pub(crate) async fn fetch_with(
         self,
         location: &Location,
-        reader: &ReplicaReader,
+        reader: ReplicaReader,
     ) -> Result<Option<DataType>, CallError> {
         let limit = TimeLimit::of(self.riak.carrier());
         let found = self.riak.data_types().fetch(fetch_request(location)).await?;
-        if found.value.is_some() || !reader.find_again(self.riak, location, limit).await {
+        // Boxed, to keep the future of the common case small.
+        if found.value.is_some() || !Box::pin(reader.find_again(self.riak, location, limit)).await? {
             return Ok(DataType::of(found));
         }
         limit.apply_to(self.riak).convergent().fetch_from_any_replica(location).await

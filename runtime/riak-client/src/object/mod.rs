@@ -1,4 +1,4 @@
-//! [`Objects`]: reads, changes and deletes objects without losing concurrent writes.
+//! [`Objects`]: reads, changes and deletes objects with their vector clocks.
 //!
 //! The types enforce the protocol: the result of a read is an enum, and a write or delete takes the clock of the read
 //! that it is based on. Invariant: nothing is written or deleted without the clock of a read unless the method's name
@@ -55,9 +55,8 @@ static EVENTUALLY_CONSISTENT_TYPES: BucketTypeCache = BucketTypeCache::new();
 /// | `Overwritten`: the default bucket type | a change can be lost without an error | one value is kept, and all callers succeed | replace values that the read has not found, too |
 ///
 /// While a node is down, other nodes respond for it that do not have its objects yet. So an object that is not found is
-/// read again, from any replica that has it. If this second read gets no response within a second, or two before a
-/// write, because a node is frozen, the object counts as missing. Reads are not repeated if their request or
-/// [`Riak::with_quorums`] says how many replicas take part.
+/// read again, from any replica that has it, and a method fails if this read fails. "What a result means" in the manual's
+/// page `operating.md` has the rules and their exceptions.
 ///
 /// A timeout of the client's calls ([`CallOptions::timeout`](crate::CallOptions), or the option `timeout`) covers all
 /// calls and pauses of a method together.
@@ -186,20 +185,18 @@ impl<C: Call> Objects<'_, C> {
     ///
     /// Fails if the call fails.
     pub async fn fetch_as(self, request: RpbGetReq) -> Result<Fetched, CallError> {
-        self.fetch_with(request, &ReplicaReader::new()).await
+        self.fetch_with(request, ReplicaReader::DEFAULT).await
     }
 
-    async fn fetch_with(self, request: RpbGetReq, reader: &ReplicaReader) -> Result<Fetched, CallError> {
+    async fn fetch_with(self, request: RpbGetReq, reader: ReplicaReader) -> Result<Fetched, CallError> {
         let request = RpbGetReq { deletedvclock: Some(true), ..request };
-        Ok(reader.get(self.riak, &request).await?.or_not_found().into())
+        reader.get(self.riak, &request).await.map(Fetched::from)
     }
 
-    /// Does the same as [`Objects::fetch_as`], but fails if it is unknown whether the object exists, because a node does
-    /// not respond.
+    /// Does the same as [`Objects::fetch_as`], but waits for frozen replicas as long as a read before a write does.
     #[doc(hidden)]
     pub async fn fetch_or_fail(self, request: RpbGetReq) -> Result<Fetched, CallError> {
-        let request = RpbGetReq { deletedvclock: Some(true), ..request };
-        ReplicaReader::before_write().get(self.riak, &request).await?.or_error().map(Fetched::from)
+        self.fetch_with(request, ReplicaReader::BEFORE_WRITE).await
     }
 
     /// Stores a value in place of the values that a read has found.
@@ -237,8 +234,8 @@ impl<C: Call> Objects<'_, C> {
     /// in Riak's internal format.
     pub async fn create(self, location: &Location, content: RpbContent) -> Result<(), CallError> {
         let limit = TimeLimit::of(self.riak.carrier());
-        let (head, reader) = (RpbGetReq { head: Some(true), ..location.get() }, ReplicaReader::before_write());
-        let vclock = match limit.apply_to(self.riak).objects().fetch_with(head, &reader).await? {
+        let (head, reader) = (RpbGetReq { head: Some(true), ..location.get() }, ReplicaReader::BEFORE_WRITE);
+        let vclock = match limit.apply_to(self.riak).objects().fetch_with(head, reader).await? {
             // The server's condition ignores tombstones. If the value were stored without the tombstone's clock, the
             // tombstone would stay as a sibling.
             Fetched::Tombstone(clock) => Some(clock.into()),
@@ -309,8 +306,8 @@ impl<C: Call> Objects<'_, C> {
     #[cfg(feature = "derive")]
     pub(crate) async fn read_and_delete(self, location: &Location) -> Result<(), CallError> {
         let limit = TimeLimit::of(self.riak.carrier());
-        let (head, reader) = (RpbGetReq { head: Some(true), ..location.get() }, ReplicaReader::before_write());
-        match limit.apply_to(self.riak).objects().fetch_with(head, &reader).await?.resolve(&Newest) {
+        let (head, reader) = (RpbGetReq { head: Some(true), ..location.get() }, ReplicaReader::BEFORE_WRITE);
+        match limit.apply_to(self.riak).objects().fetch_with(head, reader).await?.resolve(&Newest) {
             (Some(_), Some(clock)) => limit.apply_to(self.riak).objects().delete(location, &clock).await,
             _ => Ok(()),
         }
@@ -415,9 +412,9 @@ impl<C: Call> Objects<'_, C> {
         let mut backoff = UpdateBackoff::new();
         let mut conflict: Option<CallError> = None;
         let get = || RpbGetReq { head, ..location.get() };
-        let (riak, reader) = (limit.apply_to(self.riak), ReplicaReader::before_write());
+        let (riak, reader) = (limit.apply_to(self.riak), ReplicaReader::BEFORE_WRITE);
         let (mut read, mut is_consistent) =
-            join(riak.objects().fetch_with(get(), &reader), riak.objects().is_consistent(location)).await;
+            join(riak.objects().fetch_with(get(), reader), riak.objects().is_consistent(location)).await;
         loop {
             let found = match read {
                 Ok(found) => found,
@@ -461,7 +458,7 @@ impl<C: Call> Objects<'_, C> {
                 _ => return Err(error.into()),
             }
             conflict = Some(error);
-            read = limit.apply_to(self.riak).objects().fetch_with(get(), &reader).await;
+            read = limit.apply_to(self.riak).objects().fetch_with(get(), reader).await;
         }
     }
 }

@@ -2,124 +2,87 @@
 //!
 //! While a node is down, other nodes respond for it that do not have its objects yet (fallback nodes). With Riak's
 //! defaults, their "not found" counts like any response, and can outvote a replica that has the object. So a read that
-//! finds nothing is followed by a second read, which returns what the first replica with the object has, and finds
-//! nothing only if no replica has it.
+//! finds nothing is not the last one:
 //!
-//! | first read | second read | [`ReadResult`] |
+//! | read | asks | is made if the read before it |
 //! |--|--|--|
-//! | finds an object or a tombstone | none | `Final`: the first response |
-//! | finds nothing, and the caller has chosen how many replicas take part, or which | none | `Final`: nothing |
-//! | finds nothing | gets a response | `Final`: the second response |
-//! | finds nothing | fails, or is left out because another one has just failed | `Unconfirmed` |
-
-use std::sync::{Mutex, MutexGuard, PoisonError};
-use std::time::Duration;
+//! | first | as many replicas as the bucket's properties say | |
+//! | second | all replicas, until one has the object | finds nothing, unless the caller has chosen which replicas take part |
+//! | third | a majority of the primary replicas | waits for a frozen replica until Riak's timeout |
+//!
+//! Invariant: the result or error of the last read is returned, so an object is never missing because a read has failed.
 
 use riak_runtime::Quorum;
-use riak_runtime::client::{Call, CallError, CallOptions, With};
-use tokio::time::Instant;
+use riak_runtime::client::{Call, CallError, CallOptions, ServerErrorKind, With};
 
 use super::time_limit::TimeLimit;
 use crate::riak_kv::{RpbGetReq, RpbGetResp};
-use crate::{Location, Riak, quorums};
+use crate::{Location, Riak};
 
-/// For how long no second reads are made after one of them got no response.
-const PAUSE: Duration = Duration::from_secs(1);
-
-/// Reads the objects of one operation or query, which together wait only once for a frozen node.
-#[derive(Debug)]
+#[derive(Clone, Copy, Debug)]
 pub(crate) struct ReplicaReader {
-    /// How long Riak may work on a second read. Unless a replica has the object, it waits for frozen nodes.
-    second_timeout: Duration,
-    last_failure: Mutex<Option<SecondReadFailure>>,
-}
-
-#[derive(Debug)]
-struct SecondReadFailure {
-    at: Instant,
-    error: CallError,
-}
-
-/// The result of a read, and of the second read if there was one.
-pub(crate) enum ReadResult {
-    /// The response that counts, which is empty if nothing was found.
-    Final(RpbGetResp),
-    /// The first read has found nothing, and the second read has failed, so a replica may have the object.
-    Unconfirmed(CallError),
-}
-
-impl ReadResult {
-    /// Returns the response. An unconfirmed object counts as not found.
-    pub(crate) fn or_not_found(self) -> RpbGetResp {
-        match self {
-            Self::Final(response) => response,
-            Self::Unconfirmed(_) => RpbGetResp::default(),
-        }
-    }
-
-    /// Returns the response, or the error of the second read.
-    pub(super) fn or_error(self) -> Result<RpbGetResp, CallError> {
-        match self {
-            Self::Final(response) => Ok(response),
-            Self::Unconfirmed(error) => Err(error),
-        }
-    }
+    /// How long Riak may wait for frozen replicas in a second read, in milliseconds. A deadline can shorten this time:
+    /// see [`CallOptions::second_read`].
+    second_timeout_ms: u32,
 }
 
 impl ReplicaReader {
-    /// Creates a reader of objects that are returned.
-    pub(crate) const fn new() -> Self {
-        Self { second_timeout: Duration::from_secs(1), last_failure: Mutex::new(None) }
-    }
+    /// Reads objects that are returned.
+    pub(crate) const DEFAULT: Self = Self { second_timeout_ms: 1000 };
 
-    /// Creates a reader of objects that are then written. It may wait longer, because a write that misses the present
-    /// object may replace it.
-    pub(crate) fn before_write() -> Self {
-        Self { second_timeout: Duration::from_secs(2), ..Self::new() }
-    }
+    /// Reads objects that are then written. It waits longer, because a write that misses the present object may replace
+    /// it.
+    pub(crate) const BEFORE_WRITE: Self = Self { second_timeout_ms: 2000 };
 
-    /// Reads an object. Fails if the first read fails.
-    pub(crate) async fn get<C: Call>(&self, riak: &Riak<C>, request: &RpbGetReq) -> Result<ReadResult, CallError> {
+    /// Reads an object. The response is empty if there is none.
+    pub(crate) async fn get<C: Call>(self, riak: &Riak<C>, request: &RpbGetReq) -> Result<RpbGetResp, CallError> {
         let limit = TimeLimit::of(riak.carrier());
         let response = riak.kv().get(request).await?;
         if finds_nothing(&response) && has_default_quorums(request) {
             // Boxed, to keep the future of the common case small.
-            return Ok(Box::pin(self.get_again(riak, request, limit)).await);
+            return Box::pin(self.get_again(riak, request, limit)).await;
         }
-        Ok(ReadResult::Final(response))
+        Ok(response)
     }
 
-    /// Reports whether any replica has a data type that was not found. It is read as an object, because Riak ignores
-    /// the timeout of a read as a data type, and would wait for frozen nodes.
-    pub(crate) async fn find_again<C: Call>(&self, riak: &Riak<C>, location: &Location, limit: TimeLimit) -> bool {
-        let request = RpbGetReq { head: Some(true), ..location.get() };
-        has_default_quorums(&request)
-            && !Box::pin(self.get_again(riak, &request, limit)).await.or_not_found().content.is_empty()
+    /// Reports whether a data type exists although a read has not found it. It is read as an object, because a read as a
+    /// data type ignores its timeout, and does not tell a tombstone from "not found".
+    pub(crate) async fn find_again<C: Call>(
+        self,
+        riak: &Riak<C>,
+        location: &Location,
+        limit: TimeLimit,
+    ) -> Result<bool, CallError> {
+        let request = RpbGetReq { head: Some(true), deletedvclock: Some(true), ..location.get() };
+        if self.get_again(riak, &request, limit).await?.content.is_empty() {
+            return Ok(false);
+        }
+        // The replica may have missed a delete, whose tombstone the first read has found.
+        let quorum = limit.apply_to(riak).kv().get(&request).await?;
+        Ok(finds_nothing(&quorum) || !quorum.content.is_empty())
     }
 
-    /// Makes the second read, unless another one has just got no response. `limit` is the time limit of the whole
-    /// operation.
-    async fn get_again<C: Call>(&self, riak: &Riak<C>, request: &RpbGetReq, limit: TimeLimit) -> ReadResult {
-        if let Some(failure) = &*self.last_failure()
-            && failure.at.elapsed() < PAUSE
-        {
-            return ReadResult::Unconfirmed(failure.error.clone());
+    /// Makes the second read, and the third if necessary. `limit` is the time limit of the whole operation.
+    async fn get_again<C: Call>(
+        self,
+        riak: &Riak<C>,
+        request: &RpbGetReq,
+        limit: TimeLimit,
+    ) -> Result<RpbGetResp, CallError> {
+        let marked = With::new(riak.carrier(), CallOptions::new().second_read());
+        let from_any_replica = RpbGetReq {
+            pr: Some(Quorum(0)),
+            notfound_ok: Some(false),
+            timeout: Some(self.second_timeout_ms),
+            ..with_minimal_quorums(request)
+        };
+        match limit.apply_to(&Riak::over(marked)).kv().get(from_any_replica).await {
+            Err(error) if error.is(ServerErrorKind::Timeout) => {}
+            result => return result,
         }
-        let riak = limit.apply_to(riak);
-        let marked = Riak::over(With::new(riak.carrier(), CallOptions::new().second_read()));
-        match marked.kv().get(from_any_replica(request, limit.part(self.second_timeout))).await {
-            Ok(response) => ReadResult::Final(response),
-            // The client has quorums of its own, which the first read has used.
-            Err(error) if quorums::has_refused_second_read(&error) => ReadResult::Final(RpbGetResp::default()),
-            Err(error) => {
-                *self.last_failure() = Some(SecondReadFailure { at: Instant::now(), error: error.clone() });
-                ReadResult::Unconfirmed(error)
-            }
-        }
-    }
-
-    fn last_failure(&self) -> MutexGuard<'_, Option<SecondReadFailure>> {
-        self.last_failure.lock().unwrap_or_else(PoisonError::into_inner)
+        let from_primaries =
+            RpbGetReq { pr: Some(Quorum::QUORUM), notfound_ok: Some(true), ..with_minimal_quorums(request) };
+        limit.apply_to(riak).kv().get(from_primaries).await
     }
 }
 
@@ -137,16 +100,7 @@ fn has_default_quorums(request: &RpbGetReq) -> bool {
         == (None, None, None, None, None, None, None)
 }
 
-/// Returns the request for the second read, for which one replica with the object is enough.
-fn from_any_replica(request: &RpbGetReq, timeout: Duration) -> RpbGetReq {
-    RpbGetReq {
-        r: Some(Quorum::ONE),
-        notfound_ok: Some(false),
-        // Otherwise, these properties of the bucket could end the read before such a replica responds.
-        pr: Some(Quorum(0)),
-        basic_quorum: Some(false),
-        node_confirms: Some(0),
-        timeout: Some(u32::try_from(timeout.as_millis()).unwrap_or(u32::MAX).max(1)),
-        ..request.clone()
-    }
+/// Returns the request with quorums that override the bucket's properties, which could end the read too early or too late.
+fn with_minimal_quorums(request: &RpbGetReq) -> RpbGetReq {
+    RpbGetReq { r: Some(Quorum::ONE), basic_quorum: Some(false), node_confirms: Some(0), ..request.clone() }
 }

@@ -25,11 +25,12 @@ use std::ptr;
 use std::sync::Arc;
 
 use futures_util::{Stream, StreamExt, TryStreamExt, stream};
-use riak_runtime::Blob;
 use riak_runtime::client::{Call, CallError, Cluster, ServerErrorKind};
+use riak_runtime::{Blob, Message};
 
-use crate::bulk::{DEFAULT_CONCURRENCY, allowed_concurrency, read_ahead};
+use crate::bulk::DEFAULT_CONCURRENCY;
 use crate::index::IndexEntry;
+use crate::jobs::{Job, ResultOrder, run_jobs};
 use crate::object::{ReplicaReader, by_write_time, is_conflict, is_deleted};
 use crate::riak_kv::{RpbContent, RpbGetReq, RpbGetResp, RpbListKeysReq, RpbPutReq};
 use crate::{Fetched, Location, Object, Riak, Siblings, VClock};
@@ -58,7 +59,7 @@ pub use term::{IntoKey, IntoTerm, Order, RiakTerm, TermKind, Terms};
 /// [`update`](Self::update) and [`save`](Self::save) lose nothing that the type's merge keeps; without a merge, only
 /// the newest value is kept.
 ///
-/// All methods find existing objects while nodes are down, as [`Objects`](crate::Objects) describes.
+/// An object that is not found is read again, as [`Objects`](crate::Objects) describes.
 pub struct Typed<T, C = Cluster> {
     riak: Riak<C>,
     bucket_type: Option<Blob>,
@@ -259,8 +260,8 @@ impl<T: RiakObject, C: Call> Typed<T, C> {
     /// Fails if the call fails, or if the object is not a `T`.
     pub async fn get(&self, key: impl IntoTerm<T::Key>) -> Result<Option<T>, ObjectError> {
         let request = self.request(key.into_term());
-        let result = ReplicaReader::new().get(&self.riak, &request).await?;
-        self.object_in(&request.key, result.or_not_found())
+        let response = ReplicaReader::DEFAULT.get(&self.riak, &request).await?;
+        self.object_in(&request.key, response)
     }
 
     /// Reads an object with its clock. Siblings are returned without a merge, and the tombstone of a deleted object is
@@ -498,7 +499,7 @@ impl<T: RiakObject, C: Call> Typed<T, C> {
 }
 
 impl<T: RiakObject, C: Call + Clone> Typed<T, C> {
-    /// Reads the objects with these keys, 64 at a time, and returns them in the order of the keys. Objects that do not
+    /// Reads the objects with these keys, up to 64 at a time, and returns them in the order of the keys. Objects that do not
     /// exist are left out.
     ///
     /// ```no_run
@@ -545,18 +546,43 @@ impl<T: RiakObject, C: Call + Clone> Typed<T, C> {
     where
         C: 'c,
     {
-        let concurrency = allowed_concurrency(self.riak.carrier(), DEFAULT_CONCURRENCY);
-        let reader = Arc::new(ReplicaReader::new());
-        let read = move |entry: Result<IndexEntry, ObjectError>| {
-            let (objects, reader) = (self.clone(), Arc::clone(&reader));
-            async move {
-                let entry = entry?;
-                let (riak, request) = (&objects.riak, objects.request(entry.key.clone()));
-                let result = read_ahead(riak.carrier().timeout(), || reader.get(riak, &request)).await?;
-                Ok(objects.object_in(&entry.key, result.or_not_found())?.map(|object| (entry, object)))
-            }
-        };
-        entries.map(read).buffered(concurrency).filter_map(|result| ready(result.transpose()))
+        let riak = self.riak.clone();
+        let objects = Arc::new(self);
+        let reads = entries.map(move |entry| EntryRead { objects: Arc::clone(&objects), entry });
+        let results = run_jobs(riak.carrier(), reads, DEFAULT_CONCURRENCY, ResultOrder::OfJobs);
+        results.filter_map(|(_, read, response)| ready(read.into_object(response).transpose()))
+    }
+}
+
+/// The read of the object of an index entry. An error of the query takes the place of an entry, to keep its position.
+struct EntryRead<T, C> {
+    objects: Arc<Typed<T, C>>,
+    entry: Result<IndexEntry, ObjectError>,
+}
+
+impl<T: RiakObject, C> EntryRead<T, C> {
+    fn into_object(self, response: Result<RpbGetResp, CallError>) -> Result<Option<(IndexEntry, T)>, ObjectError> {
+        let entry = self.entry?;
+        Ok(self.objects.object_in(&entry.key, response?)?.map(|object| (entry, object)))
+    }
+}
+
+impl<T: RiakObject, C: Call> Job for EntryRead<T, C> {
+    type Output = RpbGetResp;
+
+    const IS_READ: bool = true;
+
+    async fn run(&self) -> Result<RpbGetResp, CallError> {
+        let Ok(entry) = &self.entry else { return Ok(RpbGetResp::default()) };
+        ReplicaReader::DEFAULT.get(&self.objects.riak, &self.objects.request(entry.key.clone())).await
+    }
+
+    fn request_len(&self) -> usize {
+        self.objects.bucket.len() + self.entry.as_ref().map_or(0, |entry| entry.key.len())
+    }
+
+    fn response_len(response: &RpbGetResp) -> usize {
+        response.encoded_len()
     }
 }
 

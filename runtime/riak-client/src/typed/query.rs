@@ -25,7 +25,7 @@ use crate::riak_kv::rpb_index_req::IndexQueryType;
 /// A query of objects of the type `T` by an index with terms of the type `I`. The methods `by_…` of a derived type
 /// return it.
 ///
-/// The query is sent when its results are requested, and reads the objects that the index names, 64 at a time. The
+/// The query is sent when its results are requested, and reads the objects that the index names, up to 64 at a time. The
 /// objects are returned in the order of their terms. An object that was deleted meanwhile is left out, and a changed
 /// object is returned with its current value. An object whose terms in the index change meanwhile can be returned again
 /// or missed, so collect all keys before you change them.

@@ -23,6 +23,8 @@ pub(super) struct Availability {
     /// A copy of [`Breaker::is_suspect`]. While it is `false`, calls do not take the breaker's lock.
     is_suspect: AtomicBool,
     is_outside: AtomicBool,
+    /// See [`Placement::is_unconfirmed`](super::Placement::is_unconfirmed).
+    pub(super) is_unconfirmed: AtomicBool,
     /// Why the last call failed while the breaker was open. It keeps the error after the node has recovered.
     outage_error: Mutex<Option<CallError>>,
     /// Notified when any node of the cluster is back after an outage.
@@ -37,6 +39,7 @@ impl Availability {
             config,
             is_suspect: AtomicBool::new(false),
             is_outside: AtomicBool::new(false),
+            is_unconfirmed: AtomicBool::new(false),
             outage_error: Mutex::default(),
             recovered,
         }
@@ -84,7 +87,7 @@ impl Availability {
         let changes_nothing = match health {
             Health::Unknown => !is_probe,
             Health::Good => !self.is_suspect(),
-            Health::Bad | Health::Lost { .. } | Health::Down => false,
+            Health::Bad | Health::Unclear | Health::Lost { .. } | Health::Down => false,
         };
         if changes_nothing {
             return false;

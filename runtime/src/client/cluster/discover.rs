@@ -221,6 +221,13 @@ impl Cluster {
         self.start_discovery(self.inner.discovery.lock(), (source, every.max(MIN_INTERVAL)));
     }
 
+    /// Does the same as [`Cluster::keep_discovering`], but begins with the next call, so that no runtime is needed yet.
+    #[doc(hidden)]
+    pub fn discover_from_next_call(&self, source: Arc<dyn Discover>, every: Duration) {
+        Discovery::replace(self.inner.discovery.lock(), Some((source, every.max(MIN_INTERVAL))), JoinSet::new());
+        self.inner.discovery.heartbeat.start_with_next_call();
+    }
+
     fn start_discovery(&self, state: MutexGuard<'_, DiscoveryState>, source: ScheduledSource) {
         // `close` sets the flag and then stops discovery: either it stops this source, or the flag is seen here.
         if self.inner.is_closed.load(Ordering::Relaxed) {

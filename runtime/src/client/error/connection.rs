@@ -201,6 +201,17 @@ impl ConnectionError {
             Self::Abandoned { .. } | Self::Broken { .. } | Self::Crashed { .. } | Self::Owed { .. } | Self::Stopped
         )
     }
+
+    /// Reports whether the server has closed the connection between two frames. That resets the connection if the server
+    /// has not read all requests.
+    pub(crate) fn is_closed_by_server(&self) -> bool {
+        use io::ErrorKind::{BrokenPipe, ConnectionAborted, ConnectionReset};
+        match self {
+            Self::Closed { within_frame } => !within_frame,
+            Self::Io(error) => matches!(error.kind(), ConnectionReset | ConnectionAborted | BrokenPipe),
+            _ => false,
+        }
+    }
 }
 
 impl fmt::Display for ConnectionError {

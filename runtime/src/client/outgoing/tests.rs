@@ -95,11 +95,16 @@ fn the_server_is_told_the_deadline_unless_the_request_sets_a_timeout() {
     let late = request.with_deadline(now + Duration::from_secs(2));
     assert_eq!(sent(late), [0x48, 0xec, 14]);
     assert_eq!(sent(request.with_deadline(now)), [0x48, 1]);
-    // Riak crashes on a timeout that exceeds the maximum of Erlang's timers, so the timeout is left out.
-    assert_eq!(sent(request.with_deadline(now + Duration::from_secs(31_536_000))), []);
+    // Riak crashes on a timeout that exceeds the maximum of Erlang's timers, and has a minute without a timeout.
+    let longest = request.with_options(&CallOptions::new().timeout(Duration::MAX), now);
+    assert_eq!(sent(longest), [0x48, 0xff, 0xff, 0xff, 0xff, 7]);
     let message = StubRequest { server_timeout: Some(Duration::from_secs(1)), ..StubRequest::default() };
     let request = Outgoing::of(operation, Some(&message), None, false);
     assert_eq!(sent(request.with_deadline(now)), []);
+    // A second read gets half of the time of its attempt, unless its own timeout is shorter.
+    let second = request.with_options(&CallOptions::new().timeout(Duration::from_secs(9)).second_read(), now);
+    assert_eq!(sent(second), []);
+    assert_eq!(sent(second.ending_early(EarlyEnd::UnlessAnswered(now + Duration::from_millis(80)))), [0x48, 40]);
     // Without a timeout, Riak ends a listing after a minute, so a timeout of a day is sent.
     let message = StubRequest::default();
     let stream = Outgoing::of(operation, Some(&message), None, true);
@@ -107,9 +112,11 @@ fn the_server_is_told_the_deadline_unless_the_request_sets_a_timeout() {
     assert_eq!(sent(stream.without_stream_timeout()), [0x80, 0x7d, 1]);
     let soon = stream.without_stream_timeout().with_deadline(now + Duration::from_millis(80));
     assert_eq!(sent(soon), [0x80, 0x7d, 1, 0x48, 70]);
-    // An encoded body may set the timeout already, so only the stream's field is added.
+    // An encoded body gets only the stream's field.
     let body = Blob::new();
     assert_eq!(sent(Outgoing::raw_unary(operation, &body).with_deadline(now)), [0x80, 0x7d, 0]);
+    assert!(!Outgoing::raw_unary(operation, &body).sets_timeout());
+    assert!(Outgoing::raw_unary(operation, &Blob::from([0x48, 70])).sets_timeout());
 }
 
 #[test]

@@ -2,17 +2,16 @@
 //!
 //! | call | while no connection is open | while connections are open |
 //! |--|--|--|
-//! | unary | for `wait_timeout` | the same, but at most for half of its time |
+//! | unary | for `wait_timeout` | the same, and again as long as large responses are arriving, but at most for half of its time |
 //! | stream or long call | for `wait_timeout` | the same, and again as long as other calls of its kind make progress |
 //!
 //! Any call also ends when its attempt does, at the latest at its deadline.
 
 use std::time::{Duration, Instant};
 
-use super::call_kind::CallKind;
 use crate::client::outgoing::Outgoing;
 
-/// A stream or long call waits for at most this many times `wait_timeout`.
+/// A call waits for at most this many times `wait_timeout`.
 const MAX_TIMEOUTS: u32 = 60;
 
 /// What a queued call does next.
@@ -27,7 +26,6 @@ pub(super) enum WaitStep {
 /// The wait of a queued call.
 #[derive(Debug)]
 pub(super) struct QueueWait {
-    kind: CallKind,
     started_at: Instant,
     /// The pool's `wait_timeout`.
     wait_timeout: Duration,
@@ -45,10 +43,8 @@ pub(super) struct QueueWait {
 impl QueueWait {
     /// Begins the wait of a request. Without a request, the caller waits until any connection is open.
     pub(super) fn new(request: Option<&Outgoing<'_>>, wait_timeout: Duration, started_at: Instant) -> Self {
-        let kind = request.map_or(CallKind::Unary, CallKind::of);
-        let deadline = request.and_then(Outgoing::deadline).filter(|_| !kind.is_exclusive());
+        let deadline = request.filter(|request| !request.is_exclusive()).and_then(Outgoing::deadline);
         Self {
-            kind,
             started_at,
             wait_timeout,
             timeout_at: started_at.checked_add(wait_timeout),
@@ -72,15 +68,14 @@ impl QueueWait {
             return WaitStep::Wait(end);
         }
         let may_wait_for_others = is_connected
-            && self.kind.is_exclusive()
             && !self.is_tried_elsewhere
-            && self.send_by.is_none_or(|send_by| now < send_by)
+            && [half_time, self.send_by].into_iter().flatten().all(|end| now < end)
             && self.waited(now) < self.wait_timeout.saturating_mul(MAX_TIMEOUTS);
         if !may_wait_for_others || !others_progress() {
             return WaitStep::GiveUp;
         }
         self.timeout_at = now.checked_add(self.wait_timeout);
-        WaitStep::Wait([self.send_by, self.timeout_at].into_iter().flatten().min())
+        WaitStep::Wait([half_time, self.send_by, self.timeout_at].into_iter().flatten().min())
     }
 
     /// Returns how long the call has waited.
@@ -114,12 +109,13 @@ mod tests {
     }
 
     #[test]
-    fn streams_and_long_calls_wait_while_others_of_their_kind_make_progress() {
+    fn calls_wait_while_others_of_their_kind_make_progress() {
         let (start, body, second) = (Instant::now(), crate::Blob::new(), Duration::from_secs(1));
         let [unary, long] = [&CONDITIONAL, &LONG].map(|operation| Outgoing::raw_unary(operation, &body));
         let until = |time| WaitStep::Wait(Some(start + time));
-        let mut wait = QueueWait::new(Some(&unary), second, start);
-        assert_eq!(wait.next(start + second, true, || true), WaitStep::GiveUp);
+        let mut wait = QueueWait::new(Some(&unary.with_deadline(start + 3 * second)), second, start);
+        assert_eq!(wait.next(start + second, true, || true), until(3 * second / 2));
+        assert_eq!(wait.next(start + 3 * second / 2, true, || true), WaitStep::GiveUp);
         let mut wait = QueueWait::new(Some(&long), second, start);
         assert_eq!(wait.next(start + second, true, || true), until(2 * second));
         assert_eq!(wait.next(start + 2 * second, true, || false), WaitStep::GiveUp);

@@ -122,7 +122,7 @@ impl<'c, C: Call, T: RiakMap> TypedMap<'c, C, T> {
     pub fn get(&self) -> impl Future<Output = Result<Option<T>, ObjectError>> + use<'c, C, T> {
         let map = self.clone();
         async move {
-            let read = map.read(TimeLimit::of(map.riak.carrier()), &ReplicaReader::new()).await?;
+            let read = map.read(TimeLimit::of(map.riak.carrier()), ReplicaReader::DEFAULT).await?;
             read.map(|read| map.value(&read.map)).transpose()
         }
     }
@@ -182,7 +182,7 @@ impl<'c, C: Call, T: RiakMap> TypedMap<'c, C, T> {
 
     async fn update<E: From<ObjectError>>(self, change: impl FnOnce(&mut T) -> Result<(), E>) -> Result<T, E> {
         let limit = TimeLimit::of(self.riak.carrier());
-        let read = self.read(limit, &ReplicaReader::before_write()).await?;
+        let read = self.read(limit, ReplicaReader::BEFORE_WRITE).await?;
         let mut map = read.as_ref().map(|read| self.value(&read.map)).transpose()?.unwrap_or_default();
         change(&mut map)?;
         let difference = changes::difference(&map, &Blob::default(), read.as_ref().map(|read| &read.map));
@@ -209,7 +209,7 @@ impl<'c, C: Call, T: RiakMap> TypedMap<'c, C, T> {
         async move { Ok(riak.objects().read_and_delete(&location).await?) }
     }
 
-    async fn read(&self, limit: TimeLimit, reader: &ReplicaReader) -> Result<Option<StoredMap>, ObjectError> {
+    async fn read(&self, limit: TimeLimit, reader: ReplicaReader) -> Result<Option<StoredMap>, ObjectError> {
         let stored_type = match limit.apply_to(self.riak).convergent().fetch_with(&self.location, reader).await? {
             None => return Ok(None),
             Some(DataType::Map(map)) => {

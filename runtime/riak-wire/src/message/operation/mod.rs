@@ -216,6 +216,13 @@ impl Operation {
             Mode::Conditional { stream_if, .. } => flag(body, stream_if, false),
         }
     }
+
+    /// Returns the timeout in milliseconds that an encoded request sets; `None` if it sets none, or is malformed.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn timeout_in(&self, body: &[u8]) -> Option<u64> {
+        varint_field(body, self.timeout?).ok()?
+    }
 }
 
 /// A response that may come instead of the regular response.

@@ -71,6 +71,8 @@ pub struct Driver<IO> {
     /// sent.
     write_error: Option<io::Error>,
     timer: Option<Pin<Box<Sleep>>>,
+    /// Whether bytes have been read since the last round, and no frame has been delivered since.
+    has_undelivered_read: bool,
     /// Number of reads since the driver found a deadline that had passed.
     late_reads: usize,
     /// Empty between rounds. It is a field so that its allocation is reused.
@@ -107,6 +109,7 @@ impl<IO: AsyncRead + AsyncWrite + Unpin> Driver<IO> {
             assume_sent: false,
             write_error: None,
             timer: None,
+            has_undelivered_read: false,
             late_reads: 0,
             wakers: Vec::new(),
             ending: None,
@@ -145,7 +148,11 @@ impl<IO: AsyncRead + AsyncWrite + Unpin> Driver<IO> {
                     self.reader.skip_frame();
                 }
             }
+            self.has_undelivered_read = false;
             may_receive = pipeline.may_receive(now);
+        }
+        if std::mem::take(&mut self.has_undelivered_read) && may_receive {
+            pipeline.receive_partial(now);
         }
         let is_late = pipeline.next_deadline.is_some_and(|deadline| deadline <= now);
         if is_late && may_receive && self.late_reads < MAX_LATE_READS {
@@ -261,6 +268,7 @@ impl<IO: AsyncRead + AsyncWrite + Unpin> Driver<IO> {
             let within_frame = self.reader.is_within_frame();
             return Poll::Ready(Err(ConnectionError::Closed { within_frame }));
         }
+        self.has_undelivered_read = true;
         Poll::Ready(Ok(()))
     }
 

@@ -49,12 +49,23 @@ pub(crate) struct Progress {
     pub(crate) closed_before_first_response: Option<ConnectionError>,
     /// If requests have timed out after they were written: since when the last of them had waited for a response.
     pub(crate) timed_out_since: Option<Instant>,
+    /// Whether bytes of a response have arrived that is still incomplete.
+    pub(crate) has_partial_response: bool,
+    /// Whether one of the responses says that the server has waited until its timeout, usually for another node.
+    pub(crate) has_server_timeout: bool,
 }
 
 impl Progress {
     /// A call that has not been sent.
-    pub(crate) const UNSENT: Self =
-        Self { completed: 0, unsent: 1, is_closed: false, closed_before_first_response: None, timed_out_since: None };
+    pub(crate) const UNSENT: Self = Self {
+        completed: 0,
+        unsent: 1,
+        is_closed: false,
+        closed_before_first_response: None,
+        timed_out_since: None,
+        has_partial_response: false,
+        has_server_timeout: false,
+    };
 }
 
 #[derive(Debug, Default)]
@@ -71,6 +82,10 @@ pub(crate) struct Pipeline {
     progress: Progress,
     /// Whether any frame has arrived.
     has_responded: bool,
+    /// When bytes last arrived that did not complete a response.
+    partial_response_at: Option<Instant>,
+    /// The operation that has crashed the server's handler, if the last frame says so.
+    crashed: Option<&'static Operation>,
     output: WriteBuffer,
     /// Total number of bytes appended to `output`.
     bytes_encoded: u64,
@@ -178,8 +193,8 @@ impl Pipeline {
 
     /// Returns the progress since the last call of this method; `None` if there is none.
     pub(crate) fn take_progress(&mut self) -> Option<Progress> {
-        let Progress { completed, unsent, is_closed, timed_out_since, .. } = self.progress;
-        let has_progress = completed + unsent > 0 || is_closed || timed_out_since.is_some();
+        let Progress { completed, unsent, is_closed, timed_out_since, has_partial_response, .. } = self.progress;
+        let has_progress = completed + unsent > 0 || is_closed || timed_out_since.is_some() || has_partial_response;
         has_progress.then(|| std::mem::take(&mut self.progress))
     }
 
@@ -236,7 +251,14 @@ impl Pipeline {
 
     /// Fails all calls: nothing more is written or received.
     pub(crate) fn fail(&mut self, error: &ConnectionError) {
-        self.fail_beyond(error, self.bytes_written);
+        match self.crashed {
+            // The server handles one request at a time, and has closed the connection right after the crash. The error
+            // response alone does not show this, because a proxy may forward it and go on with the next request.
+            Some(operation) if error.is_closed_by_server() => {
+                self.fail_beyond(&ConnectionError::Crashed { operation: operation.name }, 0);
+            }
+            _ => self.fail_beyond(error, self.bytes_written),
+        }
     }
 
     /// Fails all calls, given that the server has processed at most the first `seen` bytes: requests that end after

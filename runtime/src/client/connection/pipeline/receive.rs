@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use super::{InFlight, Pipeline, register};
 use crate::client::connection::slots::{SlotState, Ticket};
-use crate::client::error::{CallError, ConnectionError, NotSent, ServerError, other_protocol};
+use crate::client::error::{CallError, ConnectionError, NotSent, ServerError, ServerErrorKind, other_protocol};
 use crate::operation::{Operation, StreamEnd};
 use crate::{Frame, FrameError};
 
@@ -40,7 +40,7 @@ impl Pipeline {
     /// Delivers a received frame. Returns an error if the connection cannot be used any more: the driver then
     /// [fails](Pipeline::fail) all calls with this error.
     pub(crate) fn receive(&mut self, frame: Frame, now: Instant) -> Result<(), ConnectionError> {
-        self.has_responded = true;
+        (self.has_responded, self.crashed) = (true, None);
         if self.is_finished() {
             // All callers have their results already.
             return Err(self.closed.clone().unwrap_or(ConnectionError::Stopped));
@@ -61,6 +61,19 @@ impl Pipeline {
             }
             None => ConnectionError::Unasked { code: frame.code },
         })
+    }
+
+    /// Records that bytes have arrived that do not complete a response. Another attempt would not be faster, so the
+    /// attempt that gets this response ends later.
+    pub(crate) fn receive_partial(&mut self, now: Instant) {
+        (self.progress.has_partial_response, self.crashed) = (true, None);
+        let previous_at = self.partial_response_at.replace(now);
+        let Some(ticket) = self.in_flight.front().and_then(|request| request.ticket) else { return };
+        let slot = self.slots.get(ticket);
+        let started_at = slot.timeout_start.unwrap_or(now);
+        let silent_since = previous_at.map_or(started_at, |previous_at| previous_at.max(started_at));
+        slot.request.postpone_early_end(now.saturating_duration_since(silent_since));
+        slot.restart_timeout(started_at);
     }
 
     /// Handles an error response that arrives while the request at the front is still being written. If a part of the
@@ -152,25 +165,24 @@ impl Pipeline {
         now: Instant,
     ) -> Result<(), ConnectionError> {
         let response = error.server_error();
-        let reason_to_close = if response.is_some_and(ServerError::is_crash) {
-            Some(ConnectionError::Crashed { operation: operation.name })
-        } else if response.is_some_and(ServerError::is_shutting_down) {
-            Some(SHUTDOWN)
-        } else {
-            None
-        };
+        let is_shutting_down = response.is_some_and(ServerError::is_shutting_down);
+        if response.is_some_and(ServerError::is_crash) {
+            self.crashed = Some(operation);
+            self.stop_accepting(&ConnectionError::Crashed { operation: operation.name });
+        }
+        self.progress.has_server_timeout |= error.means(ServerErrorKind::Timeout);
         let mut is_within_stream = false;
         if let Some(ticket) = ticket {
             let slot = self.slots.get(ticket);
             is_within_stream = slot.has_begun;
             slot.finish(Err(error), &mut self.to_wake);
         }
-        if let Some(error) = reason_to_close {
+        if is_shutting_down {
             // The server closes the connection after this response. Since it handles one request at a time, it has not
             // processed the requests that were sent after this one.
             self.pop_front();
-            self.fail_beyond(&error, 0);
-            return Err(error);
+            self.fail_beyond(&SHUTDOWN, 0);
+            return Err(SHUTDOWN);
         }
         // The request has its response, so it is complete even if the connection fails now.
         self.complete_front(now);

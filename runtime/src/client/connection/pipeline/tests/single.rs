@@ -127,22 +127,40 @@ fn crash_response() -> Frame {
 }
 
 #[test]
-fn calls_after_a_crashed_call_were_not_sent() {
+fn calls_after_a_crashed_call_were_not_sent_if_the_server_then_closes() {
     for is_cancelled in [false, true] {
         let mut system = System::with_sent_requests(&[Kind::Unary; 2]);
         if is_cancelled {
             system.pipeline.cancel(system.tickets[0].take().unwrap(), system.now);
         }
-        let error = system.pipeline.receive(crash_response(), system.now).unwrap_err();
-        assert!(matches!(error, ConnectionError::Crashed { operation: "Test.Get" }), "{error:?}");
+        system.pipeline.receive(crash_response(), system.now).unwrap();
         let crashed = |end: Result<_, CallError>| {
             end.is_err_and(|error| error.is(ServerErrorKind::Crashed) && error.may_have_been_applied())
         };
         assert_eq!(system.poll_result(0).map(crashed), (!is_cancelled).then_some(true));
+        assert!(system.poll_result(1).is_none() && system.call(Kind::Unary).is_err());
+        system.pipeline.fail(&ConnectionError::Closed { within_frame: false });
         let next = system.poll_result(1).unwrap().unwrap_err();
         assert!(!next.may_have_been_applied() && next.is_retryable(), "{next:?}");
+        assert!(matches!(next.connection_error(), Some(ConnectionError::Crashed { operation: "Test.Get" })));
         assert!(system.pipeline.sync_driver(system.bytes_written), "the socket is closed");
     }
+}
+
+/// A proxy forwards the text of a crash, and goes on with the next request.
+#[test]
+fn calls_after_a_crashed_call_may_be_applied_if_the_server_goes_on() {
+    let mut system = System::with_sent_requests(&[Kind::Unary; 2]);
+    system.pipeline.receive(crash_response(), system.now).unwrap();
+    system.receive(GET.response, body(1, true));
+    assert!(system.poll_result(1).unwrap().is_ok());
+    assert!(system.pipeline.sync_driver(system.bytes_written), "the socket is closed");
+
+    let mut system = System::with_sent_requests(&[Kind::Unary; 2]);
+    system.pipeline.receive(crash_response(), system.now).unwrap();
+    system.pipeline.receive_partial(system.now);
+    system.pipeline.fail(&std::io::Error::from(std::io::ErrorKind::ConnectionReset).into());
+    assert!(system.poll_result(1).unwrap().unwrap_err().may_have_been_applied());
 }
 
 /// The driver reports how much it has written only after the write.

@@ -1,0 +1,140 @@
+//! [`CallWindow`]: how many calls of a bulk or query may be in flight, and how large they may be together.
+//!
+//! Calls in flight share a link, a pool and nodes, so together they can time out where each alone would succeed. No
+//! constant avoids that: 64 gets of 1 MB take a second in a data centre, and two minutes at 500 kB/s. So the window begins
+//! with two calls. The time of each call then shows which load would take a third of the time limit, if the time grew in
+//! proportion to the load. On a fast network, the window is open for small calls after the first response.
+//!
+//! | a call that began in this [`Phase`] | is processed | fails slowly, or finds a queue full |
+//! |--|--|--|
+//! | `Minimal` | `Measured` | `Failing`, unless another call has been processed since |
+//! | `Measured` | `Measured` | `Minimal`: the load may be the cause |
+//! | `Failing` | `Measured` | no change |
+//!
+//! This module uses no clock.
+
+use std::time::Duration;
+
+/// By which factor the bytes in flight may grow at once. Small calls say little about the speed of a link, which may allow
+/// short bursts.
+const MAX_BYTES_GROWTH: usize = 16;
+
+/// A number of calls, and the size of their requests and responses in bytes.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Load {
+    pub(crate) calls: usize,
+    pub(crate) bytes: usize,
+}
+
+impl Load {
+    /// Two calls, so that a frozen node that gets one of them does not stop the others.
+    const MINIMAL: Self = Self { calls: 2, bytes: 64 * 1024 };
+
+    /// Returns the load with another call of this size.
+    pub(crate) fn with_call(self, bytes: usize) -> Self {
+        Self { calls: self.calls + 1, bytes: self.bytes + bytes }
+    }
+
+    /// Returns the load without a call of this size.
+    pub(crate) fn without_call(self, bytes: usize) -> Self {
+        Self { calls: self.calls - 1, bytes: self.bytes - bytes }
+    }
+
+    /// Reports whether the load is within a limit. A single call always is, whatever its size.
+    pub(crate) fn fits(self, limit: Self) -> bool {
+        self.calls <= 1 || self.calls <= limit.calls && self.bytes <= limit.bytes
+    }
+}
+
+/// What is known about the load that the cluster can take.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Phase {
+    /// Nothing.
+    Minimal,
+    /// The last call has shown that calls end in time with this load.
+    Measured(Load),
+    /// Calls fail even with the minimal load. The load is not limited, so that they need not time out one after another.
+    Failing,
+}
+
+impl Phase {
+    /// Reports whether this load may be in flight.
+    pub(crate) fn admits(self, load: Load) -> bool {
+        match self {
+            Self::Minimal => load.fits(Load::MINIMAL),
+            Self::Measured(limit) => load.fits(Load { calls: limit.calls.max(Load::MINIMAL.calls), ..limit }),
+            Self::Failing => true,
+        }
+    }
+}
+
+#[derive(Debug)]
+pub(crate) struct CallWindow {
+    pub(crate) phase: Phase,
+    /// How long a call should take. It stays below half of the time limit, after which attempts end early.
+    pub(crate) target_time: Duration,
+    /// The size of recent responses in bytes. It rises at once, and falls slowly.
+    pub(crate) response_len: usize,
+}
+
+impl CallWindow {
+    /// Creates the window for calls that fail after `time_limit`.
+    pub(crate) fn new(time_limit: Duration) -> Self {
+        Self { phase: Phase::Minimal, target_time: time_limit / 3, response_len: 0 }
+    }
+
+    /// Records that a node has processed a call. `load` was in flight when the call began, including the call itself.
+    pub(crate) fn record_response(&mut self, load: Load, response_len: usize, took: Duration) {
+        let scale = |count: usize| {
+            let scaled = self.target_time.as_nanos().saturating_mul(count as u128).div_ceil(took.as_nanos().max(1));
+            usize::try_from(scaled).unwrap_or(usize::MAX)
+        };
+        let bytes = load.bytes + response_len.saturating_sub(self.response_len);
+        let max_bytes = bytes.saturating_mul(MAX_BYTES_GROWTH).max(Load::MINIMAL.bytes);
+        self.phase = Phase::Measured(Load { calls: scale(load.calls), bytes: scale(bytes).min(max_bytes) });
+        self.response_len = response_len.max(self.response_len - self.response_len / 8);
+    }
+
+    /// Records that a call that began in this phase has failed slowly, or has found a queue full.
+    pub(crate) fn record_congestion(&mut self, began_in: Phase) {
+        self.phase = match (began_in, self.phase) {
+            (Phase::Minimal, Phase::Minimal) => Phase::Failing,
+            (Phase::Measured(_), _) => Phase::Minimal,
+            (Phase::Minimal | Phase::Failing, phase) => phase,
+        };
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_load_is_scaled_to_a_third_of_the_time_limit() {
+        let mut window = CallWindow::new(Duration::from_secs(3));
+        let admits = |window: &CallWindow, calls, bytes| window.phase.admits(Load { calls, bytes });
+        assert!(admits(&window, 2, 100) && admits(&window, 1, 4_000_000));
+        assert!(!admits(&window, 3, 100) && !admits(&window, 2, 4_000_000));
+        window.record_response(Load { calls: 2, bytes: 100 }, 900, Duration::from_millis(10));
+        assert_eq!(window.phase, Phase::Measured(Load { calls: 200, bytes: 65_536 }));
+        window.record_response(Load { calls: 64, bytes: 64_000 }, 0, Duration::from_secs(2));
+        assert_eq!((window.phase, window.response_len), (Phase::Measured(Load { calls: 32, bytes: 32_000 }), 788));
+    }
+
+    #[test]
+    fn congestion_changes_the_phase_as_the_table_says() {
+        use Phase::{Failing, Minimal};
+        let measured = Phase::Measured(Load::default());
+        for (began_in, present, expected) in [
+            (Minimal, Minimal, Failing),
+            (Minimal, measured, measured),
+            (measured, measured, Minimal),
+            (measured, Minimal, Minimal),
+            (Failing, Failing, Failing),
+        ] {
+            let mut window = CallWindow { phase: present, ..CallWindow::new(Duration::MAX) };
+            window.record_congestion(began_in);
+            assert_eq!(window.phase, expected, "{began_in:?}, {present:?}");
+        }
+    }
+}

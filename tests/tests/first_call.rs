@@ -1,0 +1,60 @@
+//! The first call of a client: it reaches no node outside of the cluster, and starts discovery.
+
+use std::time::Duration;
+
+use riak_client::{Node as NodeAddress, Riak};
+use riak_testkit::{Network, Node};
+use tokio::time::{Instant, sleep};
+
+use crate::{in_network, put};
+
+#[tokio::test(start_paused = true)]
+async fn the_first_write_goes_to_no_empty_node() {
+    for member_delay in [0, 150] {
+        let network = Network::new();
+        let cluster = Node::builder().network(&network).nodes(3).start().await.unwrap();
+        let empty = Node::builder().network(&network).seed(9).start().await.unwrap();
+        cluster.iter().for_each(|node| node.set_delay(Duration::from_millis(member_delay)));
+        let config = in_network(&network, [vec![empty.addr()], cluster.addrs()].concat(), "");
+        for number in 0..20 {
+            let riak =
+                if number % 2 == 0 { Riak::connect(&config).await.unwrap() } else { Riak::lazy(&config).unwrap() };
+            riak.kv().put(put(number.to_string(), "v")).await.unwrap();
+            let outside: Vec<bool> = riak.stats().nodes.iter().map(|node| node.is_outside).collect();
+            assert_eq!(outside, [true, false, false, false]);
+        }
+        assert!(empty.store().is_empty(), "members respond after {member_delay} ms");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_frozen_or_stopped_node_hardly_delays_the_first_write() {
+    for fail in [Node::freeze, Node::stop] {
+        let network = Network::new();
+        let cluster = Node::builder().network(&network).nodes(4).start().await.unwrap();
+        let lone = Node::builder().network(&network).start().await.unwrap();
+        fail(&cluster[0]);
+        let lists = [(cluster.addrs(), 25), (vec![cluster[0].addr(), lone.addr()], 250), (vec![lone.addr()], 0)];
+        for (nodes, max_millis) in lists {
+            let config = in_network(&network, nodes, "");
+            for is_lazy in [false, true] {
+                let started = Instant::now();
+                let riak = if is_lazy { Riak::lazy(&config).unwrap() } else { Riak::connect(&config).await.unwrap() };
+                riak.kv().put(put("k", "v")).await.unwrap();
+                assert!(started.elapsed() <= Duration::from_millis(max_millis), "{:?}", started.elapsed());
+            }
+        }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_lazy_client_discovers_from_its_first_call() {
+    let network = Network::new();
+    let cluster = Node::builder().network(&network).nodes(3).start().await.unwrap();
+    let riak = Riak::lazy(in_network(&network, [cluster[0].addr()], "discover=membership")).unwrap();
+    sleep(Duration::from_secs(10)).await;
+    assert_eq!(cluster[0].connections(), 0);
+    riak.server().ping().await.unwrap();
+    sleep(Duration::from_secs(1)).await;
+    assert_eq!(riak.carrier().nodes(), cluster.addrs().into_iter().map(NodeAddress::from).collect::<Vec<_>>());
+}

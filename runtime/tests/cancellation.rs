@@ -14,21 +14,10 @@ use std::task::{Context, Poll, Wake, Waker};
 use std::time::Duration;
 
 use crate::echo::{self, *};
+use fastrand::Rng;
 use riak_runtime::Blob;
 use riak_runtime::client::{self, CallError, Connection, ConnectionConfig, ConnectionError, NotSent};
 use riak_runtime::server::{Failure, Replies, ServerConfig, serve_connection};
-
-/// A random number generator (xorshift).
-struct Random(u64);
-
-impl Random {
-    fn below(&mut self, limit: u64) -> u64 {
-        self.0 ^= self.0 << 13;
-        self.0 ^= self.0 >> 7;
-        self.0 ^= self.0 << 17;
-        self.0 % limit
-    }
-}
 
 #[derive(Default)]
 struct WakeFlag(AtomicBool);
@@ -126,32 +115,32 @@ async fn call(kind: Kind, connection: Connection, nonce: String, pace: u32) -> R
 /// Runs one scenario, in which one of the calls may be dropped after some polls. Returns the number of polls that each
 /// call took.
 fn run(seed: u64, dropped_call: Option<(usize, usize)>) -> Vec<usize> {
-    let mut random = Random(seed.wrapping_mul(0x9e37_79b9_7f4a_7c15) | 1);
-    let exclusive = random.below(3) == 0;
-    let calls = 2 + usize::try_from(random.below(6)).unwrap();
+    let mut random = Rng::with_seed(seed);
+    let exclusive = random.u64(..3) == 0;
+    let calls = random.usize(2..8);
     let kinds: Vec<Kind> = (0..calls)
-        .map(|_| match random.below(6) {
+        .map(|_| match random.u64(..6) {
             0 if exclusive => Kind::Stream,
             1 if exclusive => Kind::Long,
             _ => Kind::Unary,
         })
         .collect();
     let config = ConnectionConfig::new()
-        .max_in_flight(1 + usize::try_from(random.below(4)).unwrap())
+        .max_in_flight(random.usize(1..5))
         .stream_buffer(64)
         .wait_timeout(None)
         .call_timeout(None)
         .long_call_timeout(None)
         .stream_idle_timeout(None);
     // The pipe is so small that it splits frames.
-    let (near, far) = tokio::io::duplex(3 + usize::try_from(random.below(60)).unwrap());
+    let (near, far) = tokio::io::duplex(random.usize(3..63));
     let (connection, driver) = Connection::new(near, config);
     let results: Results = Rc::new(RefCell::new((0..calls).map(|_| None).collect()));
 
     let mut tasks: Vec<Task> = (0..calls)
         .map(|index| {
             let (kind, connection, results) = (kinds[index], connection.clone(), Rc::clone(&results));
-            let (delay, pace) = (random.below(6), u32::try_from(random.below(4)).unwrap());
+            let (delay, pace) = (random.u64(..6), random.u32(..4));
             Task::new(async move {
                 Yield(delay).await;
                 let nonce = format!("{seed}/{index}");
@@ -183,7 +172,7 @@ fn run(seed: u64, dropped_call: Option<(usize, usize)>) -> Vec<usize> {
         if ready.is_empty() {
             break;
         }
-        let index = ready[usize::try_from(random.below(ready.len() as u64)).unwrap()];
+        let index = ready[random.usize(..ready.len())];
         let task = &mut tasks[index];
         task.woken.0.store(false, Ordering::Relaxed);
         task.polls += 1;
@@ -241,12 +230,12 @@ async fn dropping_calls_under_load_affects_no_other_call() {
         .map(|task| {
             let connection = connection.clone();
             tokio::spawn(async move {
-                let mut random = Random(task + 1);
+                let mut random = Rng::with_seed(task);
                 let mut completed = 0;
                 for round in 0..200 {
                     let nonce = format!("{task}/{round}");
                     let call = client::unary::<_, _, EchoResp>(&connection, echo::echo(&nonce));
-                    let timeout = Duration::from_micros(random.below(2000));
+                    let timeout = Duration::from_micros(random.u64(..2000));
                     if let Ok(response) = tokio::time::timeout(timeout, call).await {
                         assert_eq!(response.unwrap().nonce, nonce);
                         completed += 1;

@@ -4,7 +4,7 @@
 use std::io::ErrorKind;
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, Instant};
 
 use riak_runtime::server::{Failure, Replies, Server, ServerHandle};
@@ -23,26 +23,12 @@ pub struct Faults {
     pub stalls: AtomicU32,
     /// A response takes five milliseconds.
     pub delays: AtomicU32,
-    random: Random,
 }
 
 #[derive(Debug)]
 pub struct FaultyServer {
     pub faults: Arc<Faults>,
     handle: ServerHandle,
-}
-
-#[derive(Debug, Default)]
-pub struct Random(AtomicU64);
-
-impl Random {
-    pub fn below(&self, limit: u32) -> u32 {
-        const STEP: u64 = 0x9e37_79b9_7f4a_7c15;
-        let mut mixed = self.0.fetch_add(STEP, Ordering::Relaxed).wrapping_add(STEP);
-        mixed = (mixed ^ (mixed >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        u32::try_from((mixed ^ (mixed >> 31)) % u64::from(limit)).unwrap()
-    }
 }
 
 /// Starts a server, which runs until the process ends.
@@ -56,7 +42,7 @@ pub fn start() -> (SocketAddr, FaultyServer) {
     std::thread::spawn(move || {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
         let open = move |socket: TcpStream, _| {
-            let is_refused = faults.occurs(&faults.refusals);
+            let is_refused = occurs(&faults.refusals);
             let service = EchoService(FaultyMirror(Arc::clone(&faults)));
             std::future::ready(if is_refused { Err(ErrorKind::Other.into()) } else { Ok((socket, service)) })
         };
@@ -65,21 +51,21 @@ pub fn start() -> (SocketAddr, FaultyServer) {
     (address, started)
 }
 
-impl Faults {
-    fn occurs(&self, chance: &AtomicU32) -> bool {
-        self.random.below(1000) < chance.load(Ordering::Relaxed)
-    }
+fn occurs(chance: &AtomicU32) -> bool {
+    fastrand::u32(..1000) < chance.load(Ordering::Relaxed)
+}
 
+impl Faults {
     /// Injects the faults of a request.
     async fn inject(&self) -> Result<(), Failure> {
-        if self.occurs(&self.delays) {
+        if occurs(&self.delays) {
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
-        let is_stalled = self.occurs(&self.stalls);
+        let is_stalled = occurs(&self.stalls);
         if is_stalled {
             tokio::time::sleep(Duration::from_secs(1)).await;
         }
-        if is_stalled || self.occurs(&self.disconnects) { Err(Failure::Hangup) } else { Ok(()) }
+        if is_stalled || occurs(&self.disconnects) { Err(Failure::Hangup) } else { Ok(()) }
     }
 }
 

@@ -14,7 +14,6 @@ use riak_runtime::Blob;
 use riak_runtime::client::{Call, CallExt, CallOptions, With};
 
 use crate::echo::{EchoReq, FoldReq, ListReq};
-use crate::faulty_server::Random;
 
 pub fn ms(millis: u64) -> Duration {
     Duration::from_millis(millis)
@@ -54,14 +53,14 @@ impl Outcomes {
 }
 
 /// Makes one call of a random kind, which ends in a random way.
-pub async fn make_random_call<C: Call + Clone + Send + Sync + 'static>(call: C, random: &Random, outcomes: &Outcomes) {
-    let nonce = Blob::from(format!("a nonce of more than twenty-three bytes {}", random.below(u32::MAX)));
-    let timeout = ms(20 + u64::from(random.below(150)));
+pub async fn make_random_call<C: Call + Clone + Send + Sync + 'static>(call: C, outcomes: &Outcomes) {
+    let nonce = Blob::from(format!("a nonce of more than twenty-three bytes {}", fastrand::u32(..)));
+    let timeout = ms(fastrand::u64(20..170));
     let start = Instant::now();
     let with = With::new(call, CallOptions::new().timeout(timeout));
-    let polls = if random.below(4) == 0 { 1 + random.below(3) } else { u32::MAX };
+    let polls = if fastrand::u32(..4) == 0 { fastrand::u32(1..4) } else { u32::MAX };
     let call_to_end = async {
-        match random.below(20) {
+        match fastrand::u32(..20) {
             0..14 => {
                 let request = EchoReq { nonce: nonce.clone(), ..EchoReq::default() };
                 let result = give_up_after(polls, with.call(&request)).await;
@@ -80,7 +79,7 @@ pub async fn make_random_call<C: Call + Clone + Send + Sync + 'static>(call: C, 
             }
             15..17 => {
                 let request = EchoReq { nonce: nonce.clone(), ..EchoReq::default() };
-                let soon = Duration::from_micros(u64::from(random.below(3000)));
+                let soon = Duration::from_micros(fastrand::u64(..3000));
                 tokio::select! {
                     result = with.call(&request) => {
                         if let Ok(response) = result {
@@ -91,19 +90,19 @@ pub async fn make_random_call<C: Call + Clone + Send + Sync + 'static>(call: C, 
                 }
             }
             _ => {
-                let request = ListReq { nonce: nonce.clone(), count: Some(1 + random.below(40)), flag: None };
+                let request = ListReq { nonce: nonce.clone(), count: Some(fastrand::u32(1..=40)), flag: None };
                 let result = give_up_after(polls, with.call_stream(&request)).await;
                 outcomes.record(result.as_ref());
                 let Some(Ok(mut stream)) = result else { return };
                 let mut expected = 0;
-                let stop = random.below(60);
+                let stop = fastrand::u32(..60);
                 while let Some(response) = stream.next().await {
                     let Ok(response) = response else { break };
                     assert_eq!((response.nonce, response.count), (nonce.clone(), Some(expected)));
                     expected += 1;
                     if expected == stop {
                         // Drop the stream on another thread.
-                        match random.below(3) {
+                        match fastrand::u32(..3) {
                             0 => drop(tokio::task::spawn_blocking(move || drop(stream))),
                             1 => {
                                 std::thread::spawn(move || drop(stream));
@@ -131,13 +130,12 @@ where
     C: Call + Clone + Send + Sync + 'static,
 {
     let until = Instant::now() + duration;
-    let random = Arc::new(Random::default());
     let mut callers = tokio::task::JoinSet::new();
     for _ in 0..tasks {
-        let (call, random, outcomes) = (call.clone(), Arc::clone(&random), Arc::clone(outcomes));
+        let (call, outcomes) = (call.clone(), Arc::clone(outcomes));
         callers.spawn(async move {
             while Instant::now() < until {
-                make_random_call(call.clone(), &random, &outcomes).await;
+                make_random_call(call.clone(), &outcomes).await;
                 // Calls that fail at once never yield by themselves.
                 tokio::task::yield_now().await;
             }

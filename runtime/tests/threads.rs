@@ -11,7 +11,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use crate::faulty_server::{self, FaultyServer, Random};
+use crate::faulty_server::{self, FaultyServer};
 use crate::load::{Outcomes, make_random_call, ms, run_load};
 use riak_runtime::client::{
     Call, CallExt, Cluster, ClusterConfig, Connecting, Connection, ConnectionConfig, Connector, Node, Pool, PoolConfig,
@@ -64,13 +64,12 @@ fn a_connection_serves_many_threads() {
             while start.elapsed() < load_duration() {
                 let connection = Connection::connect_with(address, config.clone()).await.unwrap();
                 let until = Instant::now() + load_duration();
-                let random = Arc::new(Random::default());
                 let mut callers = tokio::task::JoinSet::new();
                 for _ in 0..20 {
-                    let (call, random, outcomes) = (connection.clone(), Arc::clone(&random), Arc::clone(&outcomes));
+                    let (call, outcomes) = (connection.clone(), Arc::clone(&outcomes));
                     callers.spawn(async move {
                         while call.closed().is_none() && Instant::now() < until {
-                            make_random_call(call.clone(), &random, &outcomes).await;
+                            make_random_call(call.clone(), &outcomes).await;
                             tokio::task::yield_now().await;
                         }
                     });
@@ -138,7 +137,7 @@ fn a_pool_serves_many_threads() {
 }
 
 /// Closes the client while calls are being made.
-async fn close_under_load<C, F>(call: C, server: &FaultyServer, random: &Arc<Random>, close: impl FnOnce(C) -> F)
+async fn close_under_load<C, F>(call: C, server: &FaultyServer, close: impl FnOnce(C) -> F)
 where
     C: Call + Clone + Send + Sync + 'static,
     F: Future<Output = ()>,
@@ -147,17 +146,16 @@ where
     let outcomes = Arc::new(Outcomes::default());
     let mut callers = tokio::task::JoinSet::new();
     for _ in 0..8 {
-        let (call, random, outcomes, stop) =
-            (call.clone(), Arc::clone(random), Arc::clone(&outcomes), Arc::clone(&stop));
+        let (call, outcomes, stop) = (call.clone(), Arc::clone(&outcomes), Arc::clone(&stop));
         callers.spawn(async move {
             while !stop.load(Ordering::Relaxed) {
-                make_random_call(call.clone(), &random, &outcomes).await;
+                make_random_call(call.clone(), &outcomes).await;
                 tokio::task::yield_now().await;
             }
         });
     }
     // The delay varies from round to round.
-    tokio::time::sleep(Duration::from_micros(u64::from(random.below(8)) * 300)).await;
+    tokio::time::sleep(Duration::from_micros(fastrand::u64(..8) * 300)).await;
     tokio::time::timeout(Duration::from_secs(5), close(call.clone())).await.expect("all calls end");
     server.wait_until_closed().await;
     tokio::time::sleep(ms(10)).await;
@@ -174,15 +172,15 @@ fn a_closed_client_stays_closed_while_calls_continue() {
         on_threads(threads, async {
             let (address, server) = faulty_server::start();
             let start = Instant::now();
-            let (random, mut rounds) = (Arc::default(), 0);
+            let mut rounds = 0;
             while start.elapsed() < load_duration() {
                 let config = PoolConfig::new().target_in_flight(1).max_connections(8).min_connections(4);
                 let pool = pool(address, small_limits().max_queued(1000), config.clone());
-                close_under_load(pool.clone(), &server, &random, |pool| async move { pool.close().await }).await;
+                close_under_load(pool.clone(), &server, |pool| async move { pool.close().await }).await;
                 let connector = Arc::new(TcpConnector::new(small_limits().max_queued(1000)));
                 let config = ClusterConfig::new().pool(config);
                 let cluster = Cluster::new([Node::from(address)], connector, config);
-                close_under_load(cluster.clone(), &server, &random, |cluster| async move {
+                close_under_load(cluster.clone(), &server, |cluster| async move {
                     cluster.close().await;
                 })
                 .await;

@@ -21,6 +21,7 @@ use std::io::{self, Read, Write};
 use std::net::TcpStream;
 use std::time::{Duration, Instant};
 
+use fastrand::Rng;
 use riak_client::riak::{
     RpbBucketProps, RpbGetBucketReq, RpbGetBucketTypeReq, RpbPair, RpbResetBucketReq, RpbSetBucketReq,
 };
@@ -36,11 +37,6 @@ use riak_client::riak_kv::{
 };
 use riak_client::{AnyMessage, Coded, Message};
 use riak_runtime::{Blob, Frame, Quorum};
-
-#[path = "../../runtime/riak-wire/src/test_rng.rs"]
-#[allow(dead_code, reason = "shared with the tests of the runtime")]
-mod test_rng;
-use test_rng::TestRng;
 
 /// Buckets, each with its type. The bucket `siblings` has `allow_mult`, like the type `siblings`.
 const BUCKETS: [(&str, &str); 4] =
@@ -62,7 +58,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     let mut sender = Sender {
         socket: TcpStream::connect(&address)?,
         address,
-        rng: TestRng::new(seed),
+        rng: Rng::with_seed(seed),
         clocks: Tokens::default(),
         contexts: Tokens::default(),
         continuations: Vec::new(),
@@ -80,23 +76,34 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     Ok(())
 }
 
+trait OneOf {
+    /// Returns a random element of a list that is not empty.
+    fn one_of<T: Copy>(&mut self, choices: &[T]) -> T;
+}
+
+impl OneOf for Rng {
+    fn one_of<T: Copy>(&mut self, choices: &[T]) -> T {
+        choices[self.usize(..choices.len())]
+    }
+}
+
 /// The vclocks or contexts that the node has sent, by object.
 type Tokens = BTreeMap<String, Vec<Blob>>;
 
 struct Sender {
     address: String,
     socket: TcpStream,
-    rng: TestRng,
+    rng: Rng,
     clocks: Tokens,
     contexts: Tokens,
     continuations: Vec<Blob>,
 }
 
 /// Returns a token of this object: mostly the latest one, and sometimes an older one.
-fn token(rng: &mut TestRng, tokens: &Tokens, object: &str) -> Option<Blob> {
+fn token(rng: &mut Rng, tokens: &Tokens, object: &str) -> Option<Blob> {
     let of_object = tokens.get(object)?;
-    let is_old = rng.below(4) == 0;
-    if is_old { Some(of_object[rng.below(of_object.len())].clone()) } else { of_object.last().cloned() }
+    let is_old = rng.usize(..4) == 0;
+    if is_old { Some(of_object[rng.usize(..of_object.len())].clone()) } else { of_object.last().cloned() }
 }
 
 fn add_token(tokens: &mut Tokens, object: &str, token: Option<Blob>) {
@@ -124,7 +131,7 @@ fn removes_counters(operation: &MapOp) -> bool {
 
 impl Sender {
     fn next(&mut self, number: usize) -> io::Result<()> {
-        match self.rng.below(30) {
+        match self.rng.usize(..30) {
             0..8 => self.put(),
             8..13 => self.get(),
             13 => self.delete(number),
@@ -179,16 +186,16 @@ impl Sender {
     }
 
     fn chance(&mut self, one_in: usize) -> bool {
-        self.rng.below(one_in) == 0
+        self.rng.usize(..one_in) == 0
     }
 
     /// Returns a value in one of `one_in` calls, on average.
-    fn maybe<T>(&mut self, one_in: usize, value: impl FnOnce(&mut TestRng) -> T) -> Option<T> {
+    fn maybe<T>(&mut self, one_in: usize, value: impl FnOnce(&mut Rng) -> T) -> Option<T> {
         self.chance(one_in).then(|| value(&mut self.rng))
     }
 
     fn flag(&mut self, one_in: usize) -> Option<bool> {
-        self.maybe(one_in, |rng| rng.below(3) > 0)
+        self.maybe(one_in, |rng| rng.usize(..3) > 0)
     }
 
     /// Returns a random quorum, which may be larger than the number of replicas.
@@ -204,7 +211,7 @@ impl Sender {
 
     fn content(&mut self) -> RpbContent {
         let rng = &mut self.rng;
-        let number = rng.below(30);
+        let number = rng.usize(..30);
         let pair = |name: &str, value: String| RpbPair { value: Some(value.into()), ..RpbPair::new(name) };
         let mut content = RpbContent::new(rng.one_of(&["", "1", "23", "-4", "text", "{\"a\":1}", "ünï"]));
         content.content_type = Some(rng.one_of(&["text/plain", "application/json"]).into());
@@ -295,7 +302,7 @@ impl Sender {
             if deleted_at.elapsed() > TOMBSTONE_LIFETIME {
                 break;
             }
-            match self.rng.below(7) {
+            match self.rng.usize(..7) {
                 0 | 1 => {
                     let get = RpbGetReq { deletedvclock: self.flag(2), ..RpbGetReq::new(&*bucket, "deleted") };
                     let found = self.send(&RpbGetReq { r#type: type_field(bucket_type), ..get })?.pop();
@@ -328,7 +335,7 @@ impl Sender {
     }
 
     fn elements(&mut self, one_in: usize) -> Vec<Blob> {
-        (0..4).filter(|_| self.rng.below(one_in) == 0).map(|element| format!("e{element}").into()).collect()
+        (0..4).filter(|_| self.rng.usize(..one_in) == 0).map(|element| format!("e{element}").into()).collect()
     }
 
     fn map_operation(&mut self, depth: usize) -> MapOp {
@@ -428,7 +435,7 @@ impl Sender {
 
     fn properties(&mut self) -> io::Result<()> {
         let bucket = self.rng.one_of(&["own", "other"]);
-        match self.rng.below(6) {
+        match self.rng.usize(..6) {
             0 => {
                 let bucket_type = self.rng.one_of(&["maps", "none", "default"]);
                 self.send(&RpbGetBucketTypeReq::new(bucket_type)).map(drop)
@@ -486,7 +493,7 @@ impl Sender {
         query.stream = self.flag(4);
         query.max_results = self.maybe(2, |rng| rng.one_of(&[1, 3, 100]));
         query.term_regex = if index == "s_bin" { self.maybe(4, |_| "^s[12]$".into()) } else { None };
-        let any = self.rng.below(self.continuations.len().max(1));
+        let any = self.rng.usize(..self.continuations.len().max(1));
         query.continuation = if self.chance(4) { self.continuations.get(any).cloned() } else { None };
         if self.chance(2) {
             (query.qtype, query.key) = (IndexQueryType::Eq, query.range_min.take());
@@ -512,7 +519,7 @@ impl Sender {
         (scan.start_incl, scan.end_incl) = (self.flag(3), self.flag(3));
         // Some scans that end before the last object fail on nodes with the backend `leveled`.
         scan.max_results = self.maybe(2, |_| 50);
-        let any = self.rng.below(self.continuations.len().max(1));
+        let any = self.rng.usize(..self.continuations.len().max(1));
         scan.continuation = if self.chance(4) { self.continuations.get(any).cloned() } else { None };
         self.send(&scan).map(drop)
     }
@@ -535,7 +542,7 @@ impl Sender {
             format!(r#"{{"{kind}":{{{module},"function":"{function}"{more}}}}}"#)
         };
         let values = function("map", "map_object_value", r#","arg":"filter_notfound""#);
-        let job = match self.rng.below(9) {
+        let job = match self.rng.usize(..9) {
             0 => String::new(),
             1 => values,
             2 => format!("{values},{}", function("reduce", "reduce_sort", "")),

@@ -151,11 +151,6 @@ mod services;
 mod siblings;
 mod socket;
 mod store;
-// The codec's random numbers for tests.
-#[cfg(test)]
-#[allow(dead_code)]
-#[path = "../../runtime/riak-wire/src/test_rng.rs"]
-mod test_rng;
 mod tombstone;
 mod vclock;
 

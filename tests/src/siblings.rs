@@ -156,8 +156,9 @@ fn with_sorted_siblings(mut object: Object) -> Object {
 
 #[cfg(test)]
 mod tests {
+    use fastrand::Rng;
+
     use super::*;
-    use crate::test_rng::TestRng;
 
     const DOTTED: Policy = Policy { allow_mult: true, last_write_wins: false, dotted: true };
     const PLAIN: Policy = Policy { dotted: false, ..DOTTED };
@@ -242,7 +243,7 @@ mod tests {
     /// Random writes and merges at three replicas, whose clocks show the same time.
     #[test]
     fn replicas_merge_to_the_same_object_in_any_order() {
-        let mut rng = TestRng::new(1);
+        let mut rng = Rng::with_seed(1);
         let (mut different, mut most) = (0, 0);
         for round in 0..450 {
             let policy = [DOTTED, PLAIN, SINGLE][round % 3];
@@ -250,17 +251,17 @@ mod tests {
             let mut replicas = [first.clone(), first.clone(), first];
             let mut contexts = vec![Vclock::default()];
             for time in 0..12_u32 {
-                let at = rng.below(3);
+                let at = rng.usize(..3);
                 let stored = replicas[at].clone();
-                match rng.below(6) {
-                    0 => replicas[at] = merge(&stored, &replicas[rng.below(3)], policy),
+                match rng.usize(..6) {
+                    0 => replicas[at] = merge(&stored, &replicas[rng.usize(..3)], policy),
                     1 | 2 => contexts.push(stored.clock),
                     _ => {
                         let actor = [u8::try_from(at).unwrap() + 2; 12];
                         let dot = Dot { actor, counter: stored.clock.counter(actor) + 1 };
-                        let seen = &contexts[rng.below(contexts.len())];
+                        let seen = &contexts[rng.usize(..contexts.len())];
                         let content = RpbContent {
-                            deleted: (rng.below(4) == 0).then_some(true),
+                            deleted: (rng.usize(..4) == 0).then_some(true),
                             last_mod: Some(time),
                             ..version(&format!("{round}.{time}"))
                         };

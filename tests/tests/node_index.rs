@@ -221,11 +221,8 @@ async fn queries_find_the_index_entries_of_all_objects() {
     let builder = Node::builder().bucket_type("default", &several).delete_mode(DeleteMode::Immediate);
     let cluster = builder.nodes(5).start().await.unwrap();
     let riak = Riak::connect(cluster.url()).await.unwrap();
-    let mut random = 1_u32;
-    let mut draw = |below: u32| {
-        random = random.wrapping_mul(1_664_525).wrapping_add(1_013_904_223);
-        (random >> 16) % below
-    };
+    let mut rng = fastrand::Rng::with_seed(1);
+    let mut draw = |below: u32| rng.u32(..below);
     for round in 0..400 {
         let (key, store) = (format!("k{}", draw(20)), cluster[draw(5) as usize].store());
         let vclock = store.get(&RpbGetReq::new("b", &*key)).unwrap().vclock.filter(|_| draw(4) > 0);

@@ -9,12 +9,9 @@ use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 /// Returns the bytes of random choices, which are the same for a seed in every run.
 #[must_use]
 pub fn random(seed: u64) -> Vec<u8> {
-    let mut state = seed;
-    let mut next = || {
-        state = state.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
-        (state >> 56) as u8
-    };
-    (0..600).map(|_| next()).collect()
+    let mut choices = vec![0; 600];
+    fastrand::Rng::with_seed(seed).fill(&mut choices);
+    choices
 }
 
 /// Checks a property with random choices for `cases` seeds. The environment variable `AGREEMENT_CASES` overrides the

@@ -19,7 +19,7 @@ pub fn check(data: &[u8]) {
     let expected = reference(stream);
     let mut reader = FrameReader::new(MAX_FRAME);
     let mut frames = Vec::new();
-    let mut steps = Steps(u64::from(*seed));
+    let mut steps = Steps(fastrand::Rng::with_seed(u64::from(*seed)));
     let mut unread = stream;
     let error = loop {
         match reader.next_frame() {
@@ -87,16 +87,14 @@ fn sent(frames: &[Frame], steps: &mut Steps) -> Vec<u8> {
 }
 
 /// Random numbers of bytes to receive or send at once.
-struct Steps(u64);
+struct Steps(fastrand::Rng);
 
 impl Steps {
     fn next(&mut self, max: usize) -> usize {
-        self.0 = self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
-        let random = usize::try_from(self.0 >> 40).unwrap_or_default();
-        let step = match self.0 >> 38 & 3 {
+        let step = match self.0.u8(..4) {
             0 => 1,
-            1 => 1 + random % 16,
-            2 => 1 + random % 5000,
+            1 => self.0.usize(1..=16),
+            2 => self.0.usize(1..=5000),
             _ => max,
         };
         step.min(max)

@@ -3,41 +3,41 @@
 
 use std::time::Duration;
 
+use fastrand::Rng;
 use riak_client::riak_dt::SetOp;
 use riak_runtime::Blob;
 
 use super::change::{FieldChange, MapChange};
 use super::map::{Field, FieldKind};
 use super::*;
-use crate::test_rng::TestRng;
 
-fn random_names(rng: &mut TestRng) -> Vec<Blob> {
-    (0..rng.below(3)).map(|_| rng.one_of(&["a", "b", "c"]).into()).collect()
+fn random_names(rng: &mut Rng) -> Vec<Blob> {
+    (0..rng.usize(..3)).map(|_| rng.choice(["a", "b", "c"]).unwrap().into()).collect()
 }
 
-fn random_increment(rng: &mut TestRng) -> i64 {
-    rng.one_of(&[-4, -1, 0, 1, 2, 7])
+fn random_increment(rng: &mut Rng) -> i64 {
+    rng.choice([-4, -1, 0, 1, 2, 7]).unwrap()
 }
 
-fn random_set_op(rng: &mut TestRng) -> SetOp {
+fn random_set_op(rng: &mut Rng) -> SetOp {
     SetOp { adds: random_names(rng), removes: random_names(rng), ..SetOp::default() }
 }
 
-fn random_field(rng: &mut TestRng, depth: u32) -> Field {
+fn random_field(rng: &mut Rng, depth: u32) -> Field {
     let kinds = [FieldKind::Counter, FieldKind::Register, FieldKind::Flag, FieldKind::Set, FieldKind::Map];
-    let kind = rng.one_of(&kinds[..if depth == 0 { 4 } else { 5 }]);
-    Field { name: rng.one_of(&["x", "y"]).into(), kind }
+    let kind = rng.choice(&kinds[..if depth == 0 { 4 } else { 5 }]).copied().unwrap();
+    Field { name: rng.choice(["x", "y"]).unwrap().into(), kind }
 }
 
-fn random_map_change(rng: &mut TestRng, depth: u32) -> MapChange {
-    let removes = (0..rng.below(2)).map(|_| random_field(rng, depth)).collect();
+fn random_map_change(rng: &mut Rng, depth: u32) -> MapChange {
+    let removes = (0..rng.usize(..2)).map(|_| random_field(rng, depth)).collect();
     let mut updates = Vec::new();
-    for _ in 0..rng.below(3) {
+    for _ in 0..rng.usize(..3) {
         let field = random_field(rng, depth);
         let change = match field.kind {
             FieldKind::Counter => FieldChange::Counter(random_increment(rng)),
             FieldKind::Register => FieldChange::Register(random_names(rng).pop()),
-            FieldKind::Flag => FieldChange::Flag(rng.below(2) == 0),
+            FieldKind::Flag => FieldChange::Flag(rng.bool()),
             FieldKind::Set => FieldChange::Set(random_set_op(rng)),
             FieldKind::Map => FieldChange::Map(random_map_change(rng, depth - 1)),
         };
@@ -46,7 +46,7 @@ fn random_map_change(rng: &mut TestRng, depth: u32) -> MapChange {
     MapChange { removes, updates }
 }
 
-fn random_change(rng: &mut TestRng, kind: CrdtKind) -> Change {
+fn random_change(rng: &mut Rng, kind: CrdtKind) -> Change {
     match kind {
         CrdtKind::Counter | CrdtKind::LegacyCounter => Change::Counter(random_increment(rng)),
         CrdtKind::Set => Change::Set(random_set_op(rng)),
@@ -69,14 +69,14 @@ fn replicas_merge_to_the_same_value_in_any_order() {
         for kind in
             [CrdtKind::Counter, CrdtKind::LegacyCounter, CrdtKind::Set, CrdtKind::Map, CrdtKind::GSet, CrdtKind::Hll]
         {
-            let mut rng = TestRng::new(seed);
+            let mut rng = Rng::with_seed(seed);
             let mut replicas: [Crdt; 3] = std::array::from_fn(|_| Crdt::new(kind, Some(4)));
             let mut contexts = vec![None];
             for step in 0..24 {
-                let at = rng.below(3);
-                match rng.below(8) {
+                let at = rng.usize(..3);
+                match rng.usize(..8) {
                     0 => {
-                        let from = rng.below(3);
+                        let from = rng.usize(..3);
                         replicas[at] = merged(&replicas[at], &replicas[from]);
                     }
                     // A context may come from another replica, and cover updates that this one has not seen.
@@ -84,7 +84,7 @@ fn replicas_merge_to_the_same_value_in_any_order() {
                         contexts.push(fetch_response(kind, Some(&replicas[at]), true).context);
                     }
                     _ => {
-                        let context = contexts[rng.below(contexts.len())].clone();
+                        let context = contexts[rng.usize(..contexts.len())].clone();
                         let (mut updated, change) = (replicas[at].clone(), random_change(&mut rng, kind));
                         let (actor, now) = ([at.to_le_bytes()[0]; 12], Duration::from_secs(step));
                         if updated.update(&change, actor, context.as_deref(), now).is_ok() {

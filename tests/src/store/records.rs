@@ -262,6 +262,7 @@ impl State {
 
 #[cfg(test)]
 mod tests {
+    use fastrand::Rng;
     use std::sync::atomic::{AtomicBool, Ordering};
     use std::sync::{Arc, Mutex};
     use std::time::Duration;
@@ -271,7 +272,6 @@ mod tests {
     use super::*;
     use crate::refusal::Refusal;
     use crate::store::{Health, Settings};
-    use crate::test_rng::TestRng;
     use crate::{Clock, Node};
 
     #[test]
@@ -345,18 +345,18 @@ mod tests {
     /// Random operations on a cluster whose nodes stop and restart, and whose disk is full at times.
     #[test]
     fn changes_that_cannot_be_persisted_are_rolled_back() {
-        let (mut rng, clock) = (TestRng::new(7), Clock::manual(Duration::from_secs(1)));
+        let (mut rng, clock) = (Rng::with_seed(7), Clock::manual(Duration::from_secs(1)));
         let settings = Settings { clock: clock.clone(), seed: Some(1), ..Settings::default() };
         let (file, store) = (MemoryFile::default(), Store::new_cluster(settings, 3));
         file.attach(&store).unwrap();
         let (mut refused, mut repaired) = (0, 0);
         for round in 0..2_000 {
-            let is_full = rng.below(3) == 0;
+            let is_full = rng.usize(..3) == 0;
             file.is_full.store(is_full, Ordering::Relaxed);
             clock.advance(Duration::from_millis(500));
-            let (node, before) = (store.of_node(rng.below(3)), file.records());
-            let key = Blob::from(format!("k{}", rng.below(8)));
-            let choice = rng.below(9);
+            let (node, before) = (store.of_node(rng.usize(..3)), file.records());
+            let key = Blob::from(format!("k{}", rng.usize(..8)));
+            let choice = rng.usize(..9);
             let result = match choice {
                 0 => node.delete(&RpbDelReq::new("b", key)),
                 1 | 2 => {
@@ -364,11 +364,11 @@ mod tests {
                     Ok(())
                 }
                 3 => {
-                    node.set_health([Health::Up, Health::Stopped][rng.below(2)]);
+                    node.set_health([Health::Up, Health::Stopped][rng.usize(..2)]);
                     Ok(())
                 }
                 4 => {
-                    let props = RpbBucketProps { allow_mult: Some(rng.below(2) == 0), ..<_>::default() };
+                    let props = RpbBucketProps { allow_mult: Some(rng.bool()), ..<_>::default() };
                     node.set_bucket(&Bucket::named(None, &"b".into()), &props)
                 }
                 _ => {

@@ -140,12 +140,12 @@ impl Nodes {
 /// A random sequence of steps, which depends only on the seed.
 pub(crate) struct RandomSteps {
     nodes: Nodes,
-    state: u64,
+    rng: fastrand::Rng,
 }
 
 impl RandomSteps {
     pub(crate) fn new(seed: u64) -> Self {
-        Self { nodes: Nodes::new(), state: seed.wrapping_mul(0x9e37_79b9_7f4a_7c15) | 1 }
+        Self { nodes: Nodes::new(), rng: fastrand::Rng::with_seed(seed) }
     }
 }
 
@@ -153,12 +153,7 @@ impl Iterator for RandomSteps {
     type Item = Step;
 
     fn next(&mut self) -> Option<Step> {
-        // xorshift
-        self.state ^= self.state << 13;
-        self.state ^= self.state >> 7;
-        self.state ^= self.state << 17;
-        let steps = self.nodes.next_steps();
-        let step = steps[(self.state >> 32) as usize % steps.len()];
+        let step = self.rng.choice(self.nodes.next_steps()).expect("some step is always possible");
         self.nodes.apply(step);
         Some(step)
     }

@@ -156,12 +156,8 @@ async fn all_bytes_are_forwarded_unchanged() {
     let mut inspect = ServerProcess::start_inspect(start_echo_server().await, &[]);
     // Frames that are followed by TLS and other bytes, and a connection that does not begin with a frame.
     let start_tls = [&[0, 0, 0, 1, 1][..], &[0, 0, 0, 1, 255], &[22, 3, 1, 2, 0]].concat();
-    let mut state = 7_u32;
-    let noise = std::iter::repeat_with(|| {
-        state = state.wrapping_mul(1_664_525).wrapping_add(1_013_904_223);
-        state.to_be_bytes()[0]
-    });
-    let noise: Vec<u8> = noise.take(300_000).collect();
+    let mut noise = vec![0; 300_000];
+    fastrand::Rng::with_seed(7).fill(&mut noise);
     for beginning in [&start_tls[..], &[0, 0, 0, 0], b"GET / HTTP/1.1\r\n\r\n"] {
         let sent = [beginning, &noise].concat();
         let (mut from, mut to) = TcpStream::connect(inspect.addr).await.unwrap().into_split();

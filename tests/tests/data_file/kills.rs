@@ -125,7 +125,6 @@ async fn acknowledged_writes_survive_kills_at_random_moments() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("riak.data");
     let mut writers: Vec<_> = (0..WRITER_COUNT).map(|id| Writer { id, ..Writer::default() }).collect();
-    let mut random = u64::from(std::process::id());
     for _ in 0..kills {
         let (mut process, address) = start_node(&path);
         let mut peer = Peer::connect(address).await;
@@ -136,9 +135,7 @@ async fn acknowledged_writes_survive_kills_at_random_moments() {
         for writer in writers.drain(..) {
             tasks.push(tokio::spawn(writer.write(Peer::connect(address).await)));
         }
-        random = random.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
-        let moment = Instant::now() + Duration::from_micros((random >> 33) % 60_000);
-        tokio::time::sleep_until(moment.into()).await;
+        tokio::time::sleep(Duration::from_micros(fastrand::u64(..60_000))).await;
         process.kill().unwrap();
         process.wait().unwrap();
         for task in tasks {

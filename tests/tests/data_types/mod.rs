@@ -12,8 +12,3 @@ mod objects;
 mod refusals;
 pub(crate) mod requests;
 mod responses;
-
-// The runtime's generator of reproducible random choices.
-#[allow(dead_code)]
-#[path = "../../../runtime/riak-wire/src/test_rng.rs"]
-mod test_rng;

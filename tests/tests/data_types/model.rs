@@ -5,6 +5,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use fastrand::Rng;
 use riak_client::riak_dt::map_field::MapFieldType;
 use riak_client::riak_dt::map_update::FlagOp;
 use riak_client::riak_dt::{DtFetchReq, DtOp, DtUpdateReq, MapField, MapOp, MapUpdate, SetOp};
@@ -14,7 +15,6 @@ use riak_testkit::{Clock, Store};
 
 use super::log::{Log, SeenUpdates};
 use super::requests::*;
-use super::test_rng::TestRng;
 
 const CLIENT_COUNT: usize = 3;
 const ROUND_COUNT: u64 = 40;
@@ -32,7 +32,7 @@ struct Simulation {
     clock: Clock,
     log: Log,
     clients: [Client; CLIENT_COUNT],
-    rng: TestRng,
+    rng: Rng,
     kind: &'static str,
 }
 
@@ -40,21 +40,21 @@ impl Simulation {
     fn new(kind: &'static str, seed: u64) -> Self {
         let (store, clock) = stores();
         let clients = [const { Client { context: None, seen: None } }; CLIENT_COUNT];
-        Self { store, clock, log: Log::default(), clients, rng: TestRng::new(seed), kind }
+        Self { store, clock, log: Log::default(), clients, rng: Rng::with_seed(seed), kind }
     }
 
     /// In most cases does nothing. Otherwise, a client reads the value or forgets its context, or the object is deleted
     /// and its tombstone reaped.
     fn random_event(&mut self) {
-        let client = self.rng.below(CLIENT_COUNT);
-        match self.rng.below(12) {
+        let client = self.rng.usize(..CLIENT_COUNT);
+        match self.rng.usize(..12) {
             0..=3 => {
                 if let Some(context) = context(&self.store, self.kind) {
                     self.clients[client] = Client { context: Some(context), seen: Some(self.log.read()) };
                 }
             }
             4 => self.clients[client] = Client::default(),
-            5 if self.rng.below(5) == 0 => {
+            5 if self.rng.usize(..5) == 0 => {
                 let delete = RpbDelReq { r#type: Some(self.kind.into()), ..RpbDelReq::new("b", "k") };
                 self.store.delete(&delete).unwrap();
                 self.clock.advance(Duration::from_secs(10));
@@ -67,13 +67,13 @@ impl Simulation {
     }
 
     fn random_client(&mut self) -> Client {
-        let client = self.rng.below(CLIENT_COUNT);
+        let client = self.rng.usize(..CLIENT_COUNT);
         self.clients[client].clone()
     }
 
     fn random_set_op(&mut self) -> SetOp {
-        let names = |rng: &mut TestRng| -> Vec<Blob> {
-            (0..rng.below(3)).map(|_| rng.one_of(&["a", "b", "c", "d"]).into()).collect()
+        let names = |rng: &mut Rng| -> Vec<Blob> {
+            (0..rng.usize(..3)).map(|_| rng.choice(["a", "b", "c", "d"]).unwrap().into()).collect()
         };
         SetOp { adds: names(&mut self.rng), removes: names(&mut self.rng), ..SetOp::default() }
     }
@@ -88,12 +88,12 @@ impl Simulation {
             MapFieldType::Map,
         ];
         let count = if depth == 0 { 4 } else { kinds.len() };
-        MapField::new(self.rng.one_of(&["x", "y"]), self.rng.one_of(&kinds[..count]))
+        MapField::new(self.rng.choice(["x", "y"]).unwrap(), self.rng.choice(&kinds[..count]).copied().unwrap())
     }
 
     fn random_map_op(&mut self, depth: usize) -> MapOp {
-        let removes = (0..self.rng.below(2)).map(|_| self.random_field(depth)).collect();
-        let updates = (0..self.rng.below(4)).map(|_| self.random_field_update(depth)).collect();
+        let removes = (0..self.rng.usize(..2)).map(|_| self.random_field(depth)).collect();
+        let updates = (0..self.rng.usize(..4)).map(|_| self.random_field_update(depth)).collect();
         MapOp { removes, updates, ..MapOp::default() }
     }
 
@@ -101,11 +101,11 @@ impl Simulation {
         let mut update = MapUpdate::new(self.random_field(depth));
         match update.field.r#type {
             MapFieldType::Counter => {
-                update.counter_op = counter(i64::try_from(self.rng.below(7)).unwrap() - 3).counter_op;
+                update.counter_op = counter(i64::try_from(self.rng.usize(..7)).unwrap() - 3).counter_op;
             }
-            MapFieldType::Register => update.register_op = Some(self.rng.word().to_string().into()),
+            MapFieldType::Register => update.register_op = Some(self.rng.u64(..).to_string().into()),
             MapFieldType::Flag => {
-                update.flag_op = Some(self.rng.one_of(&[FlagOp::Enable, FlagOp::Disable]));
+                update.flag_op = Some(self.rng.choice([FlagOp::Enable, FlagOp::Disable]).unwrap());
             }
             MapFieldType::Set => update.set_op = Some(self.random_set_op()),
             MapFieldType::Map => update.map_op = Some(self.random_map_op(depth - 1)),
@@ -182,13 +182,13 @@ fn a_context_of_another_key_removes_nothing() {
 #[test]
 fn counters_sum_up_and_grow_only_types_keep_everything() {
     let names: Vec<&'static str> = (0..200).map(|number| &*number.to_string().leak()).collect();
-    let mut rng = TestRng::new(1);
+    let mut rng = Rng::with_seed(1);
     let (store, mut sum, mut all) = (store(), 0, BTreeSet::new());
     for _ in 0..300 {
-        let by = i64::try_from(rng.below(2_000)).unwrap() - 1_000;
+        let by = i64::try_from(rng.usize(..2_000)).unwrap() - 1_000;
         sum += by;
         store.update(&update("counters", counter(by))).unwrap();
-        let some: Vec<_> = (0..rng.below(4)).map(|_| rng.one_of(&names)).collect();
+        let some: Vec<_> = (0..rng.usize(..4)).map(|_| rng.choice(names).unwrap()).collect();
         all.extend(some.iter().copied());
         store.update(&update("gsets", gset(&some))).unwrap();
         store.update(&update("hlls", hll(&some))).unwrap();

@@ -159,14 +159,8 @@ impl Step {
 
 /// Returns a random sequence of steps, which depends only on the seed and the number of nodes.
 pub(crate) fn random_steps(seed: u64, nodes: usize) -> impl Iterator<Item = Step> {
-    let mut state = seed.wrapping_mul(0x9e37_79b9_7f4a_7c15) | 1;
-    let mut random = move |below: usize| {
-        // xorshift
-        state ^= state << 13;
-        state ^= state >> 7;
-        state ^= state << 17;
-        (state >> 32) as usize % below
-    };
+    let mut rng = fastrand::Rng::with_seed(seed);
+    let mut random = move |below: usize| rng.usize(..below);
     std::iter::repeat_with(move || Step::random(&mut random, nodes))
 }
 

@@ -125,31 +125,31 @@ impl Drop for Arena {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::test_rng::TestRng;
+    use crate::test_rng::{Rng, repetitions};
 
     #[test]
     fn values_do_not_change_when_others_are_dropped() {
-        let mut rng = TestRng::new(17);
-        for _ in 0..TestRng::times(2_000) {
+        let mut rng = Rng::with_seed(17);
+        for _ in 0..repetitions(2_000) {
             let mut arena = Arena::default();
             let mut kept: Vec<(Blob, Vec<u8>)> = Vec::new();
-            let mut remaining = rng.below(6_000);
+            let mut remaining = rng.usize(..6_000);
             while remaining > INLINE {
-                let spread = if rng.below(9) == 0 { 500 } else { 40 };
-                let len = (INLINE + 1 + rng.below(spread)).min(remaining);
+                let spread = if rng.usize(..9) == 0 { 500 } else { 40 };
+                let len = (INLINE + 1 + rng.usize(..spread)).min(remaining);
                 remaining -= len;
-                let bytes: Vec<u8> = (0..len).map(|_| rng.word().to_le_bytes()[0]).collect();
+                let bytes: Vec<u8> = (0..len).map(|_| rng.u8(..)).collect();
                 let blob = arena.alloc(&bytes, remaining);
-                match rng.below(4) {
+                match rng.usize(..4) {
                     0 => drop(blob),
                     1 => kept.push((blob.clone(), bytes)),
                     _ => kept.push((blob, bytes)),
                 }
-                if rng.below(5) == 0 && !kept.is_empty() {
-                    kept.swap_remove(rng.below(kept.len()));
+                if rng.usize(..5) == 0 && !kept.is_empty() {
+                    kept.swap_remove(rng.usize(..kept.len()));
                 }
             }
-            if rng.below(2) == 0 {
+            if rng.bool() {
                 drop(arena);
             } else {
                 kept.truncate(kept.len() / 2);

@@ -6,7 +6,7 @@ use std::collections::VecDeque;
 use std::hash::{DefaultHasher, Hash, Hasher};
 
 use super::{Blob, ReadBuffer};
-use crate::test_rng::TestRng;
+use crate::test_rng::{Rng, RngExt, repetitions};
 
 /// Lengths around which the representation changes.
 const LENGTHS: &[usize] = &[0, 1, 5, 22, 23, 24, 25, 100, 511, 512, 513, 700, 2048, 5000];
@@ -27,15 +27,15 @@ fn hash(value: impl Hash) -> u64 {
 }
 
 /// Creates a blob that shares memory with no other blob.
-fn new_pair(rng: &mut TestRng) -> Pair {
+fn new_pair(rng: &mut Rng) -> Pair {
     static STATIC: [u8; 600] = [7; 600];
     let len = rng.one_of(LENGTHS);
     let model = rng.bytes(len);
-    match rng.below(6) {
+    match rng.usize(..6) {
         0 => (Blob::copy_from_slice(&model), model),
         1 => (Blob::from(model.clone()), model),
         2 => {
-            let mut roomy = Vec::with_capacity(len + rng.below(2000));
+            let mut roomy = Vec::with_capacity(len + rng.usize(..2000));
             roomy.extend_from_slice(&model);
             (Blob::from(roomy), model)
         }
@@ -49,12 +49,12 @@ fn new_pair(rng: &mut TestRng) -> Pair {
 }
 
 /// Creates a blob from an existing blob, with which it may share memory.
-fn derived_pair((blob, model): &Pair, rng: &mut TestRng) -> Pair {
-    match rng.below(4) {
+fn derived_pair((blob, model): &Pair, rng: &mut Rng) -> Pair {
+    match rng.usize(..4) {
         0 => (blob.clone(), model.clone()),
         1 => {
-            let start = rng.below(model.len() + 1);
-            let end = start + rng.below(model.len() - start + 1);
+            let start = rng.usize(..=model.len());
+            let end = start + rng.usize(..=model.len() - start);
             (blob.slice(start..end), model[start..end].to_vec())
         }
         2 => {
@@ -67,11 +67,11 @@ fn derived_pair((blob, model): &Pair, rng: &mut TestRng) -> Pair {
 
 #[test]
 fn blobs_behave_like_vectors() {
-    let mut rng = TestRng::new(1);
+    let mut rng = Rng::with_seed(1);
     let mut pairs: Vec<Pair> = vec![new_pair(&mut rng)];
-    for step in 0..TestRng::times(30_000) {
-        let index = rng.below(pairs.len());
-        match rng.below(8) {
+    for step in 0..repetitions(30_000) {
+        let index = rng.usize(..pairs.len());
+        match rng.usize(..8) {
             0..3 => pairs.push(new_pair(&mut rng)),
             3..6 => pairs.push(derived_pair(&pairs[index], &mut rng)),
             6 if pairs.len() > 1 => drop(pairs.swap_remove(index)),
@@ -81,7 +81,7 @@ fn blobs_behave_like_vectors() {
                 pairs.extend(moved);
             }
         }
-        let (last, other) = (&pairs[pairs.len() - 1], &pairs[rng.below(pairs.len())]);
+        let (last, other) = (&pairs[pairs.len() - 1], &pairs[rng.usize(..pairs.len())]);
         check(last);
         assert_eq!(last.0.cmp(&other.0), last.1.cmp(&other.1));
         assert_eq!(last.0 == other.0, last.1 == other.1);
@@ -95,16 +95,16 @@ fn blobs_behave_like_vectors() {
 
 #[test]
 fn blobs_are_shared_among_threads() {
-    let mut rng = TestRng::new(2);
+    let mut rng = Rng::with_seed(2);
     let model = rng.bytes(4096);
     let blob = Blob::from(model.clone());
     std::thread::scope(|scope| {
         for seed in 0..4 {
             let (blob, model) = (blob.clone(), &model);
             scope.spawn(move || {
-                let mut rng = TestRng::new(seed);
+                let mut rng = Rng::with_seed(seed);
                 let mut pair = (blob, model.clone());
-                for _ in 0..TestRng::times(2000) {
+                for _ in 0..repetitions(2000) {
                     let next = derived_pair(&pair, &mut rng);
                     check(&next);
                     // The original count may be released here.
@@ -118,29 +118,29 @@ fn blobs_are_shared_among_threads() {
 
 #[test]
 fn read_buffers_behave_like_queues() {
-    let mut rng = TestRng::new(3);
+    let mut rng = Rng::with_seed(3);
     for block in [1, 64, 1000] {
         let mut buffer = ReadBuffer::new(block);
         let mut model: VecDeque<u8> = VecDeque::new();
         let mut taken: Vec<Pair> = Vec::new();
-        for step in 0..TestRng::times(10_000) {
-            match rng.below(4) {
+        for step in 0..repetitions(10_000) {
+            match rng.usize(..4) {
                 0 | 1 => {
-                    let min = rng.below(200);
+                    let min = rng.usize(..200);
                     let spare = buffer.spare(min);
                     assert!(spare.len() >= min);
-                    let count = spare.len().min(rng.below(300));
+                    let count = spare.len().min(rng.usize(..300));
                     let bytes = rng.bytes(count);
                     spare[..count].copy_from_slice(&bytes);
                     buffer.advance(count);
                     model.extend(bytes);
                 }
                 2 => {
-                    let count = rng.below(model.len() + 1);
+                    let count = rng.usize(..=model.len());
                     taken.push((buffer.take(count), model.drain(..count).collect()));
                 }
                 _ => {
-                    let count = rng.below(model.len() + 1);
+                    let count = rng.usize(..=model.len());
                     buffer.skip(count);
                     model.drain(..count);
                 }

@@ -131,7 +131,7 @@ mod tests {
 
     use super::*;
     use crate::message::Decode;
-    use crate::test_rng::TestRng;
+    use crate::test_rng::{Rng, RngExt, repetitions};
     use crate::wire::{Context, Reader, Writer};
 
     #[derive(Debug, Default, PartialEq, RiakMessage)]
@@ -151,21 +151,21 @@ mod tests {
     }
 
     /// Returns values in which every byte is the value's length (modulo 251).
-    fn values(rng: &mut TestRng) -> Values {
-        let count = rng.below(4);
+    fn values(rng: &mut Rng) -> Values {
+        let count = rng.usize(..4);
         let lengths = (0..count).map(|_| rng.one_of(&[0, 1, 3, 22, 40, 600, 5000]));
         Values(lengths.map(|len| Blob::from(vec![u8::try_from(len % 251).unwrap(); len])).collect())
     }
 
     #[test]
     fn moved_framed_messages_equal_the_owned_messages() {
-        let mut rng = TestRng::new(1);
+        let mut rng = Rng::with_seed(1);
         let mut kept: Vec<(Framed<Values>, Values)> = Vec::new();
-        for _ in 0..TestRng::times(5_000) {
+        for _ in 0..repetitions(5_000) {
             let expected = values(&mut rng);
             let bytes = expected.encode_to_vec();
             // Bodies of all kinds: inline, in a heap block of their own, and slices of a shared block.
-            let body = match rng.below(3) {
+            let body = match rng.usize(..3) {
                 0 => Blob::from(bytes.as_slice()),
                 1 => Blob::from(bytes.clone()),
                 _ => Blob::from([&[9; 4][..], &bytes, &[9; 4]].concat()).slice(4..4 + bytes.len()),
@@ -175,11 +175,11 @@ mod tests {
             assert_eq!(framed.body(), &bytes);
             // The vector moves its elements when it grows.
             kept.push((framed, expected));
-            let (framed, expected) = &kept[rng.below(kept.len())];
+            let (framed, expected) = &kept[rng.usize(..kept.len())];
             assert_eq!(framed.get().owned(), *expected);
             assert_eq!((framed.owned(), framed.name()), (Values::decode(framed.body()).unwrap(), "Values"));
             if kept.len() > 40 {
-                kept.swap_remove(rng.below(40));
+                kept.swap_remove(rng.usize(..40));
             }
         }
         let check = || kept.into_iter().for_each(|(framed, expected)| assert_eq!(framed.owned(), expected));

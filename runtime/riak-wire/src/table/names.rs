@@ -156,7 +156,7 @@ mod tests {
 
     use super::*;
     use crate::table::{TypeRegistry, Types};
-    use crate::test_rng::TestRng;
+    use crate::test_rng::{Rng, RngExt};
 
     const NAMES: [&str; 12] = ["a", "b", "weight", "a_b", "aB", "Weight", "a_1", "a1", "1", "2", "02", "7"];
 
@@ -165,13 +165,13 @@ mod tests {
 
     /// Creates a table of up to eight fields, some of them in oneofs, with the builders that generated or derived code
     /// calls.
-    fn random_table(rng: &mut TestRng, is_derived: bool) -> Table {
+    fn random_table(rng: &mut Rng, is_derived: bool) -> Table {
         let mut lists = [const { Vec::new() }; 3];
-        for number in 1..=1 + u32::try_from(rng.below(8)).unwrap() {
+        for number in 1..=1 + u32::try_from(rng.usize(..8)).unwrap() {
             let name = rng.one_of(&NAMES);
-            let json = if is_derived || rng.below(2) == 0 { json_name(name).leak() } else { rng.one_of(&NAMES) };
-            let ty = if rng.below(4) == 0 { GROUP } else { Type::Int32 };
-            lists[rng.below(3)].push(Field::new(number, name, ty).json(json));
+            let json = if is_derived || rng.bool() { json_name(name).leak() } else { rng.one_of(&NAMES) };
+            let ty = if rng.usize(..4) == 0 { GROUP } else { Type::Int32 };
+            lists[rng.usize(..3)].push(Field::new(number, name, ty).json(json));
         }
         let [fields, first, second] = lists.map(|fields| &*fields.leak());
         let oneofs = vec![first, second].leak();
@@ -213,7 +213,7 @@ mod tests {
 
     #[test]
     fn fields_of_random_tables_are_found_by_their_names() {
-        let (mut rng, mut ambiguous) = (TestRng::new(80), 0);
+        let (mut rng, mut ambiguous) = (Rng::with_seed(80), 0);
         let registry = TypeRegistry { own: &Types::NONE, added: &[] };
         for round in 0..5_000 {
             let table = random_table(&mut rng, round % 2 == 0);

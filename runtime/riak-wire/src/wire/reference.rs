@@ -8,7 +8,7 @@ use std::borrow::Cow;
 use super::encode_buffer::{EncodeBuffer, LargeValue};
 use super::{Context, Reader, Writer};
 use crate::error::DecodeErrorKind;
-use crate::test_rng::TestRng;
+use crate::test_rng::{Rng, RngExt, repetitions};
 use crate::{Blob, DecodeLimits};
 
 /// A reader that indexes a slice.
@@ -124,20 +124,20 @@ fn varint(mut value: u64) -> Vec<u8> {
 }
 
 /// Returns bytes with many tags, short lengths and parts of long numbers.
-fn fields(rng: &mut TestRng) -> Vec<u8> {
-    let len = rng.below(60);
+fn fields(rng: &mut Rng) -> Vec<u8> {
+    let len = rng.usize(..60);
     let likely = [0x08, 0x0a, 0x0b, 0x0c, 0x0d, 0x09, 0x82, 0x01, 0x80, 0xff, 0, 1, 2, 3];
-    (0..len).map(|_| if rng.below(4) > 0 { rng.one_of(&likely) } else { rng.bytes(1)[0] }).collect()
+    (0..len).map(|_| if rng.usize(..4) > 0 { rng.one_of(&likely) } else { rng.bytes(1)[0] }).collect()
 }
 
 /// Performs the same random operations on both readers, until one fails or both are at the end.
-fn compare<'a>(reader: &mut Reader<'a>, reference: &mut ReferenceReader<'a>, ctx: &mut Context<'a>, rng: &mut TestRng) {
+fn compare<'a>(reader: &mut Reader<'a>, reference: &mut ReferenceReader<'a>, ctx: &mut Context<'a>, rng: &mut Rng) {
     const TAGS: [u32; 4] = [0x0a, 0x08, 0x82, 0x0802];
     while !reference.rest.is_empty() {
         let kind = |error: crate::DecodeError| error.kind().clone();
         let tag = rng.one_of(&TAGS);
         assert_eq!(reader.clone().count_delimited(tag, ctx), reference.count_delimited(tag));
-        let failed = match rng.below(8) {
+        let failed = match rng.usize(..8) {
             0 => assert_same(reader.varint(ctx).map_err(kind), reference.varint()).is_none(),
             1 => assert_same(reader.delimited(ctx).map_err(kind), reference.delimited()).is_none(),
             2 => {
@@ -185,8 +185,8 @@ fn assert_same<T: PartialEq + std::fmt::Debug>(reader: ReadResult<T>, reference:
 
 #[test]
 fn the_reader_agrees_with_the_reference() {
-    let mut rng = TestRng::new(1);
-    for _ in 0..TestRng::times(100_000) {
+    let mut rng = Rng::with_seed(1);
+    for _ in 0..repetitions(100_000) {
         let bytes = fields(&mut rng);
         let (mut ctx, mut reader) = Context::new(&bytes, None, &DecodeLimits::DEFAULT);
         compare(&mut reader, &mut ReferenceReader { rest: &bytes, rest_before_tag: &bytes }, &mut ctx, &mut rng);
@@ -226,14 +226,14 @@ fn insert_large(bytes: &[u8], large: &[LargeValue]) -> Vec<u8> {
 #[test]
 fn the_writer_agrees_with_the_reference() {
     const LENGTHS: &[usize] = &[0, 1, 2, 3, 4, 7, 8, 9, 15, 16, 22, 23, 24, 31, 32, 33, 200, 16383, 16384, 20000];
-    let mut rng = TestRng::new(2);
-    for _ in 0..TestRng::times(3_000) {
-        let values: Vec<(usize, u64, Blob)> = (0..rng.below(20))
+    let mut rng = Rng::with_seed(2);
+    for _ in 0..repetitions(3_000) {
+        let values: Vec<(usize, u64, Blob)> = (0..rng.usize(..20))
             .map(|_| {
                 // Few large values, because they are slow to create.
-                let lengths = if rng.below(20) > 0 { &LENGTHS[..17] } else { LENGTHS };
-                let value = rng.word() >> rng.below(64);
-                (rng.below(6), value, Blob::from(rng.bytes_of(lengths)))
+                let lengths = if rng.usize(..20) > 0 { &LENGTHS[..17] } else { LENGTHS };
+                let value = rng.u64(..) >> rng.usize(..64);
+                (rng.usize(..6), value, Blob::from(rng.bytes_of(lengths)))
             })
             .collect();
         let mut expected = Vec::new();
@@ -272,11 +272,11 @@ struct Tree {
 }
 
 impl Tree {
-    fn random(rng: &mut TestRng, depth: usize) -> Self {
+    fn random(rng: &mut Rng, depth: usize) -> Self {
         const LENGTHS: &[usize] = &[0, 1, 5, 22, 23, 24, 33, 100, 120, 126, 127, 128, 300, 16_380, 16_384, 20_000];
-        let children = if depth == 0 { 0 } else { rng.below(5) };
+        let children = if depth == 0 { 0 } else { rng.usize(..5) };
         let children: Vec<Tree> = (0..children).map(|_| Self::random(rng, depth - 1)).collect();
-        let lengths = if rng.below(30) > 0 { &LENGTHS[..13] } else { LENGTHS };
+        let lengths = if rng.usize(..30) > 0 { &LENGTHS[..13] } else { LENGTHS };
         let value = Blob::from(rng.bytes_of(lengths));
         let at_least = rng.one_of(&[0, value.len(), value.len() + 1]);
         Self { tag: rng.one_of(&[0x0a, 0x7a, 0x82, 0x7ffa, 0x7fff_fffa]), value, at_least, children }
@@ -308,8 +308,8 @@ impl Tree {
 
 #[test]
 fn nested_messages_have_the_shortest_prefix() {
-    let mut rng = TestRng::new(4);
-    for round in 0..TestRng::times(3_000) {
+    let mut rng = Rng::with_seed(4);
+    for round in 0..repetitions(3_000) {
         let tree = Tree::random(&mut rng, round % 6);
         assert_encodes(&mut rng, &tree.encode_reference(), |out| tree.write(out));
     }
@@ -325,15 +325,15 @@ fn a_lower_bound_above_the_length_makes_the_prefix_overlong() {
 }
 
 /// Checks that the output is as expected, for each kind of destination.
-fn assert_encodes(rng: &mut TestRng, expected: &[u8], write: impl for<'w> Fn(Writer<'w>) -> Writer<'w>) {
+fn assert_encodes(rng: &mut Rng, expected: &[u8], write: impl for<'w> Fn(Writer<'w>) -> Writer<'w>) {
     let before = rng.bytes_of(&[0, 1, 39]);
-    let mut buffer = Vec::with_capacity(before.len() + rng.below(2 * expected.len() + 1));
+    let mut buffer = Vec::with_capacity(before.len() + rng.usize(..2 * expected.len() + 1));
     buffer.extend_from_slice(&before);
     let max = crate::message::MAX_LEN;
     let large = EncodeBuffer::with_vec(&mut buffer, |output| Writer::append(output, |_| [], [], max, &write));
     assert_eq!(large, Ok(false));
     assert_eq!(buffer, [&before[..], expected].concat());
-    assert_eq!(Writer::collect("", rng.below(100), &write), expected);
+    assert_eq!(Writer::collect("", rng.usize(..100), &write), expected);
     assert_eq!(Writer::count(&write), expected.len() as u64);
     let mut frames = EncodeBuffer::for_frames();
     frames.buffer.extend_from_slice(&before);
@@ -346,16 +346,16 @@ fn assert_encodes(rng: &mut TestRng, expected: &[u8], write: impl for<'w> Fn(Wri
 
 #[test]
 fn blobs_have_the_bytes_of_the_input() {
-    let mut rng = TestRng::new(3);
-    for _ in 0..TestRng::times(20_000) {
+    let mut rng = Rng::with_seed(3);
+    for _ in 0..repetitions(20_000) {
         let len = rng.one_of(&[0, 10, 23, 24, 25, 60, 600, 3000]);
         let before = rng.one_of(&[0, 3, 600]);
         let source = Blob::from(rng.bytes(before + len)).slice(before..);
-        let shared = (rng.below(2) == 0).then_some(&source);
+        let shared = rng.bool().then_some(&source);
         let (mut ctx, _) = Context::new(&source, shared, &DecodeLimits::DEFAULT);
         for _ in 0..5 {
-            let start = rng.below(len + 1);
-            let end = start + rng.below(len - start + 1);
+            let start = rng.usize(..=len);
+            let end = start + rng.usize(..=len - start);
             let part = Cow::Borrowed(&source[start..end]);
             assert_eq!(ctx.blob(&source[start..end]), *part);
         }

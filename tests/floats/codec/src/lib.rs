@@ -16,11 +16,10 @@ struct Place {
 /// Without its feature `float_roundtrip`, `serde_json` reads one in eight of these numbers as an adjacent number.
 #[test]
 fn every_float_is_read_as_it_was_written() {
-    let mut state = 1_u64;
+    let mut rng = fastrand::Rng::with_seed(1);
     for _ in 0..10_000 {
-        state = state.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
-        let (longitude, height) = (f64::from_bits(state), f32::from_bits((state >> 32) as u32));
-        for longitude in [longitude, (state >> 11) as f64 / 25_019_997_929_836.0 - 180.0, 31.245_270_191_439_438] {
+        let (longitude, height) = (f64::from_bits(rng.u64(..)), f32::from_bits(rng.u32(..)));
+        for longitude in [longitude, rng.f64() * 360.0 - 180.0, 31.245_270_191_439_438] {
             if !longitude.is_finite() || !height.is_finite() {
                 continue;
             }

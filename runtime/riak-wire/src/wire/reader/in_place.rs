@@ -96,7 +96,7 @@ mod tests {
 
     use super::*;
     use crate::message::Message;
-    use crate::test_rng::TestRng;
+    use crate::test_rng::{Rng, RngExt, repetitions};
     use crate::wire::{Reader, Writer};
 
     thread_local! {
@@ -155,10 +155,10 @@ mod tests {
     }
 
     /// Returns random fields of a [`Node`], some of which are malformed or lack a required field.
-    fn fields(rng: &mut TestRng, depth: usize) -> Vec<u8> {
+    fn fields(rng: &mut Rng, depth: usize) -> Vec<u8> {
         let mut bytes = Vec::new();
-        for _ in 0..rng.below(5) {
-            match rng.below(12) {
+        for _ in 0..rng.usize(..5) {
+            match rng.usize(..12) {
                 0..4 => bytes.extend([0x08, rng.one_of(&[0, 1, 0x7f])]),
                 4..7 => {
                     let value = rng.bytes_of(&[0, 3, 23, 24, 100]);
@@ -180,11 +180,11 @@ mod tests {
 
     #[test]
     fn decoding_agrees_with_the_reference_and_drops_each_message_once() {
-        let mut rng = TestRng::new(5);
+        let mut rng = Rng::with_seed(5);
         let (mut complete, mut incomplete, mut malformed) = (0, 0, 0);
-        for _ in 0..TestRng::times(20_000) {
+        for _ in 0..repetitions(20_000) {
             let blob = Blob::from(fields(&mut rng, 0));
-            let source = (rng.below(2) == 0).then_some(&blob);
+            let source = rng.bool().then_some(&blob);
             let decoded = decode::<Node>(&blob, source, &DecodeLimits::DEFAULT);
             let expected = decode_reference::<Node>(&blob, source);
             match (&decoded, &expected) {

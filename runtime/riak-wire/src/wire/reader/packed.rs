@@ -157,7 +157,7 @@ fn read_equal_width<V>(bytes: &[u8], values: &mut [V], convert: &impl Fn(u64) ->
 mod tests {
     use super::*;
     use crate::DecodeLimits;
-    use crate::test_rng::TestRng;
+    use crate::test_rng::{Rng, repetitions};
     use crate::wire::{Fixed32, Int64, Reads, Uint64, Writer, Writes};
 
     /// Decodes the run one varint at a time.
@@ -173,11 +173,11 @@ mod tests {
 
     #[test]
     fn a_run_equals_its_values_read_one_by_one() {
-        let mut rng = TestRng::new(5);
-        for _ in 0..TestRng::times(20_000) {
-            let bits = rng.below(64);
-            let values: Vec<u64> = (0..rng.below(40))
-                .map(|_| rng.word() >> if rng.below(4) == 0 { rng.below(64) } else { bits })
+        let mut rng = Rng::with_seed(5);
+        for _ in 0..repetitions(20_000) {
+            let bits = rng.usize(..64);
+            let values: Vec<u64> = (0..rng.usize(..40))
+                .map(|_| rng.u64(..) >> if rng.usize(..4) == 0 { rng.usize(..64) } else { bits })
                 .collect();
             let mut bytes = Writer::collect("", 0, |out| Uint64::put_packed(0x0a, &values, out));
             if bytes.is_empty() {
@@ -188,7 +188,7 @@ mod tests {
             Uint64::read_packed(&mut read, &mut input, &mut ctx).unwrap();
             assert_eq!((read, input.remaining()), (values, 0));
             // A malformed run gives the same error as reading it one by one.
-            let index = 1 + rng.below(bytes.len() - 1);
+            let index = 1 + rng.usize(..bytes.len() - 1);
             bytes[index] ^= 0x80;
             let (mut ctx, mut input) = Context::new(&bytes[1..], None, &DecodeLimits::DEFAULT);
             let mut read = Vec::new();

@@ -39,7 +39,7 @@ fn is_ascii(bytes: &[u8]) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::test_rng::TestRng;
+    use crate::test_rng::{Rng, repetitions};
 
     #[test]
     fn an_invalid_byte_is_found_at_any_position() {
@@ -56,15 +56,15 @@ mod tests {
 
     #[test]
     fn utf8_validation_agrees_with_the_standard_library() {
-        let mut rng = TestRng::new(9);
-        for _ in 0..TestRng::times(50_000) {
+        let mut rng = Rng::with_seed(9);
+        for _ in 0..repetitions(50_000) {
             let mut bytes = Vec::new();
-            for _ in 0..rng.below(14) {
-                match rng.below(8) {
+            for _ in 0..rng.usize(..14) {
+                match rng.usize(..8) {
                     0 => bytes.extend("é".bytes()),
                     1 => bytes.extend("漢".bytes()),
                     2 => bytes.extend("🦀".bytes()),
-                    3 if rng.below(4) == 0 => bytes.push(0xe6),
+                    3 if rng.usize(..4) == 0 => bytes.push(0xe6),
                     _ => bytes.push(b'a'),
                 }
             }

@@ -8,12 +8,13 @@ use std::time::Duration;
 
 use crate::echo::{self, *};
 use riak_derive::RiakMessage;
-use riak_runtime::client::{CallExt, CallOptions, Cluster, Node, With};
-use riak_runtime::operation::Retry;
+use riak_runtime::client::{CallExt, Cluster, Node};
 use riak_runtime::server::{
     ErrorReply, Failure, Replies, Server, ServerConfig, ServerHandle, StreamHandler, in_process, streaming, unary,
 };
-use tokio::net::TcpListener;
+use tokio::net::{TcpListener, TcpSocket};
+use tokio::sync::mpsc::Sender;
+use tokio::sync::watch;
 use tokio::task::{JoinHandle, JoinSet};
 use tokio::time::{Instant, sleep};
 
@@ -27,55 +28,18 @@ async fn bind(address: SocketAddr) -> TcpListener {
     }
 }
 
-/// Serves [`Mirror`] at an address.
-async fn serve_at(address: SocketAddr) -> (ServerHandle, JoinHandle<()>) {
-    let (listener, server) = (bind(address).await, Server::default());
-    (server.handle(), tokio::spawn(server.serve(listener, EchoService(Mirror))))
-}
-
-#[tokio::test]
-async fn calls_wait_during_a_restart() {
-    let address = TcpListener::bind("127.0.0.1:0").await.unwrap().local_addr().unwrap();
-    // The client may start first.
-    let cluster = Cluster::lazy(address.to_string()).unwrap();
-    let early = tokio::spawn({
-        let cluster = cluster.clone();
-        async move { cluster.call(echo::echo("early")).await }
-    });
-    sleep(Duration::from_millis(200)).await;
-    let mut server = serve_at(address).await;
-    assert_eq!(early.await.unwrap().unwrap().nonce, "early");
-
-    let mut callers = JoinSet::new();
-    for task in 0..20 {
-        // As in a schema without options: a call that may have been applied fails.
-        let cluster = With::new(cluster.clone(), CallOptions::new().retry(Retry::Never));
-        callers.spawn(async move {
-            let start = Instant::now();
-            while start.elapsed() < Duration::from_secs(2) {
-                if task == 0 {
-                    let mut responses = cluster.call_stream(list("stream", 2)).await.unwrap();
-                    assert_eq!(responses.next().await.unwrap().unwrap().nonce, "stream");
-                } else {
-                    assert_eq!(cluster.call(echo::echo("call")).await.unwrap().nonce, "call");
-                }
-            }
-        });
-    }
-    for _ in 0..3 {
-        sleep(Duration::from_millis(300)).await;
-        server.0.shut_down();
-        server.1.await.unwrap();
-        sleep(Duration::from_millis(200)).await;
-        server = serve_at(address).await;
-    }
-    callers.join_all().await;
-}
-
-/// A request as programs derive it: its errors have flags, with which a server says that it shuts down.
+/// A request as programs derive it: its errors have flags, with which a server says that it shuts down. Without them, as
+/// for [`EchoService`], a request that is delayed until the server has closed its connection has an unknown outcome.
 #[derive(Clone, Debug, Default, RiakMessage)]
 #[riak(code = 101, response = CountResp)]
 struct CountReq {
+    #[riak(tag = 1)]
+    number: u32,
+}
+
+#[derive(Clone, Debug, Default, RiakMessage)]
+#[riak(code = 103, response = CountResp, stream)]
+struct CountStreamReq {
     #[riak(tag = 1)]
     number: u32,
 }
@@ -87,17 +51,65 @@ struct CountResp {
     number: u32,
 }
 
+/// Responds to each request with its number. No request may be retried after it may have been applied.
+fn serve_numbers(listener: TcpListener) -> (ServerHandle, JoinHandle<()>) {
+    let service = (
+        unary(async |CountReq { number }| Ok::<_, Failure>(CountResp { number })),
+        streaming(|CountStreamReq { number }, responses: Sender<CountResp>| async move {
+            Ok(responses.send(CountResp { number }).await?)
+        }),
+    );
+    let server = Server::default();
+    (server.handle(), tokio::spawn(server.serve(listener, service)))
+}
+
+#[tokio::test]
+async fn calls_wait_during_a_restart() {
+    // The client may start first. The socket only reserves the port.
+    let socket = TcpSocket::new_v4().unwrap();
+    socket.set_reuseaddr(cfg!(unix)).unwrap();
+    socket.bind(([127, 0, 0, 1], 0).into()).unwrap();
+    let address = socket.local_addr().unwrap();
+    let cluster = Cluster::lazy(address.to_string()).unwrap();
+    let (succeeded, has_ended) = (watch::Sender::new(0), Arc::new(AtomicBool::new(false)));
+    let mut callers = JoinSet::new();
+    for number in 0..20 {
+        let (cluster, succeeded, has_ended) = (cluster.clone(), succeeded.clone(), Arc::clone(&has_ended));
+        callers.spawn(async move {
+            while !has_ended.load(Ordering::Relaxed) {
+                let response = match number {
+                    0 => cluster.call_stream(CountStreamReq { number }).await.unwrap().next().await.unwrap(),
+                    _ => cluster.call(CountReq { number }).await,
+                };
+                assert_eq!(response.unwrap().number, number);
+                succeeded.send_modify(|count| *count += 1);
+            }
+        });
+    }
+    let outage = Duration::from_millis(200);
+    sleep(outage).await;
+    let mut server = serve_numbers(socket.listen(128).unwrap());
+    for _ in 0..3 {
+        let (before, mut succeeded) = (*succeeded.borrow(), succeeded.subscribe());
+        tokio::select! {
+            _ = succeeded.wait_for(|count| *count > before + 200) => {}
+            ended = callers.join_next() => panic!("a caller has failed: {ended:?}"),
+        }
+        server.0.shut_down();
+        server.1.await.unwrap();
+        sleep(outage).await;
+        server = serve_numbers(bind(address).await);
+    }
+    has_ended.store(true, Ordering::Relaxed);
+    callers.join_all().await;
+}
+
 /// Each caller makes its next call as soon as it has a response, so some requests are in transit at each shutdown.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn restarts_fail_no_call_of_many_callers() {
-    let serve = |listener| {
-        let server = Server::default();
-        let service = unary(async |CountReq { number }| Ok::<_, Failure>(CountResp { number }));
-        (server.handle(), tokio::spawn(server.serve(listener, service)))
-    };
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
-    let mut server = serve(listener);
+    let mut server = serve_numbers(listener);
     let has_ended = Arc::new(AtomicBool::new(false));
     let mut callers = JoinSet::new();
     for _ in 0..100 {
@@ -115,7 +127,7 @@ async fn restarts_fail_no_call_of_many_callers() {
         sleep(Duration::from_millis(100)).await;
         server.0.shut_down();
         server.1.await.unwrap();
-        server = serve(bind(address).await);
+        server = serve_numbers(bind(address).await);
     }
     has_ended.store(true, Ordering::Relaxed);
     callers.join_all().await;
@@ -143,7 +155,8 @@ async fn many_streams_may_be_idle_for_any_time() {
         streams.push(stream);
     }
     tokio::time::pause();
-    let idle = tokio::time::timeout(Duration::from_secs(24 * 60 * 60), streams[0].next());
+    // Longer than any default timeout.
+    let idle = tokio::time::timeout(Duration::from_secs(2 * 60 * 60), streams[0].next());
     assert!(idle.await.is_err(), "the stream has ended");
 }
 

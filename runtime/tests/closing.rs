@@ -119,10 +119,13 @@ async fn the_error_of_a_closed_client_is_not_retryable() {
     let cluster = Cluster::new(nodes, Arc::new(InProcess), ClusterConfig::new());
     cluster.call(echo::echo("x")).await.unwrap();
     cluster.close().await;
-    let within = Duration::from_secs(1);
     let errors = [
-        tokio::time::timeout(within, retry_until_final(&pool)).await.expect("the pool's error is retryable"),
-        tokio::time::timeout(within, retry_until_final(&cluster)).await.expect("the cluster's error is retryable"),
+        tokio::time::timeout(crate::HANG_TIMEOUT, retry_until_final(&pool))
+            .await
+            .expect("the pool's error is retryable"),
+        tokio::time::timeout(crate::HANG_TIMEOUT, retry_until_final(&cluster))
+            .await
+            .expect("the cluster's error is retryable"),
         pool.call_stream(list("x", 3)).await.unwrap_err(),
         cluster.call_stream(list("x", 3)).await.unwrap_err(),
         cluster.connect().await.unwrap_err(),

@@ -10,6 +10,7 @@ use std::time::{Duration, Instant};
 use riak_runtime::server::{Failure, Replies, Server, ServerHandle};
 use tokio::net::{TcpListener, TcpStream};
 
+use crate::HANG_TIMEOUT;
 use crate::echo::{EchoReq, EchoResp, EchoServer, EchoService, FoldReq, FoldResp, ListReq, ListResp, Mirror};
 
 /// How many of a thousand requests or connections have each fault.
@@ -100,7 +101,7 @@ impl FaultyServer {
     pub async fn wait_until_closed(&self) {
         let start = Instant::now();
         while self.handle.connections() > 0 {
-            assert!(start.elapsed() < Duration::from_secs(5), "{} connections are left", self.handle.connections());
+            assert!(start.elapsed() < HANG_TIMEOUT, "{} connections are left", self.handle.connections());
             tokio::time::sleep(Duration::from_millis(2)).await;
         }
     }

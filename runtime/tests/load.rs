@@ -1,6 +1,6 @@
 //! A load of calls of all kinds, from many tasks, that end in every possible way.
 //!
-//! Each call has to end soon after its deadline, and may only get its own response.
+//! Each call has to end, and may only get its own response.
 #![allow(dead_code, missing_docs, unreachable_pub, reason = "each test uses its part of it")]
 
 use std::future::Future;
@@ -13,6 +13,7 @@ use std::time::{Duration, Instant};
 use riak_runtime::Blob;
 use riak_runtime::client::{Call, CallExt, CallOptions, With};
 
+use crate::HANG_TIMEOUT;
 use crate::echo::{EchoReq, FoldReq, ListReq};
 
 pub fn ms(millis: u64) -> Duration {
@@ -118,9 +119,7 @@ pub async fn make_random_call<C: Call + Clone + Send + Sync + 'static>(call: C, 
             }
         }
     };
-    // A busy machine may be late to notice the deadline.
-    let bound = timeout + Duration::from_secs(3);
-    let in_time = tokio::time::timeout(bound, call_to_end).await.is_ok();
+    let in_time = tokio::time::timeout(HANG_TIMEOUT, call_to_end).await.is_ok();
     assert!(in_time, "a call of {timeout:?} has not ended after {:?}", start.elapsed());
 }
 

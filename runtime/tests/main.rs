@@ -32,3 +32,7 @@ mod server_threads;
 mod services;
 mod threads;
 mod unchecked_names;
+
+/// Turns a hang into a failure with a message. No test takes nearly as long, even on a busy machine.
+#[cfg(feature = "server")]
+const HANG_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(120);

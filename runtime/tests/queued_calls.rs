@@ -8,6 +8,7 @@ use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll, Wake, Waker};
 use std::time::Duration;
 
+use crate::HANG_TIMEOUT;
 use crate::echo::in_process::connect_to;
 use crate::echo::{self, *};
 use riak_runtime::client::{
@@ -229,9 +230,7 @@ fn a_call_that_panics_outside_of_a_runtime_does_not_keep_the_pool_open() {
     drop(busy);
     assert_eq!(pool.stats().in_flight, 0);
     runtime.block_on(async {
-        tokio::time::timeout(Duration::from_secs(5), pool.close())
-            .await
-            .expect("closing waits for the call that panicked");
+        tokio::time::timeout(HANG_TIMEOUT, pool.close()).await.expect("closing waits for the call that panicked");
     });
 }
 
@@ -241,22 +240,28 @@ fn a_call_does_not_wait_for_a_connection_that_another_runtime_opens() {
     let runtime = || tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
     let within = |pool: Pool, limit| async move {
         let request = echo::echo("x");
-        tokio::time::timeout(Duration::from_millis(limit), pool.call(&request)).await
+        tokio::time::timeout(limit, pool.call(&request)).await
     };
     for first_continues in [false, true] {
         let (pool, node) = gated_pool();
         node.connect_permits.forget_permits(1);
         node.response_permits.add_permits(10);
         let (first, second) = (runtime(), runtime());
-        assert!(first.block_on(within(pool.clone(), 10)).is_err(), "the node takes no connection");
+        assert!(
+            first.block_on(within(pool.clone(), Duration::from_millis(10))).is_err(),
+            "the node takes no connection"
+        );
         if first_continues {
-            assert!(second.block_on(within(pool.clone(), 10)).is_err(), "the node still takes no connection");
+            assert!(
+                second.block_on(within(pool.clone(), Duration::from_millis(10))).is_err(),
+                "the node still takes no connection"
+            );
         }
         node.connect_permits.add_permits(10);
         if first_continues {
             first.block_on(async { tokio::time::sleep(Duration::from_millis(50)).await });
         }
-        let response = second.block_on(within(pool.clone(), 3000));
+        let response = second.block_on(within(pool.clone(), HANG_TIMEOUT));
         response.expect("the call waits for the first runtime").unwrap();
     }
 }

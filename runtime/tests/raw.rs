@@ -1,15 +1,13 @@
 //! A client that sends raw bytes and reads single frames.
-//!
-//! [`RawClient`] waits at most five seconds for a frame.
 #![allow(dead_code, missing_docs, unreachable_pub, reason = "each test uses its part of it")]
 
 use std::net::SocketAddr;
-use std::time::Duration;
 
 use riak_runtime::{Frame, FrameReader};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
+use crate::HANG_TIMEOUT;
 use crate::echo::{self, ERROR, framed};
 
 /// A connection that sends arbitrary bytes.
@@ -36,7 +34,7 @@ impl RawClient {
                 return Some(frame);
             }
             let read = self.socket.read(self.reader.spare());
-            let count = tokio::time::timeout(Duration::from_secs(5), read).await.expect("a response").unwrap();
+            let count = tokio::time::timeout(HANG_TIMEOUT, read).await.expect("a response").unwrap();
             if count == 0 {
                 assert!(!self.reader.is_within_frame());
                 return None;

@@ -222,7 +222,7 @@ async fn dropping_the_server_closes_its_connections() {
     assert_eq!(handle.connections(), 0);
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_client_that_does_not_read_exerts_back_pressure() {
     let (mut near, far) = tokio::io::duplex(1000);
     let config = ServerConfig::new().write_buffer(1000);

@@ -5,6 +5,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use crate::HANG_TIMEOUT;
 use crate::echo::{self, *};
 use crate::raw::RawClient;
 use riak_runtime::operation::ErrorFrame;
@@ -574,7 +575,7 @@ async fn a_panic_fails_its_own_request_alone() {
     assert!(other.is_open().await);
     drop(other);
     handle.shut_down();
-    tokio::time::timeout(Duration::from_secs(5), serving).await.unwrap().unwrap();
+    tokio::time::timeout(HANG_TIMEOUT, serving).await.unwrap().unwrap();
     assert_eq!(handle.connections(), 0);
 }
 

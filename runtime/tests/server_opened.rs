@@ -95,9 +95,11 @@ async fn a_client_that_sends_nothing_is_disconnected() {
     while handle.connections() == 0 {
         tokio::task::yield_now().await;
     }
+    tokio::time::pause();
     let start = Instant::now();
     handle.shut_down();
     serving.await.unwrap();
     assert!(start.elapsed() < Duration::from_secs(1), "{:?}", start.elapsed());
+    tokio::time::resume();
     assert!(silent.next().await.is_none());
 }

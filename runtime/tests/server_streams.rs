@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
+use crate::HANG_TIMEOUT;
 use crate::echo::{self, *};
 use crate::raw::RawClient;
 use riak_runtime::server::{
@@ -58,7 +59,7 @@ impl CountingServer {
                 tokio::time::sleep(Duration::from_millis(1)).await;
             }
         };
-        tokio::time::timeout(Duration::from_secs(5), ended).await.expect("the stream goes on");
+        tokio::time::timeout(HANG_TIMEOUT, ended).await.expect("the stream goes on");
     }
 }
 
@@ -269,8 +270,11 @@ async fn a_client_that_reads_slowly_gets_its_stream_whole() {
 /// The kernel reports a socket as writable only after much of its buffer has been read, which takes longer than the
 /// write timeout here.
 #[cfg(target_os = "linux")]
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_client_that_reads_slowly_from_a_socket_gets_its_response() {
+    // While a blocking task runs, tokio does not advance the clock by itself, as it would while it waits for the socket.
+    let (_running, ended) = std::sync::mpsc::channel::<()>();
+    tokio::task::spawn_blocking(move || ended.recv());
     let config = ServerConfig::new().write_timeout(Some(Duration::from_secs(2)));
     let (address, handle, _) = serve(config, EchoService(Mirror)).await;
     let socket = tokio::net::TcpSocket::new_v4().unwrap();
@@ -280,7 +284,7 @@ async fn a_client_that_reads_slowly_from_a_socket_gets_its_response() {
     let mut part = vec![0; 20_000];
     for _ in 0..32 {
         client.read_exact(&mut part).await.unwrap();
-        tokio::time::sleep(Duration::from_millis(100)).await;
+        tokio::time::advance(Duration::from_millis(100)).await;
     }
     assert_eq!(handle.connections(), 1, "the connection was closed");
 }

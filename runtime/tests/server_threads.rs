@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
+use crate::HANG_TIMEOUT;
 use crate::echo::{self, *};
 use riak_runtime::FrameReader;
 use riak_runtime::server::{Failure, Replies, ServerConfig};
@@ -76,7 +77,7 @@ async fn client(address: SocketAddr, kind: usize, index: usize) -> Option<usize>
             }
         }
         let read = socket.read(reader.spare());
-        match tokio::time::timeout(Duration::from_secs(20), read).await.expect("the server does not respond") {
+        match tokio::time::timeout(HANG_TIMEOUT, read).await.expect("the server does not respond") {
             Ok(count) if count > 0 => reader.advance(count),
             _ => return Some(received),
         }
@@ -110,8 +111,7 @@ async fn a_server_on_many_threads_loses_no_response_and_leaks_nothing() {
         while let Some(ended) = clients.join_next().await {
             ended.unwrap();
         }
-        // Much longer than the grace period.
-        tokio::time::timeout(Duration::from_secs(60), serving).await.expect("the shutdown does not end").unwrap();
+        tokio::time::timeout(HANG_TIMEOUT, serving).await.expect("the shutdown does not end").unwrap();
         assert_eq!((handle.connections(), counted.0.load(Ordering::Relaxed)), (0, 0));
         assert!(TcpStream::connect(address).await.is_err());
     }

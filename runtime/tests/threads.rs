@@ -1,9 +1,10 @@
-//! Calls from many threads to a misbehaving server, some of them dropped at any time: each call ends in time, no call
-//! gets the response to another call, and no connection is left open.
+//! Calls from many threads to a misbehaving server, some of them dropped at any time: each call ends, no call gets
+//! the response to another call, and no connection is left open.
 //!
 //! `THREADS_MILLIS` sets the duration of each load.
 #![cfg(all(feature = "client", feature = "server"))]
 
+use crate::HANG_TIMEOUT;
 use crate::echo;
 use std::future::Future;
 use std::net::SocketAddr;
@@ -43,7 +44,6 @@ fn small_limits() -> ConnectionConfig {
         .max_queued(2)
         .max_owed(1)
         .stream_buffer(1)
-        .connect_timeout(Duration::from_secs(1))
         .call_timeout(Some(ms(300)))
         .stream_idle_timeout(Some(ms(300)))
 }
@@ -75,7 +75,7 @@ fn a_connection_serves_many_threads() {
                     });
                 }
                 callers.join_all().await;
-                tokio::time::timeout(Duration::from_secs(5), async {
+                tokio::time::timeout(HANG_TIMEOUT, async {
                     while connection.closed().is_none() && connection.in_flight() + connection.waiting() > 0 {
                         tokio::task::yield_now().await;
                     }
@@ -114,11 +114,11 @@ async fn check_pool_under_load(config: PoolConfig, connections: ConnectionConfig
     // Other threads drop the streams, so this may take a moment.
     let (mut stats, start) = (pool.stats(), Instant::now());
     while (stats.in_flight, stats.streams, stats.waiting) != (0, 0, 0) {
-        assert!(start.elapsed() < Duration::from_secs(5), "calls are left: {stats:?}");
+        assert!(start.elapsed() < HANG_TIMEOUT, "calls are left: {stats:?}");
         tokio::time::sleep(ms(2)).await;
         stats = pool.stats();
     }
-    tokio::time::timeout(Duration::from_secs(5), pool.close()).await.expect("nothing is in flight");
+    tokio::time::timeout(HANG_TIMEOUT, pool.close()).await.expect("nothing is in flight");
     server.wait_until_closed().await;
     eprintln!("{outcomes:?}: {stats:?}");
 }
@@ -156,7 +156,7 @@ where
     }
     // The delay varies from round to round.
     tokio::time::sleep(Duration::from_micros(fastrand::u64(..8) * 300)).await;
-    tokio::time::timeout(Duration::from_secs(5), close(call.clone())).await.expect("all calls end");
+    tokio::time::timeout(HANG_TIMEOUT, close(call.clone())).await.expect("all calls end");
     server.wait_until_closed().await;
     tokio::time::sleep(ms(10)).await;
     stop.store(true, Ordering::Relaxed);

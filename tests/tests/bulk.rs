@@ -15,8 +15,9 @@ use riak_runtime::client::{Discover, DiscoverError, Discovering, Dns};
 use riak_runtime::server::{Server, Service, unary};
 use riak_testkit::Node;
 
+use crate::connect;
+use crate::in_memory::start_in_memory;
 use crate::index_pages::put;
-use crate::{connect, start_and_connect};
 
 fn get(number: usize) -> RpbGetReq {
     RpbGetReq::new("b", format!("k{number:05}"))
@@ -263,14 +264,14 @@ async fn nodes_are_discovered_by_membership_or_by_dns() {
 
 /// While the consumer of a bulk awaits another call, the bulk's calls are not polled. They must not keep the other call
 /// from getting a connection.
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn calls_between_bulk_results_do_not_wait_for_the_bulk() {
-    let (_node, riak) = start_and_connect(Node::builder().with_service(slow_service())).await;
+    let (_node, riak) = start_in_memory(Node::builder().with_service(slow_service()), "").await;
     let mut results = riak.bulk().get_many((0..200).map(get));
     let mut longest = Duration::ZERO;
     while let Some((_, result)) = results.next().await {
         result.unwrap();
-        let started = std::time::Instant::now();
+        let started = tokio::time::Instant::now();
         riak.kv().get(get(1)).await.unwrap();
         longest = longest.max(started.elapsed());
     }

@@ -10,6 +10,7 @@ use riak_runtime::Blob;
 use riak_runtime::server::{Service, unary};
 use riak_testkit::Node;
 
+use crate::in_memory::start_in_memory;
 use crate::{connect, start_and_connect};
 
 /// Returns a put whose key and index term contain the number, such as `k00007` and `7`.
@@ -35,11 +36,11 @@ fn service_with_pages(continuations: &[&'static str], delay: Duration) -> impl S
     })
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_page_whose_future_was_dropped_is_not_lost() {
     let [one, two] = CONTINUATIONS;
     let pages = service_with_pages(&[two, one], Duration::from_millis(60));
-    let (node, riak) = start_and_connect(Node::builder().with_service(pages)).await;
+    let (node, riak) = start_in_memory(Node::builder().with_service(pages), "").await;
     let query = RpbIndexReq { key: Some("x".into()), ..RpbIndexReq::new("b", "x_bin", IndexQueryType::Eq) };
     let mut pages = riak.index_pages(query);
     let (mut found, mut ticks) = (0, 0);

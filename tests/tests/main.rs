@@ -1,10 +1,10 @@
 //! Tests of the in-memory node, and of clients that use it. They are one binary, because linking takes as long for a
-//! small binary as for this one. `failing_nodes` and `soak` take longer to run, so they are binaries of their own,
-//! which `cargo test` runs only if they are named.
+//! small binary as for this one.
 
 // The recorded exchanges.
 mod replay;
 
+mod in_memory;
 mod real_node;
 
 mod bulk;

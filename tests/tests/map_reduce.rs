@@ -11,6 +11,7 @@ use riak_testkit::{DeleteMode, Node};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
+use crate::in_memory::start_in_memory;
 use crate::replay::transcript;
 use crate::{connect, start_and_connect};
 
@@ -92,11 +93,10 @@ impl RiakMapReduceServer for SlowJobs {
     }
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_job_may_take_longer_than_the_idle_timeout() {
-    let node = Node::builder().with_service(RiakMapReduceService(SlowJobs)).start().await.unwrap();
-    let url = format!("riak://{}?stream_idle_timeout=50ms", node.addr());
-    let riak = Riak::connect(url).await.unwrap();
+    let node = Node::builder().with_service(RiakMapReduceService(SlowJobs));
+    let (_node, riak) = start_in_memory(node, "stream_idle_timeout=50ms").await;
     let sum = || riak.map_reduce_over(Inputs::bucket("receipts")).reduce_sum();
     assert_eq!(sum().all::<u64>().await.unwrap(), [7]);
     assert_eq!(sum().timeout(Duration::from_secs(60)).all::<u64>().await.unwrap(), [7]);

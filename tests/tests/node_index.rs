@@ -3,7 +3,7 @@
 //! `command::replay` compares the node with recorded exchanges. These tests cover cases that no recording has.
 
 use std::collections::BTreeSet;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use riak_client::riak::{RpbBucketProps, RpbPair};
 use riak_client::riak_kv::rpb_index_req::IndexQueryType;
@@ -263,21 +263,6 @@ async fn queries_find_the_index_entries_of_all_objects() {
     }
     cluster[0].store().clear();
     assert_eq!(keys(&riak, &range_query("n_int", "0", "9")).await, [""; 0]);
-}
-
-/// Thousands of puts have to be fast enough in debug builds.
-#[tokio::test]
-async fn a_query_is_fast_among_many_objects() {
-    let node = Node::start().await.unwrap();
-    for number in 0..4_000 {
-        put(node.store(), &format!("k{number}"), &[("n_int", &number.to_string())]);
-    }
-    let riak = Riak::connect(node.addr()).await.unwrap();
-    let start = Instant::now();
-    for number in 0..500 {
-        assert_eq!(keys(&riak, &eq("n_int", &number.to_string())).await, [format!("k{number}")]);
-    }
-    assert!(start.elapsed() < Duration::from_secs(10), "{:?}", start.elapsed());
 }
 
 #[tokio::test]

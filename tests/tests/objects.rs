@@ -652,11 +652,9 @@ async fn a_delete_removes_only_the_version_that_was_read() {
     assert!(matches!(objects.fetch(&at).await.unwrap(), Fetched::Found(_)), "no sibling of the tombstone");
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn an_error_without_a_response_names_the_object() {
-    // The port is free again when the listener is dropped.
-    let address = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
-    let riak = Riak::lazy(format!("riak://{address}?timeout=100ms")).unwrap();
+    let riak = Riak::lazy(crate::in_memory::config(riak_testkit::Network::new(), "127.0.0.1?timeout=100ms")).unwrap();
     let error = riak.kv().get(RpbGetReq::new("users", "ada")).await.unwrap_err().to_string();
     assert!(error.starts_with("default/users/ada: no attempt succeeded: "), "{error}");
 }

@@ -18,6 +18,7 @@ use riak_runtime::server::{ErrorReply, Failure, Outbox, Service};
 use riak_testkit::Node;
 use tokio::time::timeout;
 
+use crate::in_memory::start_in_memory;
 use crate::replay::transcript;
 use crate::{node_address, start_and_connect};
 
@@ -219,7 +220,7 @@ async fn a_release_that_crashes_on_both_formats_gets_no_request_of_replication()
 }
 
 /// The node removes the object from its queue with the first request.
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_fetch_from_a_replication_queue_is_sent_once() {
     for text in ["{pr_val_unsatisfied,2,1}", "{insufficient_vnodes,0,need,2}", "timeout", "overload"] {
         let fetches = Arc::new(AtomicUsize::new(0));
@@ -228,7 +229,7 @@ async fn a_fetch_from_a_replication_queue_is_sent_once() {
             counted.fetch_add(1, Ordering::SeqCst);
             Err(ErrorReply::new(text).into())
         };
-        let (_node, riak) = start_and_connect(Node::builder().with_service(Responder(lacks_replicas, &[202]))).await;
+        let (_node, riak) = start_in_memory(Node::builder().with_service(Responder(lacks_replicas, &[202])), "").await;
         let quick = riak.with(riak_client::CallOptions::new().timeout(Duration::from_millis(500)));
         for error in [
             riak.replication().fetch(&RpbFetchReq::new("q")).await.unwrap_err(),

@@ -4,10 +4,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use riak_client::riak_ts::TsQueryResp;
-use riak_runtime::client::{CallExt, Connection, ConnectionConfig, Pool, PoolConfig, TcpConnector};
+use riak_runtime::client::{CallExt, Connecting, Connection, ConnectionConfig, Connector, Node, Pool, PoolConfig};
 use riak_runtime::operation::{ErrorFrame, Mode, StreamEnd};
 use riak_runtime::schema::{Schema, SchemaError};
-use riak_runtime::server::{ErrorReply, Failure, Replies, Server, Service, StreamHandler, streaming, unary};
+use riak_runtime::server::{
+    ErrorReply, Failure, Replies, Server, ServerConfig, Service, StreamHandler, serve_connection, streaming, unary,
+};
 use riak_runtime::{Blob, Request, RiakMessage};
 use tokio::net::TcpListener;
 use tokio::sync::mpsc::Sender;
@@ -203,16 +205,29 @@ fn endless() -> impl Service {
     })
 }
 
-#[tokio::test]
-async fn the_error_of_a_call_that_waited_for_a_stream_names_the_stream() {
+/// Connects to a service with an [endless] stream, without a socket, so that the clock can be paused.
+fn connect_in_process(config: ConnectionConfig) -> Connection {
+    let (ours, theirs) = tokio::io::duplex(1024);
     let service = (endless(), unary(|_: OpenReq| async { Ok(OpenResp) }));
-    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let address = listener.local_addr().unwrap();
-    tokio::spawn(Server::default().serve(listener, service));
-    let brief = Duration::from_millis(50);
+    tokio::spawn(async move { serve_connection(theirs, &service, &ServerConfig::new()).await });
+    let (connection, driver) = Connection::new(ours, config);
+    tokio::spawn(driver);
+    connection
+}
 
-    let connection =
-        Connection::connect_with(address, ConnectionConfig::new().wait_timeout(Some(brief))).await.unwrap();
+#[derive(Debug)]
+struct InProcess;
+
+impl Connector for InProcess {
+    fn connect<'a>(&'a self, _: &'a Node) -> Connecting<'a> {
+        Box::pin(async { Ok(connect_in_process(ConnectionConfig::new())) })
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_error_of_a_call_that_waited_for_a_stream_names_the_stream() {
+    let brief = Duration::from_millis(50);
+    let connection = connect_in_process(ConnectionConfig::new().wait_timeout(Some(brief)));
     let stream = connection.call_stream(&WatchReq(1)).await.unwrap();
     let error = connection.call(&OpenReq).await.unwrap_err().to_string();
     assert!(error.contains("earlier calls and streams use all connections"), "{error}");
@@ -220,7 +235,7 @@ async fn the_error_of_a_call_that_waited_for_a_stream_names_the_stream() {
 
     // A stream waits for sixty times as long as a unary call.
     let config = PoolConfig::new().max_streams(1).wait_timeout(brief / 10);
-    let pool = Pool::new(address.into(), Arc::new(TcpConnector::default()), config);
+    let pool = Pool::new(Node::new("in-process", 0), Arc::new(InProcess), config);
     let _stream = pool.call_stream(&WatchReq(1)).await.unwrap();
     pool.call(&OpenReq).await.unwrap();
     let error = pool.call_stream(&WatchReq(1)).await.unwrap_err().to_string();

@@ -83,3 +83,27 @@ pub(crate) fn search<'a>(
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use riak_client::riak_kv::RpbIndexReq;
+    use riak_client::riak_kv::rpb_index_req::IndexQueryType;
+
+    use super::*;
+
+    /// Otherwise, each query would take longer the more objects its bucket has.
+    #[test]
+    fn a_query_of_terms_reads_no_object() {
+        let query = |term: &'static str| {
+            let request = RpbIndexReq { key: Some(term.into()), ..RpbIndexReq::new("b", "n_int", IndexQueryType::Eq) };
+            Query::parse(&request).unwrap()
+        };
+        let mut terms = IndexTerms::default();
+        for number in ["1", "2", "3"] {
+            let Target::Terms { index, last, .. } = query(number).target else { panic!("not a query of terms") };
+            terms.replace(&format!("k{number}").into(), Vec::new(), vec![(index, last)]);
+        }
+        let keys: Vec<Blob> = search(&query("2"), &Objects::new(), Some(&terms)).map(|(_, key)| key).collect();
+        assert_eq!(keys, ["k2"]);
+    }
+}

@@ -1,7 +1,6 @@
 //! `riak-node inspect`, between a client and a node, and between peers with another protocol.
 
 use std::net::SocketAddr;
-use std::time::Duration;
 
 use riak_client::riak_kv::{RpbContent, RpbGetReq, RpbListKeysReq, RpbPutReq};
 use riak_client::{DataType, Location, Riak, Update};
@@ -197,12 +196,11 @@ async fn requests_without_a_response_are_printed_with_the_side_that_closed() {
     drop(listener);
     let mut client = TcpStream::connect(inspect.addr).await.unwrap();
     assert_eq!(client.read(&mut [0]).await.unwrap_or(0), 0);
-    // The output has to include the end of the last connection.
-    tokio::time::sleep(Duration::from_millis(100)).await;
-    let text = inspect.stop("INT").1;
-    for notice in ["the node closed the connection", "the client closed the connection", "the node cannot be reached"] {
-        assert!(text.contains(notice), "{notice} is not in\n{text}");
-    }
+    inspect.read_until(&[
+        "the node closed the connection",
+        "the client closed the connection",
+        "the node cannot be reached",
+    ]);
 }
 
 /// A service of the user's own, whose message codes are those of requests of Riak.
@@ -247,8 +245,7 @@ async fn streams_and_errors_of_another_schema_are_printed() {
     drop(client);
     assert_eq!(server.read(&mut [0]).await.unwrap(), 0);
     drop(server);
-    tokio::time::sleep(Duration::from_millis(100)).await;
-    let text = inspect.stop("INT").1;
+    let text = inspect.read_until(&["the client closed the connection"]);
     let lines: Vec<&str> = text.lines().filter_map(|line| Some(line.rsplit_once(", ")?.0)).collect();
     let cancelled = "watch → 4 answers (celsius=21, celsius=21, celsius=21, …), then the client closed the connection";
     assert_eq!(lines, ["set → error: no job", "get → error: no spa", "watch → celsius=20", cancelled]);

@@ -61,6 +61,16 @@ impl ServerProcess {
         writeln!(self.child.stdin.as_ref().unwrap(), "{line}").unwrap();
     }
 
+    /// Reads lines of standard output until they contain all of these texts, and returns them.
+    #[cfg(unix)]
+    fn read_until(&mut self, texts: &[&str]) -> String {
+        let (mut output, mut read) = (BufReader::with_capacity(1, self.child.stdout.as_mut().unwrap()), String::new());
+        while !texts.iter().all(|text| read.contains(text)) {
+            assert!(output.read_line(&mut read).unwrap() > 0, "{texts:?} are not all in\n{read}");
+        }
+        read
+    }
+
     /// Sends the command a signal, as a shell or a service manager does. Returns the rest of its output.
     #[cfg(unix)]
     fn stop(&mut self, signal: &str) -> (std::process::ExitStatus, String) {

@@ -2,13 +2,11 @@
 
 use std::io::{BufRead, BufReader};
 use std::process::Command;
-use std::time::Duration;
 
 use riak_client::riak_kv::{RpbGetReq, RpbPutReq};
 use riak_client::{DataType, Location, Riak, Update};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
-use tokio::time::timeout;
 
 use super::{PROGRAM, ServerProcess, outcome};
 use crate::put;
@@ -90,19 +88,23 @@ async fn a_node_recovers_from_too_many_connections() {
     limited.args(["-c", "ulimit -n 40 && exec \"$0\" \"$@\"", PROGRAM]);
     // With `--latency`, the command starts a proxy in front of the node.
     let mut node = ServerProcess::start_node_with(limited, &["--latency", "1us"]);
+    let stderr = BufReader::new(node.child.stderr.take().unwrap());
+    // Returns the pipe as well, so that it stays open.
+    let mut first_line = tokio::task::spawn_blocking(move || {
+        let mut lines = stderr.lines();
+        (lines.next(), lines)
+    });
     let mut sockets = Vec::new();
-    loop {
+    let (warning, _stderr) = loop {
         let mut socket = TcpStream::connect(node.addr).await.unwrap();
         socket.write_all(&[0, 0, 0, 1, 1]).await.unwrap();
-        let response = timeout(Duration::from_millis(100), socket.read_u32()).await;
-        sockets.push(socket);
-        if !matches!(response, Ok(Ok(1))) {
-            break;
+        tokio::select! {
+            Ok(_) = socket.read_u32() => sockets.push(socket),
+            line = &mut first_line => break line.unwrap(),
         }
-    }
+    };
     assert!(sockets.len() < 40);
-    let mut warning = String::new();
-    BufReader::new(node.child.stderr.as_mut().unwrap()).read_line(&mut warning).unwrap();
+    let warning = warning.unwrap().unwrap();
     assert!(warning.contains("no more connections can be accepted"), "{warning}");
     drop(sockets);
     let riak = Riak::connect(node.addr).await.unwrap();

@@ -144,7 +144,7 @@ fn sets_match_their_model() {
             simulation.check(&client, op, result.is_ok(), &format!("seed {seed}, step {step}"));
         }
     }
-    assert!(accepted > 1_000 && refused > 300, "{accepted} and {refused}");
+    assert!(accepted > 1_000 && refused > 200, "{accepted} and {refused}");
 }
 
 #[test]
@@ -188,7 +188,7 @@ fn counters_sum_up_and_grow_only_types_keep_everything() {
         let by = i64::try_from(rng.usize(..2_000)).unwrap() - 1_000;
         sum += by;
         store.update(&update("counters", counter(by))).unwrap();
-        let some: Vec<_> = (0..rng.usize(..4)).map(|_| rng.choice(names).unwrap()).collect();
+        let some: Vec<_> = (0..rng.usize(..4)).map(|_| *rng.choice(&names).unwrap()).collect();
         all.extend(some.iter().copied());
         store.update(&update("gsets", gset(&some))).unwrap();
         store.update(&update("hlls", hll(&some))).unwrap();

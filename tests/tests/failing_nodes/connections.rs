@@ -66,6 +66,7 @@ fn events_on_a_socket_between_two_calls_of_block_on_fail_no_call() {
             std::thread::sleep(ms(100));
             if !responds_twice {
                 server.close_connections();
+                servers.block_on(wait_until(|| server.open_connections() == 0));
                 std::thread::sleep(ms(50));
             }
         }

@@ -142,11 +142,15 @@ fn a_stream_survives_the_runtime_that_polled_it_first() {
         .set_responses(|request| (request.code == LIST_KEYS).then(|| frame(request.code + 1, b"\x0a\x01k").repeat(2)));
     let riak = Riak::over(cluster(&[&server], ClusterConfig::new()));
     runtime(1).block_on(riak.server().ping()).unwrap();
-    let first = runtime(1);
-    let mut keys = first.block_on(riak.kv().list_keys(RpbListKeysReq::new("b"))).unwrap();
-    first.block_on(keys.next()).unwrap().unwrap();
-    first.block_on(async { timeout(ms(10), keys.next()).await }).unwrap_err();
-    drop(first);
+    let mut keys = loop {
+        let first = runtime(1);
+        let mut keys = first.block_on(riak.kv().list_keys(RpbListKeysReq::new("b"))).unwrap();
+        first.block_on(keys.next()).unwrap().unwrap();
+        // On a busy machine, the second response may have arrived already.
+        if first.block_on(async { timeout(ms(10), keys.next()).await }).is_err() {
+            break keys;
+        }
+    };
     runtime(1).block_on(keys.next()).unwrap().unwrap();
 }
 
@@ -186,12 +190,11 @@ fn a_call_in_a_runtime_that_shuts_down_does_not_hang() {
 fn connecting_in_a_runtime_that_shuts_down_is_an_error() {
     let runtime = runtime(1);
     let handle = runtime.handle().clone();
-    let connecting = std::thread::spawn(move || {
-        let [server] = Server::start();
-        server.set_state(State::Lost);
-        handle.block_on(cluster(&[&server], ClusterConfig::new()).connect())
-    });
-    std::thread::sleep(ms(200));
+    let [server] = Server::start();
+    server.set_state(State::Lost);
+    let cluster = cluster(&[&server], ClusterConfig::new());
+    let connecting = std::thread::spawn(move || handle.block_on(cluster.connect()));
+    runtime.block_on(wait_until(|| server.connects() > 0));
     runtime.shutdown_background();
     let error = connecting.join().unwrap().unwrap_err();
     assert!(matches!(error.connection_error(), Some(ConnectionError::Stopped)), "{error:?}");

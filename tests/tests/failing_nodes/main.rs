@@ -20,7 +20,8 @@
 
 mod balance;
 mod connections;
-#[cfg(unix)]
+// Other systems allow the servers too few open files by default.
+#[cfg(target_os = "linux")]
 mod descriptors;
 mod discovery;
 mod ends;

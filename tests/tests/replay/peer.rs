@@ -10,8 +10,8 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::time::timeout;
 
-/// The maximum time to wait for a frame, which is far more than a node in the same process needs.
-const FRAME_TIMEOUT: Duration = Duration::from_secs(10);
+/// Turns a hang into a failure with a message. No frame takes nearly as long, even on a busy machine.
+const FRAME_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// One connection.
 pub(crate) struct Peer<S = TcpStream> {

@@ -166,7 +166,7 @@ mod tests {
     #[tokio::test]
     async fn connections_are_kept_alive() {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let socket = dial(listener.local_addr().unwrap(), Duration::from_secs(2)).await.unwrap();
+        let socket = dial(listener.local_addr().unwrap(), Duration::from_secs(3600)).await.unwrap();
         let options = SockRef::from(&socket);
         assert!(options.keepalive().unwrap() && socket.nodelay().unwrap());
         #[cfg(target_os = "linux")]
@@ -188,6 +188,8 @@ mod tests {
         while waiting.try_join_next().is_some() || waiting.len() > 6 {
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
+        // Loopback accepts or refuses at once, so the clock advances only while the silent address is waited for.
+        tokio::time::pause();
         let good = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let good_address = good.local_addr().unwrap();
         let addresses = [silent, good_address];
@@ -206,7 +208,7 @@ mod tests {
 
     #[tokio::test]
     async fn missing_and_invalid_addresses_are_unresolved() {
-        let after = Duration::from_secs(2);
+        let after = Duration::from_secs(3600);
         let none: &[SocketAddr] = &[];
         for error in [dial(none, after).await, dial("host without a port", after).await] {
             let error = error.unwrap_err();

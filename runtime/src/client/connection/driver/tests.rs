@@ -30,7 +30,7 @@ async fn a_failed_write_that_is_assumed_to_be_sent_may_have_been_applied() {
 
 /// A server that asks for renegotiation sends no responses before it gets a reply: a read prepares the reply, and a
 /// flush sends it.
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn replies_of_tls_do_not_wait_for_the_next_request() {
     let (mut has_reply, mut reader) = (false, None);
     let renegotiates = Scripted(Box::new(move |step, cx| match step {
@@ -61,7 +61,7 @@ async fn replies_of_tls_do_not_wait_for_the_next_request() {
 
 /// A response that arrived in time is delivered even if the driver was blocked until after the deadline. The response
 /// is reported to the pool at once, although the next response is late.
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_response_that_has_arrived_is_not_timed_out() {
     let (near, mut far) = tokio::io::duplex(1 << 17);
     let config = ConnectionConfig::new().call_timeout(Some(Duration::from_millis(50)));
@@ -73,7 +73,7 @@ async fn a_response_that_has_arrived_is_not_timed_out() {
         far.read_exact(&mut [0; 10]).await.unwrap();
         // One response, and the first half of another.
         far.write_all(&[&[0, 0, 0, 1, 10, 0, 1, 0, 0, 10][..], &vec![0; 1 << 15]].concat()).await.unwrap();
-        std::thread::sleep(Duration::from_millis(100));
+        tokio::time::advance(Duration::from_millis(100)).await;
     };
     let call = async || frame(&connection, &GET, &Blob::new()).await;
     let (first, second, ()) = tokio::join!(call(), call(), server);
@@ -83,7 +83,7 @@ async fn a_response_that_has_arrived_is_not_timed_out() {
 }
 
 /// The server sends one endless frame.
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_server_that_sends_without_end_postpones_no_deadline() {
     let (near, mut far) = tokio::io::duplex(64 * 1024);
     let config = ConnectionConfig::new().call_timeout(Some(Duration::from_millis(50)));
@@ -94,15 +94,15 @@ async fn a_server_that_sends_without_end_postpones_no_deadline() {
         far.write_all(&[2, 0, 0, 0, 10]).await?;
         loop {
             far.write_all(&[0; 8]).await?;
-            tokio::task::yield_now().await;
+            tokio::time::advance(Duration::from_millis(1)).await;
         }
         #[expect(unreachable_code, reason = "names the error type")]
         Ok::<(), io::Error>(())
     });
-    let start = std::time::Instant::now();
+    let start = tokio::time::Instant::now();
     let error = frame(&connection, &GET, &Blob::new()).await.unwrap_err();
     assert!(matches!(error, CallError::Timeout { .. }), "{error:?}");
-    assert!(start.elapsed() < Duration::from_secs(2));
+    assert!(start.elapsed() < Duration::from_millis(100), "{:?}", start.elapsed());
     driver.abort();
     sender.abort();
 }

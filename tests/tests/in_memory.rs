@@ -1,0 +1,40 @@
+//! Clients of a node in a [`Network`], for tests with a paused clock.
+
+use std::sync::Arc;
+
+use riak_client::client::{Connecting, Connector};
+use riak_client::{ClientConfig, Connection, ConnectionConfig, Node as NodeAddress, Riak};
+use riak_runtime::server::Service;
+use riak_testkit::{Network, Node, NodeBuilder};
+
+/// Starts a node in a new network, and a client of it with these options of a URL.
+pub(crate) async fn start_in_memory<S: Service>(node: NodeBuilder<S>, options: &str) -> (Node, Riak) {
+    let network = Network::new();
+    let node = node.network(&network).start().await.unwrap();
+    let riak = Riak::connect(config(network, &format!("{}?{options}", node.url()))).await.unwrap();
+    (node, riak)
+}
+
+/// Returns the configuration of a URL whose nodes are in this network.
+pub(crate) fn config(network: Network, url: &str) -> ClientConfig {
+    let mut config: ClientConfig = url.parse().unwrap();
+    let connector = NetworkConnector { network, config: std::mem::take(&mut config.connection) };
+    config.custom_connector(Arc::new(connector))
+}
+
+#[derive(Debug)]
+struct NetworkConnector {
+    network: Network,
+    config: ConnectionConfig,
+}
+
+impl Connector for NetworkConnector {
+    fn connect<'a>(&'a self, node: &'a NodeAddress) -> Connecting<'a> {
+        Box::pin(async move {
+            let stream = self.network.connect(node.to_string().parse().unwrap())?;
+            let (connection, driver) = Connection::new(stream, self.config.clone());
+            tokio::spawn(driver);
+            Ok(connection)
+        })
+    }
+}

@@ -1,4 +1,5 @@
-# The steps of `.ci/run` in parallel, and checks that need another system or another toolchain.
+# The steps of `.ci/run` in parallel, except for `real_riak`, which needs an installed release. And checks that need another
+# system or another toolchain.
 name: CI
 
 on:
@@ -22,10 +23,10 @@ jobs:
       matrix:
         steps:
           - tests
-          - lints documentation formatting dependency_rules
           - windows_clone generated_code
           - long_tests failing_nodes interleavings
-          - conformance other_clients
+          - pressure
+          - conformance other_clients openssl_recipe
           - packages archive other_systems
     runs-on: ubuntu-24.04
     timeout-minutes: 60
@@ -33,6 +34,17 @@ jobs:
       - uses: actions/checkout@v7
       - run: rustup toolchain install stable --profile minimal --component clippy,rustfmt && rustup default stable
       - run: .ci/run ${{ matrix.steps }}
+
+  lints:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    env:
+      # Pinned, because warnings are errors here, and each release of Rust has new ones.
+      RUSTUP_TOOLCHAIN: "1.95.0"
+    steps:
+      - uses: actions/checkout@v7
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy,rustfmt
+      - run: .ci/run lints documentation formatting dependency_rules
 
   other-systems:
     name: ${{ matrix.os }}

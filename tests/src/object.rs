@@ -122,7 +122,7 @@ const FORMAT_VERSION: u8 = 1;
 /// The second byte of an object that is a tombstone.
 const KIND_TOMBSTONE: u8 = 1;
 /// The second byte of any other object without entries in secondary indexes. An object with entries has 0 as its second
-/// byte, and so have some objects without entries from earlier releases.
+/// byte. In a data file of version 1, an object without entries may have 0 as well.
 const KIND_UNINDEXED: u8 = 2;
 
 /// The size in bytes of the length prefix of a content. Four bytes are enough, because the length of a frame has four,

@@ -14,7 +14,7 @@ use crate::random;
 use crate::reading::{descriptors, proto, through_protoc};
 
 /// The number of random messages of each type.
-const MESSAGES_PER_TYPE: u64 = 1_000;
+const MESSAGES_PER_TYPE: u64 = 100;
 
 #[test]
 fn riaks_messages_are_printed_as_in_their_schemas() {

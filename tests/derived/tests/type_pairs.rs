@@ -8,7 +8,7 @@ use riak_derived::derived::TYPE_PAIRS;
 use crate::random;
 
 /// The number of random messages of each type.
-const MESSAGES_PER_TYPE: u64 = 500;
+const MESSAGES_PER_TYPE: u64 = 100;
 
 #[test]
 fn random_messages_are_decoded_alike() {

@@ -118,7 +118,7 @@ impl EncodeBuffer {
     #[cold]
     #[inline(never)]
     pub(super) fn finish_message(&mut self) -> bool {
-        debug_assert!(self.target == Target::Buffer);
+        debug_assert_eq!(self.target, Target::Buffer);
         if !self.wide_prefixes.is_empty() {
             self.widen();
         }

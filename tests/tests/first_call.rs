@@ -48,6 +48,19 @@ async fn a_frozen_or_stopped_node_hardly_delays_the_first_write() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn connecting_to_frozen_or_slow_nodes_ends_with_the_timeout() {
+    for fail in [Node::freeze, |node: &Node| node.set_delay(Duration::from_millis(60))] {
+        let network = Network::new();
+        let cluster = Node::builder().network(&network).nodes(2).start().await.unwrap();
+        cluster[0].freeze();
+        fail(&cluster[1]);
+        let started = Instant::now();
+        Riak::connect(in_network(&network, cluster.addrs(), "timeout=100ms")).await.unwrap();
+        assert!(started.elapsed() <= Duration::from_millis(102), "{:?}", started.elapsed());
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_lazy_client_discovers_from_its_first_call() {
     let network = Network::new();
     let cluster = Node::builder().network(&network).nodes(3).start().await.unwrap();

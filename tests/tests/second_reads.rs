@@ -381,6 +381,24 @@ async fn new_objects_are_written_beside_a_frozen_replica_with_any_timeout() {
     }
 }
 
+#[tokio::test(start_paused = true)]
+async fn second_reads_beside_a_frozen_replica_leave_connections_for_other_calls() {
+    for (options, callers) in [("timeout=2s", 256), ("timeout=2s&pool_max=1", 16), ("timeout=off", 1000)] {
+        let (cluster, riak) = start_five(options).await;
+        cluster[0].freeze();
+        // As at real nodes, requests take time, so that they are not pipelined.
+        cluster.iter().for_each(|node| node.set_delay(Duration::from_millis(1)));
+        let create = |orders: OrderObjects, caller: usize| async move {
+            for number in 0..3 {
+                orders.create(&order(&format!("{caller} {number}"), &[])).await.expect(options);
+            }
+        };
+        let callers: tokio::task::JoinSet<()> =
+            (0..callers).map(|caller| create(riak.typed::<Order>(), caller)).collect();
+        callers.join_all().await;
+    }
+}
+
 /// Neither timeouts of the client nor the silence of nodes that wait for the frozen node open a breaker.
 #[tokio::test(start_paused = true)]
 async fn nodes_that_wait_for_a_frozen_replica_stay_up() {

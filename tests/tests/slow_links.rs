@@ -70,6 +70,19 @@ async fn a_bulk_waits_for_a_small_pool_and_a_small_queue() {
     }
 }
 
+/// A call that finds the queue of the only node that is up full goes on to the other nodes, and fails with their error.
+#[tokio::test(start_paused = true)]
+async fn a_bulk_waits_for_a_small_queue_while_other_nodes_are_down() {
+    let network = Network::new();
+    let cluster = Node::builder().network(&network).nodes(3).start().await.unwrap();
+    let riak = Riak::connect(in_network(&network, cluster.addrs(), "pool_max=1&max_queued=3")).await.unwrap();
+    cluster[0].set_delay(Duration::from_millis(15));
+    cluster[1..].iter().for_each(Node::stop);
+    let puts = (0..OBJECTS).map(|number| put(number.to_string(), "v"));
+    tokio::time::sleep(Duration::from_millis(1)).await;
+    riak.bulk().put_many(puts).all().await.into_iter().for_each(|result| drop(result.unwrap()));
+}
+
 #[tokio::test(start_paused = true)]
 async fn a_bulk_takes_no_more_large_requests_than_it_may_hold() {
     let (node, proxy, riak) = start("").await;

@@ -212,7 +212,10 @@ where
 /// How late an error may arrive because the system or the runtime is busy.
 const MAX_SCHEDULING_DELAY: Duration = Duration::from_millis(10);
 
-/// Reports whether too many calls at once can be the cause of an error.
+/// Reports whether too many calls at once can be the cause of an error, or of one of its attempts.
 fn is_congestion(error: &CallError) -> bool {
-    error.is_timeout() || matches!(error.cause(), CallError::NotSent(NotSent::QueueFull { .. }))
+    match error {
+        CallError::Tried(tried) => tried.attempts().iter().any(|attempt| is_congestion(&attempt.error)),
+        error => error.is_timeout() || matches!(error, CallError::NotSent(NotSent::QueueFull { .. })),
+    }
 }

@@ -1,0 +1,32 @@
+//! How many connections [second reads](crate::client::CallOptions::second_read) may occupy while they wait for a frozen
+//! replica.
+//!
+//! Each such read holds its connection until its timeout. With one second and 16 connections, a node would serve 16 reads
+//! of missing objects a second, and no other calls. So once a node has waited in vain, only half of the connections are
+//! used for the whole wait. Further second reads wait about as long as a replica that works needs to respond.
+
+use std::time::Duration;
+
+use super::PoolState;
+use crate::client::pool::call_kind::CallKind;
+use crate::client::pool::pool_time::PoolTime;
+
+/// For how long a timeout of the server is taken as a sign of a frozen replica.
+const FROZEN_REPLICA_PERIOD: Duration = Duration::from_secs(2);
+
+/// The shortest wait for replicas.
+const MIN_WAIT: Duration = Duration::from_millis(10);
+
+impl<C: Clone, W> PoolState<C, W> {
+    /// Reports whether the node has recently waited for a replica until its timeout.
+    pub(crate) fn has_frozen_replica(&self, now: PoolTime) -> bool {
+        self.last_server_timeout_at.is_some_and(|timeout_at| now.since(timeout_at) < FROZEN_REPLICA_PERIOD)
+    }
+
+    /// Returns how long a second read that has just got its lease may wait for replicas; `None` if only its own timeout
+    /// applies. `latency` is the node's.
+    pub(crate) fn second_read_wait(&self, latency: Duration, now: PoolTime) -> Option<Duration> {
+        let is_busy = || self.in_flight() + self.queues.count(CallKind::Unary) > self.config.max_connections / 2;
+        (self.has_frozen_replica(now) && is_busy()).then(|| MIN_WAIT.max(10 * latency))
+    }
+}

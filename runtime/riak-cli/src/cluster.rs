@@ -8,12 +8,14 @@ use riak_client::{CallError, ClientConfig, Cluster, ConnectionConfig, Riak, Secr
 use tokio::time;
 
 use crate::failure::{Failure, print_message};
+use crate::membership::Membership;
 use crate::text::shell_word;
 
 /// How long a node may take to respond to a ping.
 pub(crate) const PING_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// How many objects an export reads, or an import writes, at the same time.
+/// How many objects an export reads, or an import writes, at the same time at most. Fewer are in flight if they are
+/// large, or if the link is slow.
 pub(crate) const MAX_IN_FLIGHT: usize = 64;
 
 const URL_HELP: &str = "\
@@ -50,14 +52,31 @@ impl ClusterArgs {
         Ok(config)
     }
 
+    /// Connects to the cluster, and warns about nodes that are or may be outside of it.
     pub(crate) async fn connect(&self) -> Result<Riak, Failure> {
+        let (riak, membership) = self.connect_to_members().await?;
+        if let Some(doubt) = membership.doubt() {
+            print_message(&format!("riak-cli: {doubt}"));
+        }
+        Ok(riak)
+    }
+
+    /// Connects for an export or import, which fails rather than use a node that may be outside of the cluster.
+    pub(crate) async fn connect_for_copy(&self) -> Result<(Riak, Membership), Failure> {
+        let (riak, membership) = self.connect_to_members().await?;
+        membership.doubt().map_or(Ok((riak, membership)), |doubt| Err(Failure::Failed(doubt)))
+    }
+
+    async fn connect_to_members(&self) -> Result<(Riak, Membership), Failure> {
         let riak = Riak::connect(self.config()?).await?;
+        let membership = Membership::read(&riak).await;
+        membership.outside_nodes().for_each(|message| print_message(&format!("riak-cli: {message}")));
         let mut hint = Box::pin(hint_at_port(riak.clone()));
         // The first poll sends the ping. Behind the command's own requests, it could be late on a slow link.
         if hint.as_mut().now_or_never().is_none() {
             tokio::spawn(hint);
         }
-        Ok(riak)
+        Ok((riak, membership))
     }
 
     /// Returns a client for a service other than Riak. It sends no requests on its own, such as Riak's ping, and its

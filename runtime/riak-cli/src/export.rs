@@ -3,17 +3,19 @@
 //! Invariant: the last line, [`ExportMark::End`], is written only after all objects, so that an import recognises a
 //! file that was cut off.
 
+use std::future::ready;
 use std::io::{self, BufWriter, Write};
 
-use futures_util::{FutureExt, StreamExt};
-use riak_client::Blob;
+use futures_util::StreamExt;
+use riak_client::jobs::{Job, ResultOrder, run_jobs};
+use riak_client::{CallError, Location, Riak};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value as Json};
 
 use crate::bucket_type::recorded_props;
 use crate::cluster::{ClusterArgs, MAX_IN_FLIGHT, are_all_nodes_down};
 use crate::failure::{Failure, error_text, print_message, with_subject};
-use crate::keys::{ScanArg, all_keys};
+use crate::keys::{NameStream, ScanArg, all_keys};
 use crate::location::{BucketArgs, object_name};
 use crate::object;
 use crate::outage::repeat_read;
@@ -66,7 +68,7 @@ pub(crate) async fn run(cluster: &ClusterArgs, args: ExportArgs) -> Result<(), F
         let text = format!("objects are written to standard output: riak-cli export {bucket_name} > {file}");
         return Err(Failure::Usage(text));
     }
-    let riak = cluster.connect().await?;
+    let (riak, membership) = cluster.connect_for_copy().await?;
     let mut out = BufWriter::with_capacity(64 * 1024, io::stdout().lock());
     let props = match &bucket.bucket_type.name {
         Some(name) => recorded_props(&riak, name).await?,
@@ -75,36 +77,9 @@ pub(crate) async fn run(cluster: &ClusterArgs, args: ExportArgs) -> Result<(), F
     let keys = all_keys(&riak, &bucket, args.scan).await?;
     let bucket_type = bucket.bucket_type.name.clone().map(Text);
     out.write_all(&json_line(&ExportMark::Export { bucket: Text(bucket.bucket.clone()), bucket_type, props }))?;
-    let read_object = |key: Result<Blob, Failure>| {
-        let (riak, bucket) = (riak.clone(), bucket.clone());
-        // Spawned as a task, so that the read makes progress while this thread is blocked by standard output.
-        let task = tokio::spawn(async move {
-            let location = bucket.location_of(key?);
-            let found = repeat_read(&riak, || object::read(&riak, &location)).await;
-            Ok::<_, Failure>((location, found.map(|object| object.map(|object| json_line(&object)))))
-        });
-        task.map(|result| result.expect("a read does not panic"))
-    };
-    let mut lines = keys.map(read_object).buffered(MAX_IN_FLIGHT);
     let mut progress = Progress::new("objects exported");
-    while let Some(line) = lines.next().await {
-        match line? {
-            (_, Ok(Some(line))) => {
-                out.write_all(&line)?;
-                progress.count_done();
-            }
-            // The object was deleted. Its key is listed until its tombstone is reaped.
-            (_, Ok(None)) => {}
-            (_, Err(error)) if are_all_nodes_down(&riak, &error).await => {
-                let (objects, _) = progress.end();
-                let text = format!("objects exported: {objects}; then no node responded, so export again: {error}");
-                return Err(Failure::Failed(text));
-            }
-            (location, Err(error)) => {
-                progress.report_failure(&with_subject(&object_name(&location), error_text(&error)))?;
-            }
-        }
-    }
+    write_objects(&riak, &bucket, keys, &mut out, &mut progress).await?;
+    membership.check_unchanged(&riak).await?;
     let (objects, failed) = progress.end();
     if failed == 0 {
         out.write_all(&json_line(&ExportMark::End { objects }))?;
@@ -121,4 +96,71 @@ pub(crate) async fn run(cluster: &ClusterArgs, args: ExportArgs) -> Result<(), F
         _ => format!("objects exported: {objects}"),
     });
     Ok(())
+}
+
+/// Writes the line of each key's object, in the order of the keys.
+async fn write_objects(
+    riak: &Riak,
+    bucket: &BucketArgs,
+    keys: NameStream,
+    out: &mut impl Write,
+    progress: &mut Progress,
+) -> Result<(), Failure> {
+    let mut listing_failure = None;
+    let keys = keys.scan((), |(), key| ready(key.map_err(|failure| listing_failure = Some(failure)).ok()));
+    let reads = keys.map(|key| ObjectRead { riak: riak.clone(), location: bucket.location_of(key) });
+    let mut lines = run_jobs(riak.carrier(), reads, MAX_IN_FLIGHT, ResultOrder::OfJobs).boxed();
+    // Only one outage is waited for in vain, because an error that lasts can affect any number of objects.
+    let mut has_given_up = false;
+    while let Some((_, read, line)) = lines.next().await {
+        let line = match line {
+            Err(error) if error.is_retryable() && !has_given_up => {
+                repeat_read(riak, || read.run()).await.inspect_err(|error| has_given_up = error.is_retryable())
+            }
+            line => line,
+        };
+        match line {
+            Ok(Some(line)) => {
+                out.write_all(&line)?;
+                progress.count_done();
+            }
+            // The object was deleted. Its key is listed until its tombstone is reaped.
+            Ok(None) => {}
+            Err(error) if are_all_nodes_down(riak, &error).await => {
+                let (objects, _) = progress.end();
+                let text = format!("objects exported: {objects}; then no node responded, so export again: {error}");
+                return Err(Failure::Failed(text));
+            }
+            Err(error) => progress.report_failure(&with_subject(&object_name(&read.location), error_text(&error)))?,
+        }
+    }
+    drop(lines);
+    listing_failure.map_or(Ok(()), Err)
+}
+
+struct ObjectRead {
+    riak: Riak,
+    location: Location,
+}
+
+impl Job for ObjectRead {
+    /// The object's line; `None` if there is no such object.
+    type Output = Option<Vec<u8>>;
+
+    const IS_READ: bool = true;
+
+    async fn run(&self) -> Result<Self::Output, CallError> {
+        let (riak, location) = (self.riak.clone(), self.location.clone());
+        // Spawned as a task, so that the read makes progress while this thread is blocked by standard output.
+        let task = tokio::spawn(async move { Ok(object::read(&riak, &location).await?.as_ref().map(json_line)) });
+        task.await.expect("a read does not panic")
+    }
+
+    fn request_len(&self) -> usize {
+        self.location.key().len()
+    }
+
+    fn response_len(line: &Self::Output) -> usize {
+        line.as_ref().map_or(0, Vec::len)
+    }
 }

@@ -12,25 +12,25 @@ use riak_client::riak_kv::RpbGetReq;
 use riak_client::{Blob, Location, Riak, ServerErrorKind};
 use serde_json::{Map, Value as Json};
 use tokio::sync::mpsc::Receiver;
-use tokio::sync::watch;
-use tokio::task::JoinSet;
 use tokio::time::sleep;
 
 use crate::bucket_type::how_to_create;
-use crate::cluster::{ClusterArgs, MAX_IN_FLIGHT, are_all_nodes_down};
+use crate::cluster::{ClusterArgs, are_all_nodes_down};
 use crate::data_type::DataTypeValue;
 use crate::export::ExportMark;
 use crate::failure::{Failure, error_text, print_message, with_subject};
 use crate::input;
 use crate::location::object_name;
+use crate::membership::Membership;
 use crate::object::ExportedObject;
 use crate::outage::repeat_read;
 use crate::progress::Progress;
-use crate::store::{ImportOutcome, ObjectWriter, StoreError};
+use crate::store::{ImportOutcome, StoreError};
 use crate::text::{self, shell_word};
+use crate::write_queue::{WriteQueue, WriteResult};
 
-/// How long an interrupted import waits for its writes in flight.
-const MAX_INTERRUPT_DELAY: Duration = Duration::from_secs(5);
+/// How long an import that ends early waits for its writes in flight.
+const MAX_STOP_DELAY: Duration = Duration::from_secs(5);
 
 const UNKNOWN_INCREMENT: &str = "the increment may have been applied, and was not repeated: when all nodes are up, run \
                                  the same command again";
@@ -61,14 +61,12 @@ pub(crate) async fn run(cluster: &ClusterArgs, args: ImportArgs) -> Result<(), F
         let file = args.file.as_deref().unwrap_or("users.jsonl");
         return Err(Failure::Usage(format!("objects are read from standard input: riak-cli import < {file}")));
     }
-    let riak = cluster.connect().await?;
-    let (interrupt, is_interrupted) = watch::channel(false);
+    let (riak, membership) = cluster.connect_for_copy().await?;
     let mut import = Import {
         cluster,
-        writer: ObjectWriter::new(&riak, args.replace, is_interrupted),
+        writes: WriteQueue::new(&riak, args.replace),
         riak,
-        writes: JoinSet::new(),
-        in_flight: HashMap::new(),
+        membership,
         existing_types: HashSet::new(),
         type_props: HashMap::new(),
         unchanged_count: 0,
@@ -77,10 +75,7 @@ pub(crate) async fn run(cluster: &ClusterArgs, args: ImportArgs) -> Result<(), F
     };
     tokio::select! {
         biased;
-        () = ctrl_c() => {
-            interrupt.send_replace(true);
-            Err(import.finish_interrupted().await)
-        }
+        () = ctrl_c() => Err(import.finish_interrupted().await),
         result = import.run(input::values()) => result,
     }
 }
@@ -107,11 +102,8 @@ async fn ctrl_c() {
 struct Import<'s> {
     cluster: &'s ClusterArgs,
     riak: Riak,
-    writer: ObjectWriter,
-    /// The writes in flight. Each is a task, so that it goes on when Ctrl-C ends the reading of lines.
-    writes: JoinSet<(Location, Result<ImportOutcome, StoreError>)>,
-    /// The objects that are being written, and whether this increments a counter.
-    in_flight: HashMap<Location, bool>,
+    membership: Membership,
+    writes: WriteQueue,
     /// The bucket types that are known to exist.
     existing_types: HashSet<Blob>,
     /// The properties of each bucket type in the exported cluster.
@@ -152,6 +144,7 @@ impl Import<'_> {
         // Waits for the writes in flight, and counts them, even if reading has failed.
         while self.finish_write().await? {}
         result?;
+        self.membership.check_unchanged(&self.riak).await?;
         let (summary, is_complete) = self.end();
         if !is_complete {
             return Err(Failure::Partial(summary));
@@ -184,7 +177,7 @@ impl Import<'_> {
             let error = match serde_json::from_slice(&value) {
                 Ok(object) => {
                     counts.objects += 1;
-                    self.start_write(object).await?;
+                    self.start_write(object, value.len()).await?;
                     continue;
                 }
                 Err(error) => error,
@@ -220,34 +213,27 @@ impl Import<'_> {
         Ok(())
     }
 
-    async fn start_write(&mut self, object: ExportedObject) -> Result<(), Failure> {
+    /// Adds the write of an object whose JSON has `len` bytes.
+    async fn start_write(&mut self, object: ExportedObject, len: usize) -> Result<(), Failure> {
         let location = object.location();
         if let Some(bucket_type) = location.bucket_type().filter(|name| !self.existing_types.contains(*name)) {
             self.check_type(bucket_type, &object).await?;
             self.existing_types.insert(bucket_type.clone());
         }
-        while self.writes.len() >= MAX_IN_FLIGHT || self.in_flight.contains_key(&location) {
+        while !self.writes.has_room_for(&location) {
             self.finish_write().await?;
         }
-        self.in_flight.insert(location.clone(), object.has_counter());
-        let writer = self.writer.clone();
-        self.writes.spawn(async move { (location, writer.store(object).await) });
+        self.writes.push(object, len);
         Ok(())
     }
 
     /// Waits for a write in flight; `false` if there is none.
     async fn finish_write(&mut self) -> Result<bool, Failure> {
-        let Some(finished) = self.writes.join_next().await else { return Ok(false) };
-        let (location, stored) = finished.expect("a write does not panic");
+        let Some((location, stored)) = self.writes.next_result().await else { return Ok(false) };
         match stored {
             Err(StoreError::Call(error)) if are_all_nodes_down(&self.riak, &error).await => {
-                // The other writes in flight fail for the same reason.
-                while let Some(finished) = self.writes.join_next().await {
-                    match finished.expect("a write does not panic") {
-                        (_, Err(StoreError::Call(_))) => {}
-                        (location, stored) => self.count(&location, stored)?,
-                    }
-                }
+                // The other writes fail for the same reason.
+                self.stop_writes(|stored| !matches!(stored, Err(StoreError::Call(_)))).await;
                 let (summary, _) = self.end();
                 let text = format!("{summary}; then no node responded, and the same command continues: {error}");
                 return Err(Failure::Failed(text));
@@ -258,46 +244,48 @@ impl Import<'_> {
     }
 
     /// Counts an object whose write has ended, and reports why it has failed.
-    fn count(&mut self, location: &Location, stored: Result<ImportOutcome, StoreError>) -> Result<(), Failure> {
-        self.in_flight.remove(location);
+    fn count(&mut self, location: &Location, stored: WriteResult) -> Result<(), Failure> {
         match stored {
             Ok(outcome) => {
                 self.unchanged_count += u64::from(outcome == ImportOutcome::Unchanged);
                 self.progress.count_done();
                 Ok(())
             }
+            // The import ends with a message about all of these objects.
+            Err(StoreError::Interrupted) => Ok(()),
             Err(error) => self.progress.report_failure(&self.describe(location, error)),
         }
     }
 
-    /// Waits for the writes in flight after the user has pressed Ctrl-C. If the user presses it again, or if a node
-    /// does not respond, the writes may still be applied.
+    /// Ends the import after the user has pressed Ctrl-C.
     async fn finish_interrupted(mut self) -> Failure {
+        if !self.writes.is_empty() {
+            self.progress.print_above("riak-cli: waiting for the writes in flight");
+        }
+        self.stop_writes(|_| true).await;
+        let (objects, _) = self.progress.end();
+        Failure::Interrupted(format!("interrupted after {objects} objects; the same command continues"))
+    }
+
+    /// Begins no more writes, waits for those in flight, and counts the results that `is_counted` selects. If the user
+    /// presses Ctrl-C, or if a node does not respond, the writes may still be applied.
+    async fn stop_writes(&mut self, is_counted: fn(&WriteResult) -> bool) {
+        self.writes.interrupt();
         let finish_writes = async {
-            if !self.writes.is_empty() {
-                self.progress.print_above("riak-cli: waiting for the writes in flight; Ctrl-C stops at once");
-            }
-            while let Some(finished) = self.writes.join_next().await {
-                let (location, stored) = finished.expect("a write does not panic");
-                if matches!(stored, Err(StoreError::Interrupted)) {
-                    self.in_flight.remove(&location);
-                } else if self.count(&location, stored).is_err() {
+            while let Some((location, stored)) = self.writes.next_result().await {
+                if is_counted(&stored) && self.count(&location, stored).is_err() {
                     break;
                 }
             }
         };
         tokio::select! {
-            // Listens for Ctrl-C before the message offers it.
-            biased;
-            () = ctrl_c() => {}
             () = finish_writes => {}
-            () = sleep(MAX_INTERRUPT_DELAY) => {}
+            () = sleep(MAX_STOP_DELAY) => {}
+            () = ctrl_c() => {}
         }
-        for (location, _) in self.in_flight.iter().filter(|(_, has_counter)| **has_counter) {
-            self.progress.print_above(&format!("riak-cli: {}: {UNKNOWN_INCREMENT}", object_name(location)));
+        for location in self.writes.abandon() {
+            self.progress.print_above(&format!("riak-cli: {}: {UNKNOWN_INCREMENT}", object_name(&location)));
         }
-        let (objects, _) = self.progress.end();
-        Failure::Interrupted(format!("interrupted after {objects} objects; the same command continues"))
     }
 
     fn describe(&self, location: &Location, error: StoreError) -> String {

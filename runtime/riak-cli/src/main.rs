@@ -18,6 +18,7 @@ mod input;
 mod keys;
 mod location;
 mod ls;
+mod membership;
 mod object;
 mod outage;
 mod output;
@@ -27,6 +28,7 @@ mod props;
 mod put;
 mod store;
 mod text;
+mod write_queue;
 
 use std::process::ExitCode;
 
@@ -64,7 +66,7 @@ Exit codes:
   1  failed: no node responds, or Riak refuses the request
   2  wrong arguments
   3  there is no such object
-  4  some objects failed, or the input is not complete";
+  4  some objects or nodes failed, or the input is not complete";
 
 /// Returns the text after the arguments in `--help`: examples, exit codes, and the most important options of the URL.
 fn long_help() -> String {
@@ -77,7 +79,7 @@ fn long_help() -> String {
 
 #[derive(Subcommand)]
 enum Command {
-    /// Check each node of the URL, and print its name, version and response time
+    /// Check each node of the URL: its name, version, response time, and whether it is outside of the cluster
     Ping,
     Get(get::GetArgs),
     Put(put::PutArgs),

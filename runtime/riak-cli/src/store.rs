@@ -109,7 +109,9 @@ impl ObjectWriter {
         if Instant::now() < self.earlier_writes_settled_at && !self.is_repeatable(&object, &location).await {
             self.pause_until(self.earlier_writes_settled_at).await?;
         }
-        let retry_until = Instant::now() + max_wait(&self.riak);
+        // A call that waits for a node ends shortly before its deadline. No second wait of that length follows.
+        let max_wait = max_wait(&self.riak);
+        let retry_until = Instant::now() + max_wait.saturating_sub(SETTLE_TIME).max(max_wait / 2);
         loop {
             if *self.is_interrupted.borrow() {
                 return Err(StoreError::Interrupted);

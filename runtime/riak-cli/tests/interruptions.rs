@@ -19,7 +19,7 @@ use serde_json::{Value, json};
 
 use crate::copies::objects_by_key;
 use crate::gate::GatedNode;
-use crate::{Outcome, command, riak, riak_with_input, run, until};
+use crate::{Outcome, command, command_for, riak, riak_with_input, run, until};
 
 const COUNTER_LINE: &str = r#"{"type":"counters","bucket":"b","key":"k","data":{"counter":4}}"#;
 
@@ -255,13 +255,6 @@ fn mixed_lines(bucket: &str, count: usize) -> String {
         ]
     };
     (0..count).flat_map(lines).collect()
-}
-
-/// Returns a command that calls the nodes of this URL.
-fn command_for(url: &str, args: &[&str]) -> Command {
-    let mut command = Command::new(crate::PROGRAM);
-    command.env("RIAK_URL", url).env_remove("RIAK_PASSWORD").args(args);
-    command
 }
 
 /// Checks that the nodes have the objects of an import, and no others. `may_differ` are the objects that need not be

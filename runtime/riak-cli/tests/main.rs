@@ -6,7 +6,9 @@ mod interruptions;
 mod listings;
 mod objects;
 mod outages;
+mod outside_nodes;
 mod requests;
+mod slow_links;
 #[cfg(unix)]
 mod terminal;
 mod usage;
@@ -65,8 +67,13 @@ fn run(mut command: Command, input: &[u8]) -> Outcome {
 
 /// Returns a command that calls a node.
 fn command(node: &Node, args: &[&str]) -> Command {
+    command_for(&node.url(), args)
+}
+
+/// Returns a command that calls the nodes of this URL.
+fn command_for(url: &str, args: &[&str]) -> Command {
     let mut command = Command::new(PROGRAM);
-    command.env("RIAK_URL", format!("riak://{}", node.addr())).env_remove("RIAK_PASSWORD").args(args);
+    command.env("RIAK_URL", url).env_remove("RIAK_PASSWORD").args(args);
     command
 }
 

@@ -4,6 +4,7 @@ use std::ffi::OsStr;
 use std::fs::File;
 use std::io::Read;
 use std::os::unix::ffi::OsStrExt;
+use std::process::Stdio;
 
 use riak_testkit::Node;
 use rustix::fs::{Mode, OFlags};
@@ -24,7 +25,7 @@ fn on_terminal(node: &Node, args: &[&str]) -> String {
     let path = ptsname(&controller, Vec::new()).unwrap();
     let flags = OFlags::RDWR | OFlags::NOCTTY | OFlags::CLOEXEC;
     let terminal = rustix::fs::open(OsStr::from_bytes(path.as_bytes()), flags, Mode::empty()).unwrap();
-    let mut child = command(node, args).stdout(terminal).spawn().unwrap();
+    let mut child = command(node, args).stdout(terminal).stderr(Stdio::null()).spawn().unwrap();
     let mut output = Vec::new();
     // On Linux, the end of the output is an error.
     let _ = File::from(controller).read_to_end(&mut output);

@@ -1,9 +1,10 @@
 //! Clients of a service of one's own: one that waits during a restart, and one in the same process.
 #![cfg(all(feature = "client", feature = "server"))]
 
+use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use crate::echo::{self, *};
@@ -63,74 +64,62 @@ fn serve_numbers(listener: TcpListener) -> (ServerHandle, JoinHandle<()>) {
     (server.handle(), tokio::spawn(server.serve(listener, service)))
 }
 
-#[tokio::test]
-async fn calls_wait_during_a_restart() {
-    // The client may start first. The socket only reserves the port.
+/// Starts a server late, and restarts it with this outage, while each caller makes one call after another. The first
+/// caller reads streams. `client` returns the client of a caller.
+async fn restart_while_calling(caller_count: u32, outage: Duration, mut client: impl FnMut(SocketAddr) -> Cluster) {
+    // Reserves the port without listening.
     let socket = TcpSocket::new_v4().unwrap();
     socket.set_reuseaddr(cfg!(unix)).unwrap();
     socket.bind(([127, 0, 0, 1], 0).into()).unwrap();
     let address = socket.local_addr().unwrap();
-    let cluster = Cluster::lazy(address.to_string()).unwrap();
-    let (succeeded, has_ended) = (watch::Sender::new(0), Arc::new(AtomicBool::new(false)));
+    // The callers that have got a response since the last start.
+    let served = watch::Sender::new(BTreeSet::new());
     let mut callers = JoinSet::new();
-    for number in 0..20 {
-        let (cluster, succeeded, has_ended) = (cluster.clone(), succeeded.clone(), Arc::clone(&has_ended));
+    for number in 0..caller_count {
+        let (cluster, served) = (client(address), served.clone());
         callers.spawn(async move {
-            while !has_ended.load(Ordering::Relaxed) {
+            loop {
                 let response = match number {
                     0 => cluster.call_stream(CountStreamReq { number }).await.unwrap().next().await.unwrap(),
                     _ => cluster.call(CountReq { number }).await,
                 };
                 assert_eq!(response.unwrap().number, number);
-                succeeded.send_modify(|count| *count += 1);
+                served.send_if_modified(|served| served.insert(number));
             }
         });
     }
-    let outage = Duration::from_millis(200);
-    sleep(outage).await;
-    let mut server = serve_numbers(socket.listen(128).unwrap());
-    for _ in 0..3 {
-        let (before, mut succeeded) = (*succeeded.borrow(), succeeded.subscribe());
+    // Otherwise, a caller could miss one server after another, and its outages would add up to its timeout.
+    let mut wait_for_all_callers = async || {
+        served.send_modify(BTreeSet::clear);
+        let mut served = served.subscribe();
         tokio::select! {
-            _ = succeeded.wait_for(|count| *count > before + 200) => {}
+            _ = served.wait_for(|served| served.len() == caller_count as usize) => {}
             ended = callers.join_next() => panic!("a caller has failed: {ended:?}"),
         }
+    };
+    sleep(outage).await;
+    let mut server = serve_numbers(socket.listen(1024).unwrap());
+    for _ in 0..4 {
+        wait_for_all_callers().await;
         server.0.shut_down();
         server.1.await.unwrap();
         sleep(outage).await;
         server = serve_numbers(bind(address).await);
     }
-    has_ended.store(true, Ordering::Relaxed);
-    callers.join_all().await;
+    wait_for_all_callers().await;
+}
+
+#[tokio::test]
+async fn calls_wait_during_a_restart() {
+    let mut shared = None;
+    let client = |address| shared.get_or_insert_with(|| Cluster::lazy(address).unwrap()).clone();
+    restart_while_calling(20, Duration::from_millis(200), client).await;
 }
 
 /// Each caller makes its next call as soon as it has a response, so some requests are in transit at each shutdown.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn restarts_fail_no_call_of_many_callers() {
-    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let address = listener.local_addr().unwrap();
-    let mut server = serve_numbers(listener);
-    let has_ended = Arc::new(AtomicBool::new(false));
-    let mut callers = JoinSet::new();
-    for _ in 0..100 {
-        let (cluster, has_ended) = (Cluster::lazy(address).unwrap(), Arc::clone(&has_ended));
-        callers.spawn(async move {
-            for number in 0.. {
-                assert_eq!(cluster.call(CountReq { number }).await.unwrap().number, number);
-                if has_ended.load(Ordering::Relaxed) {
-                    break;
-                }
-            }
-        });
-    }
-    for _ in 0..10 {
-        sleep(Duration::from_millis(100)).await;
-        server.0.shut_down();
-        server.1.await.unwrap();
-        server = serve_numbers(bind(address).await);
-    }
-    has_ended.store(true, Ordering::Relaxed);
-    callers.join_all().await;
+    restart_while_calling(100, Duration::ZERO, |address| Cluster::lazy(address).unwrap()).await;
 }
 
 #[tokio::test]

@@ -138,10 +138,9 @@ async fn requests_that_crash_riak_are_refused_in_bulk_as_well() {
 }
 
 /// The second and third stream would fail if the first one still counted towards the limit.
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn streams_dropped_half_way_leave_the_pool_intact() {
-    let node = Node::builder().part_size(10).start().await.unwrap();
-    let riak = Riak::connect(format!("{}?max_streams=2&stream_buffer=1000", node.url())).await.unwrap();
+    let (node, riak) = start_in_memory(Node::builder().part_size(10), "max_streams=2&stream_buffer=1000").await;
     (0..2000).for_each(|number| drop(node.store().put(&put(number)).unwrap()));
     let (list, kv) = (RpbListKeysReq::new("b"), riak.kv());
     for round in 0..20 {

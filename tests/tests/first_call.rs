@@ -28,6 +28,44 @@ async fn the_first_write_goes_to_no_empty_node() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn the_first_write_goes_to_no_empty_node_if_the_client_starts_before_the_nodes() {
+    let network = Network::new();
+    let cluster = Node::builder().network(&network).nodes(3).start().await.unwrap();
+    let empty = Node::builder().network(&network).start().await.unwrap();
+    let config = in_network(&network, [vec![empty.addr()], cluster.addrs()].concat(), "timeout=10s");
+    for number in 0..20 {
+        let nodes = || cluster.iter().chain([&empty]);
+        nodes().for_each(Node::stop);
+        let restart = async {
+            sleep(Duration::from_millis(2010 + 37 * number)).await;
+            for node in nodes() {
+                node.restart().await.unwrap();
+            }
+        };
+        let write = async {
+            let riak =
+                if number % 2 == 0 { Riak::connect(&config).await.unwrap() } else { Riak::lazy(&config).unwrap() };
+            riak.kv().put(put(number.to_string(), "v")).await.unwrap();
+        };
+        tokio::join!(restart, write);
+        assert!(empty.store().is_empty(), "{number}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_lone_node_is_given_up_for_a_member_that_responds_later() {
+    let network = Network::new();
+    let cluster = Node::builder().network(&network).nodes(3).start().await.unwrap();
+    let empty = Node::builder().network(&network).start().await.unwrap();
+    cluster[0].freeze();
+    let riak = Riak::connect(in_network(&network, [empty.addr(), cluster[0].addr()], "")).await.unwrap();
+    sleep(Duration::from_secs(3)).await;
+    cluster[0].thaw();
+    sleep(Duration::from_secs(6)).await;
+    assert_eq!(riak.stats().nodes.iter().map(|node| node.is_outside).collect::<Vec<_>>(), [true, false]);
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_frozen_or_stopped_node_hardly_delays_the_first_write() {
     for fail in [Node::freeze, Node::stop] {
         let network = Network::new();

@@ -74,13 +74,13 @@ pub(crate) struct CallWindow {
     /// How long a call should take. It stays below half of the time limit, after which attempts end early.
     pub(crate) target_time: Duration,
     /// The size of recent responses in bytes. It rises at once, and falls slowly.
-    pub(crate) response_len: usize,
+    pub(crate) expected_response_len: usize,
 }
 
 impl CallWindow {
     /// Creates the window for calls that fail after `time_limit`.
     pub(crate) fn new(time_limit: Duration) -> Self {
-        Self { phase: Phase::Minimal, target_time: time_limit / 3, response_len: 0 }
+        Self { phase: Phase::Minimal, target_time: time_limit / 3, expected_response_len: 0 }
     }
 
     /// Records that a node has processed a call. `load` was in flight when the call began, including the call itself.
@@ -89,10 +89,11 @@ impl CallWindow {
             let scaled = self.target_time.as_nanos().saturating_mul(count as u128).div_ceil(took.as_nanos().max(1));
             usize::try_from(scaled).unwrap_or(usize::MAX)
         };
-        let bytes = load.bytes + response_len.saturating_sub(self.response_len);
+        // `load` has only the size that was expected of this response.
+        let bytes = load.bytes + response_len.saturating_sub(self.expected_response_len);
         let max_bytes = bytes.saturating_mul(MAX_BYTES_GROWTH).max(Load::MINIMAL.bytes);
         self.phase = Phase::Measured(Load { calls: scale(load.calls), bytes: scale(bytes).min(max_bytes) });
-        self.response_len = response_len.max(self.response_len - self.response_len / 8);
+        self.expected_response_len = response_len.max(self.expected_response_len - self.expected_response_len / 8);
     }
 
     /// Records that a call that began in this phase has failed slowly, or has found a queue full.
@@ -118,7 +119,10 @@ mod tests {
         window.record_response(Load { calls: 2, bytes: 100 }, 900, Duration::from_millis(10));
         assert_eq!(window.phase, Phase::Measured(Load { calls: 200, bytes: 65_536 }));
         window.record_response(Load { calls: 64, bytes: 64_000 }, 0, Duration::from_secs(2));
-        assert_eq!((window.phase, window.response_len), (Phase::Measured(Load { calls: 32, bytes: 32_000 }), 788));
+        assert_eq!(
+            (window.phase, window.expected_response_len),
+            (Phase::Measured(Load { calls: 32, bytes: 32_000 }), 788)
+        );
     }
 
     #[test]

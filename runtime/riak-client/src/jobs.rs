@@ -5,6 +5,7 @@
 //! these jobs, no more are in flight than the [`CallWindow`] admits.
 
 use std::collections::{BTreeMap, VecDeque};
+use std::pin::Pin;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
@@ -21,6 +22,9 @@ const MAX_BYTES: usize = 16 * 1024 * 1024;
 
 /// The time limit of calls without a shorter timeout: the default of `attempt_timeout` and `wait_timeout`.
 const MAX_TIME_LIMIT: Duration = Duration::from_secs(10);
+
+/// How late an error may arrive because the system or the runtime is busy.
+const MAX_SCHEDULING_DELAY: Duration = Duration::from_millis(10);
 
 /// The calls for one result of a bulk or query.
 pub trait Job: Send + Sync {
@@ -108,6 +112,8 @@ struct Task<J> {
     is_repeated: bool,
 }
 
+type EndedTask<J> = (Task<J>, Result<<J as Job>::Output, CallError>);
+
 /// The state of [`run_jobs`]. A job moves through the fields from `jobs` to `finished`.
 struct Runner<J: Job, S, Start, Running> {
     /// Creates the future of a task.
@@ -116,12 +122,12 @@ struct Runner<J: Job, S, Start, Running> {
     order: ResultOrder,
     timeout: Duration,
     window: CallWindow,
-    jobs: std::pin::Pin<Box<stream::Fuse<S>>>,
+    jobs: Pin<Box<stream::Fuse<S>>>,
     next_job: Option<NextJob<J>>,
     running: FuturesUnordered<Running>,
     to_repeat: VecDeque<Task<J>>,
     /// By their index.
-    finished: BTreeMap<usize, (Task<J>, Result<J::Output, CallError>)>,
+    finished: BTreeMap<usize, EndedTask<J>>,
     /// The load of `running`.
     in_flight: Load,
     /// The load of `running`, `to_repeat` and `finished`.
@@ -135,7 +141,7 @@ where
     J: Job,
     S: Stream<Item = (usize, J)>,
     Start: Fn(Task<J>) -> Running,
-    Running: Future<Output = (Task<J>, Result<J::Output, CallError>)>,
+    Running: Future<Output = EndedTask<J>>,
 {
     fn poll_next(&mut self, cx: &mut Context<'_>) -> Poll<Option<JobResult<J>>> {
         loop {
@@ -170,7 +176,7 @@ where
         {
             self.next_job = Some(NextJob { index, request_len: job.request_len(), job });
         }
-        let bytes = self.next_job.as_ref()?.request_len + self.window.response_len;
+        let bytes = self.next_job.as_ref()?.request_len + self.window.expected_response_len;
         let NextJob { index, job, .. } = self.next_job.take_if(|_| has_room(bytes))?;
         self.held = self.held.with_call(bytes);
         let (phase, load) = (self.window.phase, self.in_flight.with_call(bytes));
@@ -190,16 +196,10 @@ where
         let took = task.started_at.elapsed();
         match &result {
             Ok(output) => self.window.record_response(task.load, J::response_len(output), took),
-            // The node has processed the request, and refused it.
-            Err(error) if !error.is_retryable() && error.server_error().is_some() => {
-                self.window.record_response(task.load, 0, took);
-            }
+            Err(error) if is_refused_by_node(error) => self.window.record_response(task.load, 0, took),
             Err(error) if is_congestion(error) || took > self.window.target_time => {
                 self.window.record_congestion(task.phase);
-                // Without polling, the deadline of a call passes before a failed attempt is retried.
-                let was_unpolled = took > self.timeout.saturating_add(MAX_SCHEDULING_DELAY);
-                let can_succeed = matches!(task.phase, Phase::Measured(_)) || was_unpolled;
-                if can_succeed && !task.is_repeated && (J::IS_READ || !error.may_have_been_applied()) {
+                if self.should_repeat(&task, error, took) {
                     return self.to_repeat.push_back(task);
                 }
             }
@@ -207,10 +207,21 @@ where
         }
         self.finished.insert(task.index, (task, result));
     }
+
+    /// Decides whether a task that has failed with signs of congestion is made once more.
+    fn should_repeat(&self, task: &Task<J>, error: &CallError, took: Duration) -> bool {
+        let had_raised_load = matches!(task.phase, Phase::Measured(_));
+        // While the stream is not polled, the deadline of a call passes before a failed attempt is retried.
+        let was_not_polled = took > self.timeout.saturating_add(MAX_SCHEDULING_DELAY);
+        let is_safe = J::IS_READ || !error.may_have_been_applied();
+        (had_raised_load || was_not_polled) && is_safe && !task.is_repeated
+    }
 }
 
-/// How late an error may arrive because the system or the runtime is busy.
-const MAX_SCHEDULING_DELAY: Duration = Duration::from_millis(10);
+/// Reports whether a node has processed a request, and found the request itself at fault.
+fn is_refused_by_node(error: &CallError) -> bool {
+    error.server_error().is_some() && !error.is_retryable()
+}
 
 /// Reports whether too many calls at once can be the cause of an error, or of one of its attempts.
 fn is_congestion(error: &CallError) -> bool {

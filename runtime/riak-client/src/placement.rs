@@ -99,28 +99,25 @@ impl Placement for ClusterIds {
 impl ClusterIds {
     /// Asks all nodes for their clusters, and updates the state as their responses arrive.
     async fn read_all(&self, pools: &[Pool]) {
-        let present = self.state().cluster_id.clone();
+        let present = self.state().settled_cluster_id();
         let mut members: Vec<Member> = pools.iter().map(|pool| self.member(pool.node())).collect();
-        // The nodes that have sent the first of several responses, and are therefore not frozen.
-        let responding = &AtomicUsize::new(0);
+        let responsive = &AtomicUsize::new(0);
         let read =
-            |(index, (pool, member)): (usize, (_, Member))| async move { (index, member.read(pool, responding).await) };
+            |(index, (pool, member)): (usize, (_, Member))| async move { (index, member.read(pool, responsive).await) };
         let mut reads: FuturesUnordered<_> = pools.iter().zip(members.clone()).enumerate().map(read).collect();
-        let mut choose_at: Option<Instant> = None;
+        let mut wait_ends_at: Option<Instant> = None;
         while !reads.is_empty() {
-            let next = match choose_at.filter(|choose_at| Instant::now() < *choose_at) {
-                Some(choose_at) => timeout_at(choose_at, reads.next()).await.ok().flatten(),
+            let next = match wait_ends_at.filter(|end| Instant::now() < *end) {
+                Some(end) => timeout_at(end, reads.next()).await.ok().flatten(),
                 None => reads.next().await,
             };
             if let Some((index, member)) = next {
-                choose_at =
-                    choose_at.into_iter().chain(member.wait_for_others().map(|wait| Instant::now() + wait)).min();
+                let end = member.wait_for_others().map(|wait| Instant::now() + wait);
+                wait_ends_at = wait_ends_at.into_iter().chain(end).min();
                 members[index] = member;
             }
-            let is_due = choose_at.is_some_and(|choose_at| choose_at <= Instant::now());
-            let may_miss_cluster =
-                responding.load(Ordering::Relaxed) > 0 && !members.iter().any(|member| member.has_peers);
-            if reads.is_empty() || is_due && !may_miss_cluster {
+            let has_wait_ended = wait_ends_at.is_some_and(|end| end <= Instant::now());
+            if reads.is_empty() || has_wait_ended && !may_miss_cluster(&members, responsive.load(Ordering::Relaxed)) {
                 let cluster_id = choose_cluster(&members, present.clone());
                 *self.0.write().unwrap_or_else(PoisonError::into_inner) =
                     State { members: members.clone(), cluster_id };
@@ -139,10 +136,24 @@ impl ClusterIds {
     }
 }
 
+impl State {
+    /// Returns the cluster that gets the requests, unless it is a lone node that was chosen while others were silent.
+    fn settled_cluster_id(&self) -> Option<Blob> {
+        let is_any_silent = self.members.iter().any(|member| member.membership == Membership::Unknown);
+        let has_any_peers = self.members.iter().any(|member| member.has_peers);
+        self.cluster_id.clone().filter(|_| has_any_peers || !is_any_silent)
+    }
+}
+
+/// Reports whether only lone nodes are known so far, while `responsive` other nodes are about to name their clusters.
+fn may_miss_cluster(members: &[Member], responsive: usize) -> bool {
+    responsive > 0 && !members.iter().any(|member| member.has_peers)
+}
+
 impl Member {
-    /// Asks a node for its cluster, and returns what is then known about it. `responding` counts the node while it has
-    /// responded to the first request, and not yet to the last one.
-    async fn read(self, pool: &Pool, responding: &AtomicUsize) -> Self {
+    /// Asks a node for its cluster, and returns what is then known about it. `responsive` counts the node from its first
+    /// response, which shows that it is not frozen, until its last one.
+    async fn read(self, pool: &Pool, responsive: &AtomicUsize) -> Self {
         let riak = Riak::over(pool.clone()).with(CallOptions::new().timeout(TIMEOUT));
         if let Membership::Of(_) = self.membership {
             return Self { membership: self.membership.update(&riak).await, ..self };
@@ -152,9 +163,9 @@ impl Member {
             Err(error) if error.server_error().is_none() => return self,
             _ => return Self { membership: Membership::WithoutId, ..self },
         }
-        responding.fetch_add(1, Ordering::Relaxed);
+        responsive.fetch_add(1, Ordering::Relaxed);
         let (membership, has_peers) = join(self.membership.update(&riak), has_peers(&riak)).await;
-        responding.fetch_sub(1, Ordering::Relaxed);
+        responsive.fetch_sub(1, Ordering::Relaxed);
         let has_peers = has_peers && matches!(membership, Membership::Of(_));
         Self { node: self.node, membership, has_peers }
     }

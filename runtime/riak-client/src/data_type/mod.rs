@@ -89,7 +89,7 @@ impl<C: Call> DataTypes<'_, C> {
         let limit = TimeLimit::of(self.riak.carrier());
         let found = self.riak.data_types().fetch(fetch_request(location)).await?;
         // Boxed, to keep the future of the common case small.
-        if found.value.is_some() || !Box::pin(reader.find_again(self.riak, location, limit)).await? {
+        if found.value.is_some() || !Box::pin(reader.has_data_type(self.riak, location, limit)).await? {
             return Ok(DataType::of(found));
         }
         limit.apply_to(self.riak).convergent().fetch_from_any_replica(location).await

@@ -10,6 +10,8 @@
 //! | second | all replicas, until one has the object | finds nothing, unless the caller has chosen which replicas take part |
 //! | third | a majority of the primary replicas | waits for a frozen replica until Riak's timeout |
 //!
+//! A data type that one of these reads finds is read once more with the bucket's quorum, which may find its tombstone.
+//!
 //! Invariant: the result or error of the last read is returned, so an object is never missing because a read has failed.
 
 use riak_runtime::Quorum;
@@ -47,7 +49,7 @@ impl ReplicaReader {
 
     /// Reports whether a data type exists although a read has not found it. It is read as an object, because a read as a
     /// data type ignores its timeout, and does not tell a tombstone from "not found".
-    pub(crate) async fn find_again<C: Call>(
+    pub(crate) async fn has_data_type<C: Call>(
         self,
         riak: &Riak<C>,
         location: &Location,

@@ -36,6 +36,13 @@ struct InFlight {
     frame_end: u64,
 }
 
+/// A request that has crashed the server's handler.
+#[derive(Clone, Copy, Debug)]
+struct Crash {
+    operation: &'static Operation,
+    reported_at: Instant,
+}
+
 /// What has changed on a connection since the last report to its pool.
 #[derive(Debug, Default)]
 pub(crate) struct Progress {
@@ -84,8 +91,8 @@ pub(crate) struct Pipeline {
     has_responded: bool,
     /// When bytes last arrived that did not complete a response.
     partial_response_at: Option<Instant>,
-    /// The operation that has crashed the server's handler, if the last frame says so.
-    crashed: Option<&'static Operation>,
+    /// The crash that the last frame has reported, while the server is expected to close the connection.
+    crashed: Option<Crash>,
     output: WriteBuffer,
     /// Total number of bytes appended to `output`.
     bytes_encoded: u64,
@@ -254,7 +261,7 @@ impl Pipeline {
         match self.crashed {
             // The server handles one request at a time, and has closed the connection right after the crash. The error
             // response alone does not show this, because a proxy may forward it and go on with the next request.
-            Some(operation) if error.is_closed_by_server() => {
+            Some(Crash { operation, .. }) if error.is_closed_by_server() => {
                 self.fail_beyond(&ConnectionError::Crashed { operation: operation.name }, 0);
             }
             _ => self.fail_beyond(error, self.bytes_written),

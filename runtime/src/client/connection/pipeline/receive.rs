@@ -8,7 +8,7 @@
 use std::task::{Poll, Waker};
 use std::time::{Duration, Instant};
 
-use super::{InFlight, Pipeline, register};
+use super::{Crash, InFlight, Pipeline, register};
 use crate::client::connection::slots::{SlotState, Ticket};
 use crate::client::error::{CallError, ConnectionError, NotSent, ServerError, ServerErrorKind, other_protocol};
 use crate::operation::{Operation, StreamEnd};
@@ -167,7 +167,7 @@ impl Pipeline {
         let response = error.server_error();
         let is_shutting_down = response.is_some_and(ServerError::is_shutting_down);
         if response.is_some_and(ServerError::is_crash) {
-            self.crashed = Some(operation);
+            self.crashed = Some(Crash { operation, reported_at: now });
             self.stop_accepting(&ConnectionError::Crashed { operation: operation.name });
         }
         self.progress.has_server_timeout |= error.means(ServerErrorKind::Timeout);

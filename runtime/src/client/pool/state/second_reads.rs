@@ -11,15 +11,20 @@ use super::PoolState;
 use crate::client::pool::call_kind::CallKind;
 use crate::client::pool::pool_time::PoolTime;
 
-/// For how long a timeout of the server is taken as a sign of a frozen replica.
+/// For how long a timeout of the server in a unary call is taken as a sign of a frozen replica.
 const FROZEN_REPLICA_PERIOD: Duration = Duration::from_secs(2);
 
-/// The shortest wait for replicas.
-const MIN_WAIT: Duration = Duration::from_millis(10);
+/// The shortest wait for replicas. It allows for a read from a disk, which the average latency may not include.
+const MIN_WAIT: Duration = Duration::from_millis(50);
 
 impl<C: Clone, W> PoolState<C, W> {
+    /// Records that the node has waited for a replica until the timeout of a unary call.
+    pub(super) fn record_server_timeout(&mut self, now: PoolTime) {
+        self.last_server_timeout_at = Some(now);
+    }
+
     /// Reports whether the node has recently waited for a replica until its timeout.
-    pub(crate) fn has_frozen_replica(&self, now: PoolTime) -> bool {
+    pub(crate) fn may_have_frozen_replica(&self, now: PoolTime) -> bool {
         self.last_server_timeout_at.is_some_and(|timeout_at| now.since(timeout_at) < FROZEN_REPLICA_PERIOD)
     }
 
@@ -27,6 +32,6 @@ impl<C: Clone, W> PoolState<C, W> {
     /// applies. `latency` is the node's.
     pub(crate) fn second_read_wait(&self, latency: Duration, now: PoolTime) -> Option<Duration> {
         let is_busy = || self.in_flight() + self.queues.count(CallKind::Unary) > self.config.max_connections / 2;
-        (self.has_frozen_replica(now) && is_busy()).then(|| MIN_WAIT.max(10 * latency))
+        (self.may_have_frozen_replica(now) && is_busy()).then(|| MIN_WAIT.max(10 * latency))
     }
 }

@@ -156,11 +156,15 @@ fn calls_after_a_crashed_call_may_be_applied_if_the_server_goes_on() {
     assert!(system.poll_result(1).unwrap().is_ok());
     assert!(system.pipeline.sync_driver(system.bytes_written), "the socket is closed");
 
-    let mut system = System::with_sent_requests(&[Kind::Unary; 2]);
-    system.pipeline.receive(crash_response(), system.now).unwrap();
-    system.pipeline.receive_partial(system.now);
-    system.pipeline.fail(&std::io::Error::from(std::io::ErrorKind::ConnectionReset).into());
-    assert!(system.poll_result(1).unwrap().unwrap_err().may_have_been_applied());
+    // It begins another response, or stays open for a while, before the connection fails.
+    for go_on in [Pipeline::receive_partial, Pipeline::expire] {
+        let mut system = System::with_sent_requests(&[Kind::Unary; 2]);
+        system.pipeline.receive(crash_response(), system.now).unwrap();
+        go_on(&mut system.pipeline, system.now + Duration::from_secs(2));
+        system.pipeline.fail(&std::io::Error::from(std::io::ErrorKind::ConnectionReset).into());
+        let error = system.poll_result(1).unwrap().unwrap_err();
+        assert!(error.may_have_been_applied(), "{error}");
+    }
 }
 
 /// The driver reports how much it has written only after the write.

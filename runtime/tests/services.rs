@@ -73,10 +73,10 @@ async fn restart_while_calling(caller_count: u32, outage: Duration, mut client: 
     socket.bind(([127, 0, 0, 1], 0).into()).unwrap();
     let address = socket.local_addr().unwrap();
     // The callers that have got a response since the last start.
-    let served = watch::Sender::new(BTreeSet::new());
+    let successful_callers = watch::Sender::new(BTreeSet::new());
     let mut callers = JoinSet::new();
     for number in 0..caller_count {
-        let (cluster, served) = (client(address), served.clone());
+        let (cluster, successful_callers) = (client(address), successful_callers.clone());
         callers.spawn(async move {
             loop {
                 let response = match number {
@@ -84,16 +84,16 @@ async fn restart_while_calling(caller_count: u32, outage: Duration, mut client: 
                     _ => cluster.call(CountReq { number }).await,
                 };
                 assert_eq!(response.unwrap().number, number);
-                served.send_if_modified(|served| served.insert(number));
+                successful_callers.send_if_modified(|numbers| numbers.insert(number));
             }
         });
     }
     // Otherwise, a caller could miss one server after another, and its outages would add up to its timeout.
     let mut wait_for_all_callers = async || {
-        served.send_modify(BTreeSet::clear);
-        let mut served = served.subscribe();
+        successful_callers.send_modify(BTreeSet::clear);
+        let mut successful_callers = successful_callers.subscribe();
         tokio::select! {
-            _ = served.wait_for(|served| served.len() == caller_count as usize) => {}
+            _ = successful_callers.wait_for(|numbers| numbers.len() == caller_count as usize) => {}
             ended = callers.join_next() => panic!("a caller has failed: {ended:?}"),
         }
     };

@@ -52,13 +52,16 @@ fn main() -> Result<(), Box<dyn Error>> {
 /// stricter than the generator's own parser.
 fn generate_from_printed(out: &Path) -> Result<(), Box<dyn Error>> {
     println!("cargo::rerun-if-changed=printed");
+    println!("cargo::rerun-if-changed=../../proto");
     let files = ["classic", "modern", "mixed"].map(|name| format!("printed/{name}.proto"));
-    protoc_gen_riak::Config::new()
+    // Unlike `compile`, this does not print the warnings about these unusual schemas in every run of the tests.
+    let modules = protoc_gen_riak::Config::new()
         .protoc(protoc_bin_vendored::protoc_bin_path()?)
         .riak_client("::riak_client")?
         .unknown_fields("classic", false)
         .unknown_fields("mixed", false)
-        .out_dir(out.join("generated"))
-        .compile(&files, &["printed", "../../proto"])?;
-    Ok(())
+        .generate(&files, &["printed", "../../proto"])?;
+    let dir = out.join("generated");
+    fs::create_dir_all(&dir)?;
+    Ok(modules.into_iter().try_for_each(|module| fs::write(dir.join(module.name), module.text))?)
 }

@@ -327,7 +327,7 @@ fn a_lower_bound_above_the_length_makes_the_prefix_overlong() {
 /// Checks that the output is as expected, for each kind of destination.
 fn assert_encodes(rng: &mut Rng, expected: &[u8], write: impl for<'w> Fn(Writer<'w>) -> Writer<'w>) {
     let before = rng.bytes_of(&[0, 1, 39]);
-    let mut buffer = Vec::with_capacity(before.len() + rng.usize(..2 * expected.len() + 1));
+    let mut buffer = Vec::with_capacity(before.len() + rng.usize(..=2 * expected.len()));
     buffer.extend_from_slice(&before);
     let max = crate::message::MAX_LEN;
     let large = EncodeBuffer::with_vec(&mut buffer, |output| Writer::append(output, |_| [], [], max, &write));

@@ -1,6 +1,6 @@
 //! [`Failures`]: the errors, the delay and the freeze that a test injects into a node.
 //!
-//! Invariant: each injected error is the response to exactly one request, in the order in which they were injected. A
+//! Invariant: each counted error is the response to exactly one request, in the order in which they were injected. A
 //! frozen node responds to nothing; once it is thawed, it responds to the requests that arrived in the meantime. All
 //! other requests are handled normally.
 
@@ -18,6 +18,7 @@ use tokio::sync::Notify;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Failures {
     errors: Arc<Mutex<VecDeque<InjectedError>>>,
+    random_errors: Arc<Mutex<Vec<RandomError>>>,
     /// How long each request waits before it is handled.
     delay: Arc<Mutex<Duration>>,
     is_frozen: Arc<AtomicBool>,
@@ -34,7 +35,30 @@ struct InjectedError {
     remaining: usize,
 }
 
+/// An error for some of the requests with one message code.
+#[derive(Debug)]
+struct RandomError {
+    code: u8,
+    text: Blob,
+    /// The number of affected requests in a million.
+    chance: u32,
+}
+
 impl Failures {
+    fn random_errors(&self) -> MutexGuard<'_, Vec<RandomError>> {
+        self.random_errors.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(crate) fn inject_at_random(&self, code: u8, text: Blob, chance: u32) {
+        self.random_errors().push(RandomError { code, text, chance });
+    }
+
+    /// Decides whether a request with this code gets a random error.
+    fn draw_error(&self, code: u8) -> Option<Blob> {
+        let is_drawn = |error: &&RandomError| error.code == code && fastrand::u32(..1_000_000) < error.chance;
+        self.random_errors().iter().find(is_drawn).map(|error| error.text.clone())
+    }
+
     fn errors(&self) -> MutexGuard<'_, VecDeque<InjectedError>> {
         self.errors.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -46,8 +70,9 @@ impl Failures {
         }
     }
 
-    /// Removes all errors that no request has received yet, and returns their number.
+    /// Removes all errors, and returns the number of counted errors that no request has received yet.
     pub(crate) fn clear(&self) -> usize {
+        self.random_errors().clear();
         // The sum can overflow: to make all requests fail, tests use `usize::MAX`, perhaps for several codes.
         self.errors().drain(..).fold(0, |all, injected| all.saturating_add(injected.remaining))
     }
@@ -123,7 +148,7 @@ impl<S: Service> Service for FailingService<S> {
     async fn call(&self, request: Frame, outbox: &mut Outbox) -> Result<(), Failure> {
         self.failures.wait_for_delay().await;
         self.failures.wait_until_thawed().await;
-        if let Some(text) = self.failures.take_error(request.code) {
+        if let Some(text) = self.failures.take_error(request.code).or_else(|| self.failures.draw_error(request.code)) {
             // Riak closes the connection after a crash.
             let is_crash = text.starts_with(b"Error processing ");
             let error = ErrorReply::new(text);

@@ -197,8 +197,33 @@ impl Node {
         self.failures.inject(request.into(), error.into(), count);
     }
 
-    /// Removes the errors of [`Node::fail_next`] that no request has received yet, and returns their number: zero if
-    /// the code under test made as many requests as the test expects.
+    /// Responds to some requests of one kind with an error, like [`Node::fail_next`], until [`Node::stop_failing`].
+    /// `chance` is the number of affected requests in a million. `fastrand::seed` makes the choice repeatable in a
+    /// runtime with one thread.
+    ///
+    /// ```
+    /// use riak_client::riak_kv::RpbGetReq;
+    /// use riak_client::{ConnectionConfig, MessageCode, Riak};
+    ///
+    /// # #[tokio::main(flavor = "current_thread")]
+    /// # async fn main() -> Result<(), Box<dyn std::error::Error>> {
+    /// let node = riak_testkit::Node::start().await?;
+    /// let riak = Riak::connect_one(node.addr(), ConnectionConfig::new()).await?;
+    /// node.fail_at_random(MessageCode::RpbGetReq, "overload", 500_000);
+    /// let mut failures = 0;
+    /// for _ in 0..100 {
+    ///     failures += u32::from(riak.kv().get(RpbGetReq::new("users", "alice")).await.is_err());
+    /// }
+    /// assert!((10..90).contains(&failures));
+    /// # Ok(())
+    /// # }
+    /// ```
+    pub fn fail_at_random(&self, request: impl Into<u8>, error: impl Into<Blob>, chance: u32) {
+        self.failures.inject_at_random(request.into(), error.into(), chance);
+    }
+
+    /// Ends all injected errors. Returns the number of errors of [`Node::fail_next`] that no request has received: zero
+    /// if the code under test made as many requests as the test expects.
     pub fn stop_failing(&self) -> usize {
         self.failures.clear()
     }

@@ -94,8 +94,8 @@ pub struct Store {
     state: Arc<Mutex<State>>,
     /// The node whose store this is, by its number in the cluster.
     node: usize,
-    /// Notified when a node changes its state, or the nodes that it reaches.
-    members_changed: Arc<Notify>,
+    /// Notified when a node of the cluster ceases to be frozen.
+    thawed: Arc<Notify>,
 }
 
 /// An object as it is stored, returned by [`Store::object`].
@@ -164,7 +164,7 @@ impl Store {
             current_node: 0,
             scans: 0,
         };
-        Self { state: Arc::new(Mutex::new(state)), node: 0, members_changed: Arc::default() }
+        Self { state: Arc::new(Mutex::new(state)), node: 0, thawed: Arc::default() }
     }
 
     /// Returns the store of another node of the same cluster.
@@ -200,8 +200,12 @@ impl Store {
 
     /// Sets the state of this node. Has no effect on a single node.
     pub(crate) fn set_health(&self, health: Health) {
-        self.state().set_health(self.node, health);
-        self.members_changed.notify_waiters();
+        let mut state = self.state();
+        let was_frozen = state.members.is_frozen(self.node);
+        state.set_health(self.node, health);
+        if was_frozen {
+            self.thawed.notify_waiters();
+        }
     }
 
     /// Cuts these nodes off from all others in the cluster. An empty list ends all partitions.
@@ -214,7 +218,6 @@ impl Store {
         }
         // Nodes that were cut off by different calls may reach each other now.
         state.schedule_handoff();
-        self.members_changed.notify_waiters();
     }
 
     /// Returns the id of the cluster, which tells its nodes from those of other clusters.

@@ -127,7 +127,7 @@ impl Store {
         Ok(response)
     }
 
-    /// Makes a request again after each change of the nodes' states, as long as its result `is_timeout` and a frozen node
+    /// Makes a request again after each thaw, as long as its result `is_timeout` and a frozen node
     /// can be the cause. Returns the last result.
     pub(crate) async fn repeat_while<T>(
         &self,
@@ -136,14 +136,14 @@ impl Store {
         mut request: impl FnMut() -> T,
     ) -> T {
         loop {
-            let changed = self.members_changed.notified();
+            let thawed = self.thawed.notified();
             let result = request();
             if !is_timeout(&result) || !self.state().members.has_frozen_node() {
                 return result;
             }
-            let has_changed = deadline.wait_for(changed).await;
+            let is_thawed = deadline.wait_for(thawed).await;
             self.wait_while_frozen().await;
-            if !has_changed {
+            if !is_thawed {
                 return result;
             }
         }
@@ -152,11 +152,11 @@ impl Store {
     /// Waits while this node is frozen, which it may have become since the request arrived.
     async fn wait_while_frozen(&self) {
         loop {
-            let changed = self.members_changed.notified();
+            let thawed = self.thawed.notified();
             if !self.state().members.is_frozen(self.node) {
                 return;
             }
-            changed.await;
+            thawed.await;
         }
     }
 }

@@ -16,7 +16,6 @@
 //! | `descriptors` | more callers than the client may have open files |
 //! | `discovery` | lists of nodes that change, and sources that fail |
 //! | `ends` | clients that are closed, and runtimes that end |
-//! | `soak/` | thousands of calls while all of this happens at random: a program of its own |
 
 mod balance;
 mod connections;

@@ -2,7 +2,6 @@
 
 mod concurrent;
 mod edits;
-mod faults;
 mod once;
 mod unreadable;
 mod updates;

@@ -1,0 +1,104 @@
+//! [`Conditions`]: the faults of nodes and links at one moment, and [`Timeline`], those of a whole run.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+use std::time::Duration;
+
+use crate::scenario::{Change, Fault};
+
+/// A part of a run, as times since its start.
+pub(crate) type Period = Range<Duration>;
+
+/// How long the responses and errors from before a change may still be in transit.
+const TRANSIT_TIME: Duration = Duration::from_millis(50);
+
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct Conditions {
+    /// The faults, by the numbers of their nodes.
+    pub(crate) faults: BTreeMap<usize, Fault>,
+    /// The limit of each link in bytes per second.
+    pub(crate) link_limit: Option<u64>,
+}
+
+impl Conditions {
+    pub(crate) fn after(&self, change: Change) -> Self {
+        let mut next = self.clone();
+        match change {
+            Change::Fail(node, fault) => drop(next.faults.insert(node, fault)),
+            Change::Recover(node) => drop(next.faults.remove(&node)),
+            Change::LimitLinks(limit) => next.link_limit = Some(limit),
+            Change::RestoreLinks => next.link_limit = None,
+        }
+        next
+    }
+
+    pub(crate) fn fault(&self, node: usize) -> Option<Fault> {
+        self.faults.get(&node).copied()
+    }
+
+    /// Reports whether a node is running, and so may handle requests of clients.
+    pub(crate) fn is_running(&self, node: usize) -> bool {
+        !matches!(self.fault(node), Some(Fault::Stopped | Fault::Frozen))
+    }
+
+    /// Reports whether the replicas at one member respond to the requests that another member handles.
+    pub(crate) fn replica_responds(&self, replica: usize, to: usize) -> bool {
+        let is_cut_off = |node| self.fault(node) == Some(Fault::CutOff);
+        self.is_running(replica) && (replica == to || !(is_cut_off(replica) || is_cut_off(to)))
+    }
+}
+
+/// The conditions of a run, each with the time at which it began.
+#[derive(Clone, Debug)]
+pub(crate) struct Timeline(Vec<(Duration, Conditions)>);
+
+impl Timeline {
+    pub(crate) fn new() -> Self {
+        Self(vec![(Duration::ZERO, Conditions::default())])
+    }
+
+    pub(crate) fn push(&mut self, since: Duration, conditions: Conditions) {
+        self.0.push((since, conditions));
+    }
+
+    pub(crate) fn current(&self) -> &Conditions {
+        &self.0.last().expect("it begins with an entry").1
+    }
+
+    /// Returns the conditions that a client can notice in a period.
+    pub(crate) fn during(&self, period: &Period) -> impl Iterator<Item = &Conditions> {
+        let overlaps = |(phase, _): &(Period, _)| phase.start <= period.end && period.start <= phase.end;
+        self.phases().filter(overlaps).map(|(_, conditions)| conditions)
+    }
+
+    /// Returns the faults of a node that a client can notice in a period.
+    pub(crate) fn faults_of(&self, node: usize, period: &Period) -> impl Iterator<Item = Fault> {
+        self.phases().filter_map(move |(phase, conditions)| {
+            let fault = conditions.fault(node)?;
+            let aftermath = match fault {
+                Fault::Slow(request_time) => request_time,
+                // A connection that has lost a response never works again.
+                Fault::Unreliable => Duration::MAX,
+                _ => Duration::ZERO,
+            };
+            (phase.start <= period.end && period.start <= phase.end.saturating_add(aftermath)).then_some(fault)
+        })
+    }
+
+    pub(crate) fn is_healthy(&self, node: usize, period: &Period) -> bool {
+        self.faults_of(node, period).next().is_none()
+    }
+
+    /// Reports whether a node was frozen and has ceased to be, up to this time.
+    pub(crate) fn has_thaw_until(&self, time: Duration) -> bool {
+        let changes = self.0.windows(2).filter(|pair| pair[1].0 <= time);
+        changes.map(|pair| (&pair[0].1, &pair[1].1)).any(|(before, after)| {
+            before.faults.iter().any(|(node, fault)| *fault == Fault::Frozen && after.fault(*node) != Some(*fault))
+        })
+    }
+
+    fn phases(&self) -> impl Iterator<Item = (Period, &Conditions)> {
+        let ends = self.0.iter().skip(1).map(|(since, _)| *since + TRANSIT_TIME).chain([Duration::MAX]);
+        self.0.iter().zip(ends).map(|((since, conditions), end)| (*since..end, conditions))
+    }
+}

@@ -1,0 +1,225 @@
+//! What jobs store, so that the end of a run shows how often each write was applied.
+//!
+//! Each write adds the number of its caller, its *mark*, to the value, and keeps the marks that it has read. In a counter,
+//! each mark has a hexadecimal digit, which counts how often it was added.
+
+use std::collections::BTreeSet;
+
+use riak_client::riak::RpbPair;
+use riak_client::riak_dt::{CounterOp, DtFetchReq, DtOp, DtUpdateReq, MapField, MapOp, MapUpdate, SetOp};
+use riak_client::riak_kv::{RpbContent, RpbDelReq, RpbGetReq, RpbPutReq};
+use riak_client::{Blob, Counter, Location, MapFieldType, Quorum, RiakMap, RiakObject, VClock};
+use riak_testkit::{Cluster, Refusal, Store};
+use serde::{Deserialize, Serialize};
+
+use crate::method::Stores;
+use crate::scenario::{Job, KeyState};
+
+pub(crate) const TYPE_WITH_SIBLINGS: &str = "siblings";
+
+/// The number of a caller, from 1, or [`ORIGINAL`].
+pub(crate) type Mark = usize;
+
+/// The mark of what is stored before the run.
+pub(crate) const ORIGINAL: Mark = 0;
+
+/// The maximum number of callers of a job. A counter has room for 14.
+pub(crate) const MAX_CALLERS: usize = 8;
+
+/// The term that all records have in their index.
+pub(crate) const GROUP: u32 = 7;
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, RiakObject)]
+#[riak(bucket = "records")]
+pub(crate) struct Record {
+    #[riak(key)]
+    pub(crate) key: String,
+    #[riak(index)]
+    group: u32,
+    /// The id of the job, which shows a response that belongs to another call.
+    job: usize,
+    #[riak(merge = union)]
+    marks: Vec<Mark>,
+    /// The mark of the write that has stored this version.
+    writer: Mark,
+    padding: String,
+}
+
+impl Record {
+    pub(crate) fn new(job: &Job, key: usize) -> Self {
+        let padding = "x".repeat(job.size.bytes());
+        Self { key: key_name(key), group: GROUP, job: job.id, marks: Vec::new(), writer: ORIGINAL, padding }
+    }
+
+    pub(crate) fn marked(job: &Job, key: usize, mark: Mark) -> Self {
+        let mut record = Self::new(job, key);
+        record.mark(mark);
+        record
+    }
+
+    pub(crate) fn mark(&mut self, mark: Mark) {
+        self.marks.push(mark);
+        self.writer = mark;
+    }
+
+    pub(crate) fn is_original(&self, job: &Job, key: usize) -> bool {
+        *self == Self::marked(job, key, ORIGINAL)
+    }
+
+    pub(crate) fn from_content(content: &RpbContent) -> Self {
+        serde_json::from_slice(&content.value).expect("jobs store only records")
+    }
+
+    pub(crate) fn to_content(&self) -> RpbContent {
+        RpbContent {
+            content_type: Some("application/json".into()),
+            indexes: vec![RpbPair { value: Some(self.group.to_string().into()), ..RpbPair::new("group_int") }],
+            ..RpbContent::new(serde_json::to_vec(self).unwrap())
+        }
+    }
+}
+
+/// Resolves siblings without losing a mark.
+pub(crate) fn merge_contents(siblings: Vec<RpbContent>) -> RpbContent {
+    let mut records = siblings.into_iter().map(|content| Record::from_content(&content));
+    let mut merged = records.next().expect("there are siblings");
+    let others: BTreeSet<Mark> =
+        records.flat_map(|record| record.marks).filter(|mark| !merged.marks.contains(mark)).collect();
+    merged.marks.extend(others);
+    merged.to_content()
+}
+
+#[derive(Clone, Debug, Default, PartialEq, RiakMap)]
+pub(crate) struct Tally {
+    pub(crate) marks: Counter,
+}
+
+/// Returns the amount that a mark adds to a counter.
+pub(crate) fn amount(mark: Mark) -> i64 {
+    1 << (4 * mark)
+}
+
+pub(crate) fn key_name(key: usize) -> String {
+    format!("{key:02}")
+}
+
+pub(crate) fn location(job: &Job, key: usize) -> Location {
+    let location = Location::new(format!("job{}", job.id), key_name(key));
+    match job.method.stores() {
+        Stores::Objects if job.has_siblings => location.of_type(TYPE_WITH_SIBLINGS),
+        Stores::Objects => location,
+        Stores::Counters => location.of_type("counters"),
+        Stores::Sets => location.of_type("sets"),
+        Stores::Maps => location.of_type("maps"),
+    }
+}
+
+fn bucket_type(location: &Location) -> Blob {
+    location.bucket_type().cloned().unwrap_or_else(|| "default".into())
+}
+
+pub(crate) fn put_request(job: &Job, key: usize, mark: Mark) -> RpbPutReq {
+    let RpbGetReq { r#type, bucket, key: name, .. } = location(job, key).get();
+    RpbPutReq { r#type, key: Some(name), ..RpbPutReq::new(bucket, Record::marked(job, key, mark).to_content()) }
+}
+
+pub(crate) fn delete_request(job: &Job, key: usize) -> RpbDelReq {
+    let RpbGetReq { r#type, bucket, key, .. } = location(job, key).get();
+    RpbDelReq { r#type, ..RpbDelReq::new(bucket, key) }
+}
+
+fn fetch_request(location: &Location) -> DtFetchReq {
+    DtFetchReq::new(location.bucket().clone(), location.key().clone(), bucket_type(location))
+}
+
+/// A request that adds a mark.
+pub(crate) enum WriteRequest {
+    Put(Box<RpbPutReq>),
+    Update(Box<DtUpdateReq>),
+}
+
+impl WriteRequest {
+    pub(crate) fn new(job: &Job, key: usize, mark: Mark) -> Self {
+        let (location, mut op) = (location(job, key), DtOp::default());
+        let counter_op = Some(CounterOp { increment: Some(amount(mark)), ..CounterOp::default() });
+        match job.method.stores() {
+            Stores::Objects => return Self::Put(Box::new(put_request(job, key, mark))),
+            Stores::Counters => op.counter_op = counter_op,
+            Stores::Sets => op.set_op = Some(SetOp { adds: vec![mark.to_string().into()], ..SetOp::default() }),
+            Stores::Maps => {
+                let update = MapUpdate { counter_op, ..MapUpdate::new(MapField::new("marks", MapFieldType::Counter)) };
+                op.map_op = Some(MapOp { updates: vec![update], ..MapOp::default() });
+            }
+        }
+        let update = DtUpdateReq::new(location.bucket().clone(), bucket_type(&location), op);
+        Self::Update(Box::new(DtUpdateReq { key: Some(location.key().clone()), ..update }))
+    }
+}
+
+/// What is stored under a key at the start of the run.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Original {
+    /// The members whose replicas have the object or its tombstone.
+    pub(crate) holders: Vec<usize>,
+    pub(crate) vclock: Option<VClock>,
+}
+
+/// Stores what a job expects under a key, directly in the cluster.
+pub(crate) fn store_original(cluster: &Cluster, job: &Job, key: usize) -> Original {
+    let (store, location) = (cluster[0].store(), location(job, key));
+    match job.before {
+        KeyState::Missing => return Original::default(),
+        KeyState::Existing => write_original(store, job, key).unwrap(),
+        KeyState::OnOneReplica => {
+            // A member that is cut off stores the write only if it is one of the key's primary nodes.
+            let mut members = (0..cluster.len()).map(|step| (job.id + key + step) % cluster.len());
+            assert!(members.any(|member| {
+                cluster.cut_off(&[member]);
+                write_original(cluster[member].store(), job, key).is_ok()
+            }));
+            cluster.heal();
+        }
+        KeyState::Deleted => {
+            write_original(store, job, key).unwrap();
+            store.delete(&delete_request(job, key)).unwrap();
+        }
+    }
+    let mut original = Original::default();
+    for (member, node) in cluster.iter().enumerate() {
+        if let Some(object) = node.store().object(bucket_type(&location), location.bucket(), location.key()) {
+            original.holders.push(member);
+            original.vclock = VClock::from_bytes(object.vclock);
+        }
+    }
+    original
+}
+
+/// Writes to the primary replicas that a node reaches.
+fn write_original(store: &Store, job: &Job, key: usize) -> Result<(), Refusal> {
+    let (w, dw, sloppy_quorum) = (Some(Quorum::ONE), Some(Quorum::ONE), Some(false));
+    match WriteRequest::new(job, key, ORIGINAL) {
+        WriteRequest::Put(put) => store.put(&RpbPutReq { w, dw, sloppy_quorum, ..*put }).map(drop),
+        WriteRequest::Update(update) => store.update(&DtUpdateReq { w, dw, sloppy_quorum, ..*update }).map(drop),
+    }
+}
+
+/// Returns for each mark how often the replicas of a healthy cluster have it under a key.
+pub(crate) fn count_marks(cluster: &Cluster, job: &Job, key: usize) -> [usize; MAX_CALLERS + 1] {
+    let (store, location, r) = (cluster[0].store(), location(job, key), Some(Quorum::ALL));
+    if job.method.stores() == Stores::Objects {
+        let contents = store.get(&RpbGetReq { r, ..location.get() }).unwrap().content;
+        let values = contents.iter().filter(|content| content.deleted != Some(true));
+        let records: Vec<Record> = values.map(Record::from_content).collect();
+        // A change that is applied twice repeats its mark. A put that is applied twice leaves two siblings.
+        return std::array::from_fn(|mark| {
+            let repeats = records.iter().map(|record| record.marks.iter().filter(|other| **other == mark).count());
+            repeats.max().unwrap_or(0).max(records.iter().filter(|record| record.writer == mark).count())
+        });
+    }
+    let value = store.fetch(&DtFetchReq { r, ..fetch_request(&location) }).unwrap().value.unwrap_or_default();
+    let counter = value.counter_value.or_else(|| value.map_value.first()?.counter_value).unwrap_or(0);
+    std::array::from_fn(|mark| {
+        let is_element = value.set_value.contains(&mark.to_string().into());
+        usize::try_from(counter / amount(mark) % 16).unwrap() + usize::from(is_element)
+    })
+}

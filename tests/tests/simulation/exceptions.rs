@@ -1,0 +1,75 @@
+//! What Riak itself cannot promise. `docs/operating.md` states each of these exceptions to the [rules](crate::rules).
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use crate::calls::Answer;
+use crate::history::{History, Outcome};
+use crate::method::Method;
+use crate::rules::Untruth;
+use crate::scenario::{Fault, KeyState};
+
+/// The default of the option `attempts`.
+const ATTEMPTS: usize = 3;
+
+/// How long a new client takes at most to compare the clusters of healthy nodes.
+const COMPARISON_TIME: Duration = Duration::from_secs(1);
+
+pub(crate) fn excuse_untruth(history: &History<'_>, outcome: &Outcome, untruth: Untruth) -> bool {
+    let is_excused = match untruth {
+        Untruth::LostWrite => is_concurrent_without_siblings(outcome),
+        Untruth::MissedObject => is_single_read_outvoted(history, outcome) || is_index_incomplete(outcome),
+        Untruth::InventedObject | Untruth::RepeatedWrite | Untruth::DeniedChange => return false,
+    };
+    is_excused || may_use_empty_node(history, outcome.client_created_at)
+}
+
+pub(crate) fn excuse_failure(history: &History<'_>, outcome: &Outcome) -> bool {
+    cannot_be_repeated(history, outcome) || has_met_only_failing_nodes(history, outcome)
+}
+
+/// In a bucket without siblings, one of several concurrent writes overwrites the others.
+fn is_concurrent_without_siblings(outcome: &Outcome) -> bool {
+    !outcome.job.has_siblings && outcome.job.callers > 1
+}
+
+/// Without a second read, replicas that lack an object can outvote those that have it. There is none in `bulk()`, in a
+/// blind delete, and if the program has set read quorums.
+fn is_single_read_outvoted(history: &History<'_>, outcome: &Outcome) -> bool {
+    let quorums = history.scenario.client.quorums;
+    let is_single_read = quorums.r.or(quorums.pr).is_some()
+        || matches!(outcome.job.method, Method::BulkGet | Method::BulkDelete | Method::ObjectsDeleteBlindly);
+    let mut faults = history.timeline.during(&outcome.period).flat_map(|conditions| conditions.faults.values());
+    let has_fallbacks = faults.any(|fault| matches!(fault, Fault::Stopped | Fault::CutOff));
+    is_single_read && (has_fallbacks || outcome.job.before == KeyState::OnOneReplica)
+}
+
+/// A query or listing asks one replica of each object.
+fn is_index_incomplete(outcome: &Outcome) -> bool {
+    outcome.job.method.effect().lists() && outcome.job.before == KeyState::OnOneReplica
+}
+
+/// A client recognises an empty node by the majority of its nodes. So it needs two members that respond when it starts.
+pub(crate) fn may_use_empty_node(history: &History<'_>, client_created_at: Duration) -> bool {
+    let period = client_created_at..client_created_at + COMPARISON_TIME;
+    history.scenario.client.nodes.contains(&history.scenario.cluster.empty_node())
+        && history.listed_members().filter(|member| history.timeline.is_healthy(*member, &period)).count() < 2
+}
+
+/// A write that a failing node may have applied is not sent again, because it could happen twice. Nor is a listing that has
+/// begun, because Riak cannot resume it.
+fn cannot_be_repeated(history: &History<'_>, outcome: &Outcome) -> bool {
+    let is_result = |other: &Outcome| other.job.id == outcome.job.id && matches!(other.answer, Answer::Found);
+    let has_begun = outcome.job.method == Method::TypedListKeys && history.log.outcomes.iter().any(is_result);
+    let may_have_been_applied = matches!(&outcome.answer, Answer::Failed(error) if error.may_have_been_applied());
+    // An error of Riak or of the forwarder names no node.
+    let nodes = outcome.attempted_nodes.last().map_or(&history.scenario.client.nodes[..], std::slice::from_ref);
+    (has_begun || may_have_been_applied)
+        && nodes.iter().any(|node| !history.timeline.is_healthy(*node, &outcome.period))
+}
+
+/// A call has a limited number of attempts, so that retries do not add to an overload. Each may meet another failing node.
+fn has_met_only_failing_nodes(history: &History<'_>, outcome: &Outcome) -> bool {
+    let nodes: BTreeSet<usize> = outcome.attempted_nodes.iter().copied().collect();
+    nodes.len() >= ATTEMPTS && nodes.iter().all(|node| !history.timeline.is_healthy(*node, &outcome.period))
+}

@@ -1,0 +1,57 @@
+//! [`Forwarder`]: the proxy of `docs/server.md`, which forwards requests to the cluster through a client of its own.
+
+use std::sync::Arc;
+
+use riak_client::client::{Connecting, Connector, frame, frames};
+use riak_client::operation::ErrorFrame;
+use riak_client::server::{Failure, Outbox, ServerConfig, Service, serve_connection};
+use riak_client::{Frame, MessageCode, Node as Address, Operation, Riak};
+
+use crate::world::{connection_config, connection_over};
+
+#[derive(Clone, Debug)]
+pub(crate) struct Forwarder(pub(crate) Riak);
+
+impl Service for Forwarder {
+    fn serves(&self, code: u8) -> bool {
+        operation(code).is_some()
+    }
+
+    fn error_frame(&self, _: Option<u8>) -> Option<ErrorFrame> {
+        Some(ErrorFrame::RIAK)
+    }
+
+    async fn call(&self, request: Frame, outbox: &mut Outbox) -> Result<(), Failure> {
+        let operation = operation(request.code).ok_or_else(|| Failure::unknown_code(request.code))?;
+        if !operation.is_streamed(&request.body)? {
+            let answer = frame(self.0.carrier(), operation, &request.body).await?;
+            return outbox.frame(answer.code, &answer.body);
+        }
+        outbox.begin_stream();
+        let mut answers = frames(self.0.carrier(), operation, &request.body).await?;
+        while let Some(answer) = answers.next().await {
+            let answer = answer?;
+            outbox.room().await;
+            outbox.frame(answer.code, &answer.body)?;
+        }
+        Ok(())
+    }
+}
+
+fn operation(code: u8) -> Option<&'static Operation> {
+    MessageCode::try_from(code).ok()?.operation().filter(|operation| !operation.handshake)
+}
+
+impl Connector for Forwarder {
+    fn connect<'a>(&'a self, _: &'a Address) -> Connecting<'a> {
+        let (ours, theirs) = tokio::io::duplex(16 * 1024);
+        let service = Arc::new(self.clone());
+        tokio::spawn(async move { serve_connection(theirs, &service, &ServerConfig::new()).await });
+        Box::pin(std::future::ready(Ok(connection_over(ours))))
+    }
+
+    fn queue_limits(&self) -> (usize, usize) {
+        let config = connection_config();
+        (config.max_queued, config.max_queued_bytes)
+    }
+}

@@ -1,0 +1,100 @@
+//! [`History`]: what has happened in a run, for the rules to judge.
+
+use std::collections::BTreeMap;
+use std::fmt;
+use std::time::Duration;
+
+use crate::calls::Answer;
+use crate::conditions::{Period, Timeline};
+use crate::data::{MAX_CALLERS, Mark, Original};
+use crate::scenario::{Job, Scenario};
+
+#[derive(Debug)]
+pub(crate) struct History<'s> {
+    pub(crate) scenario: &'s Scenario,
+    pub(crate) timeline: Timeline,
+    /// What was stored before the run, by the id of the job and the number of the key.
+    pub(crate) originals: BTreeMap<usize, Vec<Original>>,
+    /// How often each mark is stored after the run, in the same order.
+    pub(crate) marks: BTreeMap<usize, Vec<[usize; MAX_CALLERS + 1]>>,
+    pub(crate) log: Log,
+    /// The jobs that were still running long after all faults had ended.
+    pub(crate) unfinished_jobs: usize,
+    /// The connections that were still open some seconds after all clients had been dropped.
+    pub(crate) open_connections: usize,
+}
+
+/// What the jobs record while they run.
+#[derive(Debug, Default)]
+pub(crate) struct Log {
+    pub(crate) outcomes: Vec<Outcome>,
+    pub(crate) suspicions: Vec<Suspicion>,
+    /// The time that each start of a client has taken.
+    pub(crate) client_starts: Vec<Period>,
+}
+
+/// The answer that one caller has got for one key.
+#[derive(Debug)]
+pub(crate) struct Outcome {
+    pub(crate) job: Job,
+    pub(crate) key: usize,
+    pub(crate) mark: Mark,
+    pub(crate) answer: Answer,
+    /// From the start of the job, which may have to start a client first, to the end of the method.
+    pub(crate) period: Period,
+    /// The time of the method alone.
+    pub(crate) took: Duration,
+    pub(crate) client_created_at: Duration,
+    /// The nodes that the error names, one for each attempt at the call that has failed.
+    pub(crate) attempted_nodes: Vec<usize>,
+}
+
+/// Something bad that a client's statistics have said about a node.
+#[derive(Debug)]
+pub(crate) struct Suspicion {
+    pub(crate) node: usize,
+    /// The time in which the client has formed its opinion.
+    pub(crate) period: Period,
+    pub(crate) client_created_at: Duration,
+    pub(crate) blame: Blame,
+}
+
+#[derive(Debug)]
+pub(crate) enum Blame {
+    /// The node counts as down, perhaps because of this error.
+    Down(Option<String>),
+    Latency(Duration),
+}
+
+impl History<'_> {
+    pub(crate) fn original(&self, outcome: &Outcome) -> &Original {
+        &self.originals[&outcome.job.id][outcome.key]
+    }
+
+    /// Returns how often a mark is stored under the key of an outcome after the run.
+    pub(crate) fn times_stored(&self, outcome: &Outcome, mark: Mark) -> usize {
+        self.marks[&outcome.job.id][outcome.key][mark]
+    }
+
+    /// Returns the members that the client lists.
+    pub(crate) fn listed_members(&self) -> impl Iterator<Item = usize> {
+        self.scenario.client.nodes.iter().copied().filter(|node| *node != self.scenario.cluster.empty_node())
+    }
+}
+
+impl fmt::Display for Outcome {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { job, key, mark, answer, period, .. } = self;
+        write!(f, "job {} ({:?}), key {key}, caller {mark}, {period:?}: {answer:?}", job.id, job.method)
+    }
+}
+
+impl fmt::Display for Suspicion {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { node, period, blame, .. } = self;
+        match blame {
+            Blame::Down(error) => write!(f, "node {node}, {period:?}: {}", error.as_deref().unwrap_or("no error")),
+            Blame::Latency(latency) => write!(f, "node {node}, {period:?}: latency {latency:?}"),
+        }
+    }
+}

@@ -1,0 +1,106 @@
+//! A simulation that searches for false successes, and for failures that a plain client would not have.
+//!
+//! A seed decides a scenario: a cluster, a client, and a sequence of jobs and faults. The scenario runs on a paused clock
+//! over connections in memory, so that the same seed gives the same run. A failure prints its seed, and the shortest
+//! sequence that still fails.
+//!
+//! ```sh
+//! cargo test -p riak-testkit --test simulation                                         # the fixed seeds
+//! SIMULATION_SEED=7 cargo test -p riak-testkit --test simulation                       # one seed
+//! SIMULATION_SECONDS=3600 cargo test -p riak-testkit --test simulation -- --nocapture  # random seeds
+//! ```
+//!
+//! | to change | open |
+//! |--|--|
+//! | what has to hold | `rules`, `exceptions`, and `plain` for the client to compare with |
+//! | what a run can consist of | `scenario`, `method`, and `draw` for the chances |
+//! | how a method is called, and what it stores | `calls`, `data` |
+//! | how nodes fail | `world`, `conditions` |
+//! | how the client is set up | `client`, `forwarder` |
+//! | the course of a run, and what it records | `run`, `history` |
+
+mod calls;
+mod client;
+mod conditions;
+mod data;
+mod draw;
+mod exceptions;
+mod forwarder;
+mod history;
+mod method;
+mod plain;
+mod rules;
+mod run;
+mod scenario;
+mod shrink;
+mod type_caches;
+mod world;
+
+use std::collections::BTreeSet;
+use std::hash::{BuildHasher, RandomState};
+use std::time::Instant;
+
+use rules::Violation;
+use scenario::Scenario;
+
+/// The number of seeds that take about 20 seconds.
+const FIXED_SEEDS: u64 = 300;
+
+fn variable(name: &str) -> Option<u64> {
+    std::env::var(name).ok().map(|text| text.parse().unwrap_or_else(|_| panic!("{name} has to be a number")))
+}
+
+fn seeds() -> Box<dyn Iterator<Item = u64>> {
+    if let Some(seed) = variable("SIMULATION_SEED") {
+        return Box::new(std::iter::once(seed));
+    }
+    let Some(seconds) = variable("SIMULATION_SECONDS") else { return Box::new(0..FIXED_SEEDS) };
+    // Not `Rng::new`, which starts from the generator of the thread: each run seeds that one.
+    let (start, mut rng) = (Instant::now(), fastrand::Rng::with_seed(RandomState::new().hash_one(seconds)));
+    Box::new(std::iter::from_fn(move || (start.elapsed().as_secs() < seconds).then(|| u64::from(rng.u32(..)))))
+}
+
+fn violations(scenario: &Scenario) -> Vec<Violation> {
+    rules::violations(&run::run(scenario))
+}
+
+/// Returns the shortest form of a scenario that still has this kind of violation, as text.
+fn shortest_sequence(scenario: &Scenario, summary: &str) -> String {
+    let same_kind = |scenario: &Scenario| violations(scenario).into_iter().find(|other| other.summary == summary);
+    let shortest = shrink::shortest(scenario.clone(), |scenario| same_kind(scenario).is_some());
+    let violation = same_kind(&shortest).expect("the same scenario gives the same run");
+    format!("the shortest sequence fails with: {}\n{shortest}", violation.details)
+}
+
+#[test]
+fn the_client_keeps_the_rules() {
+    type_caches::fill();
+    let (mut runs, mut failures) = (0, Vec::new());
+    for seed in seeds() {
+        let scenario = draw::scenario(seed);
+        let found = std::panic::catch_unwind(|| violations(&scenario));
+        let found = found.unwrap_or_else(|_| panic!("SIMULATION_SEED={seed} panics:\n{scenario}"));
+        if let Some(Violation { rule, summary, details }) = found.into_iter().min_by_key(|violation| violation.rule) {
+            println!("SIMULATION_SEED={seed} breaks the rule {rule:?}: {summary}: {details}");
+            failures.push((seed, summary));
+        }
+        runs += 1;
+    }
+    println!("{} of {runs} runs have failed", failures.len());
+    // Shortening takes many runs, so it is done only for the first failure of each kind.
+    let mut kinds = BTreeSet::new();
+    for (seed, summary) in failures.iter().filter(|(_, summary)| kinds.insert(summary)) {
+        println!("seed {seed}: {}", shortest_sequence(&draw::scenario(*seed), summary));
+    }
+    assert!(failures.is_empty(), "the client has broken rules");
+}
+
+#[test]
+fn the_same_seed_gives_the_same_run() {
+    type_caches::fill();
+    for seed in 0..20 {
+        let scenario = draw::scenario(seed);
+        let [first, second] = [(); 2].map(|()| format!("{:?}", run::run(&scenario)));
+        assert!(first == second, "seed {seed}:\n{first}\n{second}");
+    }
+}

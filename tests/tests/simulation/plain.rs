@@ -1,0 +1,154 @@
+//! The plain client that the rule "no worse" compares with.
+//!
+//! Each caller sends the fewest requests for its job, one at a time, over a bare connection to one healthy node. It runs
+//! in a world of its own, whose conditions do not change.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::future::{Either, join, join_all, select};
+use riak_client::riak_kv::rpb_index_req::IndexQueryType;
+use riak_client::riak_kv::{RpbGetReq, RpbIndexReq, RpbPutReq};
+use riak_client::{Blob, Connection, Quorum, Riak, WithQuorums};
+use tokio::sync::Semaphore;
+use tokio::time::{Instant, timeout_at};
+
+use crate::conditions::Conditions;
+use crate::data::{GROUP, Mark, WriteRequest, delete_request, location, store_original};
+use crate::method::Effect;
+use crate::scenario::{Job, Scenario};
+use crate::world::{World, simulate};
+
+/// A job for the plain client.
+pub(crate) struct Comparison<'a> {
+    pub(crate) scenario: &'a Scenario,
+    pub(crate) job: &'a Job,
+    /// The jobs that run at the same time, and compete for connections and links.
+    pub(crate) other_jobs: Vec<&'a Job>,
+    pub(crate) node: usize,
+    /// The time that the requests for one key may take.
+    pub(crate) limit: Duration,
+}
+
+impl Comparison<'_> {
+    pub(crate) fn succeeds_under(&self, conditions: &Conditions) -> bool {
+        simulate(self.scenario.seed, async {
+            let world = World::start(self.scenario.cluster, self.scenario.seed).await;
+            for job in self.other_jobs.iter().chain([&self.job]) {
+                (0..job.keys).for_each(|key| drop(store_original(&world.members, job, key)));
+            }
+            world.set_conditions(conditions.clone()).await;
+            let client =
+                PlainClient { comparison: self, world, connections: Semaphore::new(self.scenario.client.pool_max) };
+            let other_jobs = join_all(self.other_jobs.iter().map(|job| client.run(job, Duration::from_secs(3_600))));
+            let load = join(other_jobs, std::future::pending::<()>());
+            match select(Box::pin(load), Box::pin(client.run(self.job, self.limit))).await {
+                Either::Right((has_succeeded, _)) => has_succeeded,
+                Either::Left(_) => unreachable!("the load never ends"),
+            }
+        })
+    }
+}
+
+struct PlainClient<'a> {
+    comparison: &'a Comparison<'a>,
+    world: Arc<World>,
+    /// It has no more connections than the client under test may have to one node.
+    connections: Semaphore,
+}
+
+impl PlainClient<'_> {
+    async fn run(&self, job: &Job, limit: Duration) -> bool {
+        let callers = (1..=job.callers).map(|mark| self.run_caller(job, mark, limit));
+        join_all(callers).await.iter().all(Option::is_some)
+    }
+
+    async fn run_caller(&self, job: &Job, mark: Mark, limit: Duration) -> Option<()> {
+        let mut deadline = Instant::now() + limit;
+        let _permit = timeout_at(deadline, self.connections.acquire()).await.ok()?;
+        let connection = timeout_at(deadline, self.world.connect(self.comparison.node)).await.ok()?.ok()?;
+        let riak = Riak::over(connection).with_quorums(self.comparison.scenario.client.quorums);
+        let caller = PlainCaller { riak, job, mark };
+        if job.method.effect().lists() {
+            timeout_at(deadline, caller.query()).await.ok()??;
+            deadline = Instant::now() + limit;
+        }
+        for key in 0..job.keys {
+            timeout_at(deadline, caller.handle_key(key)).await.ok()??;
+            deadline = Instant::now() + limit;
+        }
+        Some(())
+    }
+}
+
+/// A caller whose methods return `None` if they fail.
+struct PlainCaller<'a> {
+    riak: Riak<WithQuorums<Connection>>,
+    job: &'a Job,
+    mark: Mark,
+}
+
+impl PlainCaller<'_> {
+    async fn query(&self) -> Option<()> {
+        let location = location(self.job, 0);
+        let query = RpbIndexReq {
+            r#type: location.bucket_type().cloned(),
+            key: Some(GROUP.to_string().into()),
+            ..RpbIndexReq::new(location.bucket().clone(), "group_int", IndexQueryType::Eq)
+        };
+        self.riak.kv().index(query).await.ok().map(drop)
+    }
+
+    async fn handle_key(&self, key: usize) -> Option<()> {
+        match self.job.method.effect() {
+            Effect::List => Some(()),
+            Effect::ListAndRead if !self.job.before.exists() => Some(()),
+            Effect::Read | Effect::ListAndRead => self.read(key).await.map(drop),
+            Effect::Write => self.write(key, |put| put).await,
+            // Riak's own condition would overwrite an object that its read misses.
+            Effect::Create => match self.read(key).await? {
+                Read::Found(_) => Some(()),
+                Read::NotFound => self.write(key, |put| RpbPutReq { if_none_match: Some(true), ..put }).await,
+            },
+            Effect::ReadAndWrite => match self.read(key).await? {
+                Read::Found(vclock) => {
+                    self.write(key, |put| RpbPutReq { vclock, if_not_modified: Some(true), ..put }).await
+                }
+                Read::NotFound => self.write(key, |put| RpbPutReq { if_none_match: Some(true), ..put }).await,
+            },
+            Effect::Delete => self.delete(key).await,
+            Effect::ReadAndDelete => self.read(key).await.and(self.delete(key).await),
+            Effect::Crash => None,
+        }
+    }
+
+    /// Reads a key. A result that is wrong, or right by chance, is no success, because the rule "true" comes first.
+    async fn read(&self, key: usize) -> Option<Read> {
+        let get = location(self.job, key).get();
+        let found = self.riak.kv().get(&get).await.ok()?;
+        if !found.content.is_empty() {
+            return Some(Read::Found(found.vclock));
+        }
+        if self.job.before.exists() {
+            return None;
+        }
+        self.riak.kv().get(RpbGetReq { pr: Some(Quorum::QUORUM), ..get }).await.ok().map(|_| Read::NotFound)
+    }
+
+    async fn write(&self, key: usize, with_condition: impl FnOnce(RpbPutReq) -> RpbPutReq) -> Option<()> {
+        match WriteRequest::new(self.job, key, self.mark) {
+            WriteRequest::Put(put) => self.riak.kv().put(with_condition(*put)).await.ok().map(drop),
+            WriteRequest::Update(update) => self.riak.data_types().update(*update).await.ok().map(drop),
+        }
+    }
+
+    async fn delete(&self, key: usize) -> Option<()> {
+        self.riak.kv().delete(delete_request(self.job, key)).await.ok().map(drop)
+    }
+}
+
+enum Read {
+    /// The key exists, with this clock.
+    Found(Option<Blob>),
+    NotFound,
+}

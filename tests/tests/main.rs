@@ -14,6 +14,7 @@ mod command;
 mod data_file;
 mod data_types;
 mod first_call;
+mod healthy_nodes;
 mod index_pages;
 mod index_ranges;
 mod listings;

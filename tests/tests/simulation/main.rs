@@ -38,13 +38,27 @@ mod world;
 
 use std::collections::BTreeSet;
 use std::hash::{BuildHasher, RandomState};
+use std::ops::Range;
 use std::time::Instant;
 
 use rules::Violation;
 use scenario::Scenario;
 
-/// The number of seeds that take about 20 seconds.
-const FIXED_SEEDS: u64 = 300;
+/// With [`SEEDS_OF_RARE_FAULTS`], these take about 20 seconds.
+const FIXED_SEEDS: Range<u64> = 0..200;
+
+/// Seeds that have found faults which few scenarios show. A change of `draw` gives them other scenarios.
+const SEEDS_OF_RARE_FAULTS: [u64; 9] = [
+    2_410_955_666, // `create` beside a frozen replica
+    1_751_981_749, // a second read at an overloaded node
+    714_880_712,   // an increment behind a crash, through the forwarder
+    4_254_678_051, // more large puts than fit into the queue
+    1_975_646_957, // many large reads over a slow link
+    3_869_258_904, // a ping behind large puts on a slow link
+    2_534_358_402, // a ping while index pages wait for frozen nodes
+    2_616_350_626, // a probe whose replicas are all frozen
+    2_599_575_466, // a full queue at the only node that is up
+];
 
 fn variable(name: &str) -> Option<u64> {
     std::env::var(name).ok().map(|text| text.parse().unwrap_or_else(|_| panic!("{name} has to be a number")))
@@ -54,7 +68,9 @@ fn seeds() -> Box<dyn Iterator<Item = u64>> {
     if let Some(seed) = variable("SIMULATION_SEED") {
         return Box::new(std::iter::once(seed));
     }
-    let Some(seconds) = variable("SIMULATION_SECONDS") else { return Box::new(0..FIXED_SEEDS) };
+    let Some(seconds) = variable("SIMULATION_SECONDS") else {
+        return Box::new(FIXED_SEEDS.chain(SEEDS_OF_RARE_FAULTS));
+    };
     // Not `Rng::new`, which starts from the generator of the thread: each run seeds that one.
     let (start, mut rng) = (Instant::now(), fastrand::Rng::with_seed(RandomState::new().hash_one(seconds)));
     Box::new(std::iter::from_fn(move || (start.elapsed().as_secs() < seconds).then(|| u64::from(rng.u32(..)))))

@@ -11,7 +11,7 @@ use crate::client::queue::{Queue, QueueLimits};
 #[derive(Debug)]
 pub(crate) struct Queues<W> {
     /// The queue of each [`CallKind`]. The positions of calls are unique across all queues.
-    by_kind: [Queue<W>; 3],
+    by_kind: [Queue<W>; CallKind::ALL.len()],
     last_position: u64,
     unary_limits: QueueLimits,
     /// The limits of each other kind.

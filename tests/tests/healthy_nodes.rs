@@ -1,0 +1,88 @@
+//! Nodes whose pings and probes are delayed by others, and that must not count as down.
+
+use std::time::Duration;
+
+use riak_client::riak_dt::DtFetchReq;
+use riak_client::riak_kv::RpbIndexReq;
+use riak_client::riak_kv::rpb_index_req::IndexQueryType;
+use riak_client::{BreakerState, Quorum, Riak};
+use riak_testkit::{Cluster, Faults, Network, Node, Proxy};
+use tokio::task::JoinSet;
+use tokio::time::sleep;
+
+use crate::{in_network, put};
+
+/// Starts four nodes and a client of the first one, and freezes the others.
+async fn start_beside_frozen_nodes(options: &str) -> (Cluster, Riak) {
+    let network = Network::new();
+    let cluster = Node::builder().network(&network).data_types().nodes(4).start().await.unwrap();
+    let riak = Riak::connect(in_network(&network, [cluster[0].addr()], options)).await.unwrap();
+    cluster[1..].iter().for_each(Node::freeze);
+    (cluster, riak)
+}
+
+/// Makes a read that waits for the frozen nodes for a minute, because Riak ignores its timeout.
+async fn fetch_from_all_replicas(riak: Riak) {
+    let fetch = DtFetchReq { r: Some(Quorum::ALL), ..DtFetchReq::new("b", "k", "counters") };
+    riak.data_types().fetch(fetch).await.unwrap_err();
+}
+
+async fn assert_all_stay_up(riak: &Riak, seconds: u32) {
+    for _ in 0..20 * seconds {
+        sleep(Duration::from_millis(50)).await;
+        for node in riak.stats().nodes {
+            assert_eq!(node.breaker, BreakerState::Closed, "{:?}", node.outage_error);
+        }
+    }
+}
+
+/// A quarter of the keys have all their replicas at frozen nodes.
+#[tokio::test(start_paused = true)]
+async fn a_probe_that_waits_for_frozen_replicas_opens_no_breaker() {
+    let (_cluster, riak) = start_beside_frozen_nodes("timeout=200ms&breaker_failures=1&attempts=1&pool_max=256").await;
+    for _ in 0..60 {
+        tokio::spawn(fetch_from_all_replicas(riak.clone()));
+        assert_all_stay_up(&riak, 2).await;
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_ping_does_not_wait_for_the_connections_of_index_pages() {
+    let (_cluster, riak) = start_beside_frozen_nodes("max_streams=1").await;
+    let query = RpbIndexReq { key: Some("b".into()), ..RpbIndexReq::new("b", "$bucket", IndexQueryType::Eq) };
+    let mut pages = riak.index_pages(query);
+    tokio::spawn(async move { pages.next().await });
+    tokio::spawn(fetch_from_all_replicas(riak.clone()));
+    assert_all_stay_up(&riak, 30).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn calls_whose_time_is_over_before_the_nodes_are_known_blame_no_node() {
+    let network = Network::new();
+    let cluster = Node::builder().network(&network).nodes(2).start().await.unwrap();
+    cluster.iter().for_each(|node| node.set_delay(Duration::from_millis(100)));
+    let riak = Riak::lazy(in_network(&network, cluster.addrs(), "timeout=50ms&breaker_failures=1")).unwrap();
+    let error = riak.kv().put(put("k", "v")).await.unwrap_err();
+    assert!(!error.may_have_been_applied(), "{error}");
+    assert_all_stay_up(&riak, 1).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_ping_may_be_queued_behind_large_requests_on_a_slow_link() {
+    let network = Network::new();
+    let cluster = Node::builder().network(&network).nodes(2).start().await.unwrap();
+    let proxies: Vec<_> = cluster.iter().map(|node| Proxy::in_network(&network, node.addr(), 7).unwrap()).collect();
+    let riak = Riak::connect(in_network(&network, proxies.iter().map(Proxy::addr), "")).await.unwrap();
+    proxies[0].set_faults(Faults::new().bytes_per_second(50_000));
+    let write = |number: usize| {
+        let riak = riak.clone();
+        async move { riak.kv().put(put(number.to_string(), vec![0; 20_000])).await.map(drop) }
+    };
+    let mut writes: JoinSet<_> = (0..32).map(write).collect();
+    // Each new call makes the client look for nodes whose responses are overdue.
+    for number in 0..5 {
+        assert_all_stay_up(&riak, 1).await;
+        writes.spawn(write(number));
+    }
+    writes.join_all().await.into_iter().for_each(Result::unwrap);
+}

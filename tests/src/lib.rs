@@ -25,7 +25,7 @@
 //!
 //! # What it does
 //!
-//! The node responds like an `OpenRiak` 3.2 or 3.4 node that is alone in its ring. It serves ping, server info and
+//! The node responds like an `OpenRiak` 3.2 node that is alone in its ring. It serves ping, server info and
 //! client ids; get, put and delete with vclocks, siblings, tombstones and conditions; data types with contexts, and the
 //! counters of Riak 1.4; properties of buckets and bucket types; listings; secondary indexes with pages and streams;
 //! scans over whole objects; map-reduce with the Erlang functions that a node ships, with links and key filters;

@@ -191,7 +191,7 @@ impl Stored {
         if siblings == 1 {
             return Some(stored);
         }
-        // Earlier releases kept siblings in another order.
+        // A data file of version 1 can have the siblings in another order.
         let mut object = stored.object();
         object.siblings.sort_by(Sibling::order);
         Some(Self::from(&object))

@@ -128,8 +128,8 @@ struct KeyOf<T> {
     number: u64,
 }
 
-/// An attribute on the member of a term has no effect. Earlier releases accept such attributes, so programs that have
-/// one must still compile.
+/// An attribute on the member of a term has no effect. It is accepted, so that programs that have one keep
+/// compiling.
 #[test]
 fn the_member_of_a_term_may_have_attributes() {
     #[derive(RiakTerm)]

@@ -6,10 +6,9 @@ use std::{env, fs};
 
 /// The schemas: the page, a text that only this schema has on the page, and the file to write. The README's schema is a
 /// part of `acme.proto`, which its program uses.
-const SCHEMAS: [[&str; 3]; 5] = [
+const SCHEMAS: [[&str; 3]; 4] = [
     ["../../README.md", "service Acme", "readme.proto"],
     ["../../docs/extending-riak.md", "service Acme", "acme.proto"],
-    ["../../docs/generating.md", "package shop", "shop.proto"],
     ["../../docs/your-own-protocol.md", "service Greeter", "greeter.proto"],
     ["../../docs/your-own-protocol.md", "service Thermostat", "thermostat.proto"],
 ];

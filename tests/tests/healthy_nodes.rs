@@ -1,11 +1,11 @@
-//! Nodes whose pings and probes are delayed by others, and that must not count as down.
+//! Healthy nodes at which calls, pings and probes are delayed by others. They stay up, and their calls succeed.
 
 use std::time::Duration;
 
 use riak_client::riak_dt::DtFetchReq;
-use riak_client::riak_kv::RpbIndexReq;
 use riak_client::riak_kv::rpb_index_req::IndexQueryType;
-use riak_client::{BreakerState, Quorum, Riak};
+use riak_client::riak_kv::{RpbIndexReq, RpbPutReq};
+use riak_client::{BreakerState, Fetched, Location, Quorum, Riak};
 use riak_testkit::{Cluster, Faults, Network, Node, Proxy};
 use tokio::task::JoinSet;
 use tokio::time::sleep;
@@ -65,6 +65,34 @@ async fn calls_whose_time_is_over_before_the_nodes_are_known_blame_no_node() {
     let error = riak.kv().put(put("k", "v")).await.unwrap_err();
     assert!(!error.may_have_been_applied(), "{error}");
     assert_all_stay_up(&riak, 1).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_deadline_during_the_ping_of_a_new_connection_opens_no_breaker() {
+    let network = Network::new();
+    let node = Node::builder().network(&network).start().await.unwrap();
+    let riak = Riak::connect(in_network(&network, [node.addr()], "timeout=50ms")).await.unwrap();
+    riak.server().ping().await.unwrap();
+    // The crash closes the only connection, so the next one begins with a ping.
+    let crash = RpbPutReq { vclock: Some("invalid".into()), ..put("k", "v") };
+    riak.kv().put(crash).await.unwrap_err();
+    node.set_delay(Duration::from_millis(100));
+    assert!(!riak.kv().put(put("k", "v")).await.unwrap_err().may_have_been_applied());
+    assert_all_stay_up(&riak, 1).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn second_reads_do_not_wait_one_after_another() {
+    let network = Network::new();
+    let cluster = Node::builder().network(&network).nodes(3).start().await.unwrap();
+    let proxy = Proxy::in_network(&network, cluster[0].addr(), 7).unwrap();
+    proxy.set_faults(Faults::new().latency(Duration::from_millis(10)));
+    let riak = Riak::connect(in_network(&network, [proxy.addr()], "timeout=5s&pool_max=2")).await.unwrap();
+    cluster[2].freeze();
+    let read = |riak: Riak| async move { riak.objects().fetch(&Location::new("b", "missing")).await };
+    for result in (0..16).map(|_| read(riak.clone())).collect::<JoinSet<_>>().join_all().await {
+        assert_eq!(result.unwrap(), Fetched::NotFound);
+    }
 }
 
 #[tokio::test(start_paused = true)]

@@ -130,7 +130,9 @@ impl Caller<'_> {
             }
             Method::SetUpdate => convergent.update(&location, SetUpdate::new().insert(mark.to_string())).await?,
             Method::MapGet => return read(map.get().await?.map(|tally| tally.marks == amount(ORIGINAL))),
-            Method::MapEdit => drop(map.edit(|tally| tally.marks += amount(mark)).await?),
+            Method::MapEdit => {
+                map.edit(|tally| tally.marks += amount(mark)).await?;
+            }
             Method::MapDelete => map.delete().await?,
             method => unreachable!("{method:?} takes many keys"),
         }

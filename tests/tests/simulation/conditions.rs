@@ -97,6 +97,12 @@ impl Timeline {
         })
     }
 
+    /// Reports whether the links have become slower in a period.
+    pub(crate) fn has_link_slowed(&self, period: &Period) -> bool {
+        let speed = |(_, conditions): &(_, Conditions)| conditions.link_limit.unwrap_or(u64::MAX);
+        self.0.windows(2).any(|pair| period.contains(&pair[1].0) && speed(&pair[1]) < speed(&pair[0]))
+    }
+
     fn phases(&self) -> impl Iterator<Item = (Period, &Conditions)> {
         let ends = self.0.iter().skip(1).map(|(since, _)| *since + TRANSIT_TIME).chain([Duration::MAX]);
         self.0.iter().zip(ends).map(|((since, conditions), end)| (*since..end, conditions))

@@ -1,16 +1,21 @@
-//! What Riak itself cannot promise. `docs/operating.md` states each of these exceptions to the [rules](crate::rules).
+//! What Riak itself, or any client of it, cannot promise. `docs/operating.md` states each of these exceptions to the [rules](crate::rules).
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use riak_client::ServerErrorKind;
+
 use crate::calls::Answer;
 use crate::history::{History, Outcome};
-use crate::method::Method;
+use crate::method::{Keys, Method};
 use crate::rules::Untruth;
 use crate::scenario::{Fault, KeyState};
 
 /// The default of the option `attempts`.
 const ATTEMPTS: usize = 3;
+
+/// How long a client takes at most to notice a change of the cluster.
+const TIME_TO_NOTICE: Duration = Duration::from_secs(6);
 
 /// How long a new client takes at most to compare the clusters of healthy nodes.
 const COMPARISON_TIME: Duration = Duration::from_secs(1);
@@ -25,7 +30,11 @@ pub(crate) fn excuse_untruth(history: &History<'_>, outcome: &Outcome, untruth: 
 }
 
 pub(crate) fn excuse_failure(history: &History<'_>, outcome: &Outcome) -> bool {
-    cannot_be_repeated(history, outcome) || has_met_only_failing_nodes(history, outcome)
+    cannot_be_repeated(history, outcome)
+        || has_met_only_failing_nodes(history, outcome)
+        || is_conflict_across_partition(history, outcome)
+        || are_healthy_members_unconfirmed(history, outcome)
+        || has_link_slowed_under_load(history, outcome)
 }
 
 /// In a bucket without siblings, one of several concurrent writes overwrites the others.
@@ -57,14 +66,15 @@ pub(crate) fn may_use_empty_node(history: &History<'_>, client_created_at: Durat
 }
 
 /// A write that a failing node may have applied is not sent again, because it could happen twice. Nor is a listing that has
-/// begun, because Riak cannot resume it.
+/// begun, because Riak cannot resume it, or one that is slow, because its usual duration is unknown.
 fn cannot_be_repeated(history: &History<'_>, outcome: &Outcome) -> bool {
+    let Answer::Failed(error) = &outcome.answer else { return false };
     let is_result = |other: &Outcome| other.job.id == outcome.job.id && matches!(other.answer, Answer::Found);
-    let has_begun = outcome.job.method == Method::TypedListKeys && history.log.outcomes.iter().any(is_result);
-    let may_have_been_applied = matches!(&outcome.answer, Answer::Failed(error) if error.may_have_been_applied());
+    let is_running_listing = outcome.job.method == Method::TypedListKeys
+        && (error.is_timeout() || history.log.outcomes.iter().any(is_result));
     // An error of Riak or of the forwarder names no node.
     let nodes = outcome.attempted_nodes.last().map_or(&history.scenario.client.nodes[..], std::slice::from_ref);
-    (has_begun || may_have_been_applied)
+    (is_running_listing || error.may_have_been_applied())
         && nodes.iter().any(|node| !history.timeline.is_healthy(*node, &outcome.period))
 }
 
@@ -72,4 +82,31 @@ fn cannot_be_repeated(history: &History<'_>, outcome: &Outcome) -> bool {
 fn has_met_only_failing_nodes(history: &History<'_>, outcome: &Outcome) -> bool {
     let nodes: BTreeSet<usize> = outcome.attempted_nodes.iter().copied().collect();
     nodes.len() >= ATTEMPTS && nodes.iter().all(|node| !history.timeline.is_healthy(*node, &outcome.period))
+}
+
+/// The two sides of a partition can disagree about an object, so that a write's condition fails in each round.
+fn is_conflict_across_partition(history: &History<'_>, outcome: &Outcome) -> bool {
+    let kinds = [ServerErrorKind::ConditionFailed, ServerErrorKind::NotFound];
+    let is_cut_off = |member| history.timeline.faults_of(member, &outcome.period).any(|fault| fault == Fault::CutOff);
+    matches!(&outcome.answer, Answer::Failed(error) if kinds.iter().any(|kind| error.is(*kind)))
+        && history.listed_members().any(is_cut_off)
+}
+
+/// A node that was failing when the client started may be empty. It gets no calls until it has named its cluster.
+fn are_healthy_members_unconfirmed(history: &History<'_>, outcome: &Outcome) -> bool {
+    let (timeline, period) = (&history.timeline, &outcome.period);
+    let at_start = outcome.client_created_at..outcome.client_created_at + COMPARISON_TIME;
+    let lately = period.start.saturating_sub(TIME_TO_NOTICE)..period.end;
+    let mut healthy = history.listed_members().filter(|member| timeline.is_healthy(*member, period));
+    history.scenario.client.nodes.len() > 1
+        && healthy.all(|member| !timeline.is_healthy(member, &at_start) && !timeline.is_healthy(member, &lately))
+}
+
+/// What reads or writes ahead cannot take back its calls in flight when a link becomes slower. They delay other calls.
+fn has_link_slowed_under_load(history: &History<'_>, outcome: &Outcome) -> bool {
+    let is_load = |other: &&Outcome| other.job.method.keys() == Keys::Many && other.job.id != outcome.job.id;
+    history.log.outcomes.iter().filter(is_load).any(|load| {
+        let until_failure = load.period.start..outcome.period.end;
+        outcome.period.start <= load.period.end && history.timeline.has_link_slowed(&until_failure)
+    })
 }

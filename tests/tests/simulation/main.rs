@@ -48,7 +48,7 @@ use scenario::Scenario;
 const FIXED_SEEDS: Range<u64> = 0..200;
 
 /// Seeds that have found faults which few scenarios show. A change of `draw` gives them other scenarios.
-const SEEDS_OF_RARE_FAULTS: [u64; 9] = [
+const SEEDS_OF_RARE_FAULTS: [u64; 12] = [
     2_410_955_666, // `create` beside a frozen replica
     1_751_981_749, // a second read at an overloaded node
     714_880_712,   // an increment behind a crash, through the forwarder
@@ -57,6 +57,9 @@ const SEEDS_OF_RARE_FAULTS: [u64; 9] = [
     3_869_258_904, // a ping behind large puts on a slow link
     2_534_358_402, // a ping while index pages wait for frozen nodes
     2_616_350_626, // a probe whose replicas are all frozen
+    1_590_643_480, // more second reads than connections
+    1_186_265_472, // a deadline during the setup of a connection
+    1_879_703_420, // a ping behind queued calls
     2_599_575_466, // a full queue at the only node that is up
 ];
 

@@ -103,23 +103,23 @@ struct Program {
 impl Program {
     async fn run_job(self: Rc<Self>, job: Job, originals: Vec<Original>) {
         let (started_at, own_client) = (self.world.now(), OnceCell::new());
-        let cell = match self.setup.lifetime {
+        let slot = match self.setup.lifetime {
             Lifetime::WholeRun => &self.shared_client,
             Lifetime::OneJob => &own_client,
         };
-        let client = match cell.get_or_try_init(|| self.start_client()).await {
+        let client = match slot.get_or_try_init(|| self.start_client()).await {
             Ok(client) => client,
             Err(error) => {
-                let times = Times { job_start: started_at, method_start: self.world.now(), client_start: started_at };
-                return self.record(&job, 1, times, vec![(0, Answer::Failed(error))]);
+                let starts = StartTimes { job: started_at, method: self.world.now(), client: started_at };
+                return self.record(&job, 1, starts, vec![(0, Answer::Failed(error))]);
             }
         };
-        let times = Times { job_start: started_at, method_start: self.world.now(), client_start: client.created_at };
+        let starts = StartTimes { job: started_at, method: self.world.now(), client: client.created_at };
         let call = async |mark| {
             let caller = Caller { riak: &client.handle, job: &job, originals: &originals, mark };
             let answers = timeout(job.cancel_after.unwrap_or(Duration::MAX), caller.call()).await;
             let cancelled = |_| (0..job.keys).map(|key| (key, Answer::Cancelled)).collect();
-            self.record(&job, mark, times, answers.unwrap_or_else(cancelled));
+            self.record(&job, mark, starts, answers.unwrap_or_else(cancelled));
         };
         let mut callers = std::pin::pin!(join_all((1..=job.callers).map(call)));
         loop {
@@ -143,15 +143,15 @@ impl Program {
         client
     }
 
-    fn record(&self, job: &Job, mark: Mark, times: Times, answers: Vec<(usize, Answer)>) {
+    fn record(&self, job: &Job, mark: Mark, starts: StartTimes, answers: Vec<(usize, Answer)>) {
         let now = self.world.now();
         let outcomes = answers.into_iter().map(|(key, answer)| Outcome {
             job: job.clone(),
             key,
             mark,
-            period: times.job_start..now,
-            took: now.saturating_sub(times.method_start),
-            client_created_at: times.client_start,
+            period: starts.job..now,
+            took: now.saturating_sub(starts.method),
+            client_created_at: starts.client,
             attempted_nodes: match &answer {
                 Answer::Failed(CallError::Tried(tried)) => {
                     tried.attempts().iter().filter_map(|attempt| self.world.node_at(&attempt.node)).collect()
@@ -165,8 +165,8 @@ impl Program {
 }
 
 #[derive(Clone, Copy)]
-struct Times {
-    job_start: Duration,
-    method_start: Duration,
-    client_start: Duration,
+struct StartTimes {
+    job: Duration,
+    method: Duration,
+    client: Duration,
 }

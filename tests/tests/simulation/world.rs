@@ -136,7 +136,9 @@ async fn set_fault(node: &Node, fault: Option<Fault>) {
         Some(Fault::Frozen) => node.freeze(),
         Some(Fault::Slow(delay)) => node.set_delay(delay),
         Some(Fault::Overloaded(percent)) => {
-            STORAGE_REQUESTS.iter().for_each(|code| node.fail_at_random(*code, "overload", percent * PERCENT))
+            for code in STORAGE_REQUESTS {
+                node.fail_at_random(code, "overload", percent * PERCENT);
+            }
         }
         Some(Fault::CutOff | Fault::Unreliable) | None => {}
     }

@@ -8,7 +8,6 @@
 use std::time::Duration;
 
 use super::PoolState;
-use crate::client::pool::call_kind::CallKind;
 use crate::client::pool::pool_time::PoolTime;
 
 /// For how long a timeout of the server in a unary call is taken as a sign of a frozen replica.
@@ -18,6 +17,15 @@ const FROZEN_REPLICA_PERIOD: Duration = Duration::from_secs(2);
 const MIN_WAIT: Duration = Duration::from_millis(50);
 
 impl<C: Clone, W> PoolState<C, W> {
+    /// Records that a second read has got a lease of this connection. The node may wait for frozen nodes before it
+    /// responds. So no call is pipelined behind the read, and the node's silence does not show that it has frozen itself.
+    pub(crate) fn record_second_read(&mut self, id: u64) {
+        self.silence.calls_unsent(1);
+        if let Some(pooled) = self.connections.iter_mut().find(|pooled| pooled.id == id) {
+            pooled.has_second_read = true;
+        }
+    }
+
     /// Records that the node has waited for a replica until the timeout of a unary call.
     pub(super) fn record_server_timeout(&mut self, now: PoolTime) {
         self.last_server_timeout_at = Some(now);
@@ -31,7 +39,7 @@ impl<C: Clone, W> PoolState<C, W> {
     /// Returns how long a second read that has just got its lease may wait for replicas; `None` if only its own timeout
     /// applies. `latency` is the node's.
     pub(crate) fn second_read_wait(&self, latency: Duration, now: PoolTime) -> Option<Duration> {
-        let is_busy = || self.in_flight() + self.queues.count(CallKind::Unary) > self.config.max_connections / 2;
+        let is_busy = || self.unary_load() > self.config.max_connections / 2;
         (self.may_have_frozen_replica(now) && is_busy()).then(|| MIN_WAIT.max(10 * latency))
     }
 }

@@ -27,7 +27,8 @@ fn renamed_member(member: &Member) -> Option<TokenStream> {
     let text = format!(
         "`{kind}` does not follow `serde`: its name is `{name}`, so what is stored under another name is not found, \
          and never replaced. If the member was renamed, keep its stored names with `#[serde(rename = \"{old_name}\")]` \
-         and `#[riak(rename = \"{old_name}\")]`. Otherwise, write `#[riak({kind} = \"{name}\")]`"
+         and `#[riak(rename = \"…\")]`, which takes its former name in Rust, whatever `serde` has made of that. \
+         Otherwise, write `#[riak({kind} = \"{name}\")]`"
     );
     Some(warning(entry, &text))
 }

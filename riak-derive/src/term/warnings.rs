@@ -48,7 +48,8 @@ fn renamed_variant(variant: &Variant, rule: RenameRule) -> Option<TokenStream> {
     let text = format!(
         "terms do not follow `serde`: this variant is `{term}`, so queries do not find the term `{other}`. If the \
          variant was renamed, keep its stored names with `#[serde(rename = \"{other}\")]` and \
-         `#[riak(rename = \"{other}\")]`. Otherwise, write `#[riak(rename = \"{term}\")]`"
+         `#[riak(rename = \"…\")]`, which takes its former term: its former name in Rust, unless `#[riak(rename_all)]` \
+         has changed that. Otherwise, write `#[riak(rename = \"{term}\")]`"
     );
     Some(warning(entry, &text))
 }

@@ -8,7 +8,7 @@ use riak_client::{CallError, ClientConfig, Cluster, ConnectionConfig, Riak, Secr
 use tokio::time;
 
 use crate::failure::{Failure, print_message};
-use crate::membership::Membership;
+use crate::membership::{CopyStart, Membership};
 use crate::text::shell_word;
 
 /// How long a node may take to respond to a ping.
@@ -62,9 +62,12 @@ impl ClusterArgs {
     }
 
     /// Connects for an export or import, which fails rather than use a node that may be outside of the cluster.
-    pub(crate) async fn connect_for_copy(&self) -> Result<(Riak, Membership), Failure> {
+    pub(crate) async fn connect_for_copy(&self) -> Result<(Riak, CopyStart), Failure> {
         let (riak, membership) = self.connect_to_members().await?;
-        membership.doubt().map_or(Ok((riak, membership)), |doubt| Err(Failure::Failed(doubt)))
+        match membership.doubt() {
+            Some(doubt) => Err(Failure::Failed(doubt)),
+            None => Ok((riak, membership.begin_copy(self.config()?.connector()?).await)),
+        }
     }
 
     async fn connect_to_members(&self) -> Result<(Riak, Membership), Failure> {

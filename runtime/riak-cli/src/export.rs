@@ -68,7 +68,7 @@ pub(crate) async fn run(cluster: &ClusterArgs, args: ExportArgs) -> Result<(), F
         let text = format!("objects are written to standard output: riak-cli export {bucket_name} > {file}");
         return Err(Failure::Usage(text));
     }
-    let (riak, membership) = cluster.connect_for_copy().await?;
+    let (riak, start) = cluster.connect_for_copy().await?;
     let mut out = BufWriter::with_capacity(64 * 1024, io::stdout().lock());
     let props = match &bucket.bucket_type.name {
         Some(name) => recorded_props(&riak, name).await?,
@@ -79,7 +79,7 @@ pub(crate) async fn run(cluster: &ClusterArgs, args: ExportArgs) -> Result<(), F
     out.write_all(&json_line(&ExportMark::Export { bucket: Text(bucket.bucket.clone()), bucket_type, props }))?;
     let mut progress = Progress::new("objects exported");
     write_objects(&riak, &bucket, keys, &mut out, &mut progress).await?;
-    membership.check_unchanged(&riak).await?;
+    start.check_unchanged(&riak).await?;
     let (objects, failed) = progress.end();
     if failed == 0 {
         out.write_all(&json_line(&ExportMark::End { objects }))?;

@@ -21,7 +21,7 @@ use crate::export::ExportMark;
 use crate::failure::{Failure, error_text, print_message, with_subject};
 use crate::input;
 use crate::location::object_name;
-use crate::membership::Membership;
+use crate::membership::CopyStart;
 use crate::object::ExportedObject;
 use crate::outage::repeat_read;
 use crate::progress::Progress;
@@ -61,12 +61,12 @@ pub(crate) async fn run(cluster: &ClusterArgs, args: ImportArgs) -> Result<(), F
         let file = args.file.as_deref().unwrap_or("users.jsonl");
         return Err(Failure::Usage(format!("objects are read from standard input: riak-cli import < {file}")));
     }
-    let (riak, membership) = cluster.connect_for_copy().await?;
+    let (riak, start) = cluster.connect_for_copy().await?;
     let mut import = Import {
         cluster,
         writes: WriteQueue::new(&riak, args.replace),
         riak,
-        membership,
+        start,
         existing_types: HashSet::new(),
         type_props: HashMap::new(),
         unchanged_count: 0,
@@ -102,7 +102,7 @@ async fn ctrl_c() {
 struct Import<'s> {
     cluster: &'s ClusterArgs,
     riak: Riak,
-    membership: Membership,
+    start: CopyStart,
     writes: WriteQueue,
     /// The bucket types that are known to exist.
     existing_types: HashSet<Blob>,
@@ -144,7 +144,7 @@ impl Import<'_> {
         // Waits for the writes in flight, and counts them, even if reading has failed.
         while self.finish_write().await? {}
         result?;
-        self.membership.check_unchanged(&self.riak).await?;
+        self.start.check_unchanged(&self.riak).await?;
         let (summary, is_complete) = self.end();
         if !is_complete {
             return Err(Failure::Partial(summary));

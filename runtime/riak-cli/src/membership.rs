@@ -4,10 +4,13 @@
 //! no calls to such a node once the members have responded. This module covers the rest: members that are slow or down,
 //! and nodes that turn out to be outside while a copy runs.
 
+use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::future::join_all;
+use riak_client::client::{Connector, Pool};
 use riak_client::riak_kv::RpbGetBucketKeyPreflistReq;
-use riak_client::{CallOptions, NodeStats, Riak};
+use riak_client::{Blob, CallOptions, Node, NodeStats, PoolConfig, Riak};
 use tokio::time::{sleep, timeout};
 
 use crate::cluster::PING_TIMEOUT;
@@ -33,13 +36,13 @@ impl Membership {
     /// Waits until it is known which nodes belong to the cluster, or until the other nodes count as silent.
     pub(crate) async fn read(riak: &Riak) -> Self {
         let is_expected = |node: &NodeStats| node.is_unconfirmed && node.pool.connect_failures == 0;
-        let mut is_doubtful = false;
-        for limit in [SHORT_WAIT, LONG_WAIT] {
-            wait_while_any(riak, limit, is_expected).await;
-            is_doubtful = riak.stats().nodes.iter().any(|node| node.is_unconfirmed) && has_no_peers(riak).await;
-            if !is_doubtful {
-                break;
-            }
+        let may_be_outside =
+            async || riak.stats().nodes.iter().any(|node| node.is_unconfirmed) && has_no_peers(riak).await;
+        wait_while_any(riak, SHORT_WAIT, is_expected).await;
+        let mut is_doubtful = may_be_outside().await;
+        if is_doubtful {
+            wait_while_any(riak, LONG_WAIT, is_expected).await;
+            is_doubtful = may_be_outside().await;
         }
         Self { nodes: riak.stats().nodes, is_doubtful }
     }
@@ -62,6 +65,24 @@ impl Membership {
         })
     }
 
+    /// Records the cluster of each node at the start of a copy.
+    pub(crate) async fn begin_copy(self, connector: Arc<dyn Connector>) -> CopyStart {
+        let members = self.nodes.iter().filter(|node| !node.is_unconfirmed && !node.is_outside);
+        let read = async |node: &NodeStats| Some((node.node.clone(), read_cluster_id(&node.node, &connector).await?));
+        let cluster_ids = join_all(members.map(read)).await.into_iter().flatten().collect();
+        CopyStart { nodes: self.nodes, cluster_ids, connector }
+    }
+}
+
+/// The state of the nodes at the start of a copy.
+pub(crate) struct CopyStart {
+    nodes: Vec<NodeStats>,
+    /// The cluster of each member that has named it.
+    cluster_ids: Vec<(Node, Blob)>,
+    connector: Arc<dyn Connector>,
+}
+
+impl CopyStart {
     /// Checks at the end of a copy that all nodes that it has called belong to the cluster.
     ///
     /// # Errors
@@ -69,10 +90,17 @@ impl Membership {
     /// If one of them does not, because it may have responded without the cluster's data.
     pub(crate) async fn check_unchanged(&self, riak: &Riak) -> Result<(), Failure> {
         let calls_before = |node: &NodeStats| self.nodes.iter().find(|old| old.node == node.node).map(|old| old.calls);
-        let is_suspect = |node: &NodeStats| node.is_outside && node.calls > calls_before(node).unwrap_or(0);
+        let was_called = |node: &NodeStats| node.calls > calls_before(node).unwrap_or(0);
         // A member that restarts counts as outside until it names its cluster again.
-        wait_while_any(riak, max_wait(riak), is_suspect).await;
-        let suspects = names(riak.stats().nodes.iter().filter(|node| is_suspect(node)));
+        wait_while_any(riak, max_wait(riak), |node| node.is_outside && was_called(node)).await;
+        // The client notices a change only after some seconds, and never at its only node.
+        let has_changed = async |(node, id): &(Node, Blob)| {
+            read_cluster_id(node, &self.connector).await.is_some_and(|now| now != *id).then(|| node.clone())
+        };
+        let changed: Vec<Node> =
+            join_all(self.cluster_ids.iter().map(has_changed)).await.into_iter().flatten().collect();
+        let is_suspect = |node: &&NodeStats| was_called(node) && (node.is_outside || changed.contains(&node.node));
+        let suspects = names(riak.stats().nodes.iter().filter(is_suspect));
         if suspects.is_empty() {
             return Ok(());
         }
@@ -80,6 +108,13 @@ impl Membership {
             "{suspects} got requests, and is now outside of the cluster, so objects may be missing: run the command again"
         )))
     }
+}
+
+/// Asks a node for the id of its cluster; `None` if it is down, or its release has no such id.
+async fn read_cluster_id(node: &Node, connector: &Arc<dyn Connector>) -> Option<Blob> {
+    let pool = Pool::new(node.clone(), Arc::clone(connector), PoolConfig::new());
+    let riak = Riak::over(pool).with(CallOptions::new().timeout(PING_TIMEOUT));
+    riak.replication().get_cluster_id().await.ok().map(|response| response.cluster_id)
 }
 
 /// Waits while a condition holds for any node, but no longer than `limit`.

@@ -160,3 +160,27 @@ async fn an_export_fails_if_a_node_that_it_has_called_loses_its_data() {
     assert_eq!(output.status.code(), Some(1));
     assert!(!String::from_utf8(output.stdout).unwrap().contains("\"end\""));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_export_fails_if_its_only_node_loses_its_data() {
+    let node = Node::start().await.unwrap();
+    riak_with_input(&node, &["import"], lines(1_000).as_bytes()).text();
+    let mut export = command_for(&node.url(), &["export", "b"]);
+    let mut child = export.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
+    // The export is then blocked, because the rest of its output is not read.
+    child.stdout.as_mut().unwrap().take(500_000).read_to_end(&mut Vec::new()).unwrap();
+
+    node.stop();
+    let mut empty = None;
+    until(async || {
+        empty = Node::builder().bind(node.addr()).start().await.ok();
+        empty.is_some()
+    })
+    .await;
+
+    let output = child.wait_with_output().unwrap();
+    let stderr = String::from_utf8(output.stderr).unwrap();
+    assert!(stderr.contains(&format!("{} got requests, and is now outside", node.addr())), "{stderr}");
+    assert_eq!(output.status.code(), Some(1));
+    assert!(!String::from_utf8(output.stdout).unwrap().contains("\"end\""));
+}

@@ -43,9 +43,10 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
 
 /// Makes calls to one or two nodes, of which one is frozen. Returns the result and the duration of the slowest call.
 async fn time_slowest_call(kind: &'static str, nodes: usize, deadline: Option<Duration>) -> String {
-    // Nodes of one cluster would depend on each other.
-    let frozen = Node::start().await.expect("there is a free port");
-    let other = Node::start().await.expect("there is a free port");
+    // Nodes of one cluster would depend on each other. With the same seed, separate nodes report the same cluster id, so
+    // that the client uses both.
+    let frozen = Node::builder().seed(1).start().await.expect("there is a free port");
+    let other = Node::builder().seed(1).start().await.expect("there is a free port");
     let url = if nodes == 1 { frozen.url() } else { format!("{},{}", frozen.url(), other.addr()) };
     let riak = Riak::connect(url).await.expect("the nodes run");
     frozen.freeze();

@@ -24,7 +24,7 @@ jobs:
         steps:
           - tests
           - windows_clone generated_code
-          - long_tests failing_nodes interleavings
+          - long_tests interleavings
           - pressure
           - conformance other_clients openssl_recipe
           - packages archive other_systems

@@ -1,8 +1,8 @@
 //! [`run_jobs`]: makes the calls of a bulk or query ahead of the caller, who takes their results.
 //!
 //! Invariants: each job has one result. The jobs that have begun, and whose results have not been taken, are no more than
-//! the concurrency, and no larger together than [`MAX_BYTES`], as far as the size of their responses can be foreseen. Of
-//! these jobs, no more are in flight than the [`CallWindow`] admits.
+//! the concurrency, and no larger together than `MAX_BYTES`, as far as the size of their responses can be foreseen. Of
+//! these jobs, no more are in flight than the `CallWindow` admits.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::pin::Pin;

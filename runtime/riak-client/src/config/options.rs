@@ -60,7 +60,7 @@ macro_rules! option {
 #[allow(deprecated)]
 pub const PARAMETERS: &[Parameter] = &[
     option!("timeout", TIME_OR_OFF, "off", time_or_off => cluster.timeout,
-        "how long a short call may take, retries included; without this, only call_timeout limits each attempt"),
+        "how long a short call or a map-reduce job may take, retries included; without this, only the attempts have limits"),
     option!("discover", "off, dns or membership", "off", discovery_source => discovery.source,
         "where the list of nodes comes from: the URL, DNS (all addresses of the URL's hosts), or the cluster (Riak 3.0.10 and later)"),
     option!("user", "text", "none", user => user, "the user to authenticate as; can also be written before the @"),

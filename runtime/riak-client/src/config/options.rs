@@ -99,7 +99,7 @@ pub const PARAMETERS: &[Parameter] = &[
     option!("pool_min", COUNT, "1", count => cluster.pool.min_connections,
         "connections to each node that stay open when idle"),
     option!("max_streams", COUNT, "8", count => cluster.pool.max_streams,
-        "connections to each node for streams and long calls, each of which needs one of its own; pages of an index have as many in addition"),
+        "connections to each node for streams and long calls, each of which needs one of its own; pages of an index have as many in addition, and so do pings"),
     option!("idle_timeout", TIME_OR_OFF, "5m", time_or_off => cluster.pool.idle_timeout,
         "how long a connection may be idle and still be reused; firewalls drop idle connections"),
     option!("max_lifetime", TIME_OR_OFF, "1h", time_or_off => cluster.pool.max_lifetime,

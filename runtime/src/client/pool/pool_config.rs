@@ -34,7 +34,7 @@ settings! {
         /// The maximum number of connections for streams and calls of [`Cost::Long`](crate::operation::Cost), each of
         /// which has its own. Default 8, because each of these calls makes a node read much of its data. 0 counts as 1.
         /// [Brief](crate::client::Outgoing::brief) calls, such as a page of an index, have as many connections in
-        /// addition, so that they do not wait for streams.
+        /// addition, so that they do not wait for streams. So do pings and probes.
         pub max_streams: usize = 8,
         /// The number of streams and long calls that may wait for a connection, and of brief calls; further calls fail
         /// with [`NotSent::QueueFull`](crate::client::NotSent::QueueFull). Default 1,024; 0 counts as 1. The number of

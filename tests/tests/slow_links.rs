@@ -32,7 +32,7 @@ fn get(number: usize) -> RpbGetReq {
 /// The first values may be small, so that the size of the others comes as a surprise.
 #[tokio::test(start_paused = true)]
 async fn large_objects_are_written_and_read_in_bulk() {
-    for (options, small_objects) in [("", 0), ("timeout=10s", 0), ("", 3), ("timeout=10s", 3)] {
+    for (options, small_objects) in [("", 0), ("timeout=3s", 0), ("timeout=10s", 0), ("", 3), ("timeout=10s", 3)] {
         let (_node, _proxy, riak) = start(options).await;
         let len = move |number| if number < small_objects { 1 } else { LARGE };
         let puts = (0..OBJECTS).map(|number| put(number.to_string(), vec![0; len(number)]));

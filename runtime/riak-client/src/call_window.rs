@@ -2,7 +2,7 @@
 //!
 //! Calls in flight share a link, a pool and nodes, so together they can time out where each alone would succeed. No
 //! constant avoids that: 64 gets of 1 MB take a second in a data centre, and two minutes at 500 kB/s. So the window begins
-//! with two calls. The time of each call then shows which load would take a third of the time limit, if the time grew in
+//! with one call. The time of each call then shows which load would take a third of the time limit, if the time grew in
 //! proportion to the load. On a fast network, the window is open for small calls after the first response.
 //!
 //! | a call that began in this [`Phase`] | is processed | fails slowly, or finds a queue full |
@@ -19,6 +19,9 @@ use std::time::Duration;
 /// short bursts.
 const MAX_BYTES_GROWTH: usize = 16;
 
+/// Up to this size, the bytes in flight may grow by any factor.
+const SMALL_LOAD_BYTES: usize = 64 * 1024;
+
 /// A number of calls, and the size of their requests and responses in bytes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Load {
@@ -27,9 +30,6 @@ pub(crate) struct Load {
 }
 
 impl Load {
-    /// Two calls, so that a frozen node that gets one of them does not stop the others.
-    const MINIMAL: Self = Self { calls: 2, bytes: 64 * 1024 };
-
     /// Returns the load with another call of this size.
     pub(crate) fn with_call(self, bytes: usize) -> Self {
         Self { calls: self.calls + 1, bytes: self.bytes + bytes }
@@ -49,7 +49,7 @@ impl Load {
 /// What is known about the load that the cluster can take.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Phase {
-    /// Nothing.
+    /// Nothing, so there is one call at a time.
     Minimal,
     /// The last call has shown that calls end in time with this load.
     Measured(Load),
@@ -61,8 +61,8 @@ impl Phase {
     /// Reports whether this load may be in flight.
     pub(crate) fn admits(self, load: Load) -> bool {
         match self {
-            Self::Minimal => load.fits(Load::MINIMAL),
-            Self::Measured(limit) => load.fits(Load { calls: limit.calls.max(Load::MINIMAL.calls), ..limit }),
+            Self::Minimal => load.calls == 1,
+            Self::Measured(limit) => load.fits(limit),
             Self::Failing => true,
         }
     }
@@ -91,7 +91,7 @@ impl CallWindow {
         };
         // `load` has only the size that was expected of this response.
         let bytes = load.bytes + response_len.saturating_sub(self.expected_response_len);
-        let max_bytes = bytes.saturating_mul(MAX_BYTES_GROWTH).max(Load::MINIMAL.bytes);
+        let max_bytes = bytes.saturating_mul(MAX_BYTES_GROWTH).max(SMALL_LOAD_BYTES);
         self.phase = Phase::Measured(Load { calls: scale(load.calls), bytes: scale(bytes).min(max_bytes) });
         self.expected_response_len = response_len.max(self.expected_response_len - self.expected_response_len / 8);
     }
@@ -114,8 +114,7 @@ mod tests {
     fn the_load_is_scaled_to_a_third_of_the_time_limit() {
         let mut window = CallWindow::new(Duration::from_secs(3));
         let admits = |window: &CallWindow, calls, bytes| window.phase.admits(Load { calls, bytes });
-        assert!(admits(&window, 2, 100) && admits(&window, 1, 4_000_000));
-        assert!(!admits(&window, 3, 100) && !admits(&window, 2, 4_000_000));
+        assert!(admits(&window, 1, 4_000_000) && !admits(&window, 2, 100));
         window.record_response(Load { calls: 2, bytes: 100 }, 900, Duration::from_millis(10));
         assert_eq!(window.phase, Phase::Measured(Load { calls: 200, bytes: 65_536 }));
         window.record_response(Load { calls: 64, bytes: 64_000 }, 0, Duration::from_secs(2));

@@ -118,7 +118,8 @@ impl PlainCaller<'_> {
             },
             Effect::Delete => self.delete(key).await,
             Effect::ReadAndDelete => self.read(key).await.and(self.delete(key).await),
-            Effect::Crash => None,
+            // The request uses its connection and the link like any other.
+            Effect::Crash => self.write(key, |put| put).await.and(None),
         }
     }
 

@@ -74,6 +74,9 @@ tokio::task_local! {
 }
 
 impl SetupStep {
+    /// The step after all handshakes, in which a pool tests whether the node responds.
+    pub(crate) const PING: &'static str = "a ping";
+
     /// Runs `connecting`, and records its steps in `step`.
     pub(crate) fn track<F: Future>(step: &Arc<Self>, connecting: F) -> impl Future<Output = F::Output> {
         step.set(None);
@@ -92,9 +95,9 @@ impl SetupStep {
         *self.0.lock().unwrap_or_else(PoisonError::into_inner) = name;
     }
 
-    /// Reports whether the byte stream is open.
-    pub(crate) fn is_set(&self) -> bool {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).is_some()
+    /// Reports whether the byte stream is open, and a handshake is in progress.
+    pub(crate) fn is_handshake(&self) -> bool {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).is_some_and(|step| step != Self::PING)
     }
 
     /// Returns the error of a setup that timed out; `None` if the byte stream was not open yet.

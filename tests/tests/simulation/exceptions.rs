@@ -1,9 +1,10 @@
-//! What Riak itself, or any client of it, cannot promise. `docs/operating.md` states each of these exceptions to the [rules](crate::rules).
+//! The exceptions to the [rules](crate::rules): what Riak cannot promise, and failures that are the price of the rule
+//! "true" or of a limit of the client. `docs/operating.md` states each of them.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use riak_client::ServerErrorKind;
+use riak_client::{CallError, ServerErrorKind};
 
 use crate::calls::Answer;
 use crate::history::{History, Outcome};
@@ -13,6 +14,9 @@ use crate::scenario::{Fault, KeyState};
 
 /// The default of the option `attempts`.
 const ATTEMPTS: usize = 3;
+
+/// The default of the option `retry_reserve`.
+const RETRY_RESERVE: u64 = 100;
 
 /// How long a client takes at most to notice a change of the cluster.
 const TIME_TO_NOTICE: Duration = Duration::from_secs(6);
@@ -35,6 +39,7 @@ pub(crate) fn excuse_failure(history: &History<'_>, outcome: &Outcome) -> bool {
         || is_conflict_across_partition(history, outcome)
         || are_healthy_members_unconfirmed(history, outcome)
         || has_link_slowed_under_load(history, outcome)
+        || do_second_reads_fill_pool(history, outcome)
 }
 
 /// In a bucket without siblings, one of several concurrent writes overwrites the others.
@@ -78,10 +83,12 @@ fn cannot_be_repeated(history: &History<'_>, outcome: &Outcome) -> bool {
         && nodes.iter().any(|node| !history.timeline.is_healthy(*node, &outcome.period))
 }
 
-/// A call has a limited number of attempts, so that retries do not add to an overload. Each may meet another failing node.
+/// A call has a limited number of attempts, and a client a retry budget, so that retries do not add to an overload. Each
+/// attempt may meet another failing node.
 fn has_met_only_failing_nodes(history: &History<'_>, outcome: &Outcome) -> bool {
     let nodes: BTreeSet<usize> = outcome.attempted_nodes.iter().copied().collect();
-    nodes.len() >= ATTEMPTS && nodes.iter().all(|node| !history.timeline.is_healthy(*node, &outcome.period))
+    let attempts = if outcome.client_retries < RETRY_RESERVE { ATTEMPTS } else { 1 };
+    nodes.len() >= attempts && nodes.iter().all(|node| !history.timeline.is_healthy(*node, &outcome.period))
 }
 
 /// The two sides of a partition can disagree about an object, so that a write's condition fails in each round.
@@ -100,6 +107,16 @@ fn are_healthy_members_unconfirmed(history: &History<'_>, outcome: &Outcome) -> 
     let mut healthy = history.listed_members().filter(|member| timeline.is_healthy(*member, period));
     history.scenario.client.nodes.len() > 1
         && healthy.all(|member| !timeline.is_healthy(member, &at_start) && !timeline.is_healthy(member, &lately))
+}
+
+/// The rule "true" needs second reads, which hold their connections for a while if a replica is frozen. Calls of further
+/// callers can then time out in the queue.
+fn do_second_reads_fill_pool(history: &History<'_>, outcome: &Outcome) -> bool {
+    let mut faults = history.timeline.during(&outcome.period).flat_map(|conditions| conditions.faults.values());
+    matches!(&outcome.answer, Answer::Failed(error) if matches!(error.cause(), CallError::Timeout { sent: false, .. }))
+        && matches!(outcome.job.before, KeyState::Missing | KeyState::OnOneReplica)
+        && outcome.job.callers >= 4 * history.scenario.client.pool_max
+        && faults.any(|fault| *fault == Fault::Frozen)
 }
 
 /// What reads or writes ahead cannot take back its calls in flight when a link becomes slower. They delay other calls.

@@ -45,6 +45,8 @@ pub(crate) struct Outcome {
     /// The time of the method alone.
     pub(crate) took: Duration,
     pub(crate) client_created_at: Duration,
+    /// How many retries the client had made at the end of the method, for all its calls.
+    pub(crate) client_retries: u64,
     /// The nodes that the error names, one for each attempt at the call that has failed.
     pub(crate) attempted_nodes: Vec<usize>,
 }

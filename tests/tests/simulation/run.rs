@@ -111,7 +111,7 @@ impl Program {
             Ok(client) => client,
             Err(error) => {
                 let starts = StartTimes { job: started_at, method: self.world.now(), client: started_at };
-                return self.record(&job, 1, starts, vec![(0, Answer::Failed(error))]);
+                return self.record(&job, 1, starts, 0, vec![(0, Answer::Failed(error))]);
             }
         };
         let starts = StartTimes { job: started_at, method: self.world.now(), client: client.created_at };
@@ -119,7 +119,7 @@ impl Program {
             let caller = Caller { riak: &client.handle, job: &job, originals: &originals, mark };
             let answers = timeout(job.cancel_after.unwrap_or(Duration::MAX), caller.call()).await;
             let cancelled = |_| (0..job.keys).map(|key| (key, Answer::Cancelled)).collect();
-            self.record(&job, mark, starts, answers.unwrap_or_else(cancelled));
+            self.record(&job, mark, starts, client.handle.stats().repeats, answers.unwrap_or_else(cancelled));
         };
         let mut callers = std::pin::pin!(join_all((1..=job.callers).map(call)));
         loop {
@@ -143,7 +143,7 @@ impl Program {
         client
     }
 
-    fn record(&self, job: &Job, mark: Mark, starts: StartTimes, answers: Vec<(usize, Answer)>) {
+    fn record(&self, job: &Job, mark: Mark, starts: StartTimes, retries: u64, answers: Vec<(usize, Answer)>) {
         let now = self.world.now();
         let outcomes = answers.into_iter().map(|(key, answer)| Outcome {
             job: job.clone(),
@@ -152,6 +152,7 @@ impl Program {
             period: starts.job..now,
             took: now.saturating_sub(starts.method),
             client_created_at: starts.client,
+            client_retries: retries,
             attempted_nodes: match &answer {
                 Answer::Failed(CallError::Tried(tried)) => {
                     tried.attempts().iter().filter_map(|attempt| self.world.node_at(&attempt.node)).collect()

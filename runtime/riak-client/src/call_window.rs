@@ -19,7 +19,7 @@ use std::time::Duration;
 /// short bursts.
 const MAX_BYTES_GROWTH: usize = 16;
 
-/// Up to this size, the bytes in flight may grow by any factor.
+/// So many bytes may be in flight although nothing shows that the link is fast enough.
 const SMALL_LOAD_BYTES: usize = 64 * 1024;
 
 /// A number of calls, and the size of their requests and responses in bytes.
@@ -53,7 +53,8 @@ pub(crate) enum Phase {
     Minimal,
     /// The last call has shown that calls end in time with this load.
     Measured(Load),
-    /// Calls fail even with the minimal load. The load is not limited, so that they need not time out one after another.
+    /// Calls fail even with the minimal load. Small calls are not limited, so that they need not time out one after
+    /// another.
     Failing,
 }
 
@@ -63,7 +64,7 @@ impl Phase {
         match self {
             Self::Minimal => load.calls == 1,
             Self::Measured(limit) => load.fits(limit),
-            Self::Failing => true,
+            Self::Failing => load.fits(Load { calls: usize::MAX, bytes: SMALL_LOAD_BYTES }),
         }
     }
 }

@@ -77,7 +77,7 @@ fn cannot_be_repeated(history: &History<'_>, outcome: &Outcome) -> bool {
     let is_result = |other: &Outcome| other.job.id == outcome.job.id && matches!(other.answer, Answer::Found);
     let is_running_listing = outcome.job.method == Method::TypedListKeys
         && (error.is_timeout() || history.log.outcomes.iter().any(is_result));
-    // An error of Riak or of the forwarder names no node.
+    // An error of the forwarder names no node.
     let nodes = outcome.attempted_nodes.last().map_or(&history.scenario.client.nodes[..], std::slice::from_ref);
     (is_running_listing || error.may_have_been_applied())
         && nodes.iter().any(|node| !history.timeline.is_healthy(*node, &outcome.period))

@@ -48,7 +48,7 @@ use scenario::Scenario;
 const FIXED_SEEDS: Range<u64> = 0..200;
 
 /// Seeds that have found faults which few scenarios show. A change of `draw` gives them other scenarios.
-const SEEDS_OF_RARE_FAULTS: [u64; 15] = [
+const SEEDS_OF_RARE_FAULTS: [u64; 16] = [
     2_410_955_666, // `create` beside a frozen replica
     1_751_981_749, // a second read at an overloaded node
     714_880_712,   // an increment behind a crash, through the forwarder
@@ -63,7 +63,8 @@ const SEEDS_OF_RARE_FAULTS: [u64; 15] = [
     2_599_575_466, // a full queue at the only node that is up
     4_245_325_863, // connections that wait for the responses to cancelled calls
     2_460_488_677, // `connect` to a node that starts and freezes
-    1_197_929_616, // two large reads at once, each of which alone is in time
+    1_197_929_616, // many large reads at once after one has failed
+    119_736_446,   // a connection that was opened while its node was frozen
 ];
 
 fn variable(name: &str) -> Option<u64> {

@@ -157,6 +157,9 @@ impl Program {
                 Answer::Failed(CallError::Tried(tried)) => {
                     tried.attempts().iter().filter_map(|attempt| self.world.node_at(&attempt.node)).collect()
                 }
+                Answer::Failed(CallError::Server(error)) => {
+                    error.node.iter().filter_map(|node| self.world.node_at(node)).collect()
+                }
                 _ => Vec::new(),
             },
             answer,

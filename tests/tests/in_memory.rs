@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use riak_client::client::{Connecting, Connector};
+use riak_client::client::{Connecting, Connector, TcpConnector};
 use riak_client::{ClientConfig, Connection, ConnectionConfig, Node as NodeAddress, Riak};
 use riak_runtime::server::Service;
 use riak_testkit::{Network, Node, NodeBuilder};
@@ -36,5 +36,9 @@ impl Connector for NetworkConnector {
             tokio::spawn(driver);
             Ok(connection)
         })
+    }
+
+    fn queue_limits(&self) -> (usize, usize) {
+        TcpConnector::new(self.config.clone()).queue_limits()
     }
 }

@@ -40,12 +40,10 @@ mod typed;
 mod typed_maps;
 
 use std::net::SocketAddr;
-use std::sync::Arc;
 
-use riak_client::client::{Connecting, Connector, TcpConnector};
 use riak_client::riak::RpbBucketProps;
 use riak_client::riak_kv::{RpbContent, RpbPutReq};
-use riak_client::{Blob, ClientConfig, Connection, ConnectionConfig, Riak};
+use riak_client::{Blob, ClientConfig, Riak};
 use riak_runtime::server::Service;
 use riak_testkit::{Network, Node, NodeBuilder};
 
@@ -90,30 +88,7 @@ async fn start_and_connect<S: Service>(node: NodeBuilder<S>) -> (Node, Riak) {
 /// Returns the configuration for nodes in a network in memory. `options` is the query of a URL.
 fn in_network(network: &Network, nodes: impl IntoIterator<Item = SocketAddr>, options: &str) -> ClientConfig {
     let nodes: Vec<String> = nodes.into_iter().map(|address| address.to_string()).collect();
-    let mut config: ClientConfig = format!("riak://{}?{options}", nodes.join(",")).parse().unwrap();
-    let connector = NetworkConnector { network: network.clone(), config: std::mem::take(&mut config.connection) };
-    config.custom_connector(Arc::new(connector))
-}
-
-#[derive(Debug)]
-struct NetworkConnector {
-    network: Network,
-    config: ConnectionConfig,
-}
-
-impl Connector for NetworkConnector {
-    fn connect<'a>(&'a self, node: &'a riak_client::Node) -> Connecting<'a> {
-        Box::pin(async move {
-            let stream = self.network.connect(node.to_string().parse().unwrap())?;
-            let (connection, driver) = Connection::new(stream, self.config.clone());
-            tokio::spawn(driver);
-            Ok(connection)
-        })
-    }
-
-    fn queue_limits(&self) -> (usize, usize) {
-        TcpConnector::new(self.config.clone()).queue_limits()
-    }
+    in_memory::config(network.clone(), &format!("riak://{}?{options}", nodes.join(",")))
 }
 
 /// Returns a put of the bucket `b`.

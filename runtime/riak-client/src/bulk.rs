@@ -68,8 +68,10 @@ impl<C: Call> Riak<C> {
 impl<C: Call + Clone> Bulk<C> {
     /// Sets how many calls are in flight at most.
     ///
-    /// Default 64; 0 counts as 1. There are fewer before the first response, if their requests and responses have more
-    /// than 16 MiB together, and if a call would take more than a third of the timeout, or of 10 seconds. Calls beyond the number of connections to a node (`pool_max`) wait for a connection.
+    /// Default 64; 0 counts as 1. Until the first response, one call is in flight. After that, the calls have at most
+    /// 16 MiB together, and are so few that each takes about a third of the timeout, or of 10 seconds, at most.
+    ///
+    /// Calls beyond the number of connections to a node (`pool_max`) wait for a connection.
     /// Over a single connection ([`Riak::connect_one`]) the number never exceeds its `max_owed`, 128 by default.
     #[must_use]
     pub fn concurrency(mut self, calls: usize) -> Self {

@@ -109,3 +109,43 @@ async fn a_lazy_client_discovers_from_its_first_call() {
     sleep(Duration::from_secs(1)).await;
     assert_eq!(riak.carrier().nodes(), cluster.addrs().into_iter().map(NodeAddress::from).collect::<Vec<_>>());
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_node_that_starts_while_the_members_are_down_gets_no_write_before_it_has_named_its_cluster() {
+    for options in ["", "timeout=1s"] {
+        let network = Network::new();
+        let cluster = Node::builder().network(&network).nodes(3).start().await.unwrap();
+        let empty = Node::builder().network(&network).start().await.unwrap();
+        empty.stop();
+        let config = in_network(&network, [cluster.addrs(), vec![empty.addr()]].concat(), options);
+        let riak = Riak::connect(config).await.unwrap();
+        sleep(Duration::from_secs(2)).await;
+        cluster.iter().for_each(Node::stop);
+        empty.restart().await.unwrap();
+        for _ in 0..5 {
+            assert!(!riak.kv().put(put("k", "v")).await.unwrap_err().may_have_been_applied());
+        }
+        assert!(empty.store().is_empty(), "{options}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_member_that_starts_while_the_others_are_down_gets_the_next_write() {
+    let network = Network::new();
+    let cluster = Node::builder().network(&network).nodes(5).start().await.unwrap();
+    cluster[0].stop();
+    let riak = Riak::connect(in_network(&network, cluster.addrs()[..3].to_vec(), "timeout=1s")).await.unwrap();
+    sleep(Duration::from_secs(2)).await;
+    cluster[1..3].iter().for_each(Node::stop);
+    cluster[0].restart().await.unwrap();
+    riak.kv().put(put("k", "v")).await.unwrap();
+}
+
+#[tokio::test(start_paused = true)]
+async fn nodes_that_are_too_slow_to_name_their_cluster_get_calls() {
+    let network = Network::new();
+    let cluster = Node::builder().network(&network).nodes(2).start().await.unwrap();
+    cluster.iter().for_each(|node| node.set_delay(Duration::from_millis(1500)));
+    let riak = Riak::lazy(in_network(&network, cluster.addrs(), "")).unwrap();
+    riak.kv().put(put("k", "v")).await.unwrap();
+}

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use futures_util::future::join_all;
 use riak_client::riak_kv::RpbGetReq;
 use riak_client::{BreakerState, Riak};
 use riak_testkit::{Faults, Network, Node, Proxy};
@@ -102,4 +103,29 @@ async fn the_calls_of_a_bulk_at_a_frozen_node_time_out_together() {
     let started = Instant::now();
     assert!(riak.bulk().get_many((0..60).map(get)).all().await.iter().all(Result::is_err));
     assert!(started.elapsed() < Duration::from_millis(2100), "{:?}", started.elapsed());
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_bulk_leaves_room_in_the_queue_for_other_calls() {
+    let (node, proxy, riak) = start("pool_max=1&max_queued_bytes=40000").await;
+    proxy.set_faults(Faults::new());
+    node.set_delay(Duration::from_millis(15));
+    let bulk = riak.bulk().put_many((0..OBJECTS).map(|number| put(number.to_string(), vec![0; 4000]))).all();
+    let others = async {
+        for _ in 0..10 {
+            riak.kv().put(put("other", vec![0; 20_000])).await.unwrap();
+        }
+    };
+    assert!(tokio::join!(bulk, others).0.iter().all(Result::is_ok));
+}
+
+#[tokio::test(start_paused = true)]
+async fn bulks_that_fill_the_queue_together_wait_for_each_other() {
+    let (node, proxy, riak) = start("pool_max=1&max_queued_bytes=10000&timeout=10s").await;
+    proxy.set_faults(Faults::new());
+    node.set_delay(Duration::from_millis(100));
+    let puts = |bulk| (0..3).map(move |number| put(format!("{bulk}/{number}"), vec![0; 4000]));
+    let results = join_all((0..8).map(|bulk| riak.bulk().put_many(puts(bulk)).all())).await;
+    results.into_iter().flatten().for_each(|result| drop(result.unwrap()));
+    assert_eq!(node.store().len(), 24);
 }

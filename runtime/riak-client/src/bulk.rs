@@ -68,8 +68,9 @@ impl<C: Call> Riak<C> {
 impl<C: Call + Clone> Bulk<C> {
     /// Sets how many calls are in flight at most.
     ///
-    /// Default 64; 0 counts as 1. Until the first response, one call is in flight. After that, the calls have at most
-    /// 16 MiB together, and are so few that each takes about a third of the timeout, or of 10 seconds, at most.
+    /// Default 64; 0 counts as 1. Until the first response, one call is in flight. After that, the calls have at most a
+    /// quarter of `max_queued_bytes` together, which is 16 MiB by default. They are so few that each takes about a third of
+    /// the timeout, or of 10 seconds, at most.
     ///
     /// Calls beyond the number of connections to a node (`pool_max`) wait for a connection.
     /// Over a single connection ([`Riak::connect_one`]) the number never exceeds its `max_owed`, 128 by default.

@@ -5,6 +5,9 @@
 //! with one call. The time of each call then shows which load would take a third of the time limit, if the time grew in
 //! proportion to the load. On a fast network, the window is open for small calls after the first response.
 //!
+//! The window shrinks to that load at once, but grows by one call for each response, as in the slow start of TCP. A call
+//! may have been fast only because its node had fewer calls than the others, or because its link allows short bursts.
+//!
 //! | a call that began in this [`Phase`] | is processed | fails slowly, or finds a queue full |
 //! |--|--|--|
 //! | `Minimal` | `Measured` | `Failing`, unless another call has been processed since |
@@ -15,12 +18,8 @@
 
 use std::time::Duration;
 
-/// By which factor the bytes in flight may grow at once. Small calls say little about the speed of a link, which may allow
-/// short bursts.
-const MAX_BYTES_GROWTH: usize = 16;
-
-/// So many bytes may be in flight although nothing shows that the link is fast enough.
-const SMALL_LOAD_BYTES: usize = 64 * 1024;
+/// What may be in flight although nothing shows that the link is fast enough.
+const SMALL_LOAD: Load = Load { calls: usize::MAX, bytes: 64 * 1024 };
 
 /// A number of calls, and the size of their requests and responses in bytes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -64,7 +63,7 @@ impl Phase {
         match self {
             Self::Minimal => load.calls == 1,
             Self::Measured(limit) => load.fits(limit),
-            Self::Failing => load.fits(Load { calls: usize::MAX, bytes: SMALL_LOAD_BYTES }),
+            Self::Failing => load.fits(SMALL_LOAD),
         }
     }
 }
@@ -92,8 +91,11 @@ impl CallWindow {
         };
         // `load` has only the size that was expected of this response.
         let bytes = load.bytes + response_len.saturating_sub(self.expected_response_len);
-        let max_bytes = bytes.saturating_mul(MAX_BYTES_GROWTH).max(SMALL_LOAD_BYTES);
-        self.phase = Phase::Measured(Load { calls: scale(load.calls), bytes: scale(bytes).min(max_bytes) });
+        let previous = if let Phase::Measured(limit) = self.phase { limit } else { SMALL_LOAD };
+        self.phase = Phase::Measured(Load {
+            calls: scale(load.calls).min(previous.calls.saturating_add(1)),
+            bytes: scale(bytes).min(previous.bytes.max(bytes).saturating_add(bytes / load.calls)),
+        });
         self.expected_response_len = response_len.max(self.expected_response_len - self.expected_response_len / 8);
     }
 
@@ -117,12 +119,20 @@ mod tests {
         let admits = |window: &CallWindow, calls, bytes| window.phase.admits(Load { calls, bytes });
         assert!(admits(&window, 1, 4_000_000) && !admits(&window, 2, 100));
         window.record_response(Load { calls: 2, bytes: 100 }, 900, Duration::from_millis(10));
-        assert_eq!(window.phase, Phase::Measured(Load { calls: 200, bytes: 65_536 }));
+        assert_eq!(window.phase, Phase::Measured(Load { calls: 200, bytes: 66_036 }));
         window.record_response(Load { calls: 64, bytes: 64_000 }, 0, Duration::from_secs(2));
         assert_eq!(
             (window.phase, window.expected_response_len),
             (Phase::Measured(Load { calls: 32, bytes: 32_000 }), 788)
         );
+    }
+
+    #[test]
+    fn the_window_grows_by_one_call_for_each_response() {
+        let phase = Phase::Measured(Load { calls: 4, bytes: 4_000 });
+        let mut window = CallWindow { phase, ..CallWindow::new(Duration::from_secs(3)) };
+        window.record_response(Load { calls: 3, bytes: 3_000 }, 0, Duration::from_millis(1));
+        assert_eq!(window.phase, Phase::Measured(Load { calls: 5, bytes: 5_000 }));
     }
 
     #[test]

@@ -1,8 +1,8 @@
 //! [`run_jobs`]: makes the calls of a bulk or query ahead of the caller, who takes their results.
 //!
 //! Invariants: each job has one result. The jobs that have begun, and whose results have not been taken, are no more than
-//! the concurrency, and no larger together than `MAX_BYTES`, as far as the size of their responses can be foreseen. Of
-//! these jobs, no more are in flight than the `CallWindow` admits.
+//! the concurrency, and no larger together than a quarter of `max_queued_bytes`, as far as the size of their responses can
+//! be foreseen. Of these jobs, no more are in flight than the `CallWindow` admits.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::pin::Pin;
@@ -12,19 +12,18 @@ use std::time::Duration;
 use futures_util::stream::{self, FuturesUnordered};
 use futures_util::{Stream, StreamExt};
 use riak_runtime::client::{Call, CallError, NotSent};
-use tokio::time::Instant;
+use tokio::time::{Instant, sleep};
 
 use crate::call_window::{CallWindow, Load, Phase};
-
-/// The maximum size of the requests and responses that are held ahead of the caller: a quarter of the default of
-/// `max_queued_bytes`.
-const MAX_BYTES: usize = 16 * 1024 * 1024;
 
 /// The time limit of calls without a shorter timeout: the default of `attempt_timeout` and `wait_timeout`.
 const MAX_TIME_LIMIT: Duration = Duration::from_secs(10);
 
 /// How late an error may arrive because the system or the runtime is busy.
 const MAX_SCHEDULING_DELAY: Duration = Duration::from_millis(10);
+
+/// The time between two attempts to get into a queue that is full.
+const FULL_QUEUE_PAUSE: Duration = Duration::from_millis(10);
 
 /// The calls for one result of a bulk or query.
 pub trait Job: Send + Sync {
@@ -69,18 +68,20 @@ pub fn run_jobs<J: Job, S: Stream<Item = J> + Send, C: Call>(
     concurrency: usize,
     order: ResultOrder,
 ) -> impl Stream<Item = JobResult<J>> + Send + use<J, S, C> {
-    let time_limit = if J::IS_LONG { Duration::MAX } else { MAX_TIME_LIMIT };
+    let timeout = call.timeout().unwrap_or(Duration::MAX);
+    let time_limit = if J::IS_LONG { timeout } else { timeout.min(MAX_TIME_LIMIT) };
     let mut runner = Runner {
         jobs: Box::pin(jobs.enumerate().fuse()),
-        start: |task: Task<J>| async move {
-            let result = task.job.run().await;
-            (task, result)
+        start: move |task: Task<J>| task.run(time_limit),
+        max_held: Load {
+            // Dropping the stream cancels all calls, and a single connection closes if more than `max_owed` are cancelled.
+            calls: concurrency.min(call.max_owed().unwrap_or(usize::MAX)),
+            // Other calls need room in the queue, too.
+            bytes: call.max_queued_bytes() / 4,
         },
-        // Dropping the stream cancels all calls, and a single connection closes if more than `max_owed` are cancelled.
-        max_held: Load { calls: concurrency.min(call.max_owed().unwrap_or(usize::MAX)), bytes: MAX_BYTES },
         order,
-        timeout: call.timeout().unwrap_or(Duration::MAX),
-        window: CallWindow::new(call.timeout().map_or(time_limit, |timeout| timeout.min(time_limit))),
+        timeout,
+        window: CallWindow::new(time_limit),
         next_job: None,
         to_repeat: VecDeque::new(),
         running: FuturesUnordered::new(),
@@ -113,6 +114,24 @@ struct Task<J> {
 }
 
 type EndedTask<J> = (Task<J>, Result<<J as Job>::Output, CallError>);
+
+impl<J: Job> Task<J> {
+    /// Runs the job. If it is alone in flight, other callers have filled any queue that it finds full, and a smaller window
+    /// would not help. So it waits for room, for `max_wait` at most.
+    async fn run(self, max_wait: Duration) -> EndedTask<J> {
+        loop {
+            match self.job.run().await {
+                Err(error)
+                    if self.load.calls == 1
+                        && any_attempt(&error, is_queue_full)
+                        && may_be_repeated::<J>(&error)
+                        && self.started_at.elapsed() < max_wait => {}
+                result => return (self, result),
+            }
+            sleep(FULL_QUEUE_PAUSE).await;
+        }
+    }
+}
 
 /// The state of [`run_jobs`]. A job moves through the fields from `jobs` to `finished`.
 struct Runner<J: Job, S, Start, Running> {
@@ -197,7 +216,7 @@ where
         match &result {
             Ok(output) => self.window.record_response(task.load, J::response_len(output), took),
             Err(error) if is_refused_by_node(error) => self.window.record_response(task.load, 0, took),
-            Err(error) if is_congestion(error) || took > self.window.target_time => {
+            Err(error) if any_attempt(error, is_congestion) || took > self.window.target_time => {
                 self.window.record_congestion(task.phase);
                 if self.should_repeat(&task, error, took) {
                     return self.to_repeat.push_back(task);
@@ -213,8 +232,7 @@ where
         let had_raised_load = matches!(task.phase, Phase::Measured(_));
         // While the stream is not polled, the deadline of a call passes before a failed attempt is retried.
         let was_not_polled = took > self.timeout.saturating_add(MAX_SCHEDULING_DELAY);
-        let is_safe = J::IS_READ || !error.may_have_been_applied();
-        (had_raised_load || was_not_polled) && is_safe && !task.is_repeated
+        (had_raised_load || was_not_polled) && may_be_repeated::<J>(error) && !task.is_repeated
     }
 }
 
@@ -223,10 +241,23 @@ fn is_refused_by_node(error: &CallError) -> bool {
     error.server_error().is_some() && !error.is_retryable()
 }
 
-/// Reports whether too many calls at once can be the cause of an error, or of one of its attempts.
+fn may_be_repeated<J: Job>(error: &CallError) -> bool {
+    J::IS_READ || !error.may_have_been_applied()
+}
+
+/// Reports whether too many calls at once can be the cause of an error.
 fn is_congestion(error: &CallError) -> bool {
+    error.is_timeout() || is_queue_full(error)
+}
+
+fn is_queue_full(error: &CallError) -> bool {
+    matches!(error, CallError::NotSent(NotSent::QueueFull { .. }))
+}
+
+/// Reports whether the error of any attempt at a call matches.
+fn any_attempt(error: &CallError, matches: fn(&CallError) -> bool) -> bool {
     match error {
-        CallError::Tried(tried) => tried.attempts().iter().any(|attempt| is_congestion(&attempt.error)),
-        error => error.is_timeout() || matches!(error, CallError::NotSent(NotSent::QueueFull { .. })),
+        CallError::Tried(tried) => tried.attempts().iter().any(|attempt| matches(&attempt.error)),
+        error => matches(error),
     }
 }

@@ -31,6 +31,10 @@ pub(crate) enum Answer {
 }
 
 impl Answer {
+    pub(crate) fn is_timeout(&self) -> bool {
+        matches!(self, Self::Failed(error) if error.is_timeout())
+    }
+
     fn of_read(is_original: Option<bool>) -> Self {
         match is_original {
             Some(true) => Self::Found,

@@ -4,13 +4,16 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use riak_client::{CallError, ServerErrorKind};
+use riak_client::client::NotSent;
+use riak_client::{CallError, Quorum, ServerErrorKind};
 
 use crate::calls::Answer;
-use crate::history::{History, Outcome};
+use crate::conditions::{Conditions, Period};
+use crate::history::{History, Outcome, Suspicion};
 use crate::method::{Keys, Method};
 use crate::rules::Untruth;
-use crate::scenario::{Fault, KeyState};
+use crate::scenario::{Fault, Job, KeyState, Size};
+use crate::world::MAX_QUEUED_BYTES;
 
 /// The default of the option `attempts`.
 const ATTEMPTS: usize = 3;
@@ -20,6 +23,12 @@ const RETRY_RESERVE: u64 = 100;
 
 /// How long a client takes at most to notice a change of the cluster.
 const TIME_TO_NOTICE: Duration = Duration::from_secs(6);
+
+/// The longest pause of an update after a conflict.
+const MAX_CONFLICT_PAUSE: Duration = Duration::from_millis(64);
+
+/// The time between two attempts to connect to a node that is down.
+const RECONNECT_INTERVAL: Duration = Duration::from_millis(250);
 
 /// How long a new client takes at most to compare the clusters of healthy nodes.
 const COMPARISON_TIME: Duration = Duration::from_secs(1);
@@ -36,10 +45,16 @@ pub(crate) fn excuse_untruth(history: &History<'_>, outcome: &Outcome, untruth: 
 pub(crate) fn excuse_failure(history: &History<'_>, outcome: &Outcome) -> bool {
     cannot_be_repeated(history, outcome)
         || has_met_only_failing_nodes(history, outcome)
-        || is_conflict_across_partition(history, outcome)
+        || is_lasting_conflict(history, outcome)
         || are_healthy_members_unconfirmed(history, outcome)
-        || has_link_slowed_under_load(history, outcome)
-        || do_second_reads_fill_pool(history, outcome)
+        || have_healthy_members_just_started(history, outcome)
+        || is_link_congested(history, &outcome.period, Some(outcome.job.id))
+        || waits_behind_calls_for_frozen_replicas(history, outcome)
+        || do_other_jobs_fill_queue(history, outcome)
+}
+
+pub(crate) fn excuse_blame(history: &History<'_>, suspicion: &Suspicion) -> bool {
+    may_use_empty_node(history, suspicion.client_created_at) || is_link_congested(history, &suspicion.period, None)
 }
 
 /// In a bucket without siblings, one of several concurrent writes overwrites the others.
@@ -64,7 +79,7 @@ fn is_index_incomplete(outcome: &Outcome) -> bool {
 }
 
 /// A client recognises an empty node by the majority of its nodes. So it needs two members that respond when it starts.
-pub(crate) fn may_use_empty_node(history: &History<'_>, client_created_at: Duration) -> bool {
+fn may_use_empty_node(history: &History<'_>, client_created_at: Duration) -> bool {
     let period = client_created_at..client_created_at + COMPARISON_TIME;
     history.scenario.client.nodes.contains(&history.scenario.cluster.empty_node())
         && history.listed_members().filter(|member| history.timeline.is_healthy(*member, &period)).count() < 2
@@ -91,15 +106,19 @@ fn has_met_only_failing_nodes(history: &History<'_>, outcome: &Outcome) -> bool 
     nodes.len() >= attempts && nodes.iter().all(|node| !history.timeline.is_healthy(*node, &outcome.period))
 }
 
-/// The two sides of a partition can disagree about an object, so that a write's condition fails in each round.
-fn is_conflict_across_partition(history: &History<'_>, outcome: &Outcome) -> bool {
+/// A write's condition can fail in each round: because the two sides of a partition disagree about the object, or because
+/// other callers change the object until the deadline.
+fn is_lasting_conflict(history: &History<'_>, outcome: &Outcome) -> bool {
     let kinds = [ServerErrorKind::ConditionFailed, ServerErrorKind::NotFound];
     let is_cut_off = |member| history.timeline.faults_of(member, &outcome.period).any(|fault| fault == Fault::CutOff);
+    let timeout = history.scenario.client.timeout.duration();
+    let is_time_over = timeout.is_some_and(|timeout| outcome.took + MAX_CONFLICT_PAUSE >= timeout);
     matches!(&outcome.answer, Answer::Failed(error) if kinds.iter().any(|kind| error.is(*kind)))
-        && history.listed_members().any(is_cut_off)
+        && (history.listed_members().any(is_cut_off) || outcome.job.callers > 1 && is_time_over)
 }
 
-/// A node that was failing when the client started may be empty. It gets no calls until it has named its cluster.
+/// A node that was failing when the client started may be empty. It gets no calls until it has named its cluster. Nor does
+/// a member that cannot be told from an empty node, because no other member responds.
 fn are_healthy_members_unconfirmed(history: &History<'_>, outcome: &Outcome) -> bool {
     let (timeline, period) = (&history.timeline, &outcome.period);
     let at_start = outcome.client_created_at..outcome.client_created_at + COMPARISON_TIME;
@@ -107,23 +126,59 @@ fn are_healthy_members_unconfirmed(history: &History<'_>, outcome: &Outcome) -> 
     let mut healthy = history.listed_members().filter(|member| timeline.is_healthy(*member, period));
     history.scenario.client.nodes.len() > 1
         && healthy.all(|member| !timeline.is_healthy(member, &at_start) && !timeline.is_healthy(member, &lately))
+        || may_use_empty_node(history, outcome.client_created_at)
 }
 
-/// The rule "true" needs second reads, which hold their connections for a while if a replica is frozen. Calls of further
-/// callers can then time out in the queue.
-fn do_second_reads_fill_pool(history: &History<'_>, outcome: &Outcome) -> bool {
-    let mut faults = history.timeline.during(&outcome.period).flat_map(|conditions| conditions.faults.values());
-    matches!(&outcome.answer, Answer::Failed(error) if matches!(error.cause(), CallError::Timeout { sent: false, .. }))
-        && matches!(outcome.job.before, KeyState::Missing | KeyState::OnOneReplica)
-        && outcome.job.callers >= 4 * history.scenario.client.pool_max
-        && faults.any(|fault| *fault == Fault::Frozen)
+/// A client pauses between its attempts to connect to a node that is down, so it notices a restart a little later.
+fn have_healthy_members_just_started(history: &History<'_>, outcome: &Outcome) -> bool {
+    let (timeline, period) = (&history.timeline, &outcome.period);
+    let just_before = period.start.saturating_sub(RECONNECT_INTERVAL)..period.start;
+    let mut healthy = history.listed_members().filter(|member| timeline.is_healthy(*member, period));
+    healthy.all(|member| timeline.faults_of(member, &just_before).any(|fault| fault == Fault::Stopped))
 }
 
-/// What reads or writes ahead cannot take back its calls in flight when a link becomes slower. They delay other calls.
-fn has_link_slowed_under_load(history: &History<'_>, outcome: &Outcome) -> bool {
-    let is_load = |other: &&Outcome| other.job.method.keys() == Keys::Many && other.job.id != outcome.job.id;
-    history.log.outcomes.iter().filter(is_load).any(|load| {
-        let until_failure = load.period.start..outcome.period.end;
-        outcome.period.start <= load.period.end && history.timeline.has_link_slowed(&until_failure)
+/// Calls that wait for frozen replicas hold their connections, and delay the calls that are queued or pipelined behind
+/// them. If a single node fails, only second reads and calls with the quorum `all` wait.
+fn waits_behind_calls_for_frozen_replicas(history: &History<'_>, outcome: &Outcome) -> bool {
+    let (client, job) = (&history.scenario.client, &outcome.job);
+    let has_other_calls = job.callers > 1 || history.concurrent_jobs(outcome).next().is_some();
+    let are_second_reads_many =
+        matches!(job.before, KeyState::Missing | KeyState::OnOneReplica) && job.callers >= 4 * client.pool_max;
+    let do_calls_wait = |conditions: &Conditions| {
+        let count = |kinds: &[Fault]| conditions.faults.values().filter(|fault| kinds.contains(fault)).count();
+        let is_quorum_missing =
+            count(&[Fault::Frozen, Fault::Stopped, Fault::CutOff]) > 1 || client.quorums.w == Some(Quorum::ALL);
+        count(&[Fault::Frozen]) > 0 && (is_quorum_missing || are_second_reads_many)
+    };
+    outcome.answer.is_timeout() && has_other_calls && history.timeline.during(&outcome.period).any(do_calls_wait)
+}
+
+/// Only a bulk waits for room in the queue, of which it takes a quarter at most. Other calls fail at once, so that they do
+/// not pile up.
+fn do_other_jobs_fill_queue(history: &History<'_>, outcome: &Outcome) -> bool {
+    let bytes = |job: &Job| (job.keys * job.size.bytes()).min(MAX_QUEUED_BYTES / 4);
+    let writers = history.concurrent_jobs(outcome).chain([&outcome.job]).filter(|job| job.method.effect().writes());
+    matches!(&outcome.answer, Answer::Failed(error) if matches!(error.cause(), CallError::NotSent(NotSent::QueueFull { .. })))
+        && outcome.job.method.keys() == Keys::One
+        && writers.map(bytes).sum::<usize>() >= MAX_QUEUED_BYTES
+}
+
+/// Requests cannot be taken back. They congest a link that becomes slower while a job has many of them in flight, or that
+/// is too slow for the values of a job, whose calls then time out. That is no excuse for the job `failed_job` itself.
+fn is_link_congested(history: &History<'_>, period: &Period, failed_job: Option<usize>) -> bool {
+    let timeline = &history.timeline;
+    history.log.outcomes.iter().any(|load| {
+        let until_failure = load.period.start..period.end;
+        let Some(link_limit) = timeline.during(&until_failure).filter_map(|conditions| conditions.link_limit).min()
+        else {
+            return false;
+        };
+        let is_abandoned = load.answer.is_timeout() || matches!(load.answer, Answer::Cancelled);
+        let is_too_large = load.job.size == Size::Large && is_abandoned && Some(load.job.id) != failed_job;
+        let is_surprised = load.job.method.keys() == Keys::Many && timeline.has_link_slowed(&until_failure);
+        let transfer_time = Duration::from_secs_f64((load.job.keys * load.job.size.bytes()) as f64 / link_limit as f64);
+        (is_too_large || is_surprised)
+            && load.period.start <= period.end
+            && period.start <= load.period.end + transfer_time
     })
 }

@@ -1,6 +1,6 @@
 //! [`History`]: what has happened in a run, for the rules to judge.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::time::Duration;
 
@@ -76,6 +76,15 @@ impl History<'_> {
     /// Returns how often a mark is stored under the key of an outcome after the run.
     pub(crate) fn times_stored(&self, outcome: &Outcome, mark: Mark) -> usize {
         self.marks[&outcome.job.id][outcome.key][mark]
+    }
+
+    /// Returns the other jobs that have run at the same time as the method of an outcome.
+    pub(crate) fn concurrent_jobs(&self, outcome: &Outcome) -> impl Iterator<Item = &Job> {
+        let overlaps =
+            |other: &&Outcome| other.period.start <= outcome.period.end && outcome.period.start <= other.period.end;
+        let mut ids: BTreeSet<usize> = self.log.outcomes.iter().filter(overlaps).map(|other| other.job.id).collect();
+        ids.remove(&outcome.job.id);
+        self.scenario.jobs().filter(move |job| ids.contains(&job.id))
     }
 
     /// Returns the members that the client lists.

@@ -7,6 +7,7 @@
 //! ```sh
 //! cargo test -p riak-testkit --test simulation                                         # the fixed seeds
 //! SIMULATION_SEED=7 cargo test -p riak-testkit --test simulation                       # one seed
+//! SIMULATION_SEED=7 SIMULATION_TRACE=1 cargo test -p riak-testkit --test simulation    # if it fails, with all frames
 //! SIMULATION_SECONDS=3600 cargo test -p riak-testkit --test simulation -- --nocapture  # random seeds
 //! ```
 //!
@@ -17,7 +18,7 @@
 //! | how a method is called, and what it stores | `calls`, `data` |
 //! | how nodes fail | `world`, `conditions` |
 //! | how the client is set up | `client`, `forwarder` |
-//! | the course of a run, and what it records | `run`, `history` |
+//! | the course of a run, and what it records | `run`, `history`, `trace` |
 
 mod calls;
 mod client;
@@ -33,6 +34,7 @@ mod rules;
 mod run;
 mod scenario;
 mod shrink;
+mod trace;
 mod type_caches;
 mod world;
 
@@ -92,6 +94,9 @@ fn shortest_sequence(scenario: &Scenario, summary: &str) -> String {
     let same_kind = |scenario: &Scenario| violations(scenario).into_iter().find(|other| other.summary == summary);
     let shortest = shrink::shortest(scenario.clone(), |scenario| same_kind(scenario).is_some());
     let violation = same_kind(&shortest).expect("the same scenario gives the same run");
+    if variable("SIMULATION_TRACE").is_some() {
+        trace::with_trace(|| drop(run::run(&shortest)));
+    }
     format!("the shortest sequence fails with: {}\n{shortest}", violation.details)
 }
 

@@ -26,6 +26,8 @@ pub(crate) struct Comparison<'a> {
     /// The jobs that run at the same time, and compete for connections and links.
     pub(crate) other_jobs: Vec<&'a Job>,
     pub(crate) node: usize,
+    /// Whether the job includes the start of a client with several nodes, which the rule "true" makes ask for their cluster.
+    pub(crate) asks_for_cluster: bool,
     /// The time that the requests for one key may take.
     pub(crate) limit: Duration,
 }
@@ -59,16 +61,23 @@ struct PlainClient<'a> {
 
 impl PlainClient<'_> {
     async fn run(&self, job: &Job, limit: Duration) -> bool {
-        let callers = (1..=job.callers).map(|mark| self.run_caller(job, mark, limit));
+        // Concurrent conditional writes all succeed only by chance, so their callers take turns.
+        let turns = Semaphore::new(if job.method.effect() == Effect::ReadAndWrite { 1 } else { job.callers });
+        let callers = (1..=job.callers).map(|mark| self.run_caller(job, mark, &turns, limit));
         join_all(callers).await.iter().all(Option::is_some)
     }
 
-    async fn run_caller(&self, job: &Job, mark: Mark, limit: Duration) -> Option<()> {
+    async fn run_caller(&self, job: &Job, mark: Mark, turns: &Semaphore, limit: Duration) -> Option<()> {
         let mut deadline = Instant::now() + limit;
         let _permit = timeout_at(deadline, self.connections.acquire()).await.ok()?;
         let connection = timeout_at(deadline, self.world.connect(self.comparison.node)).await.ok()?.ok()?;
         let riak = Riak::over(connection).with_quorums(self.comparison.scenario.client.quorums);
+        if self.comparison.asks_for_cluster {
+            timeout_at(deadline, riak.replication().get_cluster_id()).await.ok()?.ok()?;
+            timeout_at(deadline, riak.replication().membership()).await.ok()?.ok()?;
+        }
         let caller = PlainCaller { riak, job, mark };
+        let _turn = timeout_at(deadline, turns.acquire()).await.ok()?;
         if job.method.effect().lists() {
             timeout_at(deadline, caller.query()).await.ok()??;
             deadline = Instant::now() + limit;

@@ -17,7 +17,7 @@ use crate::exceptions;
 use crate::history::{Blame, History, Outcome, Suspicion};
 use crate::method::{Effect, Keys};
 use crate::plain::Comparison;
-use crate::scenario::{Fault, Route, Timeout};
+use crate::scenario::{Fault, Route, Start, Timeout};
 
 /// What limits a call if the client has no timeout: the default `call_timeout`.
 const CALL_TIMEOUT: Duration = Duration::from_secs(70);
@@ -77,7 +77,7 @@ pub(crate) fn violations(history: &History<'_>) -> Vec<Violation> {
     }
     for suspicion in &history.log.suspicions {
         if let Some(summary) = unjust_blame(history, suspicion)
-            && !exceptions::may_use_empty_node(history, suspicion.client_created_at)
+            && !exceptions::excuse_blame(history, suspicion)
         {
             add(Rule::NoBlame, summary.to_owned(), suspicion.to_string());
         }
@@ -153,13 +153,14 @@ fn is_worse_than_plain_client(history: &History<'_>, outcome: &Outcome) -> bool 
     let is_forwarder_unhealthy =
         scenario.client.route == Route::Forwarder && healthy.len() < history.listed_members().count();
     let Some(&node) = healthy.first().filter(|_| !is_forwarder_unhealthy) else { return false };
-    let overlaps = |other: &&Outcome| other.period.start <= period.end && period.start <= other.period.end;
-    let concurrent: BTreeSet<usize> = history.log.outcomes.iter().filter(overlaps).map(|other| other.job.id).collect();
     let comparison = Comparison {
         scenario,
         job: &outcome.job,
-        other_jobs: scenario.jobs().filter(|job| job.id != outcome.job.id && concurrent.contains(&job.id)).collect(),
+        other_jobs: history.concurrent_jobs(outcome).collect(),
         node,
+        asks_for_cluster: scenario.client.nodes.len() > 1
+            && scenario.client.start == Start::Lazy
+            && outcome.client_created_at == period.start,
         limit: scenario.client.timeout.duration().unwrap_or(CALL_TIMEOUT) / 5,
     };
     let mut all_conditions: Vec<&Conditions> = history.timeline.during(period).collect();

@@ -14,9 +14,10 @@ use tokio::time::{Instant, sleep};
 use crate::conditions::{Conditions, Timeline};
 use crate::data::TYPE_WITH_SIBLINGS;
 use crate::scenario::{ClusterSetup, Fault, Size};
+use crate::trace::Traced;
 
 /// As many large values fit into a queue as values of 4 MiB do by default.
-const MAX_QUEUED_BYTES: usize = 16 * Size::LARGE;
+pub(crate) const MAX_QUEUED_BYTES: usize = 16 * Size::LARGE;
 
 /// A chance of one percent, in cases per million.
 const PERCENT: u32 = 10_000;
@@ -101,7 +102,8 @@ impl World {
         // The proxy of a stopped node would accept the connection.
         let is_stopped = self.timeline().current().fault(node) == Some(Fault::Stopped);
         let address = if is_stopped { self.node(node).addr() } else { self.proxies[node].addr() };
-        self.network.connect(address).map(connection_over).map_err(|error| ConnectionError::Io(Arc::new(error)))
+        let stream = self.network.connect(address).map_err(|error| ConnectionError::Io(Arc::new(error)))?;
+        Ok(connection_over(Traced::new(stream, format!("node {node}"), self.started_at)))
     }
 
     pub(crate) async fn set_conditions(&self, next: Conditions) {

@@ -114,3 +114,18 @@ async fn a_ping_may_be_queued_behind_large_requests_on_a_slow_link() {
     }
     writes.join_all().await.into_iter().for_each(Result::unwrap);
 }
+
+/// The timeout limits how long a query waits for a node to start, but not whether it moves to a node that is up.
+#[tokio::test(start_paused = true)]
+async fn a_query_that_has_waited_at_a_stopped_node_moves_to_another_node() {
+    let network = Network::new();
+    let cluster = Node::builder().network(&network).nodes(4).start().await.unwrap();
+    let riak = Riak::connect(in_network(&network, cluster.addrs(), "timeout=100ms")).await.unwrap();
+    cluster[0].stop();
+    let query = |riak: Riak| async move {
+        let request = RpbIndexReq { key: Some("v".into()), ..RpbIndexReq::new("b", "f_bin", IndexQueryType::Eq) };
+        riak.kv().index(request).await.map(drop)
+    };
+    let queries: JoinSet<_> = (0..20).map(|_| query(riak.clone())).collect();
+    queries.join_all().await.into_iter().for_each(Result::unwrap);
+}

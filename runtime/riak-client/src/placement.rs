@@ -195,12 +195,12 @@ impl Membership {
 
 /// Reports whether a node's cluster has other nodes.
 async fn has_peers(riak: &Riak<With<Pool>>) -> bool {
-    // Needs no permission, but finds only nodes that are up, and exists only since 3.0.10.
-    if riak.replication().membership().await.is_ok_and(|response| response.up_nodes.len() > 1) {
+    let replicas = riak.kv().preflist(RpbGetBucketKeyPreflistReq::new(PROBE_BUCKET, "0")).await;
+    if replicas.is_ok_and(|list| list.preflist.windows(2).any(|pair| pair[0].node != pair[1].node)) {
         return true;
     }
-    let replicas = riak.kv().preflist(RpbGetBucketKeyPreflistReq::new(PROBE_BUCKET, "0")).await;
-    replicas.is_ok_and(|list| list.preflist.windows(2).any(|pair| pair[0].node != pair[1].node))
+    // Needs no permission, but waits for frozen members, and exists only since 3.0.10.
+    riak.replication().membership().await.is_ok_and(|response| response.up_nodes.len() > 1)
 }
 
 /// Returns the cluster that most nodes belong to. Of several such clusters, `present` is preferred, then a cluster of

@@ -14,6 +14,8 @@ use crate::refusal::Refusal;
 
 impl RiakReplServer for ConnectionService {
     async fn membership(&self, _: RpbMembershipReq) -> Result<RpbMembershipResp, Failure> {
+        // Riak asks each node that is up for its address, without a timeout.
+        self.store.wait_for_frozen_nodes().await;
         let up = self.store.up_nodes();
         let entry =
             |(_, node): (usize, &Peer)| RpbClusterMemberEntry::new(node.addr.ip().to_string(), node.addr.port().into());

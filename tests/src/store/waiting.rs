@@ -149,6 +149,15 @@ impl Store {
         }
     }
 
+    /// Waits until no node that this node reaches is frozen.
+    pub(crate) async fn wait_for_frozen_nodes(&self) {
+        let is_any_frozen = || {
+            let up = self.up_nodes();
+            up.into_iter().any(|node| self.state().members.is_frozen(node))
+        };
+        self.repeat_while(|is_frozen| *is_frozen, Deadline::Never, is_any_frozen).await;
+    }
+
     /// Waits while this node is frozen, which it may have become since the request arrived.
     async fn wait_while_frozen(&self) {
         loop {

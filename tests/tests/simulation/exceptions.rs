@@ -10,7 +10,7 @@ use riak_client::{CallError, Quorum, ServerErrorKind};
 use crate::calls::Answer;
 use crate::conditions::{Conditions, Period};
 use crate::history::{History, Outcome, Suspicion};
-use crate::method::{Keys, Method};
+use crate::method::{Effect, Keys, Method};
 use crate::rules::Untruth;
 use crate::scenario::{Fault, Job, KeyState, Size};
 use crate::world::MAX_QUEUED_BYTES;
@@ -23,6 +23,9 @@ const RETRY_RESERVE: u64 = 100;
 
 /// How long a client takes at most to notice a change of the cluster.
 const TIME_TO_NOTICE: Duration = Duration::from_secs(6);
+
+/// How long a frozen node that has a call takes to count as down: a second of silence, and a second for a ping.
+const TIME_TO_COUNT_AS_DOWN: Duration = Duration::from_secs(2);
 
 /// The longest pause of an update after a conflict.
 const MAX_CONFLICT_PAUSE: Duration = Duration::from_millis(64);
@@ -45,6 +48,7 @@ pub(crate) fn excuse_untruth(history: &History<'_>, outcome: &Outcome, untruth: 
 pub(crate) fn excuse_failure(history: &History<'_>, outcome: &Outcome) -> bool {
     cannot_be_repeated(history, outcome)
         || has_met_only_failing_nodes(history, outcome)
+        || do_frozen_nodes_take_all_time(history, outcome)
         || is_lasting_conflict(history, outcome)
         || are_healthy_members_unconfirmed(history, outcome)
         || have_healthy_members_just_started(history, outcome)
@@ -106,6 +110,16 @@ fn has_met_only_failing_nodes(history: &History<'_>, outcome: &Outcome) -> bool 
     nodes.len() >= attempts && nodes.iter().all(|node| !history.timeline.is_healthy(*node, &outcome.period))
 }
 
+/// An attempt at a frozen node takes half of the time that is left. So a method whose calls meet several such nodes before
+/// these count as down can run out of time.
+fn do_frozen_nodes_take_all_time(history: &History<'_>, outcome: &Outcome) -> bool {
+    let is_frozen =
+        |node: &usize| history.timeline.faults_of(*node, &outcome.period).any(|fault| fault == Fault::Frozen);
+    outcome.answer.is_timeout()
+        && history.scenario.client.timeout.duration().is_some_and(|timeout| timeout <= TIME_TO_COUNT_AS_DOWN)
+        && history.listed_members().filter(is_frozen).count() > 1
+}
+
 /// A write's condition can fail in each round: because the two sides of a partition disagree about the object, or because
 /// other callers change the object until the deadline.
 fn is_lasting_conflict(history: &History<'_>, outcome: &Outcome) -> bool {
@@ -113,8 +127,14 @@ fn is_lasting_conflict(history: &History<'_>, outcome: &Outcome) -> bool {
     let is_cut_off = |member| history.timeline.faults_of(member, &outcome.period).any(|fault| fault == Fault::CutOff);
     let timeout = history.scenario.client.timeout.duration();
     let is_time_over = timeout.is_some_and(|timeout| outcome.took + MAX_CONFLICT_PAUSE >= timeout);
-    matches!(&outcome.answer, Answer::Failed(error) if kinds.iter().any(|kind| error.is(*kind)))
-        && (history.listed_members().any(is_cut_off) || outcome.job.callers > 1 && is_time_over)
+    let is_conflict = matches!(&outcome.answer, Answer::Failed(error) if kinds.iter().any(|kind| error.is(*kind)));
+    is_conflict && history.listed_members().any(is_cut_off)
+        || has_conflicts(&outcome.job) && is_time_over && (is_conflict || outcome.answer.is_timeout())
+}
+
+/// Reports whether the callers of a job update the same object, and so may have to start over.
+fn has_conflicts(job: &Job) -> bool {
+    job.callers > 1 && job.method.effect() == Effect::ReadAndWrite
 }
 
 /// A node that was failing when the client started may be empty. It gets no calls until it has named its cluster. Nor does
@@ -140,17 +160,22 @@ fn have_healthy_members_just_started(history: &History<'_>, outcome: &Outcome) -
 /// Calls that wait for frozen replicas hold their connections, and delay the calls that are queued or pipelined behind
 /// them. If a single node fails, only second reads and calls with the quorum `all` wait.
 fn waits_behind_calls_for_frozen_replicas(history: &History<'_>, outcome: &Outcome) -> bool {
-    let (client, job) = (&history.scenario.client, &outcome.job);
-    let has_other_calls = job.callers > 1 || history.concurrent_jobs(outcome).next().is_some();
+    let client = &history.scenario.client;
+    let jobs = || history.concurrent_jobs(outcome).chain([&outcome.job]);
+    let callers: usize = jobs().map(|job| job.callers).sum();
+    let needs_second_reads = |job: &&Job| matches!(job.before, KeyState::Missing | KeyState::OnOneReplica);
     let are_second_reads_many =
-        matches!(job.before, KeyState::Missing | KeyState::OnOneReplica) && job.callers >= 4 * client.pool_max;
+        jobs().filter(needs_second_reads).map(|job| job.callers).sum::<usize>() >= 4 * client.pool_max;
+    // A call goes on waiting for a frozen replica after other nodes are back.
+    let first_start = history.concurrent_outcomes(outcome).map(|other| other.period.start).min();
+    let period = first_start.unwrap_or(outcome.period.start)..outcome.period.end;
     let do_calls_wait = |conditions: &Conditions| {
         let count = |kinds: &[Fault]| conditions.faults.values().filter(|fault| kinds.contains(fault)).count();
         let is_quorum_missing =
             count(&[Fault::Frozen, Fault::Stopped, Fault::CutOff]) > 1 || client.quorums.w == Some(Quorum::ALL);
         count(&[Fault::Frozen]) > 0 && (is_quorum_missing || are_second_reads_many)
     };
-    outcome.answer.is_timeout() && has_other_calls && history.timeline.during(&outcome.period).any(do_calls_wait)
+    outcome.answer.is_timeout() && callers > 1 && history.timeline.during(&period).any(do_calls_wait)
 }
 
 /// Only a bulk waits for room in the queue, of which it takes a quarter at most. Other calls fail at once, so that they do
@@ -163,8 +188,11 @@ fn do_other_jobs_fill_queue(history: &History<'_>, outcome: &Outcome) -> bool {
         && writers.map(bytes).sum::<usize>() >= MAX_QUEUED_BYTES
 }
 
-/// Requests cannot be taken back. They congest a link that becomes slower while a job has many of them in flight, or that
-/// is too slow for the values of a job, whose calls then time out. That is no excuse for the job `failed_job` itself.
+/// A slow link can be congested by more requests than a plain client has in flight:
+///
+/// - the link becomes slower while a job reads or writes ahead;
+/// - it is too slow for the values of another job than `failed_job`, whose requests stay on the link after their timeouts;
+/// - the callers of a job repeat their updates after conflicts.
 fn is_link_congested(history: &History<'_>, period: &Period, failed_job: Option<usize>) -> bool {
     let timeline = &history.timeline;
     history.log.outcomes.iter().any(|load| {
@@ -177,7 +205,7 @@ fn is_link_congested(history: &History<'_>, period: &Period, failed_job: Option<
         let is_too_large = load.job.size == Size::Large && is_abandoned && Some(load.job.id) != failed_job;
         let is_surprised = load.job.method.keys() == Keys::Many && timeline.has_link_slowed(&until_failure);
         let transfer_time = Duration::from_secs_f64((load.job.keys * load.job.size.bytes()) as f64 / link_limit as f64);
-        (is_too_large || is_surprised)
+        (is_too_large || is_surprised || has_conflicts(&load.job))
             && load.period.start <= period.end
             && period.start <= load.period.end + transfer_time
     })

@@ -78,11 +78,15 @@ impl History<'_> {
         self.marks[&outcome.job.id][outcome.key][mark]
     }
 
+    /// Returns the outcomes of all methods that have run at the same time as this one, which is among them.
+    pub(crate) fn concurrent_outcomes(&self, outcome: &Outcome) -> impl Iterator<Item = &Outcome> {
+        let Period { start, end } = outcome.period;
+        self.log.outcomes.iter().filter(move |other| other.period.start <= end && start <= other.period.end)
+    }
+
     /// Returns the other jobs that have run at the same time as the method of an outcome.
     pub(crate) fn concurrent_jobs(&self, outcome: &Outcome) -> impl Iterator<Item = &Job> {
-        let overlaps =
-            |other: &&Outcome| other.period.start <= outcome.period.end && outcome.period.start <= other.period.end;
-        let mut ids: BTreeSet<usize> = self.log.outcomes.iter().filter(overlaps).map(|other| other.job.id).collect();
+        let mut ids: BTreeSet<usize> = self.concurrent_outcomes(outcome).map(|other| other.job.id).collect();
         ids.remove(&outcome.job.id);
         self.scenario.jobs().filter(move |job| ids.contains(&job.id))
     }

@@ -50,7 +50,7 @@ use scenario::Scenario;
 const FIXED_SEEDS: Range<u64> = 0..200;
 
 /// Seeds that have found faults which few scenarios show. A change of `draw` gives them other scenarios.
-const SEEDS_OF_RARE_FAULTS: [u64; 16] = [
+const SEEDS_OF_RARE_FAULTS: [u64; 20] = [
     2_410_955_666, // `create` beside a frozen replica
     1_751_981_749, // a second read at an overloaded node
     714_880_712,   // an increment behind a crash, through the forwarder
@@ -67,6 +67,10 @@ const SEEDS_OF_RARE_FAULTS: [u64; 16] = [
     2_460_488_677, // `connect` to a node that starts and freezes
     1_197_929_616, // many large reads at once after one has failed
     119_736_446,   // a connection that was opened while its node was frozen
+    1_125_270_942, // an empty node that starts while all members are down
+    362_792_511,   // a bulk whose calls are spread unevenly over slow links
+    2_195_771_476, // several bulks that fill the queue together
+    432_452_275,   // a query that waits at a stopped node for longer than the timeout
 ];
 
 fn variable(name: &str) -> Option<u64> {

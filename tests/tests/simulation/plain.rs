@@ -61,13 +61,11 @@ struct PlainClient<'a> {
 
 impl PlainClient<'_> {
     async fn run(&self, job: &Job, limit: Duration) -> bool {
-        // Concurrent conditional writes all succeed only by chance, so their callers take turns.
-        let turns = Semaphore::new(if job.method.effect() == Effect::ReadAndWrite { 1 } else { job.callers });
-        let callers = (1..=job.callers).map(|mark| self.run_caller(job, mark, &turns, limit));
+        let callers = (1..=job.callers).map(|mark| self.run_caller(job, mark, limit));
         join_all(callers).await.iter().all(Option::is_some)
     }
 
-    async fn run_caller(&self, job: &Job, mark: Mark, turns: &Semaphore, limit: Duration) -> Option<()> {
+    async fn run_caller(&self, job: &Job, mark: Mark, limit: Duration) -> Option<()> {
         let mut deadline = Instant::now() + limit;
         let _permit = timeout_at(deadline, self.connections.acquire()).await.ok()?;
         let connection = timeout_at(deadline, self.world.connect(self.comparison.node)).await.ok()?.ok()?;
@@ -77,7 +75,6 @@ impl PlainClient<'_> {
             timeout_at(deadline, riak.replication().membership()).await.ok()?.ok()?;
         }
         let caller = PlainCaller { riak, job, mark };
-        let _turn = timeout_at(deadline, turns.acquire()).await.ok()?;
         if job.method.effect().lists() {
             timeout_at(deadline, caller.query()).await.ok()??;
             deadline = Instant::now() + limit;

@@ -8,7 +8,6 @@
 
 use std::time::{Duration, Instant};
 
-use super::retry::NextStep;
 use crate::client::outgoing::Outgoing;
 
 #[derive(Clone, Copy, Debug)]
@@ -35,8 +34,9 @@ impl TimeLimits {
     }
 
     /// Reports whether the next attempt may begin at this time; `None` is a time that the clock cannot represent.
-    pub(super) fn may_begin(&self, next_step: NextStep, start: Option<Instant>) -> bool {
-        let end = if next_step == NextStep::WaitForNode { self.wait_until } else { self.deadline };
+    /// `is_waiting` says whether the call has no other choice than nodes that were not up.
+    pub(super) fn may_begin(&self, is_waiting: bool, start: Option<Instant>) -> bool {
+        let end = if is_waiting { self.wait_until } else { self.deadline };
         end.is_none_or(|end| start.is_some_and(|start| start < end))
     }
 }
@@ -54,8 +54,8 @@ mod tests {
             [(unary, [false, false]), (stream, [true, false]), (stream.with_deadline(start + 3 * second), [true, true])]
         {
             let limits = TimeLimits::new(&request, Some(second), start);
-            let allows = |step| limits.may_begin(step, Some(start + 2 * second));
-            assert_eq!([NextStep::Retry, NextStep::WaitForNode].map(allows), expected);
+            let allows = |is_waiting| limits.may_begin(is_waiting, Some(start + 2 * second));
+            assert_eq!([false, true].map(allows), expected);
         }
     }
 }

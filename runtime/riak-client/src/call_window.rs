@@ -1,9 +1,12 @@
 //! [`CallWindow`]: how many calls of a bulk or query may be in flight, and how large they may be together.
 //!
 //! Calls in flight share a link, a pool and nodes, so together they can time out where each alone would succeed. No
-//! constant avoids that: 64 gets of 1 MB take a second in a data centre, and two minutes at 500 kB/s. So the window begins
-//! with one call. The time of each call then shows which load would take a third of the time limit, if the time grew in
-//! proportion to the load. On a fast network, the window is open for small calls after the first response.
+//! constant suits all networks. Measured on Riak 3.2 with a timeout of 10 seconds, 8 calls at a time read 4 of 80 objects of
+//! 1 MB at 500 kB/s, and 64 calls none. One call at a time read all, but with 10 ms of latency it read small objects at less
+//! than a tenth of the speed of 64 calls.
+//!
+//! So the window begins with one call. The time of each call then shows which load would take a third of the time limit, if
+//! the time grew in proportion to the load. On a fast network, the window is open for small calls after the first response.
 //!
 //! The window shrinks to that load at once, but grows by one call for each response, as in the slow start of TCP. A call
 //! may have been fast only because its node had fewer calls than the others, or because its link allows short bursts.

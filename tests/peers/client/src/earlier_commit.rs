@@ -1,7 +1,8 @@
 //! Compares this project's clients with the clients of an earlier commit, in the same run.
 //!
 //! The program of the earlier commit has its own clients, and understands the same orders. Both programs take turns,
-//! and each begins every other round. Each figure is the median of all rounds.
+//! and each begins every other round. Each figure is the median of the ratios of the rounds, because the speed of a shared
+//! machine changes less within a round than between rounds.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -11,7 +12,7 @@ use crate::options::Options;
 use crate::order::{Load, LoadResult, Order, Report};
 use crate::process::Process;
 use crate::serve::ONE_WAY_DELAY;
-use crate::table::median;
+use crate::table::median_of;
 
 const OUR_CLIENTS: [&str; 3] = ["riak-connection", "riak-cluster", "riak-cluster-threads"];
 
@@ -33,22 +34,27 @@ pub(crate) fn measure_and_print(options: &Options, commit: &str) -> Result<(), S
         );
     }
     for name in OUR_CLIENTS.into_iter().filter(|name| options.wants_contender(name)) {
-        let mut contenders = [Contender::start(name)?, Contender::from_build(&program, name)?];
         for (is_delayed, in_flight, connections) in LOADS {
             let server = if is_delayed { delayed } else { instant };
             // A turn has to contain many of the long round trips.
             let time = if is_delayed { options.turn * 5 } else { options.turn };
             let order = Order::Run(Load { server, in_flight, connections, time });
-            let mut rounds = [Vec::new(), Vec::new()];
-            for round in 0..2 * options.rounds as usize {
-                let which = (round + round / 2) % 2;
-                if let Report::LoadResult(ran) = contenders[which].send_order(order)? {
-                    rounds[which].push(ran);
+            let mut rounds = Vec::new();
+            for round in 0..options.rounds as usize {
+                // New processes, because one that the system has placed well stays faster for many rounds.
+                let mut contenders = [Contender::start(name)?, Contender::from_build(&program, name)?];
+                let mut results = [None, None];
+                for which in [round % 2, 1 - round % 2] {
+                    if let Report::LoadResult(ran) = contenders[which].send_order(order)? {
+                        results[which] = Some(ran);
+                    }
+                }
+                if let [Some(now), Some(then)] = results {
+                    rounds.push((now, then));
                 }
             }
             let ratio = |figure: fn(&LoadResult) -> f64| {
-                let [now, then] = [0, 1].map(|which| median(&rounds[which], figure, f64::total_cmp));
-                now.zip(then).map_or(f64::NAN, |(now, then)| now / then)
+                median_of(rounds.iter().map(|(now, then)| figure(now) / figure(then)).collect())
             };
             let (calls, cpu) = (ratio(LoadResult::per_second), ratio(LoadResult::cpu_per_call));
             let added = if is_delayed { ONE_WAY_DELAY.as_micros() } else { 0 };

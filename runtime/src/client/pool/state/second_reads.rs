@@ -4,6 +4,9 @@
 //! Each such read holds its connection until its timeout. With one second and 16 connections, a node would serve 16 reads
 //! of missing objects a second, and no other calls. So once a node has waited in vain, only half of the connections are
 //! used for the whole wait. Further second reads wait about as long as a replica that works needs to respond.
+//!
+//! Measured on four nodes of Riak 3.2, one of them frozen, with 64 callers that read missing objects: they make four times
+//! as many reads as with the whole wait, and other callers 1.8 times as many.
 
 use std::time::Duration;
 

@@ -204,7 +204,7 @@ fn is_link_congested(history: &History<'_>, period: &Period, failed_job: Option<
         let is_abandoned = load.answer.is_timeout() || matches!(load.answer, Answer::Cancelled);
         let is_too_large = load.job.size == Size::Large && is_abandoned && Some(load.job.id) != failed_job;
         let is_surprised = load.job.method.keys() == Keys::Many && timeline.has_link_slowed(&until_failure);
-        let transfer_time = Duration::from_secs_f64((load.job.keys * load.job.size.bytes()) as f64 / link_limit as f64);
+        let transfer_time = Duration::from_millis(1000 * (load.job.keys * load.job.size.bytes()) as u64 / link_limit);
         (is_too_large || is_surprised || has_conflicts(&load.job))
             && load.period.start <= period.end
             && period.start <= load.period.end + transfer_time

@@ -30,16 +30,18 @@ pub(crate) struct Traced<S> {
 }
 
 impl<S> Traced<S> {
-    /// Wraps a connection to `peer`, in a run that has begun at `run_started_at`.
-    pub(crate) fn new(stream: S, peer: String, run_started_at: Instant) -> Self {
+    /// Wraps a connection to a node, in a run that has begun at `run_started_at`.
+    pub(crate) fn new(stream: S, node: usize, run_started_at: Instant) -> Self {
         LAST_CONNECTION.set(LAST_CONNECTION.get().map(|last| last + 1));
         let trace = LAST_CONNECTION.get().map(|number| Trace {
-            name: format!("{peer} #{number}"),
+            name: format!("node {node} #{number}"),
             run_started_at,
             written: Vec::new(),
             read: Vec::new(),
         });
-        trace.iter().for_each(|trace| trace.print("opened"));
+        if let Some(trace) = &trace {
+            trace.print("opened");
+        }
         Self { stream, trace }
     }
 }

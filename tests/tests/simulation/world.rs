@@ -103,7 +103,7 @@ impl World {
         let is_stopped = self.timeline().current().fault(node) == Some(Fault::Stopped);
         let address = if is_stopped { self.node(node).addr() } else { self.proxies[node].addr() };
         let stream = self.network.connect(address).map_err(|error| ConnectionError::Io(Arc::new(error)))?;
-        Ok(connection_over(Traced::new(stream, format!("node {node}"), self.started_at)))
+        Ok(connection_over(Traced::new(stream, node, self.started_at)))
     }
 
     pub(crate) async fn set_conditions(&self, next: Conditions) {

@@ -116,8 +116,8 @@ struct Task<J> {
 type EndedTask<J> = (Task<J>, Result<<J as Job>::Output, CallError>);
 
 impl<J: Job> Task<J> {
-    /// Runs the job. If it is alone in flight, other callers have filled any queue that it finds full, and a smaller window
-    /// would not help. So it waits for room, for `max_wait` at most.
+    /// Runs the job. If the queue is full although no other job is in flight, a smaller window would not help. The job is
+    /// then repeated until the queue has room, for `max_wait` at most.
     async fn run(self, max_wait: Duration) -> EndedTask<J> {
         loop {
             match self.job.run().await {

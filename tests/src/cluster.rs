@@ -86,6 +86,34 @@ impl Cluster {
         }
     }
 
+    /// Drops all messages between the node with this index and the others, as in the first minute of a partition. Unlike
+    /// after [`Cluster::cut_off`], the nodes still consider each other up. So requests wait for the replicas on the other
+    /// side, until their timeouts or [`Cluster::heal`].
+    ///
+    /// ```
+    /// use riak_client::riak_kv::RpbGetReq;
+    /// use riak_client::{Riak, ServerErrorKind};
+    ///
+    /// # #[tokio::main(flavor = "current_thread")]
+    /// # async fn main() -> Result<(), Box<dyn std::error::Error>> {
+    /// let cluster = riak_testkit::Node::builder().nodes(3).start().await?;
+    /// let riak = Riak::connect(cluster[0].addr()).await?;
+    /// cluster.isolate(0);
+    /// let get = RpbGetReq { timeout: Some(10), ..RpbGetReq::new("users", "ada") };
+    /// assert!(riak.kv().get(&get).await.unwrap_err().is(ServerErrorKind::Timeout));
+    /// cluster.heal();
+    /// assert!(riak.kv().get(&get).await.is_ok());
+    /// # Ok(())
+    /// # }
+    /// ```
+    ///
+    /// # Panics
+    ///
+    /// If the index is out of range.
+    pub fn isolate(&self, node: usize) {
+        self.nodes[node].store().isolate();
+    }
+
     /// Lets all nodes reach each other again.
     pub fn heal(&self) {
         self.nodes[0].store().cut_off(&[]);

@@ -92,3 +92,18 @@ async fn waiting_requests_succeed_when_the_node_is_thawed_and_are_applied_once()
     let found = tokio::join!(kv.index(all_keys()), thaw_after(600)).0.unwrap();
     assert_eq!((found.keys, start.elapsed().as_secs()), (vec!["k".into()], 605));
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_frozen_node_that_is_stopped_responds_to_no_request_that_was_waiting() {
+    let (cluster, riak) = start().await;
+    let stop = async {
+        sleep(Duration::from_secs(1)).await;
+        cluster[0].freeze();
+        cluster[2].thaw();
+        sleep(Duration::from_secs(1)).await;
+        cluster[0].stop();
+    };
+    let kv = riak.kv();
+    let (read, ()) = tokio::join!(kv.get(RpbGetReq { r: Some(Quorum::ALL), ..RpbGetReq::new("b", "k") }), stop);
+    assert!(matches!(read, Err(CallError::Lost(_))), "{read:?}");
+}

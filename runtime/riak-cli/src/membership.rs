@@ -131,10 +131,8 @@ pub(crate) async fn wait_while_any(riak: &Riak, limit: Duration, condition: impl
 async fn has_no_peers(riak: &Riak) -> bool {
     let riak = riak.with(CallOptions::new().timeout(PING_TIMEOUT));
     match riak.kv().preflist(RpbGetBucketKeyPreflistReq::new("any", "any")).await.map(|response| response.preflist) {
-        // A member whose peers are down stands in for them, with replicas that are not primary.
-        Ok(replicas) if replicas.len() > 1 => {
-            replicas.iter().all(|replica| replica.primary && replica.node == replicas[0].node)
-        }
+        // The list also names the members that are down.
+        Ok(replicas) if replicas.len() > 1 => replicas.iter().all(|replica| replica.node == replicas[0].node),
         // Needs no permission, but finds only the nodes that are up.
         _ => riak.replication().membership().await.is_ok_and(|response| response.up_nodes.len() == 1),
     }

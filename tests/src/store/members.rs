@@ -27,6 +27,8 @@ struct Member {
     health: Health,
     /// The side of the network partition that the node is on. Nodes on the same side reach each other.
     side: u32,
+    /// Whether its messages to and from other nodes are lost, although the nodes consider each other up.
+    is_isolated: bool,
 }
 
 /// The nodes of a cluster.
@@ -58,9 +60,13 @@ impl Members {
         }
     }
 
+    pub(super) fn isolate(&mut self, node: usize) {
+        self.nodes[node].is_isolated = true;
+    }
+
     /// Lets all nodes reach each other again.
     pub(super) fn heal(&mut self) {
-        self.nodes.iter_mut().for_each(|member| member.side = 0);
+        self.nodes.iter_mut().for_each(|member| (member.side, member.is_isolated) = (0, false));
     }
 
     /// Reports whether a node considers another one up.
@@ -68,17 +74,19 @@ impl Members {
         self.nodes[to].health != Health::Stopped && self.nodes[from].side == self.nodes[to].side
     }
 
-    /// Reports whether a node responds to requests.
-    pub(super) fn responds(&self, node: usize) -> bool {
-        self.nodes[node].health == Health::Up
+    /// Reports whether a node responds to the requests of a node, which may be itself.
+    pub(super) fn responds(&self, node: usize, to: usize) -> bool {
+        let is_isolated = self.nodes[node].is_isolated || self.nodes[to].is_isolated;
+        self.nodes[node].health == Health::Up && (node == to || !is_isolated)
     }
 
     pub(super) fn is_frozen(&self, node: usize) -> bool {
         self.nodes[node].health == Health::Frozen
     }
 
-    pub(super) fn has_frozen_node(&self) -> bool {
-        (0..self.len()).any(|node| self.is_frozen(node))
+    /// Reports whether requests may have to wait for a node.
+    pub(super) fn has_silent_node(&self) -> bool {
+        self.nodes.iter().any(|member| member.health == Health::Frozen || member.is_isolated)
     }
 }
 
@@ -101,31 +109,33 @@ impl PreflistEntry {
 }
 
 impl State {
+    /// Reports whether a node responds to the node that handles the current request.
+    pub(super) fn responds(&self, node: usize) -> bool {
+        self.members.responds(node, self.current_node)
+    }
+
+    /// Returns the primary replicas of a key, whether their nodes are up or not.
+    pub(super) fn primaries(&self, location: &Location, n_val: u32) -> Vec<PreflistEntry> {
+        let partitions = self.ring.preflist(&location.bucket, &location.key, n_val);
+        let entry = |(step, &partition): (usize, _)| {
+            let node = (partitions[0] as usize + step) % self.members.len();
+            PreflistEntry { partition, site: Site { node, owner: node } }
+        };
+        partitions.iter().enumerate().map(entry).collect()
+    }
+
     /// Returns the replicas that a request for a key goes to: those at the primary nodes that this node considers up,
     /// and, with a sloppy quorum, fallbacks for the other primary nodes.
     pub(super) fn active_preflist(&self, location: &Location, n_val: u32, sloppy: bool) -> Vec<PreflistEntry> {
-        let nodes = self.members.len();
-        let partitions = self.ring.preflist(&location.bucket, &location.key, self.ring.partitions());
-        let node = |step: usize| (partitions[0] as usize + step) % nodes;
-        let primaries = partitions.len().min(n_val as usize);
-        let mut preflist = Vec::with_capacity(primaries);
-        let mut down = Vec::new();
-        for (step, partition) in partitions.iter().take(primaries).enumerate() {
-            let owner = node(step);
-            if self.members.reaches(self.current_node, owner) {
-                preflist.push(PreflistEntry { partition: *partition, site: Site { node: owner, owner } });
-            } else {
-                down.push((*partition, owner));
-            }
-        }
-        if sloppy {
-            let fallbacks =
-                (primaries..partitions.len()).map(node).filter(|node| self.members.reaches(self.current_node, *node));
-            preflist.extend(
-                down.into_iter()
-                    .zip(fallbacks)
-                    .map(|((partition, owner), node)| PreflistEntry { partition, site: Site { node, owner } }),
-            );
+        let is_up = |node: &usize| self.members.reaches(self.current_node, *node);
+        let primaries = self.primaries(location, n_val);
+        let (mut preflist, down): (Vec<_>, Vec<_>) = primaries.iter().partition(|entry| is_up(&entry.node()));
+        if sloppy && let Some(first) = primaries.first() {
+            let steps = primaries.len()..self.ring.partitions() as usize;
+            let fallbacks = steps.map(|step| (first.node() + step) % self.members.len()).filter(is_up);
+            let stand_in =
+                |(entry, node): (PreflistEntry, _)| PreflistEntry { site: Site { node, ..entry.site }, ..entry };
+            preflist.extend(down.into_iter().zip(fallbacks).map(stand_in));
         }
         preflist
     }
@@ -146,7 +156,7 @@ impl State {
         if !(0..nodes).all(is_covered) {
             return Err(Refusal::InsufficientCoverage);
         }
-        if !reached.iter().all(|node| self.members.responds(*node)) {
+        if !reached.iter().all(|node| self.responds(*node)) {
             return Err(Refusal::Timeout);
         }
         if copies == nodes {

@@ -94,7 +94,7 @@ pub struct Store {
     state: Arc<Mutex<State>>,
     /// The node whose store this is, by its number in the cluster.
     node: usize,
-    /// Notified when a node of the cluster ceases to be frozen.
+    /// Notified when a node of the cluster ceases to be frozen or isolated.
     thawed: Arc<Notify>,
 }
 
@@ -218,6 +218,12 @@ impl Store {
         }
         // Nodes that were cut off by different calls may reach each other now.
         state.schedule_handoff();
+        self.thawed.notify_waiters();
+    }
+
+    /// Drops all messages between this node and the others, until all partitions end.
+    pub(crate) fn isolate(&self) {
+        self.state().members.isolate(self.node);
     }
 
     /// Returns the id of the cluster, which tells its nodes from those of other clusters.
@@ -508,13 +514,13 @@ impl Store {
         self.state().cs_bucket(request)
     }
 
-    /// Returns the active preference list of a key.
+    /// Returns the preference list of a key. As in Riak, it has no fallbacks, because all members are taken as up.
     pub(crate) fn preflist(&self, request: &RpbGetBucketKeyPreflistReq) -> Result<Vec<PreflistEntry>, Refusal> {
         check_names(request.r#type.as_ref(), &request.bucket, Some(&request.key))?;
         let location = Location::named(request.r#type.as_ref(), &request.bucket, &request.key);
         let state = self.state();
         let props = state.props(&location.bucket)?;
-        Ok(state.active_preflist(&location, bucket_props::n_val(&props), true))
+        Ok(state.primaries(&location, bucket_props::n_val(&props)))
     }
 }
 

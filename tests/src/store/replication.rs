@@ -69,7 +69,7 @@ impl State {
         let mut reads = ReadTally::new(quorums);
         let (mut merged, mut response): (Option<Object>, _) = (None, None);
         let mut responses = Vec::with_capacity(preflist.len());
-        for entry in preflist.into_iter().filter(|entry| self.members.responds(entry.site.node)) {
+        for entry in preflist.into_iter().filter(|entry| self.responds(entry.site.node)) {
             let found = self.replicas.at(entry.site).get(location).map(Stored::object);
             let kind = match &found {
                 None => ReplicaResponse::NotFound,
@@ -124,7 +124,7 @@ impl State {
         let mut preflist = self.active_preflist(location, quorums.n_val, quorums.sloppy);
         quorums.check(count_reachable(&preflist))?;
         // The coordinator is this node if it has a replica, and otherwise the first node that responds.
-        let responds = |entry: &PreflistEntry| self.members.responds(entry.site.node);
+        let responds = |entry: &PreflistEntry| self.responds(entry.site.node);
         let own_replica = preflist.iter().position(|entry| entry.site.node == self.current_node);
         let first = own_replica.or_else(|| preflist.iter().position(responds)).ok_or(Refusal::Timeout)?;
         let coordinator = preflist.remove(first);
@@ -154,7 +154,7 @@ impl State {
         for (index, entry) in route.preflist.iter().enumerate() {
             if index == 0 {
                 writes.add(entry.site.node, entry.is_primary(), true);
-            } else if self.members.responds(entry.site.node) {
+            } else if self.responds(entry.site.node) {
                 let is_stored = self.receive(entry.site, location, object, route.policy, Arrival::Write);
                 writes.add(entry.site.node, entry.is_primary(), is_stored);
             } else {
@@ -209,7 +209,8 @@ impl State {
     /// Moves the objects that wait for hinted handoff to their primary nodes, if these can be reached.
     fn hand_off(&mut self) {
         for site in self.replicas.sites().filter(|site| site.node != site.owner) {
-            let both_respond = self.members.responds(site.node) && self.members.responds(site.owner);
+            let both_respond =
+                self.members.responds(site.node, site.owner) && self.members.responds(site.owner, site.node);
             if !both_respond || !self.members.reaches(site.node, site.owner) {
                 continue;
             }
@@ -235,7 +236,7 @@ impl State {
             for site in self.replicas.sites().filter(|site| site.node == site.owner) {
                 let unchanged = |object: &&Stored| object.is_tombstone() && object.clock() == clock;
                 let found = self.replicas.at(site).get(&location).filter(unchanged);
-                if found.is_some() && self.members.responds(site.node) {
+                if found.is_some() && self.members.responds(site.node, site.node) {
                     self.set(site, &location, None);
                 }
             }

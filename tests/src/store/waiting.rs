@@ -5,6 +5,8 @@
 //! | has changed nothing yet: a read, a scan, or a write without a coordinator | fails with [`Refusal::Timeout`] | it is made again |
 //! | is a write that too few replicas have acknowledged | is [`Written`], with [`MissingAcks`] | the node acknowledges it |
 //!
+//! An isolated node looks frozen to the others, and they do to it.
+//!
 //! Invariant: a write is applied once, however long it waits.
 
 use std::time::Duration;
@@ -94,7 +96,7 @@ impl<T> Written<T> {
 impl State {
     /// Lets the replicas at thawed nodes store a write, and returns the write's outcome.
     fn collect_acks(&mut self, acks: &mut MissingAcks) -> Result<(), Refusal> {
-        let responds = |node| self.members.responds(node) && self.members.reaches(self.current_node, node);
+        let responds = |node| self.responds(node) && self.members.reaches(self.current_node, node);
         let thawed: Vec<_> = acks.replicas.extract_if(.., |entry| responds(entry.node())).collect();
         for entry in thawed {
             let is_stored = self.receive(entry.site, &acks.location, &acks.object, acks.policy, Arrival::Internal);
@@ -138,11 +140,11 @@ impl Store {
         loop {
             let thawed = self.thawed.notified();
             let result = request();
-            if !is_timeout(&result) || !self.state().members.has_frozen_node() {
+            if !is_timeout(&result) || !self.state().members.has_silent_node() {
                 return result;
             }
             let is_thawed = deadline.wait_for(thawed).await;
-            self.wait_while_frozen().await;
+            self.wait_until_up().await;
             if !is_thawed {
                 return result;
             }
@@ -153,16 +155,16 @@ impl Store {
     pub(crate) async fn wait_for_frozen_nodes(&self) {
         let is_any_frozen = || {
             let up = self.up_nodes();
-            up.into_iter().any(|node| self.state().members.is_frozen(node))
+            up.into_iter().any(|node| !self.state().responds(node))
         };
         self.repeat_while(|is_frozen| *is_frozen, Deadline::Never, is_any_frozen).await;
     }
 
-    /// Waits while this node is frozen, which it may have become since the request arrived.
-    async fn wait_while_frozen(&self) {
+    /// Waits while this node is frozen or stopped, which it may have become since the request arrived.
+    async fn wait_until_up(&self) {
         loop {
             let thawed = self.thawed.notified();
-            if !self.state().members.is_frozen(self.node) {
+            if self.state().responds(self.node) {
                 return;
             }
             thawed.await;

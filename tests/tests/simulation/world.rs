@@ -131,8 +131,11 @@ impl World {
 async fn set_fault(node: &Node, fault: Option<Fault>) {
     node.stop_failing();
     node.set_delay(Duration::ZERO);
-    node.restart().await.unwrap();
-    node.thaw();
+    // A frozen node that is thawed first would respond before it stops.
+    if fault != Some(Fault::Stopped) {
+        node.restart().await.unwrap();
+        node.thaw();
+    }
     match fault {
         Some(Fault::Stopped) => node.stop(),
         Some(Fault::Frozen) => node.freeze(),

@@ -1,29 +1,36 @@
 //! Calls the method of a job, and turns its results into [`Answer`]s.
 
 use std::collections::BTreeSet;
+use std::ops::Range;
 
-use riak_client::riak_kv::RpbContent;
+use futures_util::StreamExt;
+use riak_client::riak_kv::{RpbContent, RpbIndexReq};
 use riak_client::typed::Matches;
 use riak_client::{CallError, DataType, Fetched, ObjectError, ServerErrorKind, SetUpdate, Update, VClock};
 
 use crate::client::Handle;
 use crate::data::{
-    GROUP, Mark, ORIGINAL, Original, Record, Tally, amount, delete_request, key_name, location, merge_contents,
-    put_request,
+    GROUP, Mark, ORIGINAL, Original, Record, Tally, amount, delete_request, index_request, key_name, location,
+    merge_contents, put_request,
 };
 use crate::method::{Keys, Method};
 use crate::scenario::Job;
 
 const PAGE_SIZE: u32 = 25;
 
+/// Small, so that faults often begin between two pages.
+const INDEX_PAGE_SIZE: u32 = 4;
+
 /// What a method has told its caller about a key.
 #[derive(Clone, Debug)]
 pub(crate) enum Answer {
     /// The key exists: a read has returned what was stored before the run, or a `create` was refused.
     Found,
-    /// A read has returned something that was never stored under the key.
+    /// A read has returned something that was never stored under the key, or only a part of what was.
     Foreign,
     NotFound,
+    /// A method for many keys has returned no result for the key, or more than one.
+    Miscounted,
     /// The write or delete has succeeded.
     Done,
     Failed(CallError),
@@ -64,10 +71,12 @@ pub(crate) struct Caller<'a> {
 }
 
 impl Caller<'_> {
-    /// Calls the method. Returns the numbers of keys with their answers.
-    pub(crate) async fn call(&self) -> Vec<(usize, Answer)> {
+    /// Calls the method for these keys. Returns the numbers of keys with their answers.
+    pub(crate) async fn call(&self, keys: &Range<usize>) -> Vec<(usize, Answer)> {
         match self.job.method.keys() {
-            Keys::One => vec![(0, Box::pin(self.call_for_one_key()).await.unwrap_or_else(Answer::from))],
+            Keys::One => {
+                vec![(keys.start, Box::pin(self.call_for_one_key(keys.start)).await.unwrap_or_else(Answer::from))]
+            }
             Keys::Many => Box::pin(self.call_for_many_keys()).await,
         }
     }
@@ -78,13 +87,13 @@ impl Caller<'_> {
         location.bucket_type().map_or_else(|| records.clone(), |name| records.of_type(name))
     }
 
-    async fn call_for_one_key(&self) -> Result<Answer, ObjectError> {
+    async fn call_for_one_key(&self, number: usize) -> Result<Answer, ObjectError> {
         let Self { riak, job, mark, .. } = *self;
-        let (location, key, record) = (location(job, 0), key_name(0), Record::marked(job, 0, mark));
+        let (location, key, record) = (location(job, number), key_name(number), Record::marked(job, number, mark));
         let (records, objects, convergent) = (self.records(), riak.objects(), riak.convergent());
         let map = riak.typed_map::<Tally>(location.bucket(), key.as_str());
-        let clock = || self.originals[0].vclock.as_ref().expect("the object exists");
-        let is_original = |record: &Record| record.is_original(job, 0);
+        let clock = || self.originals[number].vclock.as_ref().expect("the object exists");
+        let is_original = |record: &Record| record.is_original(job, number);
         let read = |is_original| Ok(Answer::of_read(is_original));
         match job.method {
             Method::TypedGet => return read(records.get(key).await?.as_ref().map(is_original)),
@@ -94,7 +103,7 @@ impl Caller<'_> {
             Method::TypedCreate => records.create(&record).await?,
             Method::TypedUpdate => drop(records.update(key, |record| record.mark(mark)).await?),
             Method::TypedUpdateOrCreate => {
-                records.update_or_create(&Record::new(job, 0), |record| record.mark(mark)).await?;
+                records.update_or_create(&Record::new(job, number), |record| record.mark(mark)).await?;
             }
             Method::TypedDelete => records.delete(key).await?,
             Method::ObjectsFetch => {
@@ -111,7 +120,7 @@ impl Caller<'_> {
             },
             Method::ObjectsUpdate => {
                 let change = |found: Option<RpbContent>| {
-                    let mut record = found.as_ref().map_or_else(|| Record::new(job, 0), Record::from_content);
+                    let mut record = found.as_ref().map_or_else(|| Record::new(job, number), Record::from_content);
                     record.mark(mark);
                     Some(record.to_content())
                 };
@@ -159,11 +168,12 @@ impl Caller<'_> {
                 self.with_missing_keys(drain(records.list_keys_by_scanning_the_cluster()).await, of_key)
             }
             Method::QueryKeys => self.with_missing_keys(drain(records.by_group(GROUP).keys()).await, of_key),
+            Method::IndexEntries => self.with_missing_keys(self.read_index().await, of_key),
             Method::QueryStream => self.with_missing_keys(drain(records.by_group(GROUP).stream()).await, of_record),
             Method::QueryPages => self.with_missing_keys(self.read_pages().await, of_record),
             Method::BulkGet => {
                 let results = riak.bulk().get_many(keys.map(|key| location(job, key).get())).all().await;
-                answer_each(results, |key, found| {
+                self.answer_each(results, |key, found| {
                     Answer::of_read(
                         found.content.first().map(|content| Record::from_content(content).is_original(job, key)),
                     )
@@ -171,14 +181,20 @@ impl Caller<'_> {
             }
             Method::BulkPut => {
                 let puts = keys.map(|key| put_request(job, key, mark));
-                answer_each(riak.bulk().put_many(puts).all().await, |_, _| Answer::Done)
+                self.answer_each(riak.bulk().put_many(puts).all().await, |_, _| Answer::Done)
             }
             Method::BulkDelete => {
                 let deletes = keys.map(|key| delete_request(job, key));
-                answer_each(riak.bulk().delete_many(deletes).all().await, |_, _| Answer::Done)
+                self.answer_each(riak.bulk().delete_many(deletes).all().await, |_, _| Answer::Done)
             }
             method => unreachable!("{method:?} takes one key"),
         }
+    }
+
+    async fn read_index(&self) -> Vec<Result<String, ObjectError>> {
+        let request = RpbIndexReq { max_results: Some(INDEX_PAGE_SIZE), ..index_request(self.job) };
+        let entries = self.riak.index_pages(request).entries();
+        entries.map(|entry| Ok(entry?.key.to_string_lossy().into_owned())).collect().await
     }
 
     async fn read_pages(&self) -> Vec<Result<Record, ObjectError>> {
@@ -206,11 +222,31 @@ impl Caller<'_> {
         let is_complete = results.iter().all(Result::is_ok);
         let answers = results.into_iter().map(|result| result.map_or_else(|error| (0, error.into()), &answer));
         let mut answers: Vec<_> = answers.collect();
+        let mut found = BTreeSet::new();
+        for (key, answer) in &mut answers {
+            if matches!(answer, Answer::Found) && !found.insert(*key) {
+                *answer = Answer::Miscounted;
+            }
+        }
         if is_complete {
-            let found: BTreeSet<usize> = answers.iter().map(|(key, _)| *key).collect();
             answers.extend((0..self.job.keys).filter(|key| !found.contains(key)).map(|key| (key, Answer::NotFound)));
         }
         answers
+    }
+
+    /// Returns the answers of a method that has a result for each key.
+    fn answer_each<T>(
+        &self,
+        results: Vec<Result<T, CallError>>,
+        answer: impl Fn(usize, T) -> Answer,
+    ) -> Vec<(usize, Answer)> {
+        if results.len() != self.job.keys {
+            return vec![(0, Answer::Miscounted)];
+        }
+        let of_key = |(key, result): (usize, Result<T, _>)| {
+            (key, result.map_or_else(Answer::Failed, |value| answer(key, value)))
+        };
+        results.into_iter().enumerate().map(of_key).collect()
     }
 }
 
@@ -229,10 +265,4 @@ async fn drain<T>(mut matches: Matches<'_, T>) -> Vec<Result<T, ObjectError>> {
         results.push(result);
     }
     results
-}
-
-fn answer_each<T>(results: Vec<Result<T, CallError>>, answer: impl Fn(usize, T) -> Answer) -> Vec<(usize, Answer)> {
-    let of_key =
-        |(key, result): (usize, Result<T, _>)| (key, result.map_or_else(Answer::Failed, |value| answer(key, value)));
-    results.into_iter().enumerate().map(of_key).collect()
 }

@@ -9,8 +9,11 @@ use crate::scenario::{Change, Fault};
 /// A part of a run, as times since its start.
 pub(crate) type Period = Range<Duration>;
 
-/// How long the responses and errors from before a change may still be in transit.
-const TRANSIT_TIME: Duration = Duration::from_millis(50);
+/// The faults for which the other nodes wait.
+pub(crate) const SILENT: [Fault; 2] = [Fault::Frozen, Fault::Isolated];
+
+/// The faults for which the other nodes use fallbacks.
+pub(crate) const ABSENT: [Fault; 3] = [Fault::Stopped, Fault::Starting, Fault::CutOff];
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Conditions {
@@ -38,31 +41,39 @@ impl Conditions {
 
     /// Reports whether a node is running, and so may handle requests of clients.
     pub(crate) fn is_running(&self, node: usize) -> bool {
-        !matches!(self.fault(node), Some(Fault::Stopped | Fault::Frozen))
+        !matches!(self.fault(node), Some(Fault::Stopped | Fault::Frozen | Fault::Starting))
     }
 
     /// Reports whether the replicas at one member respond to the requests that another member handles.
     pub(crate) fn replica_responds(&self, replica: usize, to: usize) -> bool {
-        let is_cut_off = |node| self.fault(node) == Some(Fault::CutOff);
+        let is_cut_off = |node| matches!(self.fault(node), Some(Fault::CutOff | Fault::Isolated));
         self.is_running(replica) && (replica == to || !(is_cut_off(replica) || is_cut_off(to)))
     }
 }
 
 /// The conditions of a run, each with the time at which it began.
 #[derive(Clone, Debug)]
-pub(crate) struct Timeline(Vec<(Duration, Conditions)>);
+pub(crate) struct Timeline {
+    changes: Vec<(Duration, Conditions)>,
+    /// How long the responses and errors from before a change may still be in transit.
+    transit_time: Duration,
+}
 
 impl Timeline {
-    pub(crate) fn new() -> Self {
-        Self(vec![(Duration::ZERO, Conditions::default())])
+    pub(crate) fn new(transit_time: Duration) -> Self {
+        Self { changes: vec![(Duration::ZERO, Conditions::default())], transit_time }
     }
 
     pub(crate) fn push(&mut self, since: Duration, conditions: Conditions) {
-        self.0.push((since, conditions));
+        self.changes.push((since, conditions));
     }
 
     pub(crate) fn current(&self) -> &Conditions {
-        &self.0.last().expect("it begins with an entry").1
+        &self.changes.last().expect("it begins with an entry").1
+    }
+
+    pub(crate) fn at(&self, time: Duration) -> &Conditions {
+        &self.changes.iter().rfind(|(since, _)| *since <= time).expect("it begins at zero").1
     }
 
     /// Returns the conditions that a client can notice in a period.
@@ -89,22 +100,32 @@ impl Timeline {
         self.faults_of(node, period).next().is_none()
     }
 
-    /// Reports whether a node was frozen and has ceased to be, up to this time.
+    /// Reports whether nothing has a fault in a period.
+    pub(crate) fn is_faultless(&self, period: &Period) -> bool {
+        self.during(period).all(|conditions| *conditions == Conditions::default())
+    }
+
+    /// Reports whether any node has one of these faults in a period.
+    pub(crate) fn has_any(&self, faults: &[Fault], period: &Period) -> bool {
+        self.during(period).flat_map(|conditions| conditions.faults.values()).any(|fault| faults.contains(fault))
+    }
+
+    /// Reports whether a node was frozen or isolated and has ceased to be, up to this time.
     pub(crate) fn has_thaw_until(&self, time: Duration) -> bool {
-        let changes = self.0.windows(2).filter(|pair| pair[1].0 <= time);
+        let changes = self.changes.windows(2).filter(|pair| pair[1].0 <= time);
         changes.map(|pair| (&pair[0].1, &pair[1].1)).any(|(before, after)| {
-            before.faults.iter().any(|(node, fault)| *fault == Fault::Frozen && after.fault(*node) != Some(*fault))
+            before.faults.iter().any(|(node, fault)| SILENT.contains(fault) && after.fault(*node) != Some(*fault))
         })
     }
 
     /// Reports whether the links have become slower in a period.
     pub(crate) fn has_link_slowed(&self, period: &Period) -> bool {
         let speed = |(_, conditions): &(_, Conditions)| conditions.link_limit.unwrap_or(u64::MAX);
-        self.0.windows(2).any(|pair| period.contains(&pair[1].0) && speed(&pair[1]) < speed(&pair[0]))
+        self.changes.windows(2).any(|pair| period.contains(&pair[1].0) && speed(&pair[1]) < speed(&pair[0]))
     }
 
     fn phases(&self) -> impl Iterator<Item = (Period, &Conditions)> {
-        let ends = self.0.iter().skip(1).map(|(since, _)| *since + TRANSIT_TIME).chain([Duration::MAX]);
-        self.0.iter().zip(ends).map(|((since, conditions), end)| (*since..end, conditions))
+        let ends = self.changes.iter().skip(1).map(|(since, _)| *since + self.transit_time).chain([Duration::MAX]);
+        self.changes.iter().zip(ends).map(|((since, conditions), end)| (*since..end, conditions))
     }
 }

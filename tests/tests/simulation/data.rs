@@ -7,7 +7,8 @@ use std::collections::BTreeSet;
 
 use riak_client::riak::RpbPair;
 use riak_client::riak_dt::{CounterOp, DtFetchReq, DtOp, DtUpdateReq, MapField, MapOp, MapUpdate, SetOp};
-use riak_client::riak_kv::{RpbContent, RpbDelReq, RpbGetReq, RpbPutReq};
+use riak_client::riak_kv::rpb_index_req::IndexQueryType;
+use riak_client::riak_kv::{RpbContent, RpbDelReq, RpbGetReq, RpbIndexReq, RpbPutReq};
 use riak_client::{Blob, Counter, Location, MapFieldType, Quorum, RiakMap, RiakObject, VClock};
 use riak_testkit::{Cluster, Refusal, Store};
 use serde::{Deserialize, Serialize};
@@ -15,9 +16,10 @@ use serde::{Deserialize, Serialize};
 use crate::method::Stores;
 use crate::scenario::{Job, KeyState};
 
-pub(crate) const TYPE_WITH_SIBLINGS: &str = "siblings";
+/// The values of `n_val` that jobs can have. The default is 3.
+pub(crate) const N_VALS: [u32; 4] = [1, 2, 3, 5];
 
-/// The number of a caller, from 1, or [`ORIGINAL`].
+/// The number of a caller, from 1, or [`ORIGINAL`] or [`SIBLING`].
 pub(crate) type Mark = usize;
 
 /// The mark of what is stored before the run.
@@ -25,6 +27,9 @@ pub(crate) const ORIGINAL: Mark = 0;
 
 /// The maximum number of callers of a job. A counter has room for 14.
 pub(crate) const MAX_CALLERS: usize = 8;
+
+/// The mark of the second writer of [`KeyState::WithSibling`].
+pub(crate) const SIBLING: Mark = MAX_CALLERS + 1;
 
 /// The term that all records have in their index.
 pub(crate) const GROUP: u32 = 7;
@@ -47,7 +52,7 @@ pub(crate) struct Record {
 
 impl Record {
     pub(crate) fn new(job: &Job, key: usize) -> Self {
-        let padding = "x".repeat(job.size.bytes());
+        let padding = "x".repeat(job.size);
         Self { key: key_name(key), group: GROUP, job: job.id, marks: Vec::new(), writer: ORIGINAL, padding }
     }
 
@@ -62,8 +67,12 @@ impl Record {
         self.writer = mark;
     }
 
+    /// Reports whether the record has all that was stored before the run, and nothing else.
     pub(crate) fn is_original(&self, job: &Job, key: usize) -> bool {
-        *self == Self::marked(job, key, ORIGINAL)
+        let marks: &[Mark] = if job.before == KeyState::WithSibling { &[ORIGINAL, SIBLING] } else { &[ORIGINAL] };
+        let mut found = Self { writer: ORIGINAL, ..self.clone() };
+        found.marks.sort_unstable();
+        found == Self { marks: marks.to_vec(), ..Self::new(job, key) }
     }
 
     pub(crate) fn from_content(content: &RpbContent) -> Self {
@@ -100,14 +109,19 @@ pub(crate) fn amount(mark: Mark) -> i64 {
 }
 
 pub(crate) fn key_name(key: usize) -> String {
-    format!("{key:02}")
+    format!("{key:03}")
+}
+
+/// Returns the name of the bucket type for objects with these properties.
+pub(crate) fn type_name(has_siblings: bool, n_val: u32) -> String {
+    format!("{}{n_val}", if has_siblings { "siblings" } else { "plain" })
 }
 
 pub(crate) fn location(job: &Job, key: usize) -> Location {
     let location = Location::new(format!("job{}", job.id), key_name(key));
     match job.method.stores() {
-        Stores::Objects if job.has_siblings => location.of_type(TYPE_WITH_SIBLINGS),
-        Stores::Objects => location,
+        Stores::Objects if !job.has_siblings && job.n_val == 3 => location,
+        Stores::Objects => location.of_type(type_name(job.has_siblings, job.n_val)),
         Stores::Counters => location.of_type("counters"),
         Stores::Sets => location.of_type("sets"),
         Stores::Maps => location.of_type("maps"),
@@ -126,6 +140,16 @@ pub(crate) fn put_request(job: &Job, key: usize, mark: Mark) -> RpbPutReq {
 pub(crate) fn delete_request(job: &Job, key: usize) -> RpbDelReq {
     let RpbGetReq { r#type, bucket, key, .. } = location(job, key).get();
     RpbDelReq { r#type, ..RpbDelReq::new(bucket, key) }
+}
+
+/// Returns the query that finds all keys of a job.
+pub(crate) fn index_request(job: &Job) -> RpbIndexReq {
+    let RpbGetReq { r#type, bucket, .. } = location(job, 0).get();
+    RpbIndexReq {
+        r#type,
+        key: Some(GROUP.to_string().into()),
+        ..RpbIndexReq::new(bucket, "group_int", IndexQueryType::Eq)
+    }
 }
 
 fn fetch_request(location: &Location) -> DtFetchReq {
@@ -169,7 +193,7 @@ pub(crate) fn store_original(cluster: &Cluster, job: &Job, key: usize) -> Origin
     let (store, location) = (cluster[0].store(), location(job, key));
     match job.before {
         KeyState::Missing => return Original::default(),
-        KeyState::Existing => write_original(store, job, key).unwrap(),
+        KeyState::Existing | KeyState::WithSibling => write_original(store, job, key).unwrap(),
         KeyState::OnOneReplica => {
             // A member that is cut off stores the write only if it is one of the key's primary nodes.
             let mut members = (0..cluster.len()).map(|step| (job.id + key + step) % cluster.len());
@@ -191,6 +215,9 @@ pub(crate) fn store_original(cluster: &Cluster, job: &Job, key: usize) -> Origin
             original.vclock = VClock::from_bytes(object.vclock);
         }
     }
+    if job.before == KeyState::WithSibling {
+        store.put(&put_request(job, key, SIBLING)).unwrap();
+    }
     original
 }
 
@@ -203,23 +230,34 @@ fn write_original(store: &Store, job: &Job, key: usize) -> Result<(), Refusal> {
     }
 }
 
-/// Returns for each mark how often the replicas of a healthy cluster have it under a key.
-pub(crate) fn count_marks(cluster: &Cluster, job: &Job, key: usize) -> [usize; MAX_CALLERS + 1] {
+/// What is stored under a key at the end of the run.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Stored {
+    /// How often each mark is stored.
+    pub(crate) marks: [usize; SIBLING + 1],
+    /// The number of values and tombstones.
+    pub(crate) siblings: usize,
+}
+
+/// Reads a key from all replicas of a healthy cluster.
+pub(crate) fn read_stored(cluster: &Cluster, job: &Job, key: usize) -> Stored {
     let (store, location, r) = (cluster[0].store(), location(job, key), Some(Quorum::ALL));
     if job.method.stores() == Stores::Objects {
         let contents = store.get(&RpbGetReq { r, ..location.get() }).unwrap().content;
         let values = contents.iter().filter(|content| content.deleted != Some(true));
         let records: Vec<Record> = values.map(Record::from_content).collect();
         // A change that is applied twice repeats its mark. A put that is applied twice leaves two siblings.
-        return std::array::from_fn(|mark| {
+        let marks = std::array::from_fn(|mark| {
             let repeats = records.iter().map(|record| record.marks.iter().filter(|other| **other == mark).count());
             repeats.max().unwrap_or(0).max(records.iter().filter(|record| record.writer == mark).count())
         });
+        return Stored { marks, siblings: contents.len() };
     }
     let value = store.fetch(&DtFetchReq { r, ..fetch_request(&location) }).unwrap().value.unwrap_or_default();
     let counter = value.counter_value.or_else(|| value.map_value.first()?.counter_value).unwrap_or(0);
-    std::array::from_fn(|mark| {
+    let marks = std::array::from_fn(|mark| {
         let is_element = value.set_value.contains(&mark.to_string().into());
         usize::try_from(counter / amount(mark) % 16).unwrap() + usize::from(is_element)
-    })
+    });
+    Stored { marks, siblings: 1 }
 }

@@ -8,18 +8,16 @@ use riak_client::client::NotSent;
 use riak_client::{CallError, Quorum, ServerErrorKind};
 
 use crate::calls::Answer;
-use crate::conditions::{Conditions, Period};
+use crate::conditions::{ABSENT, Conditions, Period, SILENT};
 use crate::history::{History, Outcome, Suspicion};
 use crate::method::{Effect, Keys, Method};
 use crate::rules::Untruth;
-use crate::scenario::{Fault, Job, KeyState, Size};
+use crate::scenario::{Fault, Job, KeyState};
+use crate::survey::Survey;
 use crate::world::MAX_QUEUED_BYTES;
 
-/// The default of the option `attempts`.
-const ATTEMPTS: usize = 3;
-
-/// The default of the option `retry_reserve`.
-const RETRY_RESERVE: u64 = 100;
+/// The number of calls that earn a retry with the default of the option `retry_percent`.
+const CALLS_PER_RETRY: u64 = 10;
 
 /// How long a client takes at most to notice a change of the cluster.
 const TIME_TO_NOTICE: Duration = Duration::from_secs(6);
@@ -38,15 +36,21 @@ const COMPARISON_TIME: Duration = Duration::from_secs(1);
 
 pub(crate) fn excuse_untruth(history: &History<'_>, outcome: &Outcome, untruth: Untruth) -> bool {
     let is_excused = match untruth {
-        Untruth::LostWrite => is_concurrent_without_siblings(outcome),
+        Untruth::LostWrite => is_concurrent_without_siblings(history, outcome),
         Untruth::MissedObject => is_single_read_outvoted(history, outcome) || is_index_incomplete(outcome),
-        Untruth::InventedObject | Untruth::RepeatedWrite | Untruth::DeniedChange => return false,
+        Untruth::NeedlessSibling => false,
+        Untruth::InventedObject
+        | Untruth::RepeatedWrite
+        | Untruth::DeniedChange
+        | Untruth::Miscount
+        | Untruth::LostSibling => return false,
     };
-    is_excused || may_use_empty_node(history, outcome.client_created_at)
+    is_excused || may_use_outsider(history, outcome.client_created_at)
 }
 
 pub(crate) fn excuse_failure(history: &History<'_>, outcome: &Outcome) -> bool {
-    cannot_be_repeated(history, outcome)
+    is_ended_by_close(history, outcome)
+        || cannot_be_repeated(history, outcome)
         || has_met_only_failing_nodes(history, outcome)
         || do_frozen_nodes_take_all_time(history, outcome)
         || is_lasting_conflict(history, outcome)
@@ -58,12 +62,22 @@ pub(crate) fn excuse_failure(history: &History<'_>, outcome: &Outcome) -> bool {
 }
 
 pub(crate) fn excuse_blame(history: &History<'_>, suspicion: &Suspicion) -> bool {
-    may_use_empty_node(history, suspicion.client_created_at) || is_link_congested(history, &suspicion.period, None)
+    may_use_outsider(history, suspicion.client_created_at) || is_link_congested(history, &suspicion.period, None)
 }
 
-/// In a bucket without siblings, one of several concurrent writes overwrites the others.
-fn is_concurrent_without_siblings(outcome: &Outcome) -> bool {
-    !outcome.job.has_siblings && outcome.job.callers > 1
+pub(crate) fn excuse_misjudgement(history: &History<'_>, survey: &Survey) -> bool {
+    // A connection that has lost a response is replaced only after a call has timed out on it.
+    may_use_outsider(history, survey.client_created_at)
+}
+
+/// In a bucket without siblings, one of several concurrent writes overwrites the others. Conditions prevent that only if they
+/// are checked in the same step as the write, and on the same replicas.
+fn is_concurrent_without_siblings(history: &History<'_>, outcome: &Outcome) -> bool {
+    let is_protected = matches!(outcome.job.method.effect(), Effect::ReadAndWrite | Effect::Create)
+        && history.scenario.cluster.condition_gap.is_zero()
+        && outcome.job.before != KeyState::OnOneReplica
+        && history.timeline.is_faultless(&outcome.period);
+    !outcome.job.has_siblings && outcome.job.callers > 1 && !is_protected
 }
 
 /// Without a second read, replicas that lack an object can outvote those that have it. There is none in `bulk()`, in a
@@ -72,8 +86,7 @@ fn is_single_read_outvoted(history: &History<'_>, outcome: &Outcome) -> bool {
     let quorums = history.scenario.client.quorums;
     let is_single_read = quorums.r.or(quorums.pr).is_some()
         || matches!(outcome.job.method, Method::BulkGet | Method::BulkDelete | Method::ObjectsDeleteBlindly);
-    let mut faults = history.timeline.during(&outcome.period).flat_map(|conditions| conditions.faults.values());
-    let has_fallbacks = faults.any(|fault| matches!(fault, Fault::Stopped | Fault::CutOff));
+    let has_fallbacks = history.timeline.has_any(&ABSENT, &outcome.period);
     is_single_read && (has_fallbacks || outcome.job.before == KeyState::OnOneReplica)
 }
 
@@ -83,10 +96,21 @@ fn is_index_incomplete(outcome: &Outcome) -> bool {
 }
 
 /// A client recognises an empty node by the majority of its nodes. So it needs two members that respond when it starts.
-fn may_use_empty_node(history: &History<'_>, client_created_at: Duration) -> bool {
+fn may_use_outsider(history: &History<'_>, client_created_at: Duration) -> bool {
     let period = client_created_at..client_created_at + COMPARISON_TIME;
-    history.scenario.client.nodes.contains(&history.scenario.cluster.empty_node())
-        && history.listed_members().filter(|member| history.timeline.is_healthy(*member, &period)).count() < 2
+    history.scenario.listed_nodes().any(|node| node == history.scenario.cluster.outsider_node())
+        && history.healthy_members(&period).count() < 2
+}
+
+/// A closed client begins no further call or attempt. Only the first attempt of a method with a single call has begun for
+/// certain.
+fn is_ended_by_close(history: &History<'_>, outcome: &Outcome) -> bool {
+    let mut closes =
+        history.log.closes.iter().filter(|close| (outcome.client_created_at..=outcome.period.end).contains(*close));
+    let is_single_call = outcome.job.method.keys() == Keys::One && outcome.job.method.effect() == Effect::Write;
+    let method_started_at = outcome.period.end.saturating_sub(outcome.took);
+    closes
+        .any(|close| !is_single_call || *close <= method_started_at || !history.timeline.is_faultless(&outcome.period))
 }
 
 /// A write that a failing node may have applied is not sent again, because it could happen twice. Nor is a listing that has
@@ -98,7 +122,8 @@ fn cannot_be_repeated(history: &History<'_>, outcome: &Outcome) -> bool {
         && (error.is_timeout() || history.log.outcomes.iter().any(is_result));
     // An error of the forwarder names no node.
     let nodes = outcome.attempted_nodes.last().map_or(&history.scenario.client.nodes[..], std::slice::from_ref);
-    (is_running_listing || error.may_have_been_applied())
+    let was_sent = !matches!(error.cause(), CallError::NotSent(_));
+    (is_running_listing || was_sent && error.may_have_been_applied())
         && nodes.iter().any(|node| !history.timeline.is_healthy(*node, &outcome.period))
 }
 
@@ -106,15 +131,48 @@ fn cannot_be_repeated(history: &History<'_>, outcome: &Outcome) -> bool {
 /// attempt may meet another failing node.
 fn has_met_only_failing_nodes(history: &History<'_>, outcome: &Outcome) -> bool {
     let nodes: BTreeSet<usize> = outcome.attempted_nodes.iter().copied().collect();
-    let attempts = if outcome.client_retries < RETRY_RESERVE { ATTEMPTS } else { 1 };
-    nodes.len() >= attempts && nodes.iter().all(|node| !history.timeline.is_healthy(*node, &outcome.period))
+    !nodes.is_empty()
+        && nodes.iter().all(|node| !history.timeline.is_healthy(*node, &outcome.period))
+        && nodes.len() >= history.scenario.client.attempts as usize
+        || !history.timeline.is_faultless(&outcome.period) && may_lack_retries(history, outcome)
+}
+
+/// Reports whether the retry budget may have been too small for the calls in flight during a method. Each method counts as
+/// one call, and retries count as late as possible, so the real budget is at least as large.
+fn may_lack_retries(history: &History<'_>, outcome: &Outcome) -> bool {
+    let of_client = history.log.outcomes.iter().filter(|other| other.client_created_at == outcome.client_created_at);
+    let mut events = Vec::new();
+    for other in of_client {
+        events.extend((other.job.method.keys() == Keys::One).then_some((other.period.start, None)));
+        events.push((other.period.end, Some(other.client_retries)));
+    }
+    events.sort_unstable();
+    let in_flight: usize = history.concurrent_jobs(outcome).chain([&outcome.job]).map(Job::calls_at_once).sum();
+    // In tenths of a retry.
+    let reserve = u64::from(history.scenario.client.retry_reserve) * CALLS_PER_RETRY;
+    let (mut budget, mut paid_retries) = (reserve, 0);
+    for (time, retries) in events.into_iter().take_while(|(time, _)| *time <= outcome.period.end) {
+        match retries {
+            None => budget = reserve.min(budget + 1),
+            Some(retries) => {
+                budget = budget.saturating_sub(retries.saturating_sub(paid_retries) * CALLS_PER_RETRY);
+                paid_retries = paid_retries.max(retries);
+            }
+        }
+        // A call that times out may have lacked the permission to end early, of which there are as many as retries.
+        let needed = if outcome.answer.is_timeout() { in_flight as u64 } else { 1 };
+        if time >= outcome.period.start && budget < needed * CALLS_PER_RETRY {
+            return true;
+        }
+    }
+    false
 }
 
 /// An attempt at a frozen node takes half of the time that is left. So a method whose calls meet several such nodes before
 /// these count as down can run out of time.
 fn do_frozen_nodes_take_all_time(history: &History<'_>, outcome: &Outcome) -> bool {
     let is_frozen =
-        |node: &usize| history.timeline.faults_of(*node, &outcome.period).any(|fault| fault == Fault::Frozen);
+        |node: &usize| history.timeline.faults_of(*node, &outcome.period).any(|fault| SILENT.contains(&fault));
     outcome.answer.is_timeout()
         && history.scenario.client.timeout.duration().is_some_and(|timeout| timeout <= TIME_TO_COUNT_AS_DOWN)
         && history.listed_members().filter(is_frozen).count() > 1
@@ -143,37 +201,38 @@ fn are_healthy_members_unconfirmed(history: &History<'_>, outcome: &Outcome) -> 
     let (timeline, period) = (&history.timeline, &outcome.period);
     let at_start = outcome.client_created_at..outcome.client_created_at + COMPARISON_TIME;
     let lately = period.start.saturating_sub(TIME_TO_NOTICE)..period.end;
-    let mut healthy = history.listed_members().filter(|member| timeline.is_healthy(*member, period));
+    let mut healthy = history.healthy_members(period);
     history.scenario.client.nodes.len() > 1
         && healthy.all(|member| !timeline.is_healthy(member, &at_start) && !timeline.is_healthy(member, &lately))
-        || may_use_empty_node(history, outcome.client_created_at)
+        || may_use_outsider(history, outcome.client_created_at)
 }
 
 /// A client pauses between its attempts to connect to a node that is down, so it notices a restart a little later.
 fn have_healthy_members_just_started(history: &History<'_>, outcome: &Outcome) -> bool {
     let (timeline, period) = (&history.timeline, &outcome.period);
     let just_before = period.start.saturating_sub(RECONNECT_INTERVAL)..period.start;
-    let mut healthy = history.listed_members().filter(|member| timeline.is_healthy(*member, period));
+    let mut healthy = history.healthy_members(period);
     healthy.all(|member| timeline.faults_of(member, &just_before).any(|fault| fault == Fault::Stopped))
 }
 
 /// Calls that wait for frozen replicas hold their connections, and delay the calls that are queued or pipelined behind
-/// them. If a single node fails, only second reads and calls with the quorum `all` wait.
+/// them. If a single node fails, only second reads wait, and calls with the quorum `all` or an unusual `n_val`.
 fn waits_behind_calls_for_frozen_replicas(history: &History<'_>, outcome: &Outcome) -> bool {
     let client = &history.scenario.client;
     let jobs = || history.concurrent_jobs(outcome).chain([&outcome.job]);
-    let callers: usize = jobs().map(|job| job.callers).sum();
+    let callers: usize = jobs().map(Job::calls_at_once).sum();
     let needs_second_reads = |job: &&Job| matches!(job.before, KeyState::Missing | KeyState::OnOneReplica);
     let are_second_reads_many =
-        jobs().filter(needs_second_reads).map(|job| job.callers).sum::<usize>() >= 4 * client.pool_max;
+        jobs().filter(needs_second_reads).map(Job::calls_at_once).sum::<usize>() >= 4 * client.pool_max;
     // A call goes on waiting for a frozen replica after other nodes are back.
     let first_start = history.concurrent_outcomes(outcome).map(|other| other.period.start).min();
     let period = first_start.unwrap_or(outcome.period.start)..outcome.period.end;
     let do_calls_wait = |conditions: &Conditions| {
         let count = |kinds: &[Fault]| conditions.faults.values().filter(|fault| kinds.contains(fault)).count();
-        let is_quorum_missing =
-            count(&[Fault::Frozen, Fault::Stopped, Fault::CutOff]) > 1 || client.quorums.w == Some(Quorum::ALL);
-        count(&[Fault::Frozen]) > 0 && (is_quorum_missing || are_second_reads_many)
+        let is_quorum_missing = count(&SILENT) + count(&ABSENT) > 1
+            || client.quorums.w == Some(Quorum::ALL)
+            || jobs().any(|job| job.n_val != 3);
+        count(&SILENT) > 0 && (is_quorum_missing || are_second_reads_many)
     };
     outcome.answer.is_timeout() && callers > 1 && history.timeline.during(&period).any(do_calls_wait)
 }
@@ -181,7 +240,7 @@ fn waits_behind_calls_for_frozen_replicas(history: &History<'_>, outcome: &Outco
 /// Only a bulk waits for room in the queue, of which it takes a quarter at most. Other calls fail at once, so that they do
 /// not pile up.
 fn do_other_jobs_fill_queue(history: &History<'_>, outcome: &Outcome) -> bool {
-    let bytes = |job: &Job| (job.keys * job.size.bytes()).min(MAX_QUEUED_BYTES / 4);
+    let bytes = |job: &Job| (job.keys * job.size).min(MAX_QUEUED_BYTES / 4);
     let writers = history.concurrent_jobs(outcome).chain([&outcome.job]).filter(|job| job.method.effect().writes());
     matches!(&outcome.answer, Answer::Failed(error) if matches!(error.cause(), CallError::NotSent(NotSent::QueueFull { .. })))
         && outcome.job.method.keys() == Keys::One
@@ -202,9 +261,9 @@ fn is_link_congested(history: &History<'_>, period: &Period, failed_job: Option<
             return false;
         };
         let is_abandoned = load.answer.is_timeout() || matches!(load.answer, Answer::Cancelled);
-        let is_too_large = load.job.size == Size::Large && is_abandoned && Some(load.job.id) != failed_job;
+        let is_too_large = load.job.size > 0 && is_abandoned && Some(load.job.id) != failed_job;
         let is_surprised = load.job.method.keys() == Keys::Many && timeline.has_link_slowed(&until_failure);
-        let transfer_time = Duration::from_millis(1000 * (load.job.keys * load.job.size.bytes()) as u64 / link_limit);
+        let transfer_time = Duration::from_millis(1000 * (load.job.keys * load.job.size) as u64 / link_limit);
         (is_too_large || is_surprised || has_conflicts(&load.job))
             && load.period.start <= period.end
             && period.start <= load.period.end + transfer_time

@@ -4,13 +4,26 @@ use std::sync::Arc;
 
 use riak_client::client::{Connecting, Connector, frame, frames};
 use riak_client::operation::ErrorFrame;
-use riak_client::server::{Failure, Outbox, ServerConfig, Service, serve_connection};
-use riak_client::{Frame, MessageCode, Node as Address, Operation, Riak};
+use riak_client::server::{ErrorReply, Failure, Outbox, ServerConfig, Service, serve_connection};
+use riak_client::{CallError, Frame, MessageCode, Node as Address, Operation, Riak};
 
 use crate::world::{connection_config, connection_over};
 
 #[derive(Clone, Debug)]
-pub(crate) struct Forwarder(pub(crate) Riak);
+pub(crate) struct Forwarder {
+    pub(crate) riak: Riak,
+    /// Whether it keeps its connection open after the text of a crash, unlike Riak.
+    pub(crate) stays_open: bool,
+}
+
+impl Forwarder {
+    fn failure(&self, error: CallError) -> Failure {
+        match error.server_error() {
+            Some(error) if self.stays_open => ErrorReply::new(error.text.clone()).into(),
+            _ => error.into(),
+        }
+    }
+}
 
 impl Service for Forwarder {
     fn serves(&self, code: u8) -> bool {
@@ -24,11 +37,12 @@ impl Service for Forwarder {
     async fn call(&self, request: Frame, outbox: &mut Outbox) -> Result<(), Failure> {
         let operation = operation(request.code).ok_or_else(|| Failure::unknown_code(request.code))?;
         if !operation.is_streamed(&request.body)? {
-            let answer = frame(self.0.carrier(), operation, &request.body).await?;
+            let answer =
+                frame(self.riak.carrier(), operation, &request.body).await.map_err(|error| self.failure(error))?;
             return outbox.frame(answer.code, &answer.body);
         }
         outbox.begin_stream();
-        let mut answers = frames(self.0.carrier(), operation, &request.body).await?;
+        let mut answers = frames(self.riak.carrier(), operation, &request.body).await?;
         while let Some(answer) = answers.next().await {
             let answer = answer?;
             outbox.room().await;

@@ -6,8 +6,9 @@ use std::time::Duration;
 
 use crate::calls::Answer;
 use crate::conditions::{Period, Timeline};
-use crate::data::{MAX_CALLERS, Mark, Original};
+use crate::data::{Mark, Original, Stored};
 use crate::scenario::{Job, Scenario};
+use crate::survey::Survey;
 
 #[derive(Debug)]
 pub(crate) struct History<'s> {
@@ -15,13 +16,17 @@ pub(crate) struct History<'s> {
     pub(crate) timeline: Timeline,
     /// What was stored before the run, by the id of the job and the number of the key.
     pub(crate) originals: BTreeMap<usize, Vec<Original>>,
-    /// How often each mark is stored after the run, in the same order.
-    pub(crate) marks: BTreeMap<usize, Vec<[usize; MAX_CALLERS + 1]>>,
+    /// What is stored after the run, in the same order.
+    pub(crate) stored: BTreeMap<usize, Vec<Stored>>,
     pub(crate) log: Log,
     /// The jobs that were still running long after all faults had ended.
     pub(crate) unfinished_jobs: usize,
     /// The connections that were still open some seconds after all clients had been dropped.
     pub(crate) open_connections: usize,
+    /// The most connections that a running node has had at once.
+    pub(crate) peak_connections: usize,
+    /// The requests that the nodes were sent until the jobs had ended.
+    pub(crate) requests: usize,
 }
 
 /// What the jobs record while they run.
@@ -31,6 +36,9 @@ pub(crate) struct Log {
     pub(crate) suspicions: Vec<Suspicion>,
     /// The time that each start of a client has taken.
     pub(crate) client_starts: Vec<Period>,
+    /// When the program has begun to close a client.
+    pub(crate) closes: Vec<Duration>,
+    pub(crate) surveys: Vec<Survey>,
 }
 
 /// The answer that one caller has got for one key.
@@ -40,7 +48,7 @@ pub(crate) struct Outcome {
     pub(crate) key: usize,
     pub(crate) mark: Mark,
     pub(crate) answer: Answer,
-    /// From the start of the job, which may have to start a client first, to the end of the method.
+    /// The time of the method. That of a job's first method includes the start of the client.
     pub(crate) period: Period,
     /// The time of the method alone.
     pub(crate) took: Duration,
@@ -75,7 +83,7 @@ impl History<'_> {
 
     /// Returns how often a mark is stored under the key of an outcome after the run.
     pub(crate) fn times_stored(&self, outcome: &Outcome, mark: Mark) -> usize {
-        self.marks[&outcome.job.id][outcome.key][mark]
+        self.stored[&outcome.job.id][outcome.key].marks[mark]
     }
 
     /// Returns the outcomes of all methods that have run at the same time as this one, which is among them.
@@ -91,9 +99,14 @@ impl History<'_> {
         self.scenario.jobs().filter(move |job| ids.contains(&job.id))
     }
 
-    /// Returns the members that the client lists.
+    /// Returns the members that the client lists from its start.
     pub(crate) fn listed_members(&self) -> impl Iterator<Item = usize> {
-        self.scenario.client.nodes.iter().copied().filter(|node| *node != self.scenario.cluster.empty_node())
+        self.scenario.client.nodes.iter().copied().filter(|node| *node != self.scenario.cluster.outsider_node())
+    }
+
+    /// Returns those of the listed members that have no fault in a period.
+    pub(crate) fn healthy_members(&self, period: &Period) -> impl Iterator<Item = usize> {
+        self.listed_members().filter(|member| self.timeline.is_healthy(*member, period))
     }
 }
 

@@ -72,6 +72,7 @@ methods! {
     TypedGetMany: Objects, Read, Many;
     TypedListKeys: Objects, List, Many;
     QueryKeys: Objects, List, Many;
+    IndexEntries: Objects, List, Many;
     QueryStream: Objects, ListAndRead, Many;
     QueryPages: Objects, ListAndRead, Many;
     ObjectsFetch: Objects, Read, One;

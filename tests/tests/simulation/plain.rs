@@ -3,19 +3,19 @@
 //! Each caller sends the fewest requests for its job, one at a time, over a bare connection to one healthy node. It runs
 //! in a world of its own, whose conditions do not change.
 
+use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::{Either, join, join_all, select};
-use riak_client::riak_kv::rpb_index_req::IndexQueryType;
-use riak_client::riak_kv::{RpbGetReq, RpbIndexReq, RpbPutReq};
+use riak_client::riak_kv::{RpbGetReq, RpbPutReq};
 use riak_client::{Blob, Connection, Quorum, Riak, WithQuorums};
 use tokio::sync::Semaphore;
 use tokio::time::{Instant, timeout_at};
 
 use crate::conditions::Conditions;
-use crate::data::{GROUP, Mark, WriteRequest, delete_request, location, store_original};
-use crate::method::Effect;
+use crate::data::{Mark, WriteRequest, delete_request, index_request, location, store_original};
+use crate::method::{Effect, Keys};
 use crate::scenario::{Job, Scenario};
 use crate::world::{World, simulate};
 
@@ -23,7 +23,9 @@ use crate::world::{World, simulate};
 pub(crate) struct Comparison<'a> {
     pub(crate) scenario: &'a Scenario,
     pub(crate) job: &'a Job,
-    /// The jobs that run at the same time, and compete for connections and links.
+    /// The key that has failed. It has no meaning if the method takes many keys.
+    pub(crate) key: usize,
+    /// The other jobs that run at the same time, and compete for connections and links.
     pub(crate) other_jobs: Vec<&'a Job>,
     pub(crate) node: usize,
     /// Whether the job includes the start of a client with several nodes, which the rule "true" makes ask for their cluster.
@@ -33,11 +35,22 @@ pub(crate) struct Comparison<'a> {
 }
 
 impl Comparison<'_> {
+    /// Returns the keys of the calls that a job makes at once: one call for each loop, or one for all keys.
+    fn keys_of_calls(&self, job: &Job) -> Vec<Range<usize>> {
+        let first = if job.id == self.job.id { self.key } else { 0 };
+        match job.method.keys() {
+            Keys::One => (first..).take(job.loops.min(job.keys)).map(|key| key..key + 1).collect(),
+            Keys::Many => Vec::from_iter(std::iter::once(0..job.keys)),
+        }
+    }
+
     pub(crate) fn succeeds_under(&self, conditions: &Conditions) -> bool {
         simulate(self.scenario.seed, async {
             let world = World::start(self.scenario.cluster, self.scenario.seed).await;
             for job in self.other_jobs.iter().chain([&self.job]) {
-                (0..job.keys).for_each(|key| drop(store_original(&world.members, job, key)));
+                for key in self.keys_of_calls(job).into_iter().flatten() {
+                    store_original(&world.members, job, key);
+                }
             }
             world.set_conditions(conditions.clone()).await;
             let client =
@@ -61,25 +74,27 @@ struct PlainClient<'a> {
 
 impl PlainClient<'_> {
     async fn run(&self, job: &Job, limit: Duration) -> bool {
-        let callers = (1..=job.callers).map(|mark| self.run_caller(job, mark, limit));
+        let calls = self.comparison.keys_of_calls(job).into_iter();
+        let callers =
+            calls.flat_map(|keys| (1..=job.callers).map(move |mark| self.run_caller(job, keys.clone(), mark, limit)));
         join_all(callers).await.iter().all(Option::is_some)
     }
 
-    async fn run_caller(&self, job: &Job, mark: Mark, limit: Duration) -> Option<()> {
+    async fn run_caller(&self, job: &Job, keys: Range<usize>, mark: Mark, limit: Duration) -> Option<()> {
         let mut deadline = Instant::now() + limit;
         let _permit = timeout_at(deadline, self.connections.acquire()).await.ok()?;
         let connection = timeout_at(deadline, self.world.connect(self.comparison.node)).await.ok()?.ok()?;
         let riak = Riak::over(connection).with_quorums(self.comparison.scenario.client.quorums);
         if self.comparison.asks_for_cluster {
-            timeout_at(deadline, riak.replication().get_cluster_id()).await.ok()?.ok()?;
-            timeout_at(deadline, riak.replication().membership()).await.ok()?.ok()?;
+            // Only the time counts, because some builds refuse the request.
+            let _ = timeout_at(deadline, riak.replication().get_cluster_id()).await.ok()?;
         }
         let caller = PlainCaller { riak, job, mark };
         if job.method.effect().lists() {
             timeout_at(deadline, caller.query()).await.ok()??;
             deadline = Instant::now() + limit;
         }
-        for key in 0..job.keys {
+        for key in keys {
             timeout_at(deadline, caller.handle_key(key)).await.ok()??;
             deadline = Instant::now() + limit;
         }
@@ -96,13 +111,7 @@ struct PlainCaller<'a> {
 
 impl PlainCaller<'_> {
     async fn query(&self) -> Option<()> {
-        let location = location(self.job, 0);
-        let query = RpbIndexReq {
-            r#type: location.bucket_type().cloned(),
-            key: Some(GROUP.to_string().into()),
-            ..RpbIndexReq::new(location.bucket().clone(), "group_int", IndexQueryType::Eq)
-        };
-        self.riak.kv().index(query).await.ok().map(drop)
+        self.riak.kv().index(index_request(self.job)).await.ok().map(drop)
     }
 
     async fn handle_key(&self, key: usize) -> Option<()> {

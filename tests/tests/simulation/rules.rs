@@ -1,23 +1,25 @@
-//! The four rules that every run has to keep. [`exceptions`](crate::exceptions) has what Riak itself cannot promise.
+//! The rules that every run has to keep. [`exceptions`](crate::exceptions) has what Riak itself cannot promise.
 //!
 //! | rule | meaning |
 //! |--|--|
-//! | [true](untruth) | A write or delete that succeeds has happened, once. One that "was not applied" has not. "Not found" is never said of an object that a responding replica has. |
-//! | [no worse](is_worse_than_plain_client) | Where a [plain client](crate::plain) succeeds within a fifth of the timeout, the method succeeds. If this rule and the first exclude each other, the first wins. |
+//! | [true](untruth) | A write or delete that succeeds has happened, once. One that "was not applied" has not. "Not found" is never said of an object that a responding replica has. Each key has one result. A lone writer leaves no siblings, and removes none that it has not seen. |
+//! | [no worse](is_worse_than_plain_client) | Where a [plain client](crate::plain) succeeds [well within](plain_time_limit) the timeout, the method succeeds. If this rule and the first exclude each other, the first wins. |
 //! | [no blame](unjust_blame) | A node that answers each request as Riak should never counts as down, and waiting for another node is not its latency. |
 //! | [in time](is_late) | Each method ends by its deadline, and nothing is left running. |
+//! | [recovers](misjudged_node) | Some seconds after the faults end, each member counts as up and gets calls. A node that keeps failing gets few. |
+//! | [bounded](connection_limit) | A node never holds more than a small multiple of the client's limits in connections, including those that the client has closed. |
 
-use std::collections::BTreeSet;
 use std::time::Duration;
 
 use crate::calls::Answer;
 use crate::conditions::Conditions;
-use crate::data::ORIGINAL;
+use crate::data::{ORIGINAL, SIBLING};
 use crate::exceptions;
 use crate::history::{Blame, History, Outcome, Suspicion};
-use crate::method::{Effect, Keys};
+use crate::method::{Effect, Keys, Method};
 use crate::plain::Comparison;
-use crate::scenario::{Fault, Route, Start, Timeout};
+use crate::scenario::{Fault, KeyState, Lifetime, Route, Scenario, Start, Timeout};
+use crate::survey::{COUNTED_GETS, Survey, SurveyedNode};
 
 /// What limits a call if the client has no timeout: the default `call_timeout`.
 const CALL_TIMEOUT: Duration = Duration::from_secs(70);
@@ -25,12 +27,20 @@ const CALL_TIMEOUT: Duration = Duration::from_secs(70);
 /// How late a method may end, because each of tokio's timers is rounded up to a millisecond.
 const TIMER_TOLERANCE: Duration = Duration::from_millis(3);
 
+/// The default of the option `max_streams`.
+const MAX_STREAMS: usize = 8;
+
+/// How many failures of each job are judged by the rule "no worse", whose exceptions look at all other outcomes.
+const JUDGED_FAILURES: usize = 4;
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Rule {
     True,
     NoWorse,
     NoBlame,
     InTime,
+    Recovers,
+    Bounded,
 }
 
 #[derive(Debug)]
@@ -51,25 +61,31 @@ pub(crate) enum Untruth {
     RepeatedWrite,
     /// It has changed something although it has said that it did not.
     DeniedChange,
+    /// A key has no result, or two.
+    Miscount,
+    /// A write has not replaced the version that it was meant to replace.
+    NeedlessSibling,
+    /// A write or delete has removed a concurrent version that it has not merged.
+    LostSibling,
 }
 
 pub(crate) fn violations(history: &History<'_>) -> Vec<Violation> {
     let mut all = Vec::new();
     let mut add = |rule, summary: String, details: String| all.push(Violation { rule, summary, details });
-    // A comparison takes a run of its own, and has the same result for all failures of a job.
-    let mut compared_jobs = BTreeSet::new();
-    for outcome in &history.log.outcomes {
-        if let Some(untruth) = untruth(history, outcome)
-            && !exceptions::excuse_untruth(history, outcome, untruth)
-        {
-            add(Rule::True, format!("{untruth:?}"), outcome.to_string());
-        }
-        if matches!(outcome.answer, Answer::Failed(_))
-            && !exceptions::excuse_failure(history, outcome)
-            && compared_jobs.insert(outcome.job.id)
+    for job in history.scenario.jobs() {
+        let is_failure = |outcome: &&Outcome| outcome.job.id == job.id && matches!(outcome.answer, Answer::Failed(_));
+        let failures: Vec<&Outcome> = history.log.outcomes.iter().filter(is_failure).collect();
+        let mut judged = failures.iter().step_by(failures.len().div_ceil(JUDGED_FAILURES).max(1));
+        // A comparison takes a run of its own, so each job has only one.
+        if let Some(outcome) = judged.find(|outcome| !exceptions::excuse_failure(history, outcome))
             && is_worse_than_plain_client(history, outcome)
         {
             add(Rule::NoWorse, "a plain client succeeds".to_owned(), outcome.to_string());
+        }
+    }
+    for outcome in &history.log.outcomes {
+        if let Some(untruth) = unexcused_untruth(history, outcome) {
+            add(Rule::True, format!("{untruth:?}"), outcome.to_string());
         }
         if is_late(history, outcome) {
             add(Rule::InTime, "a method is late".to_owned(), outcome.to_string());
@@ -81,6 +97,18 @@ pub(crate) fn violations(history: &History<'_>) -> Vec<Violation> {
         {
             add(Rule::NoBlame, summary.to_owned(), suspicion.to_string());
         }
+    }
+    for survey in &history.log.surveys {
+        for (number, node) in &survey.nodes {
+            if let Some(summary) = misjudged_node(history, survey, *number, *node)
+                && !exceptions::excuse_misjudgement(history, survey)
+            {
+                add(Rule::Recovers, summary.to_owned(), format!("node {number}, {:?}: {node:?}", survey.period));
+            }
+        }
+    }
+    if connection_limit(history.scenario).is_some_and(|limit| history.peak_connections > limit) {
+        add(Rule::Bounded, "connections pile up".to_owned(), history.peak_connections.to_string());
     }
     if let Timeout::Option(timeout) = history.scenario.client.timeout {
         for period in
@@ -100,6 +128,11 @@ pub(crate) fn violations(history: &History<'_>) -> Vec<Violation> {
     all
 }
 
+/// The rule "true", with its exceptions.
+pub(crate) fn unexcused_untruth(history: &History<'_>, outcome: &Outcome) -> Option<Untruth> {
+    untruth(history, outcome).filter(|untruth| !exceptions::excuse_untruth(history, outcome, *untruth))
+}
+
 /// The rule "true".
 fn untruth(history: &History<'_>, outcome: &Outcome) -> Option<Untruth> {
     let (job, effect) = (&outcome.job, outcome.job.method.effect());
@@ -113,14 +146,41 @@ fn untruth(history: &History<'_>, outcome: &Outcome) -> Option<Untruth> {
     match &outcome.answer {
         _ if times_applied > 1 => Some(Untruth::RepeatedWrite),
         Answer::Foreign => Some(Untruth::InventedObject),
+        Answer::Miscounted => Some(Untruth::Miscount),
         Answer::Found | Answer::NotFound if has_changed => Some(Untruth::DeniedChange),
         Answer::Failed(error) if has_changed && !error.may_have_been_applied() => Some(Untruth::DeniedChange),
         Answer::Found if !may_exist => Some(Untruth::InventedObject),
         Answer::NotFound if is_missed => Some(Untruth::MissedObject),
         Answer::Done if effect.writes() && times_applied == 0 => Some(Untruth::LostWrite),
         Answer::Done if is_missed && has_ignored_object(history, outcome) => Some(Untruth::MissedObject),
+        Answer::Done if has_removed_sibling(history, outcome) => Some(Untruth::LostSibling),
+        Answer::Done if has_left_siblings(history, outcome) => Some(Untruth::NeedlessSibling),
         _ => None,
     }
+}
+
+/// Reports whether a method has removed the concurrent version of [`KeyState::WithSibling`], although it was not asked to
+/// delete whatever it finds.
+fn has_removed_sibling(history: &History<'_>, outcome: &Outcome) -> bool {
+    let method = outcome.job.method;
+    outcome.job.before == KeyState::WithSibling
+        && (method.effect().writes() || method == Method::ObjectsDelete)
+        && history.times_stored(outcome, SIBLING) == 0
+}
+
+/// Reports whether the only writer of a key, who has read the key or knows its clock, has left siblings. While a node fails,
+/// the writer may not have seen what is stored.
+fn has_left_siblings(history: &History<'_>, outcome: &Outcome) -> bool {
+    let job = &outcome.job;
+    let expected = match job.method.effect() {
+        Effect::ReadAndWrite | Effect::Create => 1,
+        _ if job.method == Method::ObjectsStore => 1 + usize::from(job.before == KeyState::WithSibling),
+        _ => return false,
+    };
+    history.stored[&job.id][outcome.key].siblings > expected
+        && job.callers == 1
+        && job.before != KeyState::OnOneReplica
+        && history.timeline.is_faultless(&outcome.period)
 }
 
 /// Reports whether a successful write or delete of an existing object has left what only a missing object explains.
@@ -147,21 +207,21 @@ fn a_replica_with_the_object_responds(history: &History<'_>, outcome: &Outcome) 
 /// method has met.
 fn is_worse_than_plain_client(history: &History<'_>, outcome: &Outcome) -> bool {
     let (scenario, period) = (history.scenario, &outcome.period);
-    let healthy: Vec<usize> =
-        history.listed_members().filter(|node| history.timeline.is_healthy(*node, period)).collect();
+    let healthy: Vec<usize> = history.healthy_members(period).collect();
     // The forwarder is the client's only node. It knows no deadlines, so it is only as healthy as all of its nodes.
     let is_forwarder_unhealthy =
-        scenario.client.route == Route::Forwarder && healthy.len() < history.listed_members().count();
+        scenario.client.route != Route::Direct && healthy.len() < history.listed_members().count();
     let Some(&node) = healthy.first().filter(|_| !is_forwarder_unhealthy) else { return false };
     let comparison = Comparison {
         scenario,
         job: &outcome.job,
+        key: outcome.key,
         other_jobs: history.concurrent_jobs(outcome).collect(),
         node,
         asks_for_cluster: scenario.client.nodes.len() > 1
-            && scenario.client.start == Start::Lazy
+            && scenario.client.start != Start::Connect
             && outcome.client_created_at == period.start,
-        limit: scenario.client.timeout.duration().unwrap_or(CALL_TIMEOUT) / 5,
+        limit: plain_time_limit(history, outcome),
     };
     let mut all_conditions: Vec<&Conditions> = history.timeline.during(period).collect();
     all_conditions.dedup();
@@ -169,12 +229,27 @@ fn is_worse_than_plain_client(history: &History<'_>, outcome: &Outcome) -> bool 
     all_conditions.iter().rev().all(|conditions| comparison.succeeds_under(conditions))
 }
 
+/// Returns how fast a plain client has to be. The client under test needs a margin for failover, and for its other calls.
+fn plain_time_limit(history: &History<'_>, outcome: &Outcome) -> Duration {
+    let timeout = history.scenario.client.timeout.duration().unwrap_or(CALL_TIMEOUT);
+    let is_alone = outcome.job.callers * outcome.job.loops == 1 && history.concurrent_jobs(outcome).next().is_none();
+    if history.timeline.during(&outcome.period).any(|conditions| !conditions.faults.is_empty()) {
+        timeout / 5
+    } else if is_alone {
+        timeout * 3 / 4
+    } else if history.timeline.is_faultless(&outcome.period) {
+        timeout / 2
+    } else {
+        timeout / 5
+    }
+}
+
 /// The rule "no blame". Returns what the client has wrongly concluded.
 fn unjust_blame(history: &History<'_>, suspicion: &Suspicion) -> Option<&'static str> {
     let Suspicion { node, period, blame, .. } = suspicion;
     let timeline = &history.timeline;
     // A node that is cut off still responds as Riak should.
-    if *node == history.scenario.cluster.empty_node()
+    if *node == history.scenario.cluster.outsider_node()
         || timeline.faults_of(*node, period).any(|fault| fault != Fault::CutOff)
     {
         return None;
@@ -203,4 +278,34 @@ fn is_late(history: &History<'_>, outcome: &Outcome) -> bool {
         Keys::Many => 2 * (u32::try_from(outcome.job.keys).unwrap() + 1),
     };
     outcome.took > deadlines * timeout
+}
+
+/// The rule "recovers". Returns what the client does wrong with a node at the end of a survey.
+fn misjudged_node(history: &History<'_>, survey: &Survey, number: usize, node: SurveyedNode) -> Option<&'static str> {
+    let conditions = history.timeline.at(survey.period.end);
+    if number == history.scenario.cluster.outsider_node() {
+        return None;
+    }
+    if *conditions == Conditions::default() {
+        return match node {
+            SurveyedNode { is_up: false, .. } => Some("a member stays down"),
+            SurveyedNode { all_attempts: 0, .. } => Some("a member gets no calls"),
+            _ => None,
+        };
+    }
+    let keeps_failing = matches!(
+        conditions.fault(number),
+        Some(Fault::Stopped | Fault::Frozen | Fault::Starting | Fault::Isolated | Fault::Overloaded(100))
+    );
+    let is_only_fault = conditions.faults.len() == 1 && history.listed_members().count() > 1;
+    let gets_many = node.late_attempts > COUNTED_GETS / 8;
+    (keeps_failing && is_only_fault && gets_many).then_some("a failing node gets many calls")
+}
+
+/// The rule "bounded". Returns how many connections a node may hold; `None` if it has several clients.
+fn connection_limit(scenario: &Scenario) -> Option<usize> {
+    let has_one_client = scenario.client.lifetime == Lifetime::WholeRun && scenario.client.route == Route::Direct;
+    let lists = scenario.jobs().any(|job| job.method.effect().lists());
+    // Pings have connections of their own.
+    has_one_client.then(|| 4 * scenario.client.pool_max + MAX_STREAMS * if lists { 3 } else { 1 })
 }

@@ -5,6 +5,7 @@
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
+use std::ops::Range;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
@@ -18,9 +19,12 @@ use tokio::time::{sleep, timeout};
 use crate::calls::{Answer, Caller};
 use crate::client::Client;
 use crate::conditions::Conditions;
-use crate::data::{Mark, Original, count_marks, store_original};
+use crate::data::{Mark, Original, read_stored, store_original};
 use crate::history::{History, Log, Outcome};
-use crate::scenario::{Action, ClientSetup, Job, Lifetime, Scenario};
+use crate::method::Keys;
+use crate::node_list::NodeList;
+use crate::scenario::{Action, ClientSetup, Job, Lifetime, Listing, Scenario};
+use crate::survey::survey;
 use crate::world::{World, simulate};
 
 /// How long the last conditions last if jobs are still running. Longer than the default `call_timeout`.
@@ -43,8 +47,9 @@ pub(crate) fn run(scenario: &Scenario) -> History<'_> {
         sleep(Duration::from_millis(1)).await;
         let program = Rc::new(Program {
             world: Arc::clone(&world),
+            list: NodeList::new(&world, &scenario.client.nodes),
             setup: scenario.client.clone(),
-            shared_client: OnceCell::new(),
+            shared_client: RefCell::default(),
             log: RefCell::default(),
         });
 
@@ -61,19 +66,39 @@ pub(crate) fn run(scenario: &Scenario) -> History<'_> {
                     let next = world.timeline().current().after(*change);
                     world.set_conditions(next).await;
                 }
+                Action::AddNode(node) => program.add_node(*node),
+                Action::Close => drop(jobs.spawn_local(Rc::clone(&program).close())),
             }
         }
         wait_for(&mut jobs, LAST_CONDITIONS).await;
+        let requests_before_survey = world.requests();
+        if scenario.is_surveyed {
+            program.survey().await;
+        }
+        let survey_requests = world.requests() - requests_before_survey;
         sleep(Duration::from_millis(1)).await;
         world.set_conditions(Conditions::default()).await;
         wait_for(&mut jobs, TIME_TO_FINISH).await;
+        let requests = world.requests() - survey_requests;
+        if scenario.is_surveyed {
+            program.survey().await;
+        }
         let (unfinished_jobs, log) = (jobs.len(), program.log.take());
         drop((jobs, program));
         sleep(TIME_TO_SETTLE).await;
 
-        let marks = for_each_key(scenario, |job, key| count_marks(&world.members, job, key));
-        let (timeline, open_connections) = (world.timeline().clone(), world.open_connections());
-        History { scenario, timeline, originals, marks, log, unfinished_jobs, open_connections }
+        let timeline = world.timeline().clone();
+        History {
+            scenario,
+            timeline,
+            originals,
+            stored: for_each_key(scenario, |job, key| read_stored(&world.members, job, key)),
+            log,
+            unfinished_jobs,
+            open_connections: world.open_connections(),
+            peak_connections: world.peak_connections(),
+            requests,
+        }
     })
 }
 
@@ -94,36 +119,47 @@ async fn wait_for(jobs: &mut JoinSet<()>, limit: Duration) {
 /// The program that uses the client.
 struct Program {
     world: Arc<World>,
+    list: Arc<NodeList>,
     setup: ClientSetup,
     /// The client of [`Lifetime::WholeRun`], which the first job starts.
-    shared_client: OnceCell<Client>,
+    shared_client: RefCell<Rc<OnceCell<Client>>>,
     log: RefCell<Log>,
 }
 
 impl Program {
     async fn run_job(self: Rc<Self>, job: Job, originals: Vec<Original>) {
-        let (started_at, own_client) = (self.world.now(), OnceCell::new());
+        let started_at = self.world.now();
         let slot = match self.setup.lifetime {
-            Lifetime::WholeRun => &self.shared_client,
-            Lifetime::OneJob => &own_client,
+            Lifetime::WholeRun => self.shared_client.borrow().clone(),
+            Lifetime::OneJob => Rc::default(),
         };
         let client = match slot.get_or_try_init(|| self.start_client()).await {
             Ok(client) => client,
             Err(error) => {
-                let starts = StartTimes { job: started_at, method: self.world.now(), client: started_at };
+                let starts = StartTimes { wait: started_at, method: self.world.now(), client: started_at };
                 return self.record(&job, 1, starts, 0, vec![(0, Answer::Failed(error))]);
             }
         };
-        let starts = StartTimes { job: started_at, method: self.world.now(), client: client.created_at };
-        let call = async |mark| {
-            let caller = Caller { riak: &client.handle, job: &job, originals: &originals, mark };
-            let answers = timeout(job.cancel_after.unwrap_or(Duration::MAX), caller.call()).await;
-            let cancelled = |_| (0..job.keys).map(|key| (key, Answer::Cancelled)).collect();
-            self.record(&job, mark, starts, client.handle.stats().repeats, answers.unwrap_or_else(cancelled));
+        let run_loop = async |mut keys: Vec<Range<usize>>| {
+            let mut wait_started_at = started_at;
+            while let Some(next) = keys.pop() {
+                let starts = StartTimes { wait: wait_started_at, method: self.world.now(), client: client.created_at };
+                let callers = (1..=job.callers).map(|mark| Caller {
+                    riak: &client.handle,
+                    job: &job,
+                    originals: &originals,
+                    mark,
+                });
+                join_all(callers.map(|caller| self.call(client, caller, &next, starts))).await;
+                if !keys.is_empty() {
+                    sleep(job.pause).await;
+                }
+                wait_started_at = self.world.now();
+            }
         };
-        let mut callers = std::pin::pin!(join_all((1..=job.callers).map(call)));
+        let mut loops = std::pin::pin!(join_all(keys_of_loops(&job).into_iter().map(run_loop)));
         loop {
-            let has_ended = timeout(STATS_INTERVAL, &mut callers).await.is_ok();
+            let has_ended = timeout(STATS_INTERVAL, &mut loops).await.is_ok();
             self.log.borrow_mut().suspicions.extend(client.nodes_newly_down(&self.world));
             if has_ended {
                 break;
@@ -131,16 +167,45 @@ impl Program {
         }
         let slow_nodes = client.slow_nodes(&self.world).await;
         self.log.borrow_mut().suspicions.extend(slow_nodes);
-        if let Some(client) = own_client.get() {
+        if self.setup.lifetime == Lifetime::OneJob {
             client.close().await;
         }
     }
 
+    async fn call(&self, client: &Client, caller: Caller<'_>, keys: &Range<usize>, starts: StartTimes) {
+        let answers = timeout(caller.job.cancel_after.unwrap_or(Duration::MAX), caller.call(keys)).await;
+        let answers = answers.unwrap_or_else(|_| keys.clone().map(|key| (key, Answer::Cancelled)).collect());
+        self.record(caller.job, caller.mark, starts, client.retries(), answers);
+    }
+
     async fn start_client(&self) -> Result<Client, CallError> {
         let started_at = self.world.now();
-        let client = Client::start(&self.world, &self.setup).await;
+        let client = Client::start(&self.list, &self.setup).await;
         self.log.borrow_mut().client_starts.push(started_at..self.world.now());
         client
+    }
+
+    fn add_node(&self, node: usize) {
+        self.list.add(node);
+        if let Some(client) = self.shared_client.borrow().get().filter(|_| self.setup.listing == Listing::Addresses) {
+            client.direct.carrier().set_nodes(self.list.addresses());
+        }
+    }
+
+    async fn close(self: Rc<Self>) {
+        let slot = self.shared_client.take();
+        if let Some(client) = slot.get() {
+            self.log.borrow_mut().closes.push(self.world.now());
+            client.close().await;
+        }
+    }
+
+    async fn survey(&self) {
+        let slot = self.shared_client.borrow().clone();
+        if let Some(client) = slot.get() {
+            let survey = survey(client, &self.world).await;
+            self.log.borrow_mut().surveys.push(survey);
+        }
     }
 
     fn record(&self, job: &Job, mark: Mark, starts: StartTimes, retries: u64, answers: Vec<(usize, Answer)>) {
@@ -149,7 +214,7 @@ impl Program {
             job: job.clone(),
             key,
             mark,
-            period: starts.job..now,
+            period: starts.wait..now,
             took: now.saturating_sub(starts.method),
             client_created_at: starts.client,
             client_retries: retries,
@@ -168,9 +233,19 @@ impl Program {
     }
 }
 
+/// Returns for each loop of a job the keys of its calls, those of the last call first.
+fn keys_of_loops(job: &Job) -> Vec<Vec<Range<usize>>> {
+    let keys_of_loop = |first: usize| (first..job.keys).step_by(job.loops).rev().map(|key| key..key + 1).collect();
+    match job.method.keys() {
+        Keys::One => (0..job.loops).map(keys_of_loop).collect(),
+        Keys::Many => vec![Vec::from_iter(std::iter::once(0..job.keys))],
+    }
+}
+
 #[derive(Clone, Copy)]
 struct StartTimes {
-    job: Duration,
+    /// When the caller began to wait: for the client to start, or else for the method.
+    wait: Duration,
     method: Duration,
     client: Duration,
 }

@@ -2,36 +2,68 @@
 //!
 //! Invariant: each job has keys of its own, and no step waits for another. So any step can be left out.
 
+use std::collections::BTreeSet;
 use std::fmt;
 use std::time::Duration;
 
 use riak_client::Quorums;
 
-use crate::method::Method;
+use crate::draw::Kind;
+use crate::method::{Effect, Keys, Method};
+
+/// The default of `Bulk::concurrency`.
+const BULK_CONCURRENCY: usize = 64;
 
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Scenario {
     /// Seeds the random choices of the nodes, the network and the client.
     pub(crate) seed: u64,
+    /// What the scenario was drawn to show. It has no effect on the run.
+    pub(crate) kind: Kind,
     pub(crate) cluster: ClusterSetup,
     pub(crate) client: ClientSetup,
     pub(crate) steps: Vec<Step>,
+    /// Whether the run ends with two [surveys](crate::survey): under the last conditions, and after all faults have ended.
+    pub(crate) is_surveyed: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) struct ClusterSetup {
     /// The number of members, which have the numbers from 0.
     pub(crate) members: usize,
-    /// The latency of the network in each direction.
+    /// The latency of the network between the client and a member, in each direction.
     pub(crate) latency: Duration,
+    /// The time that a healthy member takes for each request.
+    pub(crate) request_time: Duration,
     pub(crate) handoff_delay: Duration,
+    /// The time between the check of a write's condition and the write, in which another write can pass its check.
+    pub(crate) condition_gap: Duration,
+    /// Whether the nodes name their cluster. Builds without `riak_repl` never do.
+    pub(crate) has_cluster_ids: bool,
+    /// Whether the client's user has the permission `riak_kv.get_preflist`.
+    pub(crate) permits_preflists: bool,
+    pub(crate) outsider: Outsider,
 }
 
 impl ClusterSetup {
-    /// Returns the number of the node that has started with an empty disk, and so is a cluster of its own.
-    pub(crate) fn empty_node(&self) -> usize {
+    /// Returns the number of the node that is no member.
+    pub(crate) fn outsider_node(&self) -> usize {
         self.members
     }
+
+    /// Returns how long a healthy member takes to respond, as the client sees it.
+    pub(crate) fn response_time(&self) -> Duration {
+        2 * self.latency + self.request_time
+    }
+}
+
+/// The node that is no member of the cluster.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) enum Outsider {
+    /// It has started with an empty disk, and so is a cluster of its own.
+    Empty,
+    /// It is a member of another cluster, and responds without latency.
+    Foreign,
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -41,8 +73,11 @@ pub(crate) struct ClientSetup {
     pub(crate) route: Route,
     /// The numbers of the nodes in the client's list.
     pub(crate) nodes: Vec<usize>,
+    pub(crate) listing: Listing,
     pub(crate) timeout: Timeout,
     pub(crate) pool_max: usize,
+    pub(crate) attempts: u32,
+    pub(crate) retry_reserve: u32,
     pub(crate) quorums: Quorums,
 }
 
@@ -50,6 +85,16 @@ pub(crate) struct ClientSetup {
 pub(crate) enum Start {
     Connect,
     Lazy,
+    /// `Riak::over(config.build()?)`
+    Build,
+}
+
+/// How the client learns of its nodes.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) enum Listing {
+    Addresses,
+    /// As with `discover=dns`: the client has one host name, and discovers the addresses that it stands for.
+    HostName,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -64,6 +109,8 @@ pub(crate) enum Route {
     Direct,
     /// Through the proxy of `docs/server.md`, which has the list of nodes.
     Forwarder,
+    /// Through such a proxy that keeps its connection open after it has forwarded the text of a crash.
+    OpenForwarder,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -95,6 +142,10 @@ pub(crate) struct Step {
 pub(crate) enum Action {
     Start(Job),
     Change(Change),
+    /// Adds the node with this number to the list of the running client.
+    AddNode(usize),
+    /// Closes the running client. Later jobs start another one.
+    Close,
 }
 
 /// A change of the conditions under which the client works.
@@ -112,26 +163,39 @@ pub(crate) enum Change {
 pub(crate) enum Fault {
     Stopped,
     Frozen,
+    /// The node responds to pings, but knows no request of its storage yet. The other nodes consider it down.
+    Starting,
+    /// The end of a start: the node serves all requests, except the one for the id of its cluster.
+    AlmostStarted,
     /// Each request takes this long.
     Slow(Duration),
     /// This percentage of the requests gets the error `overload`.
     Overloaded(u32),
     /// The node reaches no other node, but clients reach it.
     CutOff,
+    /// The same, but no node has noticed yet, so requests wait for the replicas on the other side.
+    Isolated,
     /// Its connections are refused and closed at random, and frames are lost or damaged.
     Unreliable,
 }
 
-/// Calls of one method: for one key by several callers at once, or for several keys by one caller.
+/// Calls of one method. A method for many keys is called once. Any other is called for each key.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Job {
     /// Names the job's bucket.
     pub(crate) id: usize,
     pub(crate) method: Method,
+    /// The number of callers that call the method for the same key at once.
     pub(crate) callers: usize,
     pub(crate) keys: usize,
+    /// The number of loops that share the keys of a method for one key.
+    pub(crate) loops: usize,
+    /// The pause of a loop between two keys.
+    pub(crate) pause: Duration,
     pub(crate) before: KeyState,
-    pub(crate) size: Size,
+    /// The bytes that each value is padded with.
+    pub(crate) size: usize,
+    pub(crate) n_val: u32,
     /// Whether the bucket of the objects keeps siblings.
     pub(crate) has_siblings: bool,
     /// When the callers drop their futures, if they do.
@@ -142,6 +206,8 @@ pub(crate) struct Job {
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) enum KeyState {
     Existing,
+    /// Another writer has added a sibling, which is not covered by the clock that the job knows.
+    WithSibling,
     /// Only one replica has the object, as after an outage.
     OnOneReplica,
     Missing,
@@ -151,25 +217,21 @@ pub(crate) enum KeyState {
 
 impl KeyState {
     pub(crate) fn exists(self) -> bool {
-        matches!(self, Self::Existing | Self::OnOneReplica)
+        matches!(self, Self::Existing | Self::WithSibling | Self::OnOneReplica)
     }
 }
 
-#[derive(Clone, Copy, Debug, PartialEq)]
-pub(crate) enum Size {
-    Small,
-    Large,
-}
+/// The size of a large value. It stands for one of megabytes: the limits of queues and links are smaller by the same factor,
+/// so that runs are cheap.
+pub(crate) const LARGE: usize = 16 * 1024;
 
-impl Size {
-    /// The bytes of a large value. It stands for one of megabytes: the limits of queues and links are smaller by the same
-    /// factor, so that runs are cheap.
-    pub(crate) const LARGE: usize = 16 * 1024;
-
-    pub(crate) fn bytes(self) -> usize {
-        match self {
-            Self::Small => 0,
-            Self::Large => Self::LARGE,
+impl Job {
+    /// Returns how many calls the job may have in flight.
+    pub(crate) fn calls_at_once(&self) -> usize {
+        match self.method.keys() {
+            Keys::One => self.callers * self.loops.min(self.keys),
+            Keys::Many if self.method.effect() == Effect::List => 1,
+            Keys::Many => self.keys.min(BULK_CONCURRENCY),
         }
     }
 }
@@ -178,20 +240,47 @@ impl Scenario {
     pub(crate) fn jobs(&self) -> impl Iterator<Item = &Job> {
         self.steps.iter().filter_map(|step| match &step.action {
             Action::Start(job) => Some(job),
-            Action::Change(_) => None,
+            _ => None,
         })
+    }
+
+    /// Returns the nodes that are in the client's list at any time.
+    pub(crate) fn listed_nodes(&self) -> impl Iterator<Item = usize> {
+        let added = self.steps.iter().filter_map(|step| match step.action {
+            Action::AddNode(node) => Some(node),
+            _ => None,
+        });
+        self.client.nodes.iter().copied().chain(added)
+    }
+
+    /// Describes the cluster, the client and the faults in one line.
+    pub(crate) fn summary(&self) -> String {
+        let ClientSetup { start, route, nodes, listing, timeout, pool_max, .. } = &self.client;
+        let changes = self.steps.iter().filter_map(|step| match step.action {
+            Action::Change(Change::Fail(node, fault)) => Some(format!("{node} {fault:?}")),
+            Action::Change(Change::LimitLinks(limit)) => Some(format!("{limit} B/s")),
+            _ => None,
+        });
+        format!(
+            "{} members respond in {:?}; {start:?}, {route:?}, {listing:?} {nodes:?}, {timeout:?}, pool_max {pool_max}; \
+             faults: [{}]",
+            self.cluster.members,
+            self.cluster.response_time(),
+            Vec::from_iter(changes.collect::<BTreeSet<_>>()).join(", "),
+        )
     }
 }
 
 impl fmt::Display for Scenario {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        writeln!(f, "  {:?}\n  {:?}", self.cluster, self.client)?;
+        writeln!(f, "  {:?}\n  {:?}\n  {:?}", self.kind, self.cluster, self.client)?;
         let mut time = Duration::ZERO;
         for step in &self.steps {
             time += step.after;
             match &step.action {
                 Action::Start(job) => writeln!(f, "  {time:>9?}  {job:?}")?,
                 Action::Change(change) => writeln!(f, "  {time:>9?}  {change:?}")?,
+                action => writeln!(f, "  {time:>9?}  {action:?}")?,
             }
         }
         Ok(())

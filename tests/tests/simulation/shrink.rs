@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use riak_client::Quorums;
 
-use crate::scenario::{Action, Job, Lifetime, Route, Scenario, Size, Start};
+use crate::scenario::{Action, Job, Lifetime, Listing, Route, Scenario, Start};
 
 /// Returns a scenario that `fails`, and in which no single simplification keeps it failing.
 pub(crate) fn shortest(mut scenario: Scenario, fails: impl Fn(&Scenario) -> bool) -> Scenario {
@@ -45,21 +45,28 @@ fn simplifications(scenario: &Scenario) -> Vec<Scenario> {
             });
         }
     }
+    add(&|scenario| scenario.is_surveyed = false);
+    add(&|scenario| scenario.client.listing = Listing::Addresses);
+    add(&|scenario| (scenario.client.attempts, scenario.client.retry_reserve) = (3, 100));
+    add(&|scenario| (scenario.cluster.has_cluster_ids, scenario.cluster.permits_preflists) = (true, true));
     add(&|scenario| scenario.client.route = Route::Direct);
     add(&|scenario| scenario.client.lifetime = Lifetime::WholeRun);
     add(&|scenario| scenario.client.start = Start::Connect);
     add(&|scenario| scenario.client.quorums = Quorums::new());
     add(&|scenario| scenario.client.pool_max = 16);
-    add(&|scenario| scenario.client.nodes.retain(|node| *node != scenario.cluster.empty_node()));
+    add(&|scenario| scenario.client.nodes.retain(|node| *node != scenario.cluster.outsider_node()));
     add(&|scenario| scenario.cluster.handoff_delay = Duration::ZERO);
     all
 }
 
-const JOB_SIMPLIFICATIONS: [fn(&mut Job); 5] = [
+const JOB_SIMPLIFICATIONS: [fn(&mut Job); 8] = [
     |job| job.cancel_after = None,
     |job| job.callers = job.callers.div_ceil(2),
     |job| job.keys = job.keys.div_ceil(2),
-    |job| job.size = Size::Small,
+    |job| job.loops = job.loops.div_ceil(2),
+    |job| job.pause = Duration::ZERO,
+    |job| job.size = 0,
+    |job| job.n_val = 3,
     |job| job.has_siblings = true,
 ];
 

@@ -1,8 +1,11 @@
-//! [`Traced`]: prints the frames of a connection as the client writes and reads them, to show why a run has failed.
+//! [`Traced`]: counts the requests that the client writes to a connection, and can print all frames to show why a run has
+//! failed.
 
 use std::cell::Cell;
 use std::io;
 use std::pin::Pin;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::task::{Context, Poll, ready};
 
 use riak_client::{AnyMessage, Frame};
@@ -26,12 +29,13 @@ pub(crate) fn with_trace(run: impl FnOnce()) {
 
 pub(crate) struct Traced<S> {
     stream: S,
+    requests: RequestCounter,
     trace: Option<Trace>,
 }
 
 impl<S> Traced<S> {
-    /// Wraps a connection to a node, in a run that has begun at `run_started_at`.
-    pub(crate) fn new(stream: S, node: usize, run_started_at: Instant) -> Self {
+    /// Wraps a connection to a node, in a run that has begun at `run_started_at`. Each request is added to `requests`.
+    pub(crate) fn new(stream: S, node: usize, run_started_at: Instant, requests: Arc<AtomicUsize>) -> Self {
         LAST_CONNECTION.set(LAST_CONNECTION.get().map(|last| last + 1));
         let trace = LAST_CONNECTION.get().map(|number| Trace {
             name: format!("node {node} #{number}"),
@@ -42,7 +46,32 @@ impl<S> Traced<S> {
         if let Some(trace) = &trace {
             trace.print("opened");
         }
-        Self { stream, trace }
+        Self { stream, requests: RequestCounter { count: requests, prefix: Vec::new(), bytes_left: 0 }, trace }
+    }
+}
+
+struct RequestCounter {
+    count: Arc<AtomicUsize>,
+    /// The bytes of an incomplete length prefix.
+    prefix: Vec<u8>,
+    /// The bytes that the current frame lacks.
+    bytes_left: usize,
+}
+
+impl RequestCounter {
+    fn add(&mut self, mut bytes: &[u8]) {
+        loop {
+            let skipped = self.bytes_left.min(bytes.len());
+            self.bytes_left -= skipped;
+            let Some((byte, rest)) = bytes[skipped..].split_first() else { return };
+            bytes = rest;
+            self.prefix.push(*byte);
+            if let Some(length) = self.prefix.first_chunk() {
+                self.bytes_left = u32::from_be_bytes(*length) as usize;
+                self.prefix.clear();
+                self.count.fetch_add(1, Ordering::Relaxed);
+            }
+        }
     }
 }
 
@@ -100,6 +129,7 @@ impl<S: AsyncRead + Unpin> AsyncRead for Traced<S> {
 impl<S: AsyncWrite + Unpin> AsyncWrite for Traced<S> {
     fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
         let count = ready!(Pin::new(&mut self.stream).poll_write(cx, bytes))?;
+        self.requests.add(&bytes[..count]);
         if let Some(trace) = &mut self.trace {
             trace.written.extend(&bytes[..count]);
             trace.print_complete_frames();

@@ -1,9 +1,9 @@
 //! [`World`]: the nodes of a run, each behind a network of its own, and the faults that they have.
 
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
-use riak_client::client::{Connecting, Connector};
 use riak_client::riak::RpbBucketProps;
 use riak_client::{Connection, ConnectionConfig, ConnectionError, MessageCode, Node as Address};
 use riak_testkit::{Clock, Cluster, ConditionalPutMode, DeleteMode, Faults, Network, Node, Proxy};
@@ -12,12 +12,12 @@ use tokio::task::LocalSet;
 use tokio::time::{Instant, sleep};
 
 use crate::conditions::{Conditions, Timeline};
-use crate::data::TYPE_WITH_SIBLINGS;
-use crate::scenario::{ClusterSetup, Fault, Size};
+use crate::data::{N_VALS, type_name};
+use crate::scenario::{ClusterSetup, Fault, LARGE, Outsider};
 use crate::trace::Traced;
 
 /// As many large values fit into a queue as values of 4 MiB do by default.
-pub(crate) const MAX_QUEUED_BYTES: usize = 16 * Size::LARGE;
+pub(crate) const MAX_QUEUED_BYTES: usize = 16 * LARGE;
 
 /// A chance of one percent, in cases per million.
 const PERCENT: u32 = 10_000;
@@ -31,6 +31,14 @@ const STORAGE_REQUESTS: [MessageCode; 5] = [
     MessageCode::DtUpdateReq,
 ];
 
+/// The other requests of the client that a node does not know while it starts.
+const QUERIES: [MessageCode; 4] = [
+    MessageCode::RpbIndexReq,
+    MessageCode::RpbListKeysReq,
+    MessageCode::RpbGetBucketKeyPreflistReq,
+    MessageCode::RpbMembershipReq,
+];
+
 /// Runs a future on a paused clock, in a single thread without sockets, and with the client's random choices seeded.
 pub(crate) fn simulate<T>(seed: u64, future: impl Future<Output = T>) -> T {
     fastrand::seed(seed);
@@ -42,33 +50,53 @@ pub(crate) fn simulate<T>(seed: u64, future: impl Future<Output = T>) -> T {
 pub(crate) struct World {
     pub(crate) setup: ClusterSetup,
     pub(crate) members: Cluster,
-    empty_node: Node,
+    /// The cluster whose first node is the outsider.
+    other_cluster: Cluster,
     network: Network,
     /// For each node, the network between the client and the node.
     proxies: Vec<Proxy>,
     started_at: Instant,
     timeline: Mutex<Timeline>,
+    requests: Arc<AtomicUsize>,
+    peak_connections: AtomicUsize,
 }
 
 impl World {
     pub(crate) async fn start(setup: ClusterSetup, seed: u64) -> Arc<Self> {
         let network = Network::new();
-        let builder = Node::builder()
+        let mut builder = Node::builder()
             .network(&network)
             .clock(Clock::tokio(Duration::from_secs(1_700_000_000)))
             // So that the end of a run shows each delete that has happened.
             .delete_mode(DeleteMode::Keep)
             // As in Riak, concurrent writes can all pass their conditions.
-            .conditional_put_mode(ConditionalPutMode::ApiOnly { gap: setup.latency })
-            .data_types()
-            .bucket_type(TYPE_WITH_SIBLINGS, &RpbBucketProps::default());
+            .conditional_put_mode(ConditionalPutMode::ApiOnly { gap: setup.condition_gap })
+            .data_types();
+        for (has_siblings, n_val) in N_VALS.into_iter().flat_map(|n_val| [(false, n_val), (true, n_val)]) {
+            let props =
+                RpbBucketProps { allow_mult: Some(has_siblings), n_val: Some(n_val), ..RpbBucketProps::default() };
+            builder = builder.bucket_type(type_name(has_siblings, n_val), &props);
+        }
         let members = builder.clone().seed(seed).nodes(setup.members).handoff_delay(setup.handoff_delay);
         let members = members.start().await.unwrap();
-        let empty_node = builder.seed(!seed).start().await.unwrap();
-        let nodes = members.iter().chain([&empty_node]).zip(0..);
+        let others = if setup.outsider == Outsider::Empty { 1 } else { 3 };
+        let other_cluster = builder.seed(!seed).nodes(others).start().await.unwrap();
+        let nodes = members.iter().chain(&other_cluster[..1]).zip(0..);
         let proxies = nodes.map(|(node, number)| Proxy::in_network(&network, node.addr(), seed ^ number).unwrap());
-        let (proxies, started_at, timeline) = (proxies.collect(), Instant::now(), Mutex::new(Timeline::new()));
-        let world = Self { setup, members, empty_node, network, proxies, started_at, timeline };
+        let world = Self {
+            proxies: proxies.collect(),
+            setup,
+            members,
+            other_cluster,
+            network,
+            started_at: Instant::now(),
+            timeline: Mutex::new(Timeline::new(Duration::from_millis(50) + 2 * setup.response_time())),
+            requests: Arc::default(),
+            peak_connections: AtomicUsize::new(0),
+        };
+        for number in 0..world.proxies.len() {
+            world.set_fault(number, None).await;
+        }
         world.set_conditions(Conditions::default()).await;
         Arc::new(world)
     }
@@ -96,14 +124,33 @@ impl World {
         self.proxies.iter().map(Proxy::connections).sum()
     }
 
+    /// Returns the most connections that a running node has had at once, including those that the client has closed while
+    /// the node was working on a request.
+    pub(crate) fn peak_connections(&self) -> usize {
+        self.peak_connections.load(Ordering::Relaxed)
+    }
+
+    /// Returns the number of requests that clients have sent to the nodes.
+    pub(crate) fn requests(&self) -> usize {
+        self.requests.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn is_stopped(&self, node: usize) -> bool {
+        self.timeline().current().fault(node) == Some(Fault::Stopped)
+    }
+
     /// Opens a connection to a node, which takes a round trip.
     pub(crate) async fn connect(&self, node: usize) -> Result<Connection, ConnectionError> {
-        sleep(2 * self.setup.latency).await;
+        sleep(2 * self.latency(node)).await;
         // The proxy of a stopped node would accept the connection.
-        let is_stopped = self.timeline().current().fault(node) == Some(Fault::Stopped);
-        let address = if is_stopped { self.node(node).addr() } else { self.proxies[node].addr() };
+        let address = if self.is_stopped(node) { self.node(node).addr() } else { self.proxies[node].addr() };
         let stream = self.network.connect(address).map_err(|error| ConnectionError::Io(Arc::new(error)))?;
-        Ok(connection_over(Traced::new(stream, node, self.started_at)))
+        if self.timeline().current().is_running(node) {
+            // The proxy counts the new connection only after this task has yielded.
+            tokio::task::yield_now().await;
+            self.peak_connections.fetch_max(self.proxies[node].connections(), Ordering::Relaxed);
+        }
+        Ok(connection_over(Traced::new(stream, node, self.started_at, Arc::clone(&self.requests))))
     }
 
     pub(crate) async fn set_conditions(&self, next: Conditions) {
@@ -111,41 +158,65 @@ impl World {
         self.timeline().push(self.now(), next.clone());
         for (number, proxy) in self.proxies.iter().enumerate() {
             if previous.fault(number) != next.fault(number) {
-                set_fault(self.node(number), next.fault(number)).await;
+                self.set_fault(number, next.fault(number)).await;
             }
             let faults = if next.fault(number) == Some(Fault::Unreliable) { unreliable() } else { Faults::new() };
-            proxy.set_faults(faults.latency(self.setup.latency).bytes_per_second(next.link_limit.unwrap_or(0)));
+            proxy.set_faults(faults.latency(self.latency(number)).bytes_per_second(next.link_limit.unwrap_or(0)));
         }
         self.members.heal();
-        for member in (0..self.setup.members).filter(|member| next.fault(*member) == Some(Fault::CutOff)) {
-            self.members.cut_off(&[member]);
+        for member in 0..self.setup.members {
+            match next.fault(member) {
+                Some(Fault::CutOff | Fault::Starting) => self.members.cut_off(&[member]),
+                Some(Fault::Isolated) => self.members.isolate(member),
+                _ => {}
+            }
         }
+    }
+
+    /// Replaces the fault that a node has by itself. The faults of the network are set elsewhere.
+    async fn set_fault(&self, number: usize, fault: Option<Fault>) {
+        let node = self.node(number);
+        node.stop_failing();
+        node.set_delay(if self.is_nearby(number) { Duration::ZERO } else { self.setup.request_time });
+        // A frozen node that is thawed first would respond before it stops.
+        if fault != Some(Fault::Stopped) {
+            node.restart().await.unwrap();
+            node.thaw();
+        }
+        let refuse = |code: MessageCode| {
+            node.fail_at_random(code, format!("Unknown message code: {}", u8::from(code)), 100 * PERCENT);
+        };
+        match fault {
+            Some(Fault::Stopped) => node.stop(),
+            Some(Fault::Frozen) => node.freeze(),
+            Some(Fault::Starting) => STORAGE_REQUESTS.into_iter().chain(QUERIES).for_each(refuse),
+            Some(Fault::Slow(delay)) => node.set_delay(delay),
+            Some(Fault::Overloaded(percent)) => {
+                for code in STORAGE_REQUESTS {
+                    node.fail_at_random(code, "overload", percent * PERCENT);
+                }
+            }
+            Some(Fault::AlmostStarted | Fault::CutOff | Fault::Isolated | Fault::Unreliable) | None => {}
+        }
+        if !self.setup.has_cluster_ids || matches!(fault, Some(Fault::Starting | Fault::AlmostStarted)) {
+            refuse(MessageCode::RpbReplGetClusterIdReq);
+        }
+        if !self.setup.permits_preflists {
+            let text = "Permission denied: User 'shop' does not have 'riak_kv.get_preflist' on default/riak-client";
+            node.fail_at_random(MessageCode::RpbGetBucketKeyPreflistReq, text, 100 * PERCENT);
+        }
+    }
+
+    fn is_nearby(&self, node: usize) -> bool {
+        node == self.setup.outsider_node() && self.setup.outsider == Outsider::Foreign
+    }
+
+    fn latency(&self, node: usize) -> Duration {
+        if self.is_nearby(node) { Duration::ZERO } else { self.setup.latency }
     }
 
     fn node(&self, number: usize) -> &Node {
-        self.members.get(number).unwrap_or(&self.empty_node)
-    }
-}
-
-/// Replaces the fault that a node has by itself. The faults of the network are set elsewhere.
-async fn set_fault(node: &Node, fault: Option<Fault>) {
-    node.stop_failing();
-    node.set_delay(Duration::ZERO);
-    // A frozen node that is thawed first would respond before it stops.
-    if fault != Some(Fault::Stopped) {
-        node.restart().await.unwrap();
-        node.thaw();
-    }
-    match fault {
-        Some(Fault::Stopped) => node.stop(),
-        Some(Fault::Frozen) => node.freeze(),
-        Some(Fault::Slow(delay)) => node.set_delay(delay),
-        Some(Fault::Overloaded(percent)) => {
-            for code in STORAGE_REQUESTS {
-                node.fail_at_random(code, "overload", percent * PERCENT);
-            }
-        }
-        Some(Fault::CutOff | Fault::Unreliable) | None => {}
+        self.members.get(number).unwrap_or(&self.other_cluster[0])
     }
 }
 
@@ -168,18 +239,4 @@ pub(crate) fn connection_over(stream: impl AsyncRead + AsyncWrite + Send + Unpin
     let (connection, driver) = Connection::new(stream, connection_config());
     tokio::spawn(driver);
     connection
-}
-
-/// Connects a client to the nodes of a world.
-#[derive(Debug)]
-pub(crate) struct NodeConnector(pub(crate) Arc<World>);
-
-impl Connector for NodeConnector {
-    fn connect<'a>(&'a self, address: &'a Address) -> Connecting<'a> {
-        Box::pin(self.0.connect(self.0.node_at(address).expect("clients list only nodes that exist")))
-    }
-
-    fn queue_limits(&self) -> (usize, usize) {
-        (connection_config().max_queued, MAX_QUEUED_BYTES)
-    }
 }

@@ -1,0 +1,42 @@
+//! The measures of a run that `.ci/compare-client` compares between two clients.
+
+use serde_json::{Value, json};
+
+use crate::calls::Answer;
+use crate::history::{History, Outcome};
+use crate::rules::unexcused_untruth;
+use crate::scenario::Job;
+
+pub(crate) fn to_json(history: &History<'_>) -> Value {
+    let scenario = history.scenario;
+    json!({
+        "seed": scenario.seed,
+        "kind": format!("{:?}", scenario.kind),
+        "scenario": scenario.summary(),
+        "requests": history.requests,
+        "connections": history.peak_connections,
+        "jobs": Vec::from_iter(scenario.jobs().map(|job| job_to_json(history, job))),
+    })
+}
+
+fn job_to_json(history: &History<'_>, job: &Job) -> Value {
+    let outcomes = || history.log.outcomes.iter().filter(|outcome| outcome.job.id == job.id);
+    let calls = |matches: &dyn Fn(&Outcome) -> bool| {
+        Vec::from_iter(outcomes().filter(|outcome| matches(outcome)).map(|outcome| (outcome.key, outcome.mark)))
+    };
+    let (start, end) =
+        (outcomes().map(|outcome| outcome.period.start).min(), outcomes().map(|outcome| outcome.period.end).max());
+    let first_error = outcomes().find_map(|outcome| match &outcome.answer {
+        Answer::Failed(error) => Some(error.cause().to_string()),
+        _ => None,
+    });
+    json!({
+        "job": format!("{:?} of {} keys ({:?}, {} bytes, n_val {})", job.method, job.keys, job.before, job.size, job.n_val),
+        "calls": job.keys * job.callers,
+        "failed": calls(&|outcome| matches!(outcome.answer, Answer::Failed(_))),
+        "untrue": calls(&|outcome| unexcused_untruth(history, outcome).is_some()),
+        "error": first_error,
+        // A job that never ends has no outcome.
+        "seconds": start.zip(end).map_or(3600.0, |(start, end)| end.saturating_sub(start).as_secs_f64()),
+    })
+}

@@ -1,0 +1,55 @@
+//! [`NodeList`]: the nodes that the program knows, as a connector and as a source for discovery.
+
+use std::sync::{Arc, Mutex};
+
+use riak_client::client::{Connecting, Connector, Discover, Discovering};
+use riak_client::{Cluster, Node as Address};
+
+use crate::world::{MAX_QUEUED_BYTES, World, connection_config};
+
+#[derive(Debug)]
+pub(crate) struct NodeList {
+    pub(crate) world: Arc<World>,
+    nodes: Mutex<Vec<usize>>,
+}
+
+impl NodeList {
+    pub(crate) fn new(world: &Arc<World>, nodes: &[usize]) -> Arc<Self> {
+        Arc::new(Self { world: Arc::clone(world), nodes: Mutex::new(nodes.to_vec()) })
+    }
+
+    /// Returns the name that stands for all nodes of the list.
+    pub(crate) fn host_name() -> Address {
+        Address::new("riak", 8087)
+    }
+
+    pub(crate) fn add(&self, node: usize) {
+        self.nodes.lock().unwrap().push(node);
+    }
+
+    pub(crate) fn addresses(&self) -> Vec<Address> {
+        self.nodes.lock().unwrap().iter().map(|node| self.world.address(*node)).collect()
+    }
+
+    /// Returns the node that a connection to the host name reaches: the first that accepts connections, if any does.
+    fn first_reachable(&self) -> usize {
+        let nodes = self.nodes.lock().unwrap();
+        nodes.iter().copied().find(|node| !self.world.is_stopped(*node)).unwrap_or(nodes[0])
+    }
+}
+
+impl Connector for NodeList {
+    fn connect<'a>(&'a self, address: &'a Address) -> Connecting<'a> {
+        Box::pin(self.world.connect(self.world.node_at(address).unwrap_or_else(|| self.first_reachable())))
+    }
+
+    fn queue_limits(&self) -> (usize, usize) {
+        (connection_config().max_queued, MAX_QUEUED_BYTES)
+    }
+}
+
+impl Discover for NodeList {
+    fn nodes<'a>(&'a self, _: &'a Cluster) -> Discovering<'a> {
+        Box::pin(std::future::ready(Ok(self.addresses())))
+    }
+}

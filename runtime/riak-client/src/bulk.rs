@@ -68,9 +68,9 @@ impl<C: Call> Riak<C> {
 impl<C: Call + Clone> Bulk<C> {
     /// Sets how many calls are in flight at most.
     ///
-    /// Default 64; 0 counts as 1. Until the first response, one call is in flight. After that, the calls have at most a
-    /// quarter of `max_queued_bytes` together, which is 16 MiB by default. They are so few that each takes about a third of
-    /// the timeout, or of 10 seconds, at most.
+    /// Default 64; 0 counts as 1. Of large values, so few are in flight that each takes about a third of the timeout
+    /// at most, or of 10 seconds. Together, they have at most a quarter of `max_queued_bytes`, which is 16 MiB by default.
+    /// Reads begin with a single call, because the size of their responses is unknown.
     ///
     /// Calls beyond the number of connections to a node (`pool_max`) wait for a connection.
     /// Over a single connection ([`Riak::connect_one`]) the number never exceeds its `max_owed`, 128 by default.
@@ -110,6 +110,9 @@ impl<C: Call + Clone> Bulk<C> {
     }
 
     /// Deletes many objects.
+    ///
+    /// **A delete can succeed and delete nothing.** Without a vector clock, Riak first reads the object, and while two of its
+    /// nodes are down, that read can miss it. To prevent that, set `vclock` in the requests, or `pr` to a quorum.
     pub fn delete_many<'c, I>(self, requests: I) -> Results<'c, RpbDelResp>
     where
         I: IntoIterator<Item = RpbDelReq, IntoIter: Send + 'c>,
@@ -120,7 +123,7 @@ impl<C: Call + Clone> Bulk<C> {
 
     /// Makes many calls with requests of one type, each of which gets a single response.
     ///
-    /// A call that times out because of the other calls, or because the results were not polled, is made once more,
+    /// A call that times out because of the other calls, or because the results were not polled, is repeated,
     /// unless it may have changed data. If other callers have filled the queue, a call waits for room.
     ///
     /// Requests are taken from the iterator as they are sent.

@@ -143,14 +143,12 @@ async fn an_outage_ends_when_its_node_leaves_the_list() {
     cluster.set_nodes([1, 2].map(|port| Node::new("node", port)));
     cluster.set_nodes([Node::new("node", 2)]);
     cluster.set_nodes([Node::new("node", 3)]);
-    cluster.set_nodes([1, 3].map(|port| Node::new("node", port)));
     drop(guard);
     let mut events = recorded.events.lock().unwrap();
     events.retain(|(level, _)| *level != Level::DEBUG);
-    let [(Level::WARN, down), (Level::INFO, removed), (Level::INFO, back)] = &events[..] else { panic!("{events:?}") };
+    let [(Level::WARN, down), (Level::INFO, removed)] = &events[..] else { panic!("{events:?}") };
     assert_eq!((&*down["message"], &*down["node"]), ("a node is down", "node:1"));
     assert_eq!((&*removed["message"], &*removed["node"]), ("a node that was down has left the list", "node:1"));
-    assert_eq!((&*back["message"], &*back["node"]), ("a node is back", "node:1"));
 }
 
 /// With an event for each failure, an overloaded cluster would log hundreds of lines a second.

@@ -217,10 +217,10 @@ impl Discover for FixedNodes {
 /// A cluster reports only nodes with exactly one listener.
 #[tokio::test]
 async fn a_working_node_stays_although_the_cluster_does_not_report_its_address() {
-    let named = Node::start().await.unwrap();
-    let unnamed = Node::builder().advertise(named.addr()).start().await.unwrap();
+    // With the same seed, the nodes have the same cluster id.
+    let named = Node::builder().seed(1).start().await.unwrap();
+    let unnamed = Node::builder().seed(1).advertise(named.addr()).start().await.unwrap();
     let nodes = [&named, &unnamed].map(|node| NodeAddress::from(node.addr()));
-    // Without the comparison of cluster ids, by which one of the two nodes would be outside.
     let riak = Riak::over(ClientConfig::new(nodes.clone()).build().unwrap());
     riak.carrier().discover(&Membership).await.unwrap();
     assert_eq!(riak.carrier().nodes(), nodes);

@@ -36,10 +36,10 @@ async fn assert_all_stay_up(riak: &Riak, seconds: u32) {
     }
 }
 
-/// A quarter of the keys have all their replicas at frozen nodes.
 #[tokio::test(start_paused = true)]
-async fn a_probe_that_waits_for_frozen_replicas_opens_no_breaker() {
-    let (_cluster, riak) = start_beside_frozen_nodes("timeout=200ms&breaker_failures=1&attempts=1&pool_max=256").await;
+async fn calls_that_wait_for_a_frozen_replica_open_no_breaker() {
+    let (cluster, riak) = start_beside_frozen_nodes("timeout=200ms&breaker_failures=1&attempts=1&pool_max=256").await;
+    cluster[2..].iter().for_each(Node::thaw);
     for _ in 0..60 {
         tokio::spawn(fetch_from_all_replicas(riak.clone()));
         assert_all_stay_up(&riak, 2).await;

@@ -91,15 +91,18 @@ impl CopyStart {
     pub(crate) async fn check_unchanged(&self, riak: &Riak) -> Result<(), Failure> {
         let calls_before = |node: &NodeStats| self.nodes.iter().find(|old| old.node == node.node).map(|old| old.calls);
         let was_called = |node: &NodeStats| node.calls > calls_before(node).unwrap_or(0);
-        // A member that restarts counts as outside until it names its cluster again.
-        wait_while_any(riak, max_wait(riak), |node| node.is_outside && was_called(node)).await;
+        // A member that restarts is unconfirmed until it names its cluster again.
+        let is_starting = |node: &NodeStats| node.is_unconfirmed && node.pool.connections > 0;
+        wait_while_any(riak, max_wait(riak), |node| is_starting(node) && was_called(node)).await;
         // The client notices a change only after some seconds, and never at its only node.
         let has_changed = async |(node, id): &(Node, Blob)| {
             read_cluster_id(node, &self.connector).await.is_some_and(|now| now != *id).then(|| node.clone())
         };
         let changed: Vec<Node> =
             join_all(self.cluster_ids.iter().map(has_changed)).await.into_iter().flatten().collect();
-        let is_suspect = |node: &&NodeStats| was_called(node) && (node.is_outside || changed.contains(&node.node));
+        let is_suspect = |node: &&NodeStats| {
+            was_called(node) && (node.is_outside || is_starting(node) || changed.contains(&node.node))
+        };
         let suspects = names(riak.stats().nodes.iter().filter(is_suspect));
         if suspects.is_empty() {
             return Ok(());

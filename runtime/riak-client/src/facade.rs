@@ -2,7 +2,6 @@
 //!
 //! Invariant: the handle contains only a `Call`, which the clients of the services borrow.
 
-use std::sync::Arc;
 use std::time::Duration;
 use std::{fmt, io};
 
@@ -17,7 +16,6 @@ use tokio::time::timeout;
 
 use crate::checked::Checked;
 use crate::config::{ClientConfig, IntoConfig, InvalidConfig};
-use crate::placement::ClusterIds;
 use crate::riak_services::{
     RiakAae, RiakBucket, RiakDt, RiakKv, RiakMapReduce, RiakRepl, RiakSearch, RiakSecurity, RiakServer, RiakTs,
 };
@@ -86,15 +84,13 @@ impl Riak {
     /// Panics outside of a tokio runtime with timers and IO.
     pub async fn connect(to: impl IntoConfig) -> Result<Self, ConnectError> {
         let config = to.into_config()?;
-        let (riak, cluster_ids) = (Self::over(config.build()?), Arc::new(ClusterIds::default()));
-        riak.call.place_by_default(cluster_ids.clone());
-        riak.call.keep_placing(cluster_ids);
+        let riak = Self::over(config.build()?);
+        config.discovery.start(&riak.call, &config.nodes);
         riak.call.connect().await?;
         // The test for HTTP opens a socket of its own, which would bypass a custom connector.
         if !config.has_custom_connector() && config.nodes.iter().all(|node| is_http_port(node.port())) {
             riak.fail_if_http(&config).await?;
         }
-        config.discovery.start(&riak.call, &config.nodes);
         Ok(riak)
     }
 
@@ -126,7 +122,6 @@ impl Riak {
     pub fn lazy(to: impl IntoConfig) -> Result<Self, InvalidConfig> {
         let config = to.into_config()?;
         let riak = Self::over(config.build()?);
-        riak.call.place_by_default(Arc::new(ClusterIds::default()));
         config.discovery.start_with_next_call(&riak.call, &config.nodes);
         Ok(riak)
     }

@@ -127,6 +127,8 @@ mod generated;
 #[cfg(feature = "client")]
 mod checked;
 #[cfg(feature = "client")]
+mod identify;
+#[cfg(feature = "client")]
 mod index;
 #[cfg(feature = "client")]
 #[doc(hidden)]
@@ -139,8 +141,6 @@ mod membership;
 mod object;
 #[cfg(feature = "client")]
 mod object_stats;
-#[cfg(feature = "client")]
-mod placement;
 #[cfg(feature = "client")]
 mod quorums;
 #[cfg(feature = "client")]

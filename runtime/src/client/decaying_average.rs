@@ -22,11 +22,6 @@ impl DecayingAverage {
         self.value.load(Ordering::Relaxed) == 0
     }
 
-    /// Returns the value of the last update, without its decay since then.
-    pub(crate) fn last(&self) -> u64 {
-        self.value.load(Ordering::Relaxed)
-    }
-
     pub(crate) fn value_at(&self, time: u64) -> u64 {
         let value = self.value.load(Ordering::Relaxed);
         if value == 0 {

@@ -50,8 +50,19 @@ impl Discover for SilentSource {
     }
 }
 
-fn runtime(paused: bool) -> Runtime {
-    Builder::new_current_thread().enable_all().start_paused(paused).build().unwrap()
+fn runtime() -> Runtime {
+    Builder::new_current_thread().enable_all().build().unwrap()
+}
+
+/// Makes calls until the source has been queried three more times.
+async fn call_until_queried(cluster: &Cluster, source: &SingleNodeSource) {
+    let before = source.queries();
+    let call = async {
+        while source.queries() < before + 3 {
+            Riak::over(cluster).kv().get(get()).await.unwrap();
+        }
+    };
+    tokio::time::timeout(Duration::from_secs(30), call).await.expect("the source is queried");
 }
 
 /// A source that has panicked once is still used.
@@ -59,52 +70,29 @@ fn runtime(paused: bool) -> Runtime {
 fn discovery_continues_in_any_runtime_that_makes_calls() {
     let [server] = Server::start();
     let (source, cluster) = (SingleNodeSource::new(&server, true), cluster(&[&server], ClusterConfig::new()));
-    runtime(false).block_on(async {
+    // The first runtime stays, but is no longer polled.
+    let idle_runtime = runtime();
+    idle_runtime.block_on(async {
         cluster.keep_discovering(Arc::clone(&source) as _, ms(10));
         wait_until(|| source.queries() >= 3).await;
     });
-    for seconds in [10, 100] {
-        runtime(true).block_on(async {
-            let before = source.queries();
-            // After this time, a query is overdue.
-            sleep(Duration::from_secs(seconds)).await;
-            Riak::over(&cluster).kv().get(get()).await.unwrap();
-            wait_until(|| source.queries() >= before + 3).await;
-        });
+    for _ in 0..2 {
+        runtime().block_on(call_until_queried(&cluster, &source));
     }
-    runtime(false).block_on(async {
-        cluster.close().await;
-        let before = source.queries();
-        Riak::over(&cluster).kv().get(get()).await.unwrap_err();
-        sleep(ms(50)).await;
-        assert_eq!(source.queries(), before, "a closed cluster queries the source");
-        cluster.keep_discovering(Arc::clone(&source) as _, ms(10));
-        sleep(ms(50)).await;
-        assert_eq!(source.queries(), before, "a closed cluster accepts a new source");
-    });
 }
 
-#[test]
-fn discovery_continues_while_its_runtime_is_idle() {
+#[tokio::test(start_paused = true)]
+async fn a_closed_cluster_queries_no_source() {
     let [server] = Server::start();
     let (source, cluster) = (SingleNodeSource::new(&server, false), cluster(&[&server], ClusterConfig::new()));
-    let idle_runtime = runtime(true);
-    idle_runtime.block_on(async {
-        cluster.keep_discovering(Arc::clone(&source) as _, Duration::from_secs(60));
-        sleep(ms(10)).await;
-    });
+    cluster.keep_discovering(Arc::clone(&source) as _, ms(10));
+    call_until_queried(&cluster, &source).await;
+    cluster.close().await;
     let before = source.queries();
-    runtime(true).block_on(async {
-        for (seconds, queries) in [(50, 0), (20, 1)] {
-            sleep(Duration::from_secs(seconds)).await;
-            Riak::over(&cluster).kv().get(get()).await.unwrap();
-            sleep(ms(10)).await;
-            assert_eq!(source.queries(), before + queries, "after {seconds} seconds");
-        }
-    });
-    // The first discovery task has ended.
-    idle_runtime.block_on(async { sleep(Duration::from_secs(100)).await });
-    assert_eq!(source.queries(), before + 1, "more than one task queries the source");
+    sleep(ms(50)).await;
+    cluster.keep_discovering(Arc::clone(&source) as _, ms(10));
+    sleep(ms(50)).await;
+    assert_eq!(source.queries(), before);
 }
 
 #[tokio::test(start_paused = true)]

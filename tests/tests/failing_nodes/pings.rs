@@ -110,8 +110,8 @@ async fn a_long_call_fails_if_all_nodes_are_unresponsive() {
         let error = index(&riak.with(CallOptions::new().retry(retry))).await.unwrap_err();
         assert!(start.elapsed() < Duration::from_secs(100), "{:?}: {error}", start.elapsed());
         assert!(matches!(error.cause(), CallError::Timeout { sent: true, .. }), "{error:?}");
-        let requests: usize = servers.iter().map(|server| server.requests()).sum();
-        assert_eq!(requests, if retry == Retry::Never { 1 } else { 3 });
+        let attempts: u64 = riak.stats().nodes.iter().map(|node| node.calls).sum();
+        assert_eq!(attempts, if retry == Retry::Never { 1 } else { 3 });
     }
 }
 

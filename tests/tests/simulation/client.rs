@@ -67,10 +67,18 @@ impl Client {
         };
         let direct = forwarder.unwrap_or_else(|| riak.clone());
         if setup.listing == Listing::HostName {
-            direct.carrier().keep_discovering(list.clone(), DISCOVERY_INTERVAL);
+            direct.carrier().keep_discovering(list.dns(), DISCOVERY_INTERVAL);
         }
         let handle = riak.with_quorums(setup.quorums).with(options);
         Ok(Self { handle, riak, direct, created_at, last_seen_up: RefCell::default() })
+    }
+
+    /// Tells the client of the nodes that have been added to the list.
+    pub(crate) fn update_nodes(&self, list: &NodeList, listing: Listing) {
+        match listing {
+            Listing::Addresses => self.direct.carrier().set_nodes(list.addresses()),
+            Listing::HostName => self.direct.carrier().keep_discovering(list.dns(), DISCOVERY_INTERVAL),
+        }
     }
 
     /// Returns how many retries the client has made.

@@ -12,7 +12,7 @@ use crate::conditions::{ABSENT, Conditions, Period, SILENT};
 use crate::history::{History, Outcome, Suspicion};
 use crate::method::{Effect, Keys, Method};
 use crate::rules::Untruth;
-use crate::scenario::{Fault, Job, KeyState};
+use crate::scenario::{Fault, Job, KeyState, Scenario};
 use crate::survey::Survey;
 use crate::world::MAX_QUEUED_BYTES;
 
@@ -58,16 +58,26 @@ pub(crate) fn excuse_failure(history: &History<'_>, outcome: &Outcome) -> bool {
         || have_healthy_members_just_started(history, outcome)
         || is_link_congested(history, &outcome.period, Some(outcome.job.id))
         || waits_behind_calls_for_frozen_replicas(history, outcome)
+        || is_queued_at_slow_nodes(history, outcome)
         || do_other_jobs_fill_queue(history, outcome)
 }
 
 pub(crate) fn excuse_blame(history: &History<'_>, suspicion: &Suspicion) -> bool {
-    may_use_outsider(history, suspicion.client_created_at) || is_link_congested(history, &suspicion.period, None)
+    may_use_outsider(history, suspicion.client_created_at)
+        || may_lack_majority(history, suspicion)
+        || is_link_congested(history, &suspicion.period, None)
 }
 
 pub(crate) fn excuse_misjudgement(history: &History<'_>, survey: &Survey) -> bool {
     // A connection that has lost a response is replaced only after a call has timed out on it.
     may_use_outsider(history, survey.client_created_at)
+}
+
+/// A node whose probe waits for a majority of its replicas in vain cannot be told from one that reaches no peer.
+fn may_lack_majority(history: &History<'_>, suspicion: &Suspicion) -> bool {
+    let has_two_silent =
+        |conditions: &Conditions| conditions.faults.values().filter(|fault| SILENT.contains(fault)).count() > 1;
+    history.timeline.during(&suspicion.period).any(has_two_silent)
 }
 
 /// In a bucket without siblings, one of several concurrent writes overwrites the others. Conditions prevent that only if they
@@ -235,6 +245,16 @@ fn waits_behind_calls_for_frozen_replicas(history: &History<'_>, outcome: &Outco
         count(&SILENT) > 0 && (is_quorum_missing || are_second_reads_many)
     };
     outcome.answer.is_timeout() && callers > 1 && history.timeline.during(&period).any(do_calls_wait)
+}
+
+/// Small calls are not held back, and a pool opens slow connections one at a time. If a response takes more than a quarter of
+/// the timeout, a call that was queued behind others may be sent too late.
+fn is_queued_at_slow_nodes(history: &History<'_>, outcome: &Outcome) -> bool {
+    let Scenario { cluster, client, .. } = history.scenario;
+    let calls: usize = history.concurrent_jobs(outcome).chain([&outcome.job]).map(Job::calls_at_once).sum();
+    outcome.answer.is_timeout()
+        && calls > 1
+        && client.timeout.duration().is_some_and(|timeout| 4 * cluster.response_time() > timeout)
 }
 
 /// Only a bulk waits for room in the queue, of which it takes a quarter at most. Other calls fail at once, so that they do

@@ -57,12 +57,6 @@ use scenario::Scenario;
 
 const FIXED_SEEDS: Range<u64> = 0..400;
 
-/// The fixed seeds at which the client breaks a rule. They run only if they are named.
-const KNOWN_FAILURES: [u64; 35] = [
-    28, 35, 51, 55, 59, 88, 97, 102, 120, 122, 148, 149, 142, 157, 177, 188, 191, 197, 222, 257, 259, 271, 282, 288,
-    287, 302, 306, 309, 328, 351, 367, 368, 371, 378, 397,
-];
-
 fn variable(name: &str) -> Option<u64> {
     std::env::var(name).ok().map(|text| text.parse().unwrap_or_else(|_| panic!("{name} has to be a number")))
 }
@@ -72,7 +66,7 @@ fn seeds() -> Box<dyn Iterator<Item = u64> + Send> {
         return Box::new(std::iter::once(seed));
     }
     let Some(seconds) = variable("SIMULATION_SECONDS") else {
-        return Box::new(FIXED_SEEDS.filter(|seed| !KNOWN_FAILURES.contains(seed)));
+        return Box::new(FIXED_SEEDS);
     };
     // Not `Rng::new`, which starts from the generator of the thread: each run seeds that one.
     let (start, mut rng) = (Instant::now(), fastrand::Rng::with_seed(RandomState::new().hash_one(seconds)));

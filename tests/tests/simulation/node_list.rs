@@ -1,9 +1,9 @@
-//! [`NodeList`]: the nodes that the program knows, as a connector and as a source for discovery.
+//! [`NodeList`]: the nodes that the program knows, and the connector that reaches them.
 
 use std::sync::{Arc, Mutex};
 
-use riak_client::client::{Connecting, Connector, Discover, Discovering};
-use riak_client::{Cluster, Node as Address};
+use riak_client::Node as Address;
+use riak_client::client::{Connecting, Connector, Dns};
 
 use crate::world::{MAX_QUEUED_BYTES, World, connection_config};
 
@@ -31,6 +31,11 @@ impl NodeList {
         self.nodes.lock().unwrap().iter().map(|node| self.world.address(*node)).collect()
     }
 
+    /// Returns a source that resolves the host name. It is given the addresses, which need no real lookup.
+    pub(crate) fn dns(&self) -> Arc<Dns> {
+        Arc::new(Dns::new(self.addresses()))
+    }
+
     /// Returns the node that a connection to the host name reaches: the first that accepts connections, if any does.
     fn first_reachable(&self) -> usize {
         let nodes = self.nodes.lock().unwrap();
@@ -45,11 +50,5 @@ impl Connector for NodeList {
 
     fn queue_limits(&self) -> (usize, usize) {
         (connection_config().max_queued, MAX_QUEUED_BYTES)
-    }
-}
-
-impl Discover for NodeList {
-    fn nodes<'a>(&'a self, _: &'a Cluster) -> Discovering<'a> {
-        Box::pin(std::future::ready(Ok(self.addresses())))
     }
 }

@@ -23,7 +23,7 @@ use crate::data::{Mark, Original, read_stored, store_original};
 use crate::history::{History, Log, Outcome};
 use crate::method::Keys;
 use crate::node_list::NodeList;
-use crate::scenario::{Action, ClientSetup, Job, Lifetime, Listing, Scenario};
+use crate::scenario::{Action, ClientSetup, Job, Lifetime, Scenario};
 use crate::survey::survey;
 use crate::world::{World, simulate};
 
@@ -187,8 +187,8 @@ impl Program {
 
     fn add_node(&self, node: usize) {
         self.list.add(node);
-        if let Some(client) = self.shared_client.borrow().get().filter(|_| self.setup.listing == Listing::Addresses) {
-            client.direct.carrier().set_nodes(self.list.addresses());
+        if let Some(client) = self.shared_client.borrow().get() {
+            client.update_nodes(&self.list, self.setup.listing);
         }
     }
 

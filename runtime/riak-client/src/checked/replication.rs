@@ -18,10 +18,19 @@ pub(super) fn has_two_formats(request: &Outgoing<'_>) -> bool {
 
 /// Asks for the node's release, and sends a request in the format of this release.
 pub(super) async fn unary(call: &impl Call, request: &Outgoing<'_>) -> Result<Answered, CallError> {
+    unary_for(read_release(call, request).await?, call, request).await
+}
+
+/// Sends a request in the format of this release.
+pub(crate) async fn unary_for(
+    release: Option<Release>,
+    call: &impl Call,
+    request: &Outgoing<'_>,
+) -> Result<Answered, CallError> {
     let plain = request.body().map_err(NotSent::Frame)?;
     // Riak 3 expects the message code again, as the first byte of the body.
     let with_code: Blob = [&[request.operation().request], plain.as_slice()].concat().into();
-    let (expected, other) = match read_release(call, request).await? {
+    let (expected, other) = match release {
         Some(release) if release.crashes_on_replication() => {
             let reason = "Riak 3.0.0 to 3.0.6 crash on this request: upgrade the node";
             return Err(NotSent::Refused { reason }.into());
@@ -48,7 +57,7 @@ async fn read_release(call: &impl Call, request: &Outgoing<'_>) -> Result<Option
 
 /// Sends an encoded request on its own connection, as a stream with one response.
 async fn call_exclusively(call: &impl Call, request: &Outgoing<'_>, body: &Blob) -> Result<Answered, CallError> {
-    let encoded = Outgoing::raw_stream(request.operation(), body);
+    let encoded = Outgoing::raw_stream(request.operation(), body).brief();
     let encoded = request.deadline().map_or(encoded, |deadline| encoded.with_deadline(deadline));
     let mut responses = call.stream(&encoded).await?;
     match responses.next().await {

@@ -30,6 +30,7 @@ pub use options::{PARAMETERS, Parameter};
 pub use secret::Secret;
 
 use self::custom_connector::CustomConnector;
+use crate::identify::RiakNode;
 use crate::riak_kv::RpbGetReq;
 use crate::riak_services::RpbPingReq;
 
@@ -227,6 +228,7 @@ impl ClientConfig {
 
     /// Creates a cluster with these settings.
     ///
+    /// Like the client of [`Riak::connect`](crate::Riak::connect), it sends no calls to nodes outside of the cluster.
     /// Nothing is connected yet, and discovery is not started.
     ///
     /// # Errors
@@ -239,15 +241,17 @@ impl ClientConfig {
         let mut config = self.cluster.clone();
         config.ping.get_or_insert(RpbPingReq::OPERATION);
         config.probe.get_or_insert(Probe::new(RpbGetReq::OPERATION, missing_object));
-        Ok(Cluster::new(self.nodes.iter().cloned(), self.connector()?, config))
+        let cluster = Cluster::new(self.nodes.iter().cloned(), self.connector()?, config);
+        cluster.check_membership(RiakNode::boxed);
+        Ok(cluster)
     }
 }
 
-/// Returns the encoded read of an object that does not exist. The key differs each time, and a single replica is
-/// enough, so that other nodes that are down rarely make a [probe](Probe) fail.
+/// Returns the encoded read of an object that does not exist. It needs a majority of the replicas, for which
+/// fallbacks count, so a [probe](Probe) fails at a node that reaches no peer, but not because another node has failed.
 fn missing_object(number: u32) -> Blob {
     let get = RpbGetReq {
-        r: Some(Quorum::ONE),
+        r: Some(Quorum::QUORUM),
         pr: Some(Quorum(0)),
         basic_quorum: Some(false),
         notfound_ok: Some(true),

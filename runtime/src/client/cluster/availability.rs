@@ -1,13 +1,7 @@
-//! [`Availability`]: whether a node gets calls, and why not.
-//!
-//! A node gets no calls while it is down, which its circuit breaker decides, or while it is
-//! [outside](super::Placement::is_outside) of the cluster. Outages are reported to tracing.
+//! [`Availability`]: a node's circuit breaker behind a lock, and the outages that it reports to tracing.
 
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::{Duration, Instant};
-
-use tokio::sync::Notify;
+use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use super::breaker::{Breaker, BreakerConfig, Health, Outage};
 use super::observe::{self, RedactedError};
@@ -22,26 +16,18 @@ pub(super) struct Availability {
     breaker: Mutex<Breaker>,
     /// A copy of [`Breaker::is_suspect`]. While it is `false`, calls do not take the breaker's lock.
     is_suspect: AtomicBool,
-    is_outside: AtomicBool,
-    /// See [`Placement::is_unconfirmed`](super::Placement::is_unconfirmed).
-    pub(super) is_unconfirmed: AtomicBool,
     /// Why the last call failed while the breaker was open. It keeps the error after the node has recovered.
     outage_error: Mutex<Option<CallError>>,
-    /// Notified when any node of the cluster is back after an outage.
-    recovered: Arc<Notify>,
 }
 
 impl Availability {
-    pub(super) fn new(node: Node, config: BreakerConfig, recovered: Arc<Notify>) -> Self {
+    pub(super) fn new(node: Node, config: BreakerConfig) -> Self {
         Self {
             node,
             breaker: Mutex::new(Breaker::new(&config)),
             config,
             is_suspect: AtomicBool::new(false),
-            is_outside: AtomicBool::new(false),
-            is_unconfirmed: AtomicBool::new(false),
             outage_error: Mutex::default(),
-            recovered,
         }
     }
 
@@ -49,9 +35,9 @@ impl Availability {
         self.breaker.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Reports whether the node belongs to the cluster and its breaker lets calls pass.
+    /// Reports whether the breaker lets calls pass.
     pub(super) fn is_up(&self) -> bool {
-        !self.is_outside() && (!self.is_suspect() || self.breaker().is_closed())
+        !self.is_suspect() || self.breaker().is_closed()
     }
 
     /// Reports whether the breaker is open or has counted failures.
@@ -59,33 +45,10 @@ impl Availability {
         self.is_suspect.load(Ordering::Relaxed)
     }
 
-    pub(super) fn is_outside(&self) -> bool {
-        self.is_outside.load(Ordering::Relaxed)
-    }
-
-    pub(super) fn set_outside(&self, is_outside: bool) {
-        match (self.is_outside.swap(is_outside, Ordering::Relaxed), is_outside) {
-            (false, true) => observe::node_is_outside(&self.node),
-            (true, false) => observe::node_is_back(&self.node),
-            _ => {}
-        }
-    }
-
-    /// Makes the next call the probe, if a probe is due.
-    pub(super) fn start_probe(&self, now: Instant) -> bool {
-        self.is_suspect() && !self.is_outside() && self.breaker().start_probe(now)
-    }
-
-    /// Admits a call that cannot be a probe, if a trial call is due: see [`Breaker::admit_trial_call`].
-    pub(super) fn admit_trial_call(&self, silence: Duration, now: Instant) -> bool {
-        self.is_suspect() && !self.is_outside() && self.breaker().admit_trial_call(silence, now, &self.config)
-    }
-
-    /// Records what the end of a call shows. Returns whether the node has recovered. `is_probe` says whether the breaker
-    /// waits for this call.
-    pub(super) fn record(&self, health: Health, is_probe: bool, error: Option<&CallError>) -> bool {
+    /// Records what the end of a call shows. Returns whether the node has recovered.
+    pub(super) fn record(&self, health: Health, error: Option<&CallError>) -> bool {
         let changes_nothing = match health {
-            Health::Unknown => !is_probe,
+            Health::Unknown => true,
             Health::Good => !self.is_suspect(),
             Health::Bad | Health::Unclear | Health::Lost { .. } | Health::Down => false,
         };
@@ -94,7 +57,7 @@ impl Availability {
         }
         let mut breaker = self.breaker();
         let was_closed = breaker.is_closed();
-        let outage = breaker.record(health, is_probe, now(), &self.config);
+        let outage = breaker.record(health, now(), &self.config);
         let is_closed = breaker.is_closed();
         self.is_suspect.store(breaker.is_suspect(), Ordering::Relaxed);
         // Unlocked first, because a tracing subscriber may call `Cluster::stats`.
@@ -103,10 +66,7 @@ impl Availability {
         match (outage, error) {
             (Outage::Began, Some(error)) => observe::node_is_down(&self.node, error),
             (Outage::Continues, Some(error)) if is_new_reason => observe::node_is_down(&self.node, error),
-            (Outage::Ended, _) => {
-                observe::node_is_back(&self.node);
-                self.recovered.notify_one();
-            }
+            (Outage::Ended, _) => observe::node_is_back(&self.node),
             _ => {}
         }
         is_closed && !was_closed

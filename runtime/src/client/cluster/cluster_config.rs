@@ -40,8 +40,7 @@ settings! {
         pub timeout: Option<Duration> = None,
         /// A request without a body that shows whether a node still responds. It is sent to a node that has sent
         /// nothing for a second while a response is outstanding, or while there are streams or long calls. It is sent
-        /// to each node when [`Cluster::connect`](super::Cluster::connect) connects to several nodes, and to a node
-        /// that was down before the node gets a call that cannot be retried at another node. It is also sent on a new
+        /// to each node when [`Cluster::connect`](super::Cluster::connect) connects to several nodes. It is also sent on a new
         /// connection after all other connections were closed, because a load balancer accepts connections even if all
         /// its nodes are down. Idle connections get it as well, if they are to stay open
         /// ([`idle_timeout`](PoolConfig#structfield.idle_timeout)).
@@ -50,11 +49,10 @@ settings! {
         /// such a node are not cancelled. A client that `riak-client` configures sends `RpbPingReq::OPERATION`.
         pub ping: Option<&'static Operation> = None,
         /// A request that shows whether a node that was down serves requests again, unlike a ping, to which a starting
-        /// node responds. While another node is up, a call that finds a probe due starts the probe in the background,
-        /// and does not wait for it.
+        /// node responds. A call that finds a probe due starts the probe in the background, and does not wait for it.
         ///
-        /// Default `None`: such a call is itself the probe, and is made at another node if the probe fails. A client
-        /// that `riak-client` configures reads an object that does not exist.
+        /// Default `None`: the ping is the probe. Without a ping either, such a call is itself the probe, and is made at
+        /// another node if it fails. A client that `riak-client` configures reads an object that does not exist.
         pub probe: Option<Probe> = None,
     }
 }

@@ -8,7 +8,6 @@
 use std::error::Error;
 use std::future::Future;
 use std::pin::Pin;
-use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 use std::{fmt, io};
@@ -16,18 +15,20 @@ use std::{fmt, io};
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
-use super::heartbeat::Heartbeat;
 use super::member::Member;
 use super::{Cluster, ClusterInner};
-use crate::client::clock::now;
 use crate::client::error::CallError;
 use crate::client::node::Node;
+use crate::client::pool::SoleTask;
 
 /// The future that [`Discover::nodes`] returns.
 pub type Discovering<'a> = Pin<Box<dyn Future<Output = Result<Vec<Node>, DiscoverError>> + Send + 'a>>;
 
 /// The minimum time between two queries, so that they do not overload the source.
 const MIN_INTERVAL: Duration = Duration::from_millis(10);
+
+/// How long calls wait for further nodes of a source to refuse connections, once one node has accepted.
+const REFUSAL_WAIT: Duration = Duration::from_millis(20);
 
 /// How often a query in progress checks whether the cluster is still in use.
 const IN_USE_CHECK_INTERVAL: Duration = Duration::from_millis(500);
@@ -37,6 +38,13 @@ pub trait Discover: fmt::Debug + Send + Sync + 'static {
     /// Returns the nodes, or an error if they cannot be determined now. An error leaves the cluster's list of nodes
     /// unchanged.
     fn nodes<'a>(&'a self, cluster: &'a Cluster) -> Discovering<'a>;
+
+    /// Reports whether the listed nodes only stand for the source's nodes, so that the first calls have to wait for its
+    /// result. Such a source must not call the cluster.
+    #[doc(hidden)]
+    fn resolves_listed_names(&self) -> bool {
+        false
+    }
 }
 
 /// A source that queries DNS: every address of the given names becomes a node, with the port that was given with the
@@ -71,14 +79,16 @@ impl Discover for Dns {
             Ok(nodes)
         })
     }
+
+    // A name may lead to any of its addresses, also to a node outside of the cluster.
+    fn resolves_listed_names(&self) -> bool {
+        true
+    }
 }
 
 /// The task that keeps a cluster's list of nodes up to date, and its source.
-#[derive(Debug)]
-pub(super) struct Discovery {
-    state: Mutex<DiscoveryState>,
-    pub(super) heartbeat: Heartbeat,
-}
+#[derive(Debug, Default)]
+pub(super) struct Discovery(Mutex<DiscoveryState>);
 
 /// A source, and the time between two of its queries.
 type ScheduledSource = (Arc<dyn Discover>, Duration);
@@ -88,19 +98,21 @@ pub(super) struct DiscoveryState {
     /// Incremented with each new source.
     generation: u64,
     source: Option<ScheduledSource>,
-    /// The task that queries the source. A `JoinSet` aborts its tasks when it is dropped.
-    task: JoinSet<()>,
+    /// The task that queries the source.
+    task: SoleTask,
+    /// Whether calls wait for the first result of the source.
+    is_awaited: bool,
     /// Why the last query of a source did not replace the list, as text.
     pub(super) last_error: Option<String>,
 }
 
 impl Discovery {
-    pub(super) fn new() -> Self {
-        Self { state: Mutex::default(), heartbeat: Heartbeat::new() }
+    pub(super) fn lock(&self) -> MutexGuard<'_, DiscoveryState> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    pub(super) fn lock(&self) -> MutexGuard<'_, DiscoveryState> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    pub(super) fn is_awaited(&self) -> bool {
+        self.lock().is_awaited
     }
 
     /// Locks the state, unless the source of this generation has been replaced. A replaced source's task may still run
@@ -109,19 +121,15 @@ impl Discovery {
         Some(self.lock()).filter(|state| generation.is_none_or(|generation| generation == state.generation))
     }
 
-    /// Replaces the source and its task.
-    fn replace(mut state: MutexGuard<'_, DiscoveryState>, source: Option<ScheduledSource>, task: JoinSet<()>) {
+    /// Replaces the source, and ends its task.
+    pub(super) fn set_source(&self, source: Option<ScheduledSource>) {
+        let mut state = self.lock();
         state.generation += 1;
-        let replaced = (std::mem::replace(&mut state.source, source), std::mem::replace(&mut state.task, task));
+        state.is_awaited = source.as_ref().is_some_and(|(source, _)| source.resolves_listed_names());
+        let replaced = (std::mem::replace(&mut state.source, source), std::mem::take(&mut state.task));
         // Unlocked first, because the source's `Drop` may lock the state.
         drop(state);
         drop(replaced);
-    }
-
-    pub(super) fn stop(&self) {
-        let state = self.lock();
-        self.heartbeat.stop();
-        Self::replace(state, None, JoinSet::new());
     }
 
     /// Records the result of a query. An error is reported to tracing if it differs from the previous error. The result
@@ -131,6 +139,7 @@ impl Discovery {
         // Before the lock, because the source may have defined the error.
         let error = error.map(ToString::to_string);
         let Some(mut state) = self.lock_generation(generation) else { return };
+        state.is_awaited = false;
         let last = std::mem::replace(&mut state.last_error, error.clone());
         // Unlocked first, because a tracing subscriber may call `Cluster::stats`.
         drop(state);
@@ -165,6 +174,7 @@ impl Cluster {
     async fn query(&self, source: &dyn Discover, generation: Option<u64>) -> Result<(), DiscoverError> {
         let result = self.update_nodes(source, generation).await;
         self.inner.discovery.record(result.as_ref().err(), generation);
+        self.inner.update_standings();
         result
     }
 
@@ -174,26 +184,23 @@ impl Cluster {
             return Err(DiscoverError::NoNodes);
         }
         let current_nodes = self.nodes();
-        let mut connecting = JoinSet::new();
-        for node in nodes.iter().filter(|node| !current_nodes.contains(node)) {
-            let member = self.inner.new_member(node.clone());
-            connecting.spawn(async move {
-                match member.pool.connect().await {
-                    Ok(()) => Ok(member),
-                    Err(error) => Err(DiscoverError::Unreachable { node: member.node().clone(), error }),
+        let new_nodes = nodes.iter().filter(|node| !current_nodes.contains(node));
+        let mut new_members: Vec<Arc<Member>> = new_nodes.map(|node| self.inner.new_member(node.clone())).collect();
+        let connect = |member: Arc<Member>| async move { (member.pool.connect().await, member) };
+        let mut connecting: JoinSet<_> = new_members.iter().cloned().map(connect).collect();
+        let (mut unreachable, mut max_wait) = (DiscoverError::NoNodes, Duration::MAX);
+        while let Ok(Some(Ok((result, member)))) = timeout(max_wait, connecting.join_next()).await {
+            match result {
+                // A host that is off must not delay calls. It is listed, and counts as down later.
+                Ok(()) if self.inner.discovery.is_awaited() => max_wait = REFUSAL_WAIT,
+                Ok(()) => {}
+                Err(error) => {
+                    new_members.retain(|other| !Arc::ptr_eq(other, &member));
+                    unreachable = DiscoverError::Unreachable { node: member.node().clone(), error };
                 }
-            });
-        }
-        let mut connected_members: Vec<Arc<Member>> = Vec::new();
-        let mut unreachable = DiscoverError::NoNodes;
-        while let Some(result) = connecting.join_next().await {
-            // A panic of the connector counts as a failure to connect.
-            match result.unwrap_or(Err(DiscoverError::Panicked)) {
-                Ok(member) => connected_members.push(member),
-                Err(error) => unreachable = error,
             }
         }
-        let find = |node: Node| connected_members.iter().find(|member| *member.node() == node).map(Arc::clone);
+        let find = |node: Node| new_members.iter().find(|member| *member.node() == node).map(Arc::clone);
         let is_replaced = self.inner.update_list(|list| {
             let discovery = self.inner.discovery.lock_generation(generation);
             discovery.is_some() && list.replace_nodes(nodes, find)
@@ -201,8 +208,7 @@ impl Cluster {
         if is_replaced {
             return Ok(());
         }
-        let is_closed = self.inner.is_closed.load(Ordering::Relaxed);
-        Err(if is_closed { DiscoverError::Closed } else { unreachable })
+        Err(if self.inner.is_list_final() { DiscoverError::Closed } else { unreachable })
     }
 
     /// Takes the list of nodes from `source` from now on.
@@ -210,55 +216,43 @@ impl Cluster {
     /// The source is queried at once, and then again whenever `every` (at least 10 ms) has passed since its last
     /// result. It replaces any earlier source.
     ///
-    /// The queries run in a task of the current tokio runtime. If that runtime shuts down or is not driven, the first
-    /// call that is made more than 5 s after a query was due starts a new task on the caller's runtime. A source that
-    /// fails or panics changes nothing, and is queried again. A closed cluster queries no source.
+    /// The queries run in a task of the current tokio runtime. Once another runtime makes calls, they move to the thread
+    /// that then drives the connections (see [`Pool`](crate::client::Pool)). A source that fails or panics changes nothing,
+    /// and is queried again. A closed cluster queries no source.
     ///
     /// # Panics
     ///
     /// Panics outside of a tokio runtime with timers.
     pub fn keep_discovering(&self, source: Arc<dyn Discover>, every: Duration) {
-        self.start_discovery(self.inner.discovery.lock(), (source, every.max(MIN_INTERVAL)));
+        self.discover_from_next_call(source, every);
+        self.resume_discovery();
     }
 
     /// Does the same as [`Cluster::keep_discovering`], but begins with the next call, so that no runtime is needed yet.
     #[doc(hidden)]
     pub fn discover_from_next_call(&self, source: Arc<dyn Discover>, every: Duration) {
-        Discovery::replace(self.inner.discovery.lock(), Some((source, every.max(MIN_INTERVAL))), JoinSet::new());
-        self.inner.discovery.heartbeat.start_with_next_call();
-    }
-
-    fn start_discovery(&self, state: MutexGuard<'_, DiscoveryState>, source: ScheduledSource) {
-        // `close` sets the flag and then stops discovery: either it stops this source, or the flag is seen here.
-        if self.inner.is_closed.load(Ordering::Relaxed) {
-            // Unlocked before the source is dropped, because its `Drop` may lock the state.
-            drop(state);
+        if self.inner.is_list_final() {
             return;
         }
-        let mut task = JoinSet::new();
-        // A strong reference would keep the cluster alive.
-        task.spawn(run_discovery(Arc::downgrade(&self.inner), state.generation + 1, source.clone()));
-        self.inner.discovery.heartbeat.record(Duration::ZERO);
-        Discovery::replace(state, Some(source), task);
+        self.inner.discovery.set_source(Some((source, every.max(MIN_INTERVAL))));
+        self.inner.suspend_standings();
+        self.inner.upkeep.make_due();
     }
 
-    /// Starts a new task for a source whose task was lost.
-    #[cold]
+    /// Starts the task that queries the source, unless it is running.
     pub(super) fn resume_discovery(&self) {
-        // Checked again under the lock, so that only one caller starts a task, and only for the current source.
-        let state = self.inner.discovery.lock();
-        if let Some(source) = state.source.clone().filter(|_| self.inner.discovery.heartbeat.is_lost(now())) {
-            self.start_discovery(state, source);
+        let (state, guard) = (self.inner.discovery.lock(), &self.inner.upkeep.runtime_guard);
+        if let Some(source) = &state.source {
+            // A strong reference would keep the cluster alive.
+            guard.keep_running(&state.task, || {
+                run_discovery(Arc::downgrade(&self.inner), state.generation, source.clone())
+            });
         }
     }
 }
 
 async fn run_discovery(cluster: Weak<ClusterInner>, generation: u64, (source, every): ScheduledSource) {
-    let heartbeat = |pause| {
-        let inner = cluster.upgrade()?;
-        inner.discovery.lock_generation(Some(generation)).map(|_locked| inner.discovery.heartbeat.record(pause))
-    };
-    while let Some(inner) = cluster.upgrade() {
+    while let Some(inner) = cluster.upgrade().filter(|inner| !inner.is_list_final()) {
         // The query runs in a separate task, so that a panic of the source does not end the discovery task.
         let (mut query, source) = (JoinSet::new(), Arc::clone(&source));
         query.spawn(async move { Cluster { inner }.query(&*source, Some(generation)).await });
@@ -267,13 +261,12 @@ async fn run_discovery(cluster: Weak<ClusterInner>, generation: u64, (source, ev
                 Ok(joined) => break joined,
                 // The cluster was dropped: a source that hangs must not keep it alive.
                 Err(_) if cluster.strong_count() <= 1 => return,
-                Err(_) => _ = heartbeat(IN_USE_CHECK_INTERVAL),
+                Err(_) => {}
             }
         };
         if let (Some(Err(_)), Some(inner)) = (joined, cluster.upgrade()) {
             inner.discovery.record(Some(&DiscoverError::Panicked), Some(generation));
         }
-        heartbeat(every);
         sleep(every).await;
     }
 }

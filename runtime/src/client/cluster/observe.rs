@@ -112,10 +112,10 @@ pub(super) fn node_is_down(node: &Node, error: &CallError) {
     tracing::warn!(target: "riak", %node, error = %RedactedError(error), "a node is down");
 }
 
-/// Reports that a node is outside of the cluster: see [`Placement::is_outside`](super::Placement::is_outside).
+/// Reports that a node is outside of the cluster.
 pub(super) fn node_is_outside(node: &Node) {
     #[cfg(feature = "tracing")]
-    tracing::warn!(target: "riak", %node, "a node gets no calls, because it is starting or belongs to another cluster");
+    tracing::warn!(target: "riak", %node, "a node gets no calls, because it belongs to another cluster");
 }
 
 /// Reports that a node that was down has responded, or that a node has joined the cluster.

@@ -113,8 +113,7 @@ impl Slot {
     /// so that the server gets the other half. Returns the deadline for being sent.
     pub(crate) fn limit_wait(&mut self, now: Instant, max_wait: Option<Duration>) -> Option<Instant> {
         let latest = max_wait.and_then(|max_wait| now.checked_add(max_wait));
-        let half = self.request.deadline().map(|deadline| now + deadline.saturating_duration_since(now) / 2);
-        self.deadline = [self.deadline, latest, half].into_iter().flatten().min();
+        self.deadline = [self.deadline, latest, self.request.timing.half_time(now)].into_iter().flatten().min();
         self.deadline
     }
 

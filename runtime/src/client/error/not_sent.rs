@@ -40,6 +40,14 @@ pub enum NotSent {
         /// The time limit.
         after: Duration,
     },
+    /// It is not known yet whether the node belongs to the cluster, so it gets no calls.
+    Unconfirmed {
+        /// How long the call has waited to learn it.
+        after: Duration,
+    },
+    /// The node gets no calls, because it belongs to another cluster than most of the listed nodes did when they last
+    /// responded.
+    OutsideOfCluster,
     /// The cluster has no nodes.
     NoNodes,
     /// The client refuses the request because the server is known to fail on it or to give a wrong result.
@@ -92,6 +100,15 @@ impl fmt::Display for NotSent {
                 "no connection was free for a stream or long call within {after:?}, because earlier ones have not \
                  ended: set a deadline for them if a node of the cluster does not respond; otherwise make fewer at \
                  once, or raise max_streams"
+            ),
+            Self::Unconfirmed { after } => write!(
+                f,
+                "the call has waited to learn which nodes belong to the cluster, and too few have named their cluster \
+                 within {after:?}: allow more time, or remove nodes that do not respond from the list"
+            ),
+            Self::OutsideOfCluster => f.write_str(
+                "the node is left out, because it belongs to another cluster than the other nodes: if it is the right \
+                 one, remove the others from the list",
             ),
             Self::Refused { reason } => f.write_str(reason),
             Self::NoNodes => f.write_str("the cluster has no nodes: name at least one"),

@@ -1,6 +1,10 @@
 //! Tests of encoded requests.
 
+use std::any::Any;
+
 use super::*;
+use crate::WriteBuffer;
+use crate::client::timing::EarlyEnd;
 
 /// Returns an operation. The message code of its response is the code of the request plus one.
 pub(in crate::client) const fn operation(name: &'static str, request: u8, mode: Mode) -> Operation {
@@ -27,8 +31,8 @@ impl AnyRequest for StubRequest {
         None
     }
 
-    fn server_timeout(&self) -> Option<Duration> {
-        self.server_timeout
+    fn timeout_field(&self) -> TimeoutField {
+        self.server_timeout.map_or(TimeoutField::Unset, TimeoutField::Set)
     }
 
     fn has_context(&self) -> bool {
@@ -66,17 +70,6 @@ fn a_conditional_request_sets_its_stream_field() {
 }
 
 #[test]
-fn two_fields_of_maximum_length_fit() {
-    let mut fields = Fields::default();
-    fields.push(1, 1);
-    assert_eq!(fields.bytes(), [8, 1]);
-    fields.len = 0;
-    fields.push(u32::MAX >> 3, u64::MAX);
-    fields.push(u32::MAX >> 3, u64::MAX);
-    assert_eq!(fields.bytes().len(), 30);
-}
-
-#[test]
 fn the_server_is_told_the_deadline_unless_the_request_sets_a_timeout() {
     let operation = Operation { timeout: Some(9), ..CONDITIONAL.clone() };
     let operation: &'static Operation = Box::leak(Box::new(operation));
@@ -104,7 +97,8 @@ fn the_server_is_told_the_deadline_unless_the_request_sets_a_timeout() {
     // A second read gets half of the time of its attempt, unless its own timeout is shorter.
     let second = request.with_options(&CallOptions::new().timeout(Duration::from_secs(9)).second_read(), now);
     assert_eq!(sent(second), []);
-    assert_eq!(sent(second.ending_early(EarlyEnd::UnlessAnswered(now + Duration::from_millis(80)))), [0x48, 40]);
+    let early_end = EarlyEnd::UnlessAnswered(now + Duration::from_millis(80));
+    assert_eq!(sent(Outgoing { timing: Timing { early_end, ..second.timing }, ..second }), [0x48, 40]);
     // Without a timeout, Riak ends a listing after a minute, so a timeout of a day is sent.
     let message = StubRequest::default();
     let stream = Outgoing::of(operation, Some(&message), None, true);
@@ -115,8 +109,9 @@ fn the_server_is_told_the_deadline_unless_the_request_sets_a_timeout() {
     // An encoded body gets only the stream's field.
     let body = Blob::new();
     assert_eq!(sent(Outgoing::raw_unary(operation, &body).with_deadline(now)), [0x80, 0x7d, 0]);
-    assert!(!Outgoing::raw_unary(operation, &body).sets_timeout());
-    assert!(Outgoing::raw_unary(operation, &Blob::from([0x48, 70])).sets_timeout());
+    assert_eq!(Outgoing::raw_unary(operation, &body).timeout_field(), TimeoutField::ServerDefault);
+    let field = Outgoing::raw_unary(operation, &Blob::from([0x48, 70])).timeout_field();
+    assert_eq!(field, TimeoutField::Set(Duration::from_millis(70)));
 }
 
 #[test]
@@ -139,7 +134,7 @@ fn queueing_does_not_change_the_bytes_of_a_request() {
                 let mut out = WriteBuffer::new();
                 out.push_blob(1, &large, &[]).unwrap();
                 request.encode(&mut out, later).unwrap();
-                (out.to_vec(), request.extend_limit(Duration::ZERO), request.is_exclusive())
+                (out.to_vec(), request.timeout_field(), request.is_exclusive())
             });
             assert!(sent == expected, "{:?} {:?}", &sent.0[20_005..], &expected.0[20_005..]);
         }

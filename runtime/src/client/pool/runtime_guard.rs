@@ -8,6 +8,7 @@
 //!
 //! Invariant: no call uses a connection that is driven by the runtime of another caller.
 
+use std::future::Future;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, OnceLock, PoisonError};
 
@@ -15,7 +16,7 @@ use tokio::runtime::{Builder, Handle, Id};
 use tokio::task::AbortHandle;
 
 #[derive(Debug, Default)]
-pub(super) struct RuntimeGuard {
+pub(in crate::client) struct RuntimeGuard {
     /// The runtime of the first call.
     first_runtime: OnceLock<Id>,
     /// Whether the shared runtime drives the connections.
@@ -40,28 +41,51 @@ impl RuntimeGuard {
         !self.is_shared.swap(true, Ordering::Relaxed)
     }
 
+    /// Spawns a task unless it is running: on the current runtime, or on the shared one if other runtimes have come here.
+    pub(in crate::client) fn keep_running<F>(&self, task: &SoleTask, future: impl FnOnce() -> F)
+    where
+        F: Future<Output = ()> + Send + 'static,
+    {
+        if self.must_switch() {
+            self.switch_to_shared();
+        }
+        let runtime = self.shared().cloned().unwrap_or_else(Handle::current);
+        task.start(self.shared().is_some(), || runtime.spawn(future()).abort_handle());
+    }
+
     /// Returns the shared runtime if it drives the connections; `None` if the runtime of the callers does.
     pub(super) fn shared(&self) -> Option<&'static Handle> {
         if self.is_shared.load(Ordering::Relaxed) { shared_runtime() } else { None }
     }
 }
 
-/// A task that runs at most once at a time. If it has ended with its runtime, the next `start` spawns it again.
+/// A task that runs at most once at a time, and is aborted when this is dropped.
 #[derive(Debug, Default)]
-pub(in crate::client) struct SoleTask(Mutex<Option<AbortHandle>>);
+pub(in crate::client) struct SoleTask(Mutex<Option<SpawnedTask>>);
+
+#[derive(Debug)]
+struct SpawnedTask {
+    handle: AbortHandle,
+    is_on_shared_runtime: bool,
+}
 
 impl SoleTask {
-    pub(in crate::client) fn start(&self, spawn: impl FnOnce() -> AbortHandle) {
+    /// Spawns the task unless it is running. A task from before the switch to the shared runtime is replaced, because its
+    /// own runtime may never be polled again.
+    pub(super) fn start(&self, is_on_shared_runtime: bool, spawn: impl FnOnce() -> AbortHandle) {
         let mut task = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if task.as_ref().is_none_or(AbortHandle::is_finished) {
-            *task = Some(spawn());
+        if task
+            .as_ref()
+            .is_none_or(|task| task.handle.is_finished() || task.is_on_shared_runtime != is_on_shared_runtime)
+        {
+            *task = Some(SpawnedTask { handle: spawn(), is_on_shared_runtime });
         }
     }
+}
 
-    /// Aborts the task, so that the next `start` spawns it again.
-    pub(super) fn abort(&self) {
-        let task = self.0.lock().unwrap_or_else(PoisonError::into_inner).take();
-        task.inspect(AbortHandle::abort);
+impl Drop for SpawnedTask {
+    fn drop(&mut self) {
+        self.handle.abort();
     }
 }
 

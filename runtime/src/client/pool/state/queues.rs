@@ -1,20 +1,20 @@
 //! [`Queues`]: the calls that wait for a connection.
 //!
-//! Each [`CallKind`] has a queue of its own, so that calls of one kind do not wait for those of another.
+//! Each [`Lane`] has a queue of its own, so that calls of one lane do not wait for those of another.
 
 use crate::client::connection::ConnectionConfig;
 use crate::client::error::NotSent;
-use crate::client::pool::call_kind::CallKind;
+use crate::client::pool::lane::Lane;
 use crate::client::queue::{Queue, QueueLimits};
 
 /// Queued calls of type `W`.
 #[derive(Debug)]
 pub(crate) struct Queues<W> {
-    /// The queue of each [`CallKind`]. The positions of calls are unique across all queues.
-    by_kind: [Queue<W>; CallKind::ALL.len()],
+    /// The queue of each [`Lane`]. The positions of calls are unique across all queues.
+    by_lane: [Queue<W>; Lane::ALL.len()],
     last_position: u64,
     unary_limits: QueueLimits,
-    /// The limits of each other kind.
+    /// The limits of each other lane.
     exclusive_limits: QueueLimits,
     is_closed: bool,
 }
@@ -22,7 +22,7 @@ pub(crate) struct Queues<W> {
 impl<W> Queues<W> {
     pub(super) fn new(max_exclusive: usize) -> Self {
         Self {
-            by_kind: Default::default(),
+            by_lane: Default::default(),
             last_position: 0,
             unary_limits: QueueLimits { calls: ConnectionConfig::new().max_queued, bytes: usize::MAX },
             exclusive_limits: QueueLimits { calls: max_exclusive, bytes: usize::MAX },
@@ -35,36 +35,36 @@ impl<W> Queues<W> {
     }
 
     /// Checks that a call whose request has `len` bytes may be queued.
-    pub(crate) fn check_room(&self, kind: CallKind, len: usize) -> Result<(), NotSent> {
+    pub(crate) fn check_room(&self, lane: Lane, len: usize) -> Result<(), NotSent> {
         if self.is_closed {
             return Err(NotSent::Closed);
         }
-        let limits = if kind.is_exclusive() { self.exclusive_limits } else { self.unary_limits };
-        self.by_kind[kind as usize].check_room(len, limits)
+        let limits = if lane.is_exclusive() { self.exclusive_limits } else { self.unary_limits };
+        self.by_lane[lane as usize].check_room(len, limits)
     }
 
     /// Appends a call whose request has `len` bytes, and returns its position.
-    pub(crate) fn push(&mut self, kind: CallKind, len: usize, call: W) -> Result<u64, NotSent> {
-        self.check_room(kind, len)?;
+    pub(crate) fn push(&mut self, lane: Lane, len: usize, call: W) -> Result<u64, NotSent> {
+        self.check_room(lane, len)?;
         self.last_position += 1;
-        self.by_kind[kind as usize].push(self.last_position, call, len);
+        self.by_lane[lane as usize].push(self.last_position, call, len);
         Ok(self.last_position)
     }
 
-    /// Removes and returns the oldest call of a kind.
-    pub(super) fn pop(&mut self, kind: CallKind) -> Option<W> {
-        let (position, _) = self.by_kind[kind as usize].first()?;
+    /// Removes and returns the oldest call of a lane.
+    pub(super) fn pop(&mut self, lane: Lane) -> Option<W> {
+        let (position, _) = self.by_lane[lane as usize].first()?;
         self.remove(position)
     }
 
     /// Removes the call at this position; `None` if it is not queued any more.
     pub(crate) fn remove(&mut self, position: u64) -> Option<W> {
-        self.by_kind.iter_mut().find_map(|queue| queue.remove(position))
+        self.by_lane.iter_mut().find_map(|queue| queue.remove(position))
     }
 
     /// Removes and returns the calls that match.
     pub(crate) fn remove_matching(&mut self, matches: impl Fn(&W) -> bool) -> Vec<W> {
-        self.by_kind.iter_mut().flat_map(|queue| queue.remove_all(&matches)).collect()
+        self.by_lane.iter_mut().flat_map(|queue| queue.remove_all(&matches)).collect()
     }
 
     /// Refuses further calls, and returns the queued calls.
@@ -73,25 +73,25 @@ impl<W> Queues<W> {
         self.remove_matching(|_| true)
     }
 
-    pub(super) fn is_closed(&self) -> bool {
+    pub(crate) fn is_closed(&self) -> bool {
         self.is_closed
     }
 
-    /// Returns the kinds of the queued calls. The kind whose first call has waited longest comes first.
-    pub(super) fn kinds(&self) -> impl Iterator<Item = CallKind> + use<W> {
-        let first = |kind: CallKind| self.by_kind[kind as usize].first().map(|(position, _)| (position, kind));
-        let mut firsts = CallKind::ALL.map(first);
+    /// Returns the lanes of the queued calls. The lane whose first call has waited longest comes first.
+    pub(super) fn lanes(&self) -> impl Iterator<Item = Lane> + use<W> {
+        let first = |lane: Lane| self.by_lane[lane as usize].first().map(|(position, _)| (position, lane));
+        let mut firsts = Lane::ALL.map(first);
         firsts.sort_unstable();
-        firsts.into_iter().flatten().map(|(_, kind)| kind)
+        firsts.into_iter().flatten().map(|(_, lane)| lane)
     }
 
-    /// Returns the number of queued calls of a kind.
-    pub(super) fn count(&self, kind: CallKind) -> usize {
-        self.by_kind[kind as usize].len()
+    /// Returns the number of queued calls of a lane.
+    pub(super) fn count(&self, lane: Lane) -> usize {
+        self.by_lane[lane as usize].len()
     }
 
-    /// Returns the number of queued calls of all kinds.
+    /// Returns the number of queued calls of all lanes.
     pub(crate) fn total(&self) -> usize {
-        self.by_kind.iter().map(Queue::len).sum()
+        self.by_lane.iter().map(Queue::len).sum()
     }
 }

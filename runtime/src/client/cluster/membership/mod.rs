@@ -1,0 +1,170 @@
+//! Which of the listed nodes belong to the cluster.
+//!
+//! A node that has not joined the cluster yet, has left it, or has lost its data is a cluster of its own. It acknowledges
+//! writes that the members never see. So each node is asked which cluster it belongs to, and gets a [`Standing`]:
+//!
+//! | file | |
+//! |--|--|
+//! | `inquiry` | a task for each node asks it, and updates its [`Report`] |
+//! | `election` | decides from all reports which cluster is used, and the standing of each node |
+//! | `gate` | calls wait there while no node is inside |
+//!
+//! Invariant: a write is sent only to a node that is inside, and only such a node's response reaches the caller.
+
+mod election;
+mod gate;
+mod inquiry;
+
+use std::future::Future;
+use std::pin::Pin;
+use std::sync::atomic::{AtomicU8, AtomicUsize, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+
+use tokio::sync::Notify;
+
+use super::{Cluster, ClusterInner, Member, observe};
+use crate::Blob;
+use crate::client::error::CallError;
+use crate::client::pool::{Pool, SoleTask};
+use election::Report;
+
+/// Asks one node about its cluster, in the protocol of the server: see [`Cluster::check_membership`].
+pub trait Identify: Send {
+    /// Asks which cluster the node belongs to. Fails if the node does not respond in time.
+    fn identity(&mut self) -> Pin<Box<dyn Future<Output = Result<Identity, CallError>> + Send + '_>>;
+
+    /// Asks whether the node's cluster has other nodes.
+    fn peers(&mut self) -> Pin<Box<dyn Future<Output = Peers> + Send + '_>>;
+}
+
+/// What a node says when it is asked for its cluster.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Identity {
+    /// It belongs to the cluster with this id.
+    Cluster(Blob),
+    /// It refuses the request, either because it is starting, or for ever because its build lacks the request.
+    Refused,
+    /// Its release has no ids for clusters.
+    Unsupported,
+}
+
+/// Whether a node's cluster has other nodes. In a tie, the greater value wins.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Peers {
+    /// The node is alone, as an empty node is.
+    Absent,
+    /// The node does not say.
+    Unknown,
+    /// The cluster has other nodes.
+    Present,
+}
+
+/// Whether a node belongs to the cluster, from the best choice for a call to the worst.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Standing {
+    Inside,
+    /// It is not known, or no longer, because the node may have restarted.
+    Unconfirmed,
+    Outside,
+}
+
+/// The part of the state that belongs to the whole cluster.
+#[derive(Debug, Default)]
+pub(super) struct Membership {
+    /// Creates what asks the node of a pool. Without it, all nodes are inside.
+    identify: OnceLock<fn(Pool) -> Box<dyn Identify>>,
+    /// The id of the cluster that gets the calls. It stays locked while standings are updated.
+    chosen: Mutex<Option<Blob>>,
+    /// Notified after each update of the standings.
+    updated: Notify,
+    calls_at_gate: AtomicUsize,
+}
+
+/// The part of the state that belongs to one node.
+#[derive(Debug)]
+pub(super) struct NodeMembership {
+    /// A [`Standing`]. Each call reads it, so it has no lock.
+    standing: AtomicU8,
+    report: Mutex<Report>,
+    /// Ends the pause between two inquiries.
+    wakeup: Arc<Notify>,
+    task: SoleTask,
+}
+
+impl NodeMembership {
+    pub(super) fn new() -> Self {
+        let standing = AtomicU8::new(Standing::Unconfirmed as u8);
+        Self { standing, report: Mutex::default(), wakeup: Arc::default(), task: SoleTask::default() }
+    }
+
+    /// Has the node asked now, unless it is being asked already.
+    pub(super) fn ask_again(&self) {
+        self.wakeup.notify_waiters();
+    }
+}
+
+impl Member {
+    #[inline(always)]
+    pub(super) fn standing(&self) -> Standing {
+        const ALL: [Standing; 3] = [Standing::Inside, Standing::Unconfirmed, Standing::Outside];
+        ALL[usize::from(self.membership.standing.load(Ordering::Relaxed))]
+    }
+
+    fn set_standing(&self, standing: Standing) {
+        let previous = self.standing();
+        self.membership.standing.store(standing as u8, Ordering::Relaxed);
+        match (previous, standing) {
+            (Standing::Inside | Standing::Unconfirmed, Standing::Outside) => observe::node_is_outside(self.node()),
+            (Standing::Outside, Standing::Inside) => observe::node_is_back(self.node()),
+            _ => {}
+        }
+    }
+
+    fn report(&self) -> MutexGuard<'_, Report> {
+        self.membership.report.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Cluster {
+    /// Sends calls only to the nodes that belong to the same cluster as most others. `identify` creates what asks the node
+    /// of a pool. The nodes are asked from the first call on, so no runtime is needed yet.
+    #[doc(hidden)]
+    pub fn check_membership(&self, identify: fn(Pool) -> Box<dyn Identify>) {
+        if self.inner.membership.identify.set(identify).is_ok() {
+            self.inner.suspend_standings();
+        }
+    }
+}
+
+impl ClusterInner {
+    /// Reports whether the nodes are asked for their clusters. A single node gets all calls anyway.
+    pub(super) fn checks_membership(&self) -> bool {
+        self.membership.identify.get().is_some() && (self.members().len() > 1 || self.discovery.is_awaited())
+    }
+
+    /// Takes back the standings that nodes have got without being asked.
+    pub(super) fn suspend_standings(&self) {
+        for member in
+            self.members().iter().filter(|member| self.checks_membership() && member.report().identity.is_none())
+        {
+            member.set_standing(Standing::Unconfirmed);
+        }
+        self.update_standings();
+    }
+
+    /// Gives each node the standing that follows from the present reports.
+    pub(super) fn update_standings(&self) {
+        let mut chosen = self.membership.chosen.lock().unwrap_or_else(PoisonError::into_inner);
+        let members = self.members();
+        if !self.checks_membership() {
+            members.iter().for_each(|member| member.set_standing(Standing::Inside));
+        } else if chosen.is_some() || !self.discovery.is_awaited() {
+            let reports: Vec<Report> = members.iter().map(|member| member.report().clone()).collect();
+            *chosen = election::elect(&reports, chosen.as_ref()).or(chosen.as_ref()).cloned();
+            for (member, report) in members.iter().zip(&reports) {
+                member.set_standing(election::standing(report, &reports, chosen.as_ref()).unwrap_or(member.standing()));
+            }
+        }
+        self.membership.updated.notify_waiters();
+    }
+}

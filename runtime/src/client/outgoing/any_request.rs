@@ -1,0 +1,58 @@
+//! [`AnyRequest`]: the message of an [`Outgoing`](super::Outgoing), without its type.
+
+use std::any::Any;
+use std::time::Duration;
+
+use crate::client::timing::TimeoutField;
+use crate::frame::encode_body;
+use crate::{Blob, FrameError, Request, WriteBuffer};
+
+/// A request of any type, or a queued request: the object-safe subset of [`Request`] used here.
+pub(super) trait AnyRequest: Sync {
+    fn as_any(&self) -> Option<&dyn Any>;
+    fn asks_for_stream(&self) -> Option<bool>;
+    fn timeout_field(&self) -> TimeoutField;
+    fn has_context(&self) -> bool;
+    fn bucket_type(&self) -> Option<&[u8]>;
+    fn push(&self, code: u8, fields: &[u8], out: &mut WriteBuffer) -> Result<(), FrameError>;
+    fn len(&self) -> usize;
+    fn bytes(&self) -> Result<Blob, FrameError>;
+}
+
+impl<R: Request> AnyRequest for R {
+    fn as_any(&self) -> Option<&dyn Any> {
+        self.as_owned().map(|request| request as &dyn Any)
+    }
+
+    fn asks_for_stream(&self) -> Option<bool> {
+        R::asks_for_stream(self)
+    }
+
+    fn timeout_field(&self) -> TimeoutField {
+        match R::server_timeout(self) {
+            None => TimeoutField::Unset,
+            Some(Duration::ZERO) => TimeoutField::ServerDefault,
+            Some(timeout) => TimeoutField::Set(timeout),
+        }
+    }
+
+    fn has_context(&self) -> bool {
+        R::has_context(self)
+    }
+
+    fn bucket_type(&self) -> Option<&[u8]> {
+        R::bucket_type(self)
+    }
+
+    fn push(&self, code: u8, fields: &[u8], out: &mut WriteBuffer) -> Result<(), FrameError> {
+        out.push_with(code, self, fields)
+    }
+
+    fn len(&self) -> usize {
+        self.encoded_len()
+    }
+
+    fn bytes(&self) -> Result<Blob, FrameError> {
+        encode_body(self).map(Blob::from)
+    }
+}

@@ -1,0 +1,175 @@
+//! Encodes an [`Outgoing`] as a frame, with the fields that the client adds: whether to stream, and the server's timeout.
+//!
+//! Invariant: a request may be encoded several times, since a call may be retried on another connection. The
+//! bytes are always the same, except for the timeout field that tells the server how much time is left.
+
+use std::any::Any;
+use std::time::{Duration, Instant};
+
+use super::{AnyRequest, Outgoing};
+use crate::client::timing::{CallKind, TimeoutField};
+use crate::frame::HEADER;
+use crate::operation::Mode;
+use crate::{Blob, FrameError, WriteBuffer, varint};
+
+/// The longest timeout that the server is told: 24.8 days. Riak adds a margin, and crashes if the sum exceeds the maximum
+/// of Erlang's timers, 2^32 ms. Other schemas may declare the field as `int32`.
+const MAX_SERVER_TIMEOUT_MS: u32 = i32::MAX.unsigned_abs();
+
+impl Outgoing<'_> {
+    /// Adds the field that tells the server how much time it has, if the operation has such a field.
+    fn push_server_timeout(&self, fields: &mut Fields, now: Instant) {
+        if let Some(field) = self.operation.timeout
+            && let Some(timeout) = self.timing.server_timeout(self.kind, self.timeout_field(), now)
+        {
+            // At least 1 ms, because 0 stands for the default of the server: a minute, or no timeout.
+            let millis = u32::try_from(timeout.as_millis()).unwrap_or(u32::MAX).clamp(1, MAX_SERVER_TIMEOUT_MS);
+            fields.push(field, millis.into());
+        }
+    }
+
+    /// Appends the request's frame to `out`, to be sent `now`.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the request is longer than a frame may be. Nothing is appended then.
+    pub fn encode(&self, out: &mut WriteBuffer, now: Instant) -> Result<(), FrameError> {
+        self.encode_with(out, |fields| self.push_server_timeout(fields, now))
+    }
+
+    /// Encodes the request, so that it can be queued without borrowing its message.
+    pub(in crate::client) fn encode_for_queue(&self) -> Result<Box<EncodedRequest>, FrameError> {
+        let mut frame = WriteBuffer::new();
+        self.encode_with(&mut frame, |_| ())?;
+        Ok(Box::new(EncodedRequest { request: self.without_message(), frame, timeout_field: self.timeout_field() }))
+    }
+
+    /// Returns the request's properties without its message.
+    pub(in crate::client) fn without_message(&self) -> Outgoing<'static> {
+        Outgoing { message: None, encoded: None, retry: self.retry(), ..*self }
+    }
+
+    fn encode_with(&self, out: &mut WriteBuffer, push_more: impl FnOnce(&mut Fields)) -> Result<(), FrameError> {
+        let code = self.operation.request;
+        let mut fields = Fields::default();
+        if let Mode::Conditional { stream_if, .. } = self.operation.mode {
+            let wants_stream = self.message.map(|message| message.asks_for_stream() == Some(true));
+            // If a field occurs several times, its last value counts.
+            if wants_stream != Some(self.is_stream()) {
+                fields.push(stream_if, u64::from(self.is_stream()));
+            }
+        }
+        push_more(&mut fields);
+        let fields = fields.bytes();
+        match (self.encoded, self.message) {
+            (Some(body), _) => out.push_blob(code, body, fields),
+            (None, Some(message)) => message.push(code, fields, out),
+            (None, None) => out.push_body(code, &[]),
+        }
+    }
+}
+
+/// An encoded request in a queue.
+#[derive(Debug)]
+pub(in crate::client) struct EncodedRequest {
+    /// The request's properties, without a body.
+    request: Outgoing<'static>,
+    frame: WriteBuffer,
+    timeout_field: TimeoutField,
+}
+
+impl EncodedRequest {
+    /// Returns the request. Encoding it adds the timeout for the server.
+    pub(in crate::client) fn outgoing(&self) -> Outgoing<'_> {
+        Outgoing { message: Some(self), ..self.request }
+    }
+
+    /// Limits how long the server waits for replicas in a second read.
+    pub(in crate::client) fn limit_wait(&mut self, max_wait: Duration) {
+        self.request.kind = CallKind::SecondRead { max_wait_ms: max_wait.as_millis().try_into().unwrap_or(u16::MAX) };
+    }
+
+    /// Returns the length of the encoded frame in bytes.
+    pub(in crate::client) fn size(&self) -> usize {
+        self.frame.len()
+    }
+}
+
+/// The frame already has the field that asks for a stream.
+impl AnyRequest for EncodedRequest {
+    fn as_any(&self) -> Option<&dyn Any> {
+        None
+    }
+
+    fn asks_for_stream(&self) -> Option<bool> {
+        Some(self.request.is_stream())
+    }
+
+    fn timeout_field(&self) -> TimeoutField {
+        self.timeout_field
+    }
+
+    /// The retry class of `request` takes the context into account.
+    fn has_context(&self) -> bool {
+        false
+    }
+
+    fn bucket_type(&self) -> Option<&[u8]> {
+        None
+    }
+
+    fn push(&self, _code: u8, fields: &[u8], out: &mut WriteBuffer) -> Result<(), FrameError> {
+        out.push_frame(&self.frame, fields);
+        Ok(())
+    }
+
+    fn len(&self) -> usize {
+        self.frame.len() - HEADER
+    }
+
+    fn bytes(&self) -> Result<Blob, FrameError> {
+        Ok(self.frame.to_vec()[HEADER..].into())
+    }
+}
+
+/// Encoded fields that are appended to a request: at most two, each a tag of up to five bytes and a varint of
+/// up to ten.
+#[derive(Default)]
+struct Fields {
+    bytes: [u8; 30],
+    len: usize,
+}
+
+impl Fields {
+    fn push(&mut self, number: u32, value: u64) {
+        self.push_varint(u64::from(number) << 3);
+        self.push_varint(value);
+    }
+
+    fn push_varint(&mut self, value: u64) {
+        let mut buffer = [0; varint::MAX_LEN];
+        let encoded = varint::encode(value, &mut buffer);
+        self.bytes[self.len..][..encoded.len()].copy_from_slice(encoded);
+        self.len += encoded.len();
+    }
+
+    fn bytes(&self) -> &[u8] {
+        &self.bytes[..self.len]
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn two_fields_of_maximum_length_fit() {
+        let mut fields = Fields::default();
+        fields.push(1, 1);
+        assert_eq!(fields.bytes(), [8, 1]);
+        fields.len = 0;
+        fields.push(u32::MAX >> 3, u64::MAX);
+        fields.push(u32::MAX >> 3, u64::MAX);
+        assert_eq!(fields.bytes().len(), 30);
+    }
+}

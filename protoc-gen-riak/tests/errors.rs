@@ -220,10 +220,11 @@ fn a_call_that_replaces_the_module_of_an_earlier_call_causes_a_warning() {
 /// Returns the paths that cargo watches after a run of a build script.
 fn watched_paths(files: &Files, args: &[&str]) -> Vec<String> {
     let package = files.dir().join("package");
-    fs::create_dir_all(&package).unwrap();
     let mut command = Command::new(env!("CARGO_BIN_EXE_protoc-gen-riak"));
-    command.current_dir(&package).envs(["OUT_DIR", "CARGO_MANIFEST_DIR", "TARGET"].map(|name| (name, &package)));
-    let output = command.arg("generate").args(args).output().unwrap();
+    let out = package.join("target");
+    command.current_dir(&package).envs([("CARGO_MANIFEST_DIR", &package), ("OUT_DIR", &out), ("TARGET", &out)]);
+    fs::create_dir_all(&out).unwrap();
+    let output = command.args(["generate", "-o", "target"]).args(args).output().unwrap();
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     let text = String::from_utf8(output.stdout).unwrap();
     let paths = text.lines().filter_map(|line| line.strip_prefix("cargo:rerun-if-changed="));
@@ -232,17 +233,17 @@ fn watched_paths(files: &Files, args: &[&str]) -> Vec<String> {
 
 /// Paths that do not exist must not be watched, because cargo would then run the build script each time.
 #[test]
-fn a_build_script_runs_again_if_a_new_file_hides_a_file_that_was_read() {
+fn cargo_watches_the_files_that_were_read_and_their_directories() {
     let files = Files::new(&[
         ("package/proto/a.proto", "syntax = \"proto3\";\nimport \"far/b.proto\";\nimport \"riak_options.proto\";\n"),
         ("package/proto/near/c.proto", "syntax = \"proto3\";\n"),
         ("package/other/far/b.proto", "syntax = \"proto3\";\n"),
     ]);
-    let args = ["-o", "out", "-I", "proto", "-I", "other", "-I", "missing", "proto/a.proto"];
+    let args = ["-I", "proto", "-I", "other", "-I", "missing", "proto/a.proto"];
     assert_eq!(watched_paths(&files, &args), ["/proto/a.proto", "/other/far/b.proto", "/other", "/proto"]);
-    // The directories of the package and of the output are not watched, because each build changes them.
-    let args = ["-o", "proto/out", "-I", ".", "-I", "proto", "-I", "other", "proto/near/c.proto"];
-    assert_eq!(watched_paths(&files, &args), ["/proto/near/c.proto"]);
+    // Directories with Rust code are not watched, but the directories of schemas below them.
+    fs::write(files.dir().join("package/proto/mod.rs"), "").unwrap();
+    assert_eq!(watched_paths(&files, &["proto/near/c.proto"]), ["/proto/near/c.proto", "/proto/near"]);
 }
 
 /// The reader may close the pipe early, as in `protoc-gen-riak generate … 2>&1 | head`.

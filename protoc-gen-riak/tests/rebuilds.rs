@@ -1,12 +1,14 @@
 //! Tests with real builds when cargo runs a build script again.
 
 use std::fs;
+use std::path::PathBuf;
 use std::process::Command;
 use std::time::{Duration, SystemTime};
 
 use crate::source::Files;
 
-const SCHEMA: &str = "syntax = \"proto3\"; import \"riak_options.proto\"; import \"riak.proto\"; message A {}";
+/// A schema without imports, so that cargo watches no directory because of an import.
+const SCHEMA: &str = "syntax = \"proto3\"; message A {}";
 
 /// A package without dependencies, in the directory `package`, with its `target` inside.
 struct Package(Files);
@@ -14,30 +16,48 @@ struct Package(Files);
 impl Package {
     /// Creates a package whose build script generates code for `schema`, which is relative to the package.
     fn new(include: &str, schema: &str) -> Self {
+        let package = Self::with_script(&format!(r#"generate(&["-o", out, "-I", {include:?}, {schema:?}]);"#));
+        package.write(schema, SCHEMA);
+        package
+    }
+
+    /// Creates a package whose build script has these statements. They can use the variable `out` for `OUT_DIR`, and
+    /// the function `generate`, which takes the arguments of the command.
+    fn with_script(statements: &str) -> Self {
         // The command prints the same as `Config::compile`, and need not be compiled again.
         let build_script = format!(
-            r#"fn main() {{
-                let out = std::env::var("OUT_DIR").unwrap();
-                let args = ["generate", "-o", &out, "-I", {include:?}, {schema:?}];
-                assert!(std::process::Command::new({:?}).args(args).status().unwrap().success());
+            r#"use std::fs;
+            fn generate(args: &[&str]) {{
+                assert!(std::process::Command::new({:?}).arg("generate").args(args).status().unwrap().success());
+            }}
+            fn main() {{
+                let out = &std::env::var("OUT_DIR").unwrap();
+                {statements}
             }}"#,
             env!("CARGO_BIN_EXE_protoc-gen-riak"),
         );
-        let package = Self(Files::new(&[
+        Self(Files::new(&[
             ("package/Cargo.toml", "[package]\nname = \"package\"\nedition = \"2024\"\n[workspace]\n"),
             ("package/build.rs", &build_script),
             ("package/src/lib.rs", ""),
             ("package/proto/README.md", ""),
-        ]));
-        fs::write(package.0.dir().join("package").join(schema), SCHEMA).unwrap();
-        package
+        ]))
+    }
+
+    fn path(&self, name: &str) -> PathBuf {
+        self.0.dir().join("package").join(name)
+    }
+
+    fn write(&self, name: &str, text: &str) {
+        fs::create_dir_all(self.path(name).parent().unwrap()).unwrap();
+        fs::write(self.path(name), text).unwrap();
     }
 
     /// Builds the package, and reports whether cargo ran the build script.
     fn build_runs_generator(&self) -> bool {
         let mut cargo = Command::new(env!("CARGO"));
         cargo.args(["check", "--offline", "--verbose", "--color=never", "--target-dir=target"]);
-        let output = cargo.current_dir(self.0.dir().join("package")).output().unwrap();
+        let output = cargo.current_dir(self.path(".")).output().unwrap();
         let log = String::from_utf8_lossy(&output.stderr);
         assert!(output.status.success(), "{log}");
         log.lines().any(|line| line.contains("Running") && line.contains("build-script-build"))
@@ -45,16 +65,20 @@ impl Package {
 
     /// Writes a file. Its time is in the future, so that cargo notices the change on any file system.
     fn edit(&self, name: &str, text: &str) {
-        let path = self.0.dir().join("package").join(name);
-        fs::write(&path, text).unwrap();
-        let file = fs::File::options().write(true).open(path).unwrap();
+        self.write(name, text);
+        let file = fs::File::options().write(true).open(self.path(name)).unwrap();
         file.set_modified(SystemTime::now() + Duration::from_secs(60)).unwrap();
     }
 
     #[track_caller]
-    fn assert_only_schema_runs_generator(&self, schema: &str) {
+    fn assert_generator_runs_once(&self) {
         assert!(self.build_runs_generator());
         assert!(!self.build_runs_generator(), "nothing has changed");
+    }
+
+    #[track_caller]
+    fn assert_only_schema_runs_generator(&self, schema: &str) {
+        self.assert_generator_runs_once();
         self.edit("src/lib.rs", "// edited");
         assert!(!self.build_runs_generator(), "only Rust code has changed");
         self.edit(schema, &format!("{SCHEMA} message B {{}}"));
@@ -79,7 +103,7 @@ fn a_symbolic_link_may_lead_to_the_package_or_its_code() {
         ("proto", "proto/a.proto", "proto/link", "../src"),
     ] {
         let package = Package::new(include, schema);
-        std::os::unix::fs::symlink(target, package.0.dir().join("package").join(link)).unwrap();
+        std::os::unix::fs::symlink(target, package.path(link)).unwrap();
         package.assert_only_schema_runs_generator(schema);
     }
 }
@@ -87,8 +111,63 @@ fn a_symbolic_link_may_lead_to_the_package_or_its_code() {
 #[test]
 fn a_new_schema_that_hides_an_import_runs_the_generator() {
     let package = Package::new("proto", "proto/a.proto");
-    assert!(package.build_runs_generator());
-    assert!(!package.build_runs_generator());
+    package.write("proto/a.proto", "import \"riak.proto\";");
+    package.assert_generator_runs_once();
     package.edit("proto/riak.proto", "syntax = \"proto2\";");
     assert!(package.build_runs_generator());
+}
+
+#[test]
+fn a_new_schema_in_a_listed_directory_runs_the_generator() {
+    for include in ["proto", "."] {
+        let package = Package::with_script(&format!(
+            r#"let files = fs::read_dir("proto/shop").unwrap().map(|file| file.unwrap().path().display().to_string());
+            let files: Vec<String> = files.collect();
+            let mut args = vec!["-o", out, "-I", {include:?}];
+            args.extend(files.iter().map(String::as_str));
+            generate(&args);"#
+        ));
+        package.write("proto/shop/a.proto", SCHEMA);
+        package.assert_generator_runs_once();
+        package.edit("proto/shop/b.proto", "message B {}");
+        assert!(package.build_runs_generator(), "{include}");
+    }
+}
+
+#[test]
+fn a_schema_that_the_script_writes_does_not_run_the_generator() {
+    let package = Package::with_script(
+        r#"println!("cargo:rerun-if-changed=proto/a.proto");
+        let dir = &format!("{out}/patched");
+        fs::create_dir_all(dir).unwrap();
+        fs::write(format!("{dir}/a.proto"), fs::read_to_string("proto/a.proto").unwrap() + "message C {}").unwrap();
+        generate(&["-o", out, "-I", dir, "a.proto"]);"#,
+    );
+    package.write("proto/a.proto", SCHEMA);
+    package.assert_only_schema_runs_generator("proto/a.proto");
+}
+
+#[test]
+fn deleted_output_is_generated_again() {
+    let package = Package::with_script(r#"generate(&["-o", "src/generated", "-I", "proto", "a.proto"]);"#);
+    package.write("proto/a.proto", SCHEMA);
+    package.assert_generator_runs_once();
+    fs::remove_dir_all(package.path("src/generated")).unwrap();
+    package.assert_generator_runs_once();
+    fs::remove_file(package.path("src/generated/a.rs")).unwrap();
+    package.assert_generator_runs_once();
+    assert!(["a.rs", "mod.rs"].iter().all(|name| package.path("src/generated").join(name).exists()));
+}
+
+#[test]
+fn output_that_the_script_edits_does_not_run_the_generator_for_ever() {
+    let package = Package::with_script(
+        r#"generate(&["-o", "src/generated", "-I", "proto", "a.proto"]);
+        let formatted = fs::read_to_string("src/generated/a.rs").unwrap().replace("    ", "\t");
+        fs::write("src/generated/a.rs", formatted).unwrap();"#,
+    );
+    package.write("proto/a.proto", SCHEMA);
+    // Only the second run can see that the file is edited.
+    let runs: Vec<bool> = (0..3).map(|_| package.build_runs_generator()).collect();
+    assert!(matches!(runs[..], [true, _, false]), "{runs:?}");
 }

@@ -168,7 +168,7 @@ fn random_texts_in_all_places_are_inert() {
 /// Runs the command as a build script would. Returns its standard output and its standard error.
 fn run_in_build_script(files: &Files, args: &[&str]) -> [String; 2] {
     let mut command = Command::new(env!("CARGO_BIN_EXE_protoc-gen-riak"));
-    command.current_dir(files.dir()).envs(["OUT_DIR", "CARGO_MANIFEST_DIR", "TARGET"].map(|name| (name, files.dir())));
+    command.current_dir(files.dir()).env("CARGO_MANIFEST_DIR", files.dir()).envs([("OUT_DIR", "out"), ("TARGET", "")]);
     let output = command.args(["generate", "-o", "out", "--error-format", "text"]).args(args).output().unwrap();
     [output.stdout, output.stderr].map(|bytes| String::from_utf8(bytes).unwrap())
 }

@@ -47,10 +47,6 @@ impl Flags {
         if flags.files.is_empty() {
             return Err(Failure::Usage("no .proto files were named".to_owned()));
         }
-        // The default is the current directory, as in `protoc`.
-        if flags.include.is_empty() {
-            flags.include.push(PathBuf::from("."));
-        }
         Ok(flags)
     }
 
@@ -110,12 +106,6 @@ mod tests {
         assert_eq!(flags.include, [PathBuf::from("a"), PathBuf::from("b")]);
         assert_eq!(flags.out, Some(PathBuf::from("c")));
         assert_eq!(flags.files, [PathBuf::from("d.proto"), PathBuf::from("-e")]);
-    }
-
-    #[test]
-    fn include_directory_defaults_to_the_current_directory() {
-        assert_eq!(parse(&["a.proto"]).ok().unwrap().include, [PathBuf::from(".")]);
-        assert_eq!(parse(&["-Ib", "a.proto"]).ok().unwrap().include, [PathBuf::from("b")]);
     }
 
     #[test]

@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use riak_codegen::emit::Json;
 use riak_codegen::model::Schema;
 
+use crate::build_script::BuildScript;
 use crate::generate::{self, GeneratorOutput};
 use crate::output::LostOutput;
 use crate::settings::Settings;
@@ -294,9 +295,12 @@ impl Config {
     /// changed is not written again.
     ///
     /// Each file and each of its imports has to be in one of the include directories. If `includes` is empty, the
-    /// current directory is the only include directory. In a build script, this method tells cargo which files were
-    /// read, and prints warnings. Cargo also notices a new file that hides an imported one, except in a directory that
-    /// contains Rust code, such as `src`.
+    /// current directory is the only include directory.
+    ///
+    /// In a build script, this method prints warnings. It tells cargo to run the script again if a file that was read
+    /// changes, if a generated file is deleted, or if a schema is added to a directory without Rust code. The script has
+    /// to name its other inputs with `cargo::rerun-if-changed`, such as the original of a schema that it writes into
+    /// `OUT_DIR`.
     ///
     /// Pass all files in one call. If a build script needs several calls, for example with different settings, each
     /// call needs its own directory: see [`Config::out_dir`].
@@ -311,35 +315,37 @@ impl Config {
             Some(dir) => dir.clone(),
             None => env::var_os("OUT_DIR").map(PathBuf::from).ok_or(Error::NoOutDir)?,
         };
-        let report = self.compile_into(&dir, &self.sources(files, includes));
-        if report.is_err() {
-            // A build script may continue after an error. Cargo treats a missing file as changed, so it runs the build
-            // script again until the error is fixed.
-            build_script::report(&[dir.join("protoc-gen-riak.failed")], &[]);
+        let script = BuildScript::current();
+        let report = self.compile_into(&dir, &self.sources(files, includes), script.as_ref());
+        if let Some(script) = script {
+            match &report {
+                Ok(report) => report.notices.iter().for_each(build_script::warn),
+                Err(_) => script.rerun_after_error(),
+            }
         }
         report
     }
 
-    fn compile_into(&self, dir: &Path, sources: &Sources<'_>) -> Result<Report, Error> {
-        let in_build_script = build_script::in_build_script();
-        let (loaded, generated) = self.run(sources)?;
-        output::check_replaceable(dir, &generated.files)?;
-        // Files in `OUT_DIR` belong to this build script alone, so old files there need no attention.
-        let is_private = build_script::is_in_out_dir(dir);
-        let lost = if is_private { LostOutput::default() } else { output::lost_output(dir, &generated.files) };
-        let replaced =
-            if in_build_script { build_script::WRITTEN_FILES.record(dir, &generated.files)? } else { Vec::new() };
-        let written = output::write(dir, &generated.files)?;
-        let mut read = loaded.read;
+    fn compile_into(&self, dir: &Path, sources: &Sources<'_>, script: Option<&BuildScript>) -> Result<Report, Error> {
+        let (Loaded { mut read, mut notices, shown, .. }, generated) = self.run(sources)?;
         read.extend(self.settings.codes.clone());
-        let written_warnings = replaced.into_iter().chain(lost.warnings);
-        let notices: Vec<Diagnostic> =
-            loaded.notices.into_iter().chain(generated.warnings).chain(written_warnings).collect();
-        build_script::report(&read, &notices);
-        // After these files are deleted, the next run has no warning about them.
-        build_script::report(&lost.undeclared_files, &[]);
-        let searched_dirs = loaded.shown.keys().flat_map(|name| files::dirs_searched_before(&sources.include, name));
-        build_script::watch_directories(&searched_dirs.collect(), dir);
+        notices.extend(generated.warnings);
+        output::check_replaceable(dir, &generated.files)?;
+        // Old files in `OUT_DIR` need no attention.
+        let is_private = script.is_some_and(|script| script.owns(dir));
+        let lost = if is_private { LostOutput::default() } else { output::lost_output(dir, &generated.files) };
+        let mut modified = None;
+        if let Some(script) = script {
+            notices.extend(output::WRITTEN_FILES.record(dir, &generated.files)?);
+            let searched_dirs = shown.keys().flat_map(|name| files::searched_dirs(sources, name));
+            script.watch(&read);
+            script.watch_directories(&searched_dirs.collect(), dir);
+            // After these files are deleted, the next run has no warning about them.
+            script.watch(&lost.undeclared_files);
+            modified = script.watch_output(dir, &generated.files, &read);
+        }
+        notices.extend(lost.warnings);
+        let written = output::write(dir, &generated.files, modified)?;
         Ok(Report { written, read, notices })
     }
 
@@ -374,8 +380,9 @@ impl Config {
     }
 
     fn sources(&self, files: &[impl AsRef<Path>], includes: &[impl AsRef<Path>]) -> Sources<'static> {
+        let include: Vec<PathBuf> = includes.iter().map(|dir| dir.as_ref().to_owned()).collect();
         Sources {
-            include: includes.iter().map(|dir| dir.as_ref().to_owned()).collect(),
+            include: if include.is_empty() { vec![PathBuf::from(".")] } else { include },
             files: files.iter().map(|file| file.as_ref().to_owned()).collect(),
             overlays: self.settings.overlays.clone(),
             builtin: builtin::FILES,

@@ -25,18 +25,12 @@ pub(crate) fn find_on_disk(sources: &Sources<'_>, name: &str) -> Option<PathBuf>
     sources.include.iter().map(|dir| join_include(dir, name)).find(|path| path.is_file())
 }
 
-/// Returns the directories that are searched before the file `name` is found. A new file in one of them could be found
-/// instead of the current file. Returns no directories for a standard file, whose text is always the same.
-pub(crate) fn dirs_searched_before(include: &[PathBuf], name: &str) -> Vec<PathBuf> {
-    if built_in_text(STANDARD_FILES, name).is_some() {
-        return Vec::new();
-    }
-    let before = include.iter().map(|dir| (dir, join_include(dir, name))).take_while(|(_, path)| !path.is_file());
-    let existing = before.filter_map(|(dir, path)| {
-        let outer = path.ancestors().skip(1).take_while(|outer| outer.starts_with(dir));
-        outer.into_iter().find(|outer| outer.is_dir()).map(Path::to_owned)
-    });
-    existing.collect()
+/// Returns the existing directories that a search for the file `name` can pass through: each include directory, and its
+/// subdirectories that are part of the name.
+pub(crate) fn searched_dirs(sources: &Sources<'_>, name: &str) -> impl Iterator<Item = PathBuf> {
+    let dirs = sources.include.iter().flat_map(|dir| Path::new(name).ancestors().skip(1).map(|inner| dir.join(inner)));
+    // Collecting the components removes the trailing separator that joining an empty path adds.
+    dirs.map(|dir| dir.components().collect::<PathBuf>()).filter(|dir| dir.is_dir())
 }
 
 /// Returns a warning for each include directory that does not exist or is a file.

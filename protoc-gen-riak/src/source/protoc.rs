@@ -5,7 +5,7 @@
 
 use std::fs;
 use std::io;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use super::{Loaded, Sources, files};
 use crate::{Diagnostic, Diagnostics};
@@ -21,9 +21,6 @@ pub(crate) fn load(protoc: &Path, sources: &Sources<'_>) -> Result<Loaded, Diagn
         plain(format!("its built-in imports cannot be written to the directory for temporary files: {error}"))
     })?;
     let mut include = sources.include.clone();
-    if include.is_empty() {
-        include.push(PathBuf::from("."));
-    }
     include.push(builtin.path().to_owned());
     let find = |name: &Path| include.iter().map(|dir| dir.join(name)).find(|path| path.is_file());
     let inputs = sources.files.iter().chain(&sources.overlays);

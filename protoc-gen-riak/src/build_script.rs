@@ -1,7 +1,7 @@
 //! [`BuildScript`]: tells cargo when to run the generator again.
 //!
-//! Cargo runs a script again if a watched path is missing, or if the path, or anything below it, has been modified since
-//! the last run began. So a path that each run or each build modifies must not be watched.
+//! Cargo runs a script again if a watched path is missing, or if the path, or anything below it, has been modified
+//! since the last run began. So a path that each run or each build modifies must not be watched.
 //!
 //! | watched | to notice | except |
 //! |--|--|--|
@@ -44,6 +44,15 @@ impl BuildScript {
         paths.iter().filter(|path| !self.owns(path)).for_each(|path| rerun_if_changed(path));
     }
 
+    /// Watches the files that were `read`.
+    pub(crate) fn watch_input(&self, read: &[PathBuf]) {
+        if read.is_empty() {
+            // All schemas are built in. Without any path, cargo would watch every file of the package.
+            rerun_if_changed(&self.package_dir.join("Cargo.toml"));
+        }
+        self.watch(read);
+    }
+
     /// Watches the outermost of `dirs` that change neither with a build nor with an edit of Rust code.
     pub(crate) fn watch_directories(&self, dirs: &BTreeSet<PathBuf>, output_dir: &Path) {
         let code_dirs = [self.package_dir.clone(), self.out_dir.clone(), canonical(output_dir)];
@@ -59,8 +68,8 @@ impl BuildScript {
 
     /// Watches the files that are about to be generated into `dir` from the files that were `read`.
     ///
-    /// Returns the modification time to give them, which is that of the newest input. With the current time, cargo would
-    /// run the script a second time after each change.
+    /// Returns the modification time to give them, which is that of the newest input. With the current time, cargo
+    /// would run the script a second time after each change.
     pub(crate) fn watch_output(&self, dir: &Path, files: &[OutputFile], read: &[PathBuf]) -> Option<SystemTime> {
         if self.owns(dir) {
             return None;
@@ -89,8 +98,8 @@ pub(crate) fn warn(warning: &Diagnostic) {
     instruct_cargo("warning", &warning.to_string());
 }
 
-/// Reports whether a Rust file or one of `code_dirs`, which are canonical, is below a directory. Follows symbolic links,
-/// as cargo does, and skips what cannot be read.
+/// Reports whether a Rust file or one of `code_dirs`, which are canonical, is below a directory. Follows symbolic
+/// links, as cargo does, and skips what cannot be read.
 fn contains_code(dir: &Path, code_dirs: &[PathBuf]) -> bool {
     let mut visited = BTreeSet::new();
     let mut queue = vec![dir.to_owned()];

@@ -1,8 +1,8 @@
 //! The built-in schemas: Riak's schemas, `riak_options.proto`, and the standard files that every protobuf compiler
 //! provides.
 //!
-//! Riak's schemas are in the crate `riak-proto`, and the standard files in `standard/`. Each file can be imported by
-//! its name from any schema, whatever the include directories are.
+//! Riak's schemas are in the crate `riak-proto`, and the standard files in `standard/`. Each file can be imported, or
+//! passed to the generator, by its name. A file of that name in an include directory takes precedence.
 
 use std::path::{Path, PathBuf};
 use std::{env, fs, io};

@@ -6,6 +6,7 @@ mod resolving;
 mod source;
 
 mod attributes;
+mod built_in_inputs;
 mod entry_points;
 mod errors;
 mod linear_work;

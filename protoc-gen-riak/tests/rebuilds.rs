@@ -171,3 +171,11 @@ fn output_that_the_script_edits_does_not_run_the_generator_for_ever() {
     let runs: Vec<bool> = (0..3).map(|_| package.build_runs_generator()).collect();
     assert!(matches!(runs[..], [true, _, false]), "{runs:?}");
 }
+
+#[test]
+fn a_built_in_schema_is_generated_once() {
+    let package = Package::with_script(r#"generate(&["-o", out, "riak.proto"]);"#);
+    package.assert_generator_runs_once();
+    package.edit("src/lib.rs", "// edited");
+    assert!(!package.build_runs_generator());
+}

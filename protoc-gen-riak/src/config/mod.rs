@@ -294,13 +294,19 @@ impl Config {
     /// Generates code from files and writes it: one file for each schema, and a `mod.rs`. A file whose text has not
     /// changed is not written again.
     ///
-    /// Each file and each of its imports has to be in one of the include directories. If `includes` is empty, the
-    /// current directory is the only include directory.
+    /// Each file and each of its imports has to be in one of the include directories, or be the name of a
+    /// [built-in](builtin) schema. If `includes` is empty, the current directory is the only include directory. This
+    /// generates all of Riak's messages and services:
+    ///
+    /// ```no_run
+    /// protoc_gen_riak::Config::new().compile(&["riak_services.proto"], &["."])?;
+    /// # Ok::<(), protoc_gen_riak::Error>(())
+    /// ```
     ///
     /// In a build script, this method prints warnings. It tells cargo to run the script again if a file that was read
-    /// changes, if a generated file is deleted, or if a schema is added to a directory without Rust code. The script has
-    /// to name its other inputs with `cargo::rerun-if-changed`, such as the original of a schema that it writes into
-    /// `OUT_DIR`.
+    /// changes, if a generated file is deleted, or if a schema is added to a directory without Rust code. The script
+    /// has to name its other inputs with `cargo::rerun-if-changed`, such as the original of a schema that it writes
+    /// into `OUT_DIR`.
     ///
     /// Pass all files in one call. If a build script needs several calls, for example with different settings, each
     /// call needs its own directory: see [`Config::out_dir`].
@@ -338,7 +344,7 @@ impl Config {
         if let Some(script) = script {
             notices.extend(output::WRITTEN_FILES.record(dir, &generated.files)?);
             let searched_dirs = shown.keys().flat_map(|name| files::searched_dirs(sources, name));
-            script.watch(&read);
+            script.watch_input(&read);
             script.watch_directories(&searched_dirs.collect(), dir);
             // After these files are deleted, the next run has no warning about them.
             script.watch(&lost.undeclared_files);

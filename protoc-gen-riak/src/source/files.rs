@@ -135,25 +135,33 @@ fn most_similar_path(dir: &Path, name: &str) -> Option<String> {
     Some(format!("{found}/{}", most_similar_path(&dir.join(found), rest)?))
 }
 
-/// Reads an input, which must be in an include directory.
+/// Reads an input: a file in an include directory, or any name that an import statement can have.
 pub(crate) fn read_input(sources: &Sources<'_>, path: &Path) -> Result<SourceText, String> {
-    let (name, path) = if path.is_file() {
-        (name_under(&sources.include, path)?, path.to_owned())
-    } else {
-        // The path may be relative to an include directory, as in import statements.
+    if !path.is_file() {
         let name = path.to_str().filter(|name| name_error(name).is_none());
-        let found = name.and_then(|name| Some((name.to_owned(), find_on_disk(sources, name)?)));
-        found.ok_or_else(|| not_found_error(sources, path))?
-    };
+        return name
+            .and_then(|name| read_by_name(sources, name))
+            .unwrap_or_else(|| Err(not_found_error(sources, path)));
+    }
+    let name = name_under(&sources.include, path)?;
     // The first include directory that contains the file takes precedence, as in imports.
-    if let Some(first) = find_on_disk(sources, &name).filter(|first| !same_file(first, &path)) {
+    if let Some(first) = find_on_disk(sources, &name).filter(|first| !same_file(first, path)) {
         return Err(format!(
             "is hidden by `{}`, which has the same name in an include directory that comes first: name that one, or \
              change the order of the directories",
             display_path(&first)
         ));
     }
-    read(&name, &path)
+    read(&name, path)
+}
+
+/// Reads the file or the built-in text with this name. Returns `None` if there is neither.
+fn read_by_name(sources: &Sources<'_>, name: &str) -> Option<Result<SourceText, String>> {
+    if let Some(path) = find_on_disk(sources, name) {
+        return Some(read(name, &path));
+    }
+    let text = built_in_text(sources.builtin, name).or_else(|| built_in_text(STANDARD_FILES, name))?;
+    Some(Ok(SourceText::new(name, name, text)))
 }
 
 /// Returns the error for a path without a file.
@@ -169,7 +177,7 @@ fn not_found_error(sources: &Sources<'_>, path: &Path) -> String {
     }
 }
 
-/// Reads an overlay. `path` may be any file, or the name of a built-in text.
+/// Reads an overlay. Unlike other inputs, it may be outside of the include directories.
 pub(crate) fn read_overlay(sources: &Sources<'_>, path: &Path) -> Result<SourceText, String> {
     if path.is_file() {
         let name = match name_under(&sources.include, path) {
@@ -177,12 +185,6 @@ pub(crate) fn read_overlay(sources: &Sources<'_>, path: &Path) -> Result<SourceT
             Err(reason) => path.file_name().and_then(|name| name.to_str()).map(str::to_owned).ok_or(reason)?,
         };
         return read(&name, path);
-    }
-    if let Some(name) = path.to_str()
-        && find_on_disk(sources, name).is_none()
-        && let Some(text) = built_in_text(sources.builtin, name)
-    {
-        return Ok(SourceText::new(name, name, text));
     }
     read_input(sources, path)
 }

@@ -41,11 +41,10 @@ use types::Types;
 pub struct Sources<'a> {
     /// The directories in which imports are looked up, in this order. Empty means the current directory.
     pub include: Vec<PathBuf>,
-    /// The files to read. Each must be in an include directory.
+    /// The files to read. Each must be in an include directory, or be the name of a built-in text.
     pub files: Vec<PathBuf>,
     /// Overlays: files that import schemas and add options to them. Options for messages, fields and files that do not
-    /// exist are removed, with a warning. An overlay may be outside of the include directories, or be the name of a
-    /// built-in text.
+    /// exist are removed, with a warning. An overlay may also be outside of the include directories.
     pub overlays: Vec<PathBuf>,
     /// The names and texts of files that are used if no include directory contains them.
     pub builtin: &'a [(&'a str, &'a str)],

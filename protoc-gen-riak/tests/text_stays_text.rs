@@ -1,4 +1,5 @@
-//! Tests that the text of a schema is never executed: not by rustdoc, a browser, cargo or a terminal.
+//! Tests that the text of a schema is shown as it was written, and never executed: not by rustdoc, a browser, cargo or
+//! a terminal.
 
 use std::fmt::Write as _;
 use std::process::Command;
@@ -8,7 +9,7 @@ use protobuf::Message as _;
 use protobuf::plugin::{CodeGeneratorRequest, CodeGeneratorResponse};
 use protoc_gen_riak::Config;
 use protoc_gen_riak::source::{Sources, load};
-use rustdoc_markdown::{CodeBlockKind, Event, Options, Parser, Tag};
+use rustdoc_markdown::{CodeBlockKind, Event, LinkType, Options, Parser, Tag, TagEnd};
 
 use crate::generating::{Schemas, by_library, root};
 use crate::source::Files;
@@ -22,7 +23,15 @@ const PIECES: &[&str] = &[
     "|", "|-|-|", "|a|b|", ":", "<", "<script>", "</b>", "<div>", "<!--", "-->", "<?", "<img src=x onerror=\"x\">",
     "[", "]", "(", ")", "![", "[x]", "[^x]", "[^x]: ", "[x]: ", "[ ] ", "](", "[x](javascript:x)", "<javascript:x>",
     "http://a.example", "<http://a.example>", "[x](http://a.example", " \"title\")", "a@b.example", "\"", "*/", "{", "}",
+    "**", "__", "*word*", "**word**", "_word_", "~~", "--", "...", ".", "'", "&", "/", "=",
 ];
+
+/// The extensions of Markdown that rustdoc enables.
+const RUSTDOC_OPTIONS: Options = Options::ENABLE_TABLES
+    .union(Options::ENABLE_FOOTNOTES)
+    .union(Options::ENABLE_STRIKETHROUGH)
+    .union(Options::ENABLE_TASKLISTS)
+    .union(Options::ENABLE_SMART_PUNCTUATION);
 
 fn random_text(rng: &mut Rng) -> String {
     (0..rng.usize(1..24)).map(|_| PIECES[rng.usize(..PIECES.len())]).collect()
@@ -61,14 +70,9 @@ fn documentation(code: &str) -> Vec<String> {
 /// Asserts that rustdoc only shows the documentation in generated code. Returns the number of documented items.
 #[track_caller]
 fn assert_inert(code: &str) -> usize {
-    let options = Options::ENABLE_TABLES
-        | Options::ENABLE_FOOTNOTES
-        | Options::ENABLE_STRIKETHROUGH
-        | Options::ENABLE_TASKLISTS
-        | Options::ENABLE_SMART_PUNCTUATION;
     let items = documentation(code);
     for markdown in &items {
-        let parser = Parser::new_ext(markdown, options);
+        let parser = Parser::new_ext(markdown, RUSTDOC_OPTIONS);
         assert_eq!(parser.reference_definitions().iter().count(), 0, "{markdown}");
         for event in parser {
             let is_inert = match &event {
@@ -84,7 +88,7 @@ fn assert_inert(code: &str) -> usize {
         // The comment of a method must not swallow what the generator writes below it.
         if markdown.contains("# Errors") {
             assert!(
-                Parser::new_ext(markdown, options).any(|event| event == Event::Text("Errors".into())),
+                Parser::new_ext(markdown, RUSTDOC_OPTIONS).any(|event| event == Event::Text("Errors".into())),
                 "{markdown}"
             );
         }
@@ -113,6 +117,108 @@ fn random_comments_are_inert() {
         let texts = by_library(&Files::new(&[("a.proto", schema + "}")]).schemas(), &Config::new()).unwrap();
         assert!(assert_inert(&texts["a.rs"]) > VALUES * 9 / 10, "seed {seed}");
     }
+}
+
+/// What a reader sees of some documentation.
+#[derive(Default)]
+struct Rendered {
+    /// The text, including the targets of links.
+    text: String,
+    /// The characters with which the markup of this documentation is written.
+    markup: String,
+}
+
+fn render(markdown: &str) -> Rendered {
+    let (mut rendered, mut link_target) = (Rendered::default(), String::new());
+    for event in Parser::new_ext(markdown, RUSTDOC_OPTIONS) {
+        match &event {
+            Event::Text(text) | Event::Code(text) => rendered.text.push_str(text),
+            Event::Start(Tag::Link { link_type: LinkType::Inline, dest_url, title, .. }) => {
+                link_target = format!("{dest_url}{title}");
+            }
+            Event::End(TagEnd::Link) => rendered.text.push_str(&std::mem::take(&mut link_target)),
+            _ => {}
+        }
+        rendered.markup.push_str(match event {
+            Event::Code(_) => "`",
+            Event::Start(Tag::Emphasis | Tag::Strong) => "*_",
+            Event::Start(Tag::Link { link_type: LinkType::Inline, .. }) => "[]()\"'",
+            Event::Start(Tag::Link { .. }) => "<>",
+            Event::Start(Tag::Item) => "-+*.)0123456789",
+            Event::Start(Tag::Heading { .. }) => "#",
+            Event::Start(Tag::Table(_)) => r"|-:\",
+            // The letters are those of the block's language.
+            Event::Start(Tag::CodeBlock(_)) => "`~-+_abcdefghijklmnopqrstuvwxyz",
+            _ => "",
+        });
+    }
+    rendered
+}
+
+/// Returns the documentation that comments get.
+fn render_comments(comments: &[String]) -> Vec<Rendered> {
+    let mut schema = "syntax = \"proto2\"; enum E {".to_owned();
+    for (number, comment) in comments.iter().enumerate() {
+        write!(schema, "\n// {}\nV{number} = {number};", comment.replace('\n', "\n// ")).unwrap();
+    }
+    let texts = by_library(&Files::new(&[("a.proto", schema + "}")]).schemas(), &Config::new()).unwrap();
+    let (_, values) = texts["a.rs"].split_once("pub enum E {").unwrap();
+    documentation(values).iter().take(comments.len()).map(|markdown| render(markdown)).collect()
+}
+
+/// Asserts that documentation has the visible characters of its comment, in order, apart from those in `markup`.
+#[track_caller]
+fn assert_same_characters(comment: &str, text: &str, markup: &str) {
+    let is_visible = |char: &char| !char.is_whitespace() && *char != '\u{202e}' && !markup.contains(*char);
+    // An apostrophe inside a word may be typographic.
+    let is_in_word = |at: usize| text[..at].ends_with(char::is_alphabetic);
+    let shown = text.char_indices().map(|(at, char)| if char == '’' && is_in_word(at) { '\'' } else { char });
+    let (shown, written): (String, String) =
+        (shown.filter(is_visible).collect(), comment.chars().filter(is_visible).collect());
+    assert_eq!(shown, written, "{comment:?}");
+}
+
+#[test]
+fn random_comments_keep_their_characters_apart_from_markup() {
+    // A line that repeats one character is a decoration, which is removed.
+    let is_decoration = |line: &str| line.chars().all(|char| "-=*#/_".contains(char) || !char.is_ascii_graphic());
+    for seed in 0..rounds(5) {
+        let mut rng = Rng::with_seed(seed);
+        let mut random_lines = || {
+            let text = random_text(&mut rng);
+            text.split(['\n', '\r'])
+                .map(|line| if is_decoration(line) { "" } else { line })
+                .collect::<Vec<_>>()
+                .join("\n")
+        };
+        let comments: Vec<String> = (0..1000).map(|_| format!("{}\n\nend", random_lines())).collect();
+        for (comment, Rendered { text, markup }) in comments.iter().zip(render_comments(&comments)) {
+            assert_same_characters(comment, &text, &markup);
+        }
+    }
+}
+
+#[test]
+fn random_characters_inside_words_are_no_markup() {
+    // Code and URLs may begin inside a word, and emphasis after a space.
+    let may_be_markup = |piece: &str| ["`", "http", " _"].iter().any(|start| piece.contains(start));
+    let pieces: Vec<&str> = PIECES.iter().copied().filter(|piece| !may_be_markup(piece)).collect();
+    for seed in 0..rounds(2) {
+        let mut rng = Rng::with_seed(seed);
+        let mut random_word = || (0..12).fold("x".to_owned(), |word, _| word + pieces[rng.usize(..pieces.len())] + "x");
+        let comments: Vec<String> = (0..1000).map(|_| random_word()).collect();
+        for (comment, Rendered { text, .. }) in comments.iter().zip(render_comments(&comments)) {
+            assert_same_characters(comment, &text, "");
+        }
+    }
+}
+
+#[test]
+fn paths_flags_and_patterns_are_shown_as_they_were_written() {
+    let schema = include_str!("fixtures/markup/literal.proto");
+    let comments: Vec<String> = schema.lines().filter_map(|line| line.strip_prefix("// ")).map(String::from).collect();
+    let shown: Vec<String> = render_comments(&comments).into_iter().map(|rendered| rendered.text).collect();
+    assert_eq!(shown, comments);
 }
 
 /// A schema with `COMMENT` and `STRING` in each place from which text reaches documentation.

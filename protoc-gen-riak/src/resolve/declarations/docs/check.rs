@@ -1,9 +1,9 @@
-//! Decides whether Markdown is inert: whether rustdoc only shows it, wherever it stands among other paragraphs.
+//! Checks that rustdoc only shows some Markdown, and all of it, wherever it stands among other paragraphs.
 
 use pulldown_cmark::{BrokenLink, CodeBlockKind, Event, LinkType, Options, Parser, Tag, TagEnd};
 
-use super::escape::starts_url;
 use super::fence;
+use super::url::starts_with_url;
 
 /// The extensions of Markdown that rustdoc enables.
 const RUSTDOC_OPTIONS: Options = Options::ENABLE_TABLES
@@ -15,7 +15,7 @@ const RUSTDOC_OPTIONS: Options = Options::ENABLE_TABLES
 /// Lists that are nested more deeply are not meant to be lists, and browsers do not show them.
 const MAX_LIST_DEPTH: usize = 16;
 
-/// Reports whether Markdown has no HTML, no image, no doctest, and no links except to URLs.
+/// Reports whether Markdown has no HTML, no image, no quote, no doctest, and no links except to URLs.
 pub(super) fn is_inert(markdown: &str) -> bool {
     // rustdoc treats an unknown reference as a link to an item.
     let as_link = |link: BrokenLink<'_>| Some((link.reference.into_static(), "".into()));
@@ -34,13 +34,34 @@ pub(super) fn is_inert(markdown: &str) -> bool {
         })
 }
 
+/// Reports whether a row of a table has more cells than the head. Markdown drops these cells.
+pub(super) fn drops_cells(markdown: &str) -> bool {
+    let mut cell_end = 0;
+    markdown.contains('|')
+        && Parser::new_ext(markdown, RUSTDOC_OPTIONS).into_offset_iter().any(|(event, range)| match event {
+            Event::End(TagEnd::TableCell) => {
+                cell_end = range.end;
+                false
+            }
+            Event::End(TagEnd::TableRow) => {
+                markdown.get(cell_end..range.end).is_some_and(|rest| rest.contains(|char| !"| \n".contains(char)))
+            }
+            _ => false,
+        })
+}
+
 fn is_inert_event(event: &Event<'_>) -> bool {
     match event {
         Event::Start(Tag::CodeBlock(CodeBlockKind::Fenced(info))) => fence::language(info) == &**info,
         Event::Start(Tag::Link { link_type, dest_url, .. }) => {
-            matches!(link_type, LinkType::Inline | LinkType::Autolink) && starts_url(dest_url)
+            matches!(link_type, LinkType::Inline | LinkType::Autolink) && starts_with_url(dest_url)
         }
-        Event::Start(Tag::CodeBlock(CodeBlockKind::Indented) | Tag::Image { .. } | Tag::FootnoteDefinition(_))
+        Event::Start(
+            Tag::CodeBlock(CodeBlockKind::Indented)
+            | Tag::BlockQuote(_)
+            | Tag::Image { .. }
+            | Tag::FootnoteDefinition(_),
+        )
         | Event::FootnoteReference(_)
         | Event::Html(_)
         | Event::InlineHtml(_) => false,

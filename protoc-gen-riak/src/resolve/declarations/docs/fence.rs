@@ -1,7 +1,9 @@
 //! Fenced code blocks that rustdoc shows as they are, and does not run.
 
+use super::margins;
+
 /// The indentation that makes a code block without fences.
-pub(super) const CODE_INDENT: &str = "    ";
+const CODE_INDENT: &str = "    ";
 
 /// The language of a block that is not code, or not known to be other code than Rust.
 const TEXT: &str = "text";
@@ -62,4 +64,30 @@ pub(super) fn around_plain_tables(lines: &[String]) -> Vec<String> {
 fn underlines_columns(line: &str) -> bool {
     let columns = || line.split([' ', '+']).filter(|column| !column.is_empty());
     columns().count() > 1 && columns().all(|column| column.len() > 1 && column.chars().all(|c| matches!(c, '-' | '=')))
+}
+
+/// Appends a fenced code block of a comment, with a language that rustdoc does not run.
+pub(super) fn push_fenced(block: &str, is_closed: bool, out: &mut String) {
+    let (opening, rest) = block.split_at(block.find('\n').unwrap_or(block.len()));
+    let info = opening.trim_start_matches(if opening.starts_with('`') { '`' } else { '~' });
+    let fence = &opening[..opening.len() - info.len()];
+    out.extend([fence, language(info.trim()), rest]);
+    if !is_closed {
+        out.extend(["\n", fence]);
+    }
+}
+
+/// Appends an indented code block as a fenced one, in the same list item. `out` ends with the indentation of the block.
+pub(super) fn push_indented(block: &str, out: &mut String) {
+    out.truncate(out.strip_suffix(CODE_INDENT).unwrap_or(out).len());
+    let item_indent = " ".repeat(out.rsplit('\n').next().map_or(0, str::len));
+    let block = format!("{item_indent}{CODE_INDENT}{block}");
+    let lines: Vec<&str> = block.lines().collect();
+    let lines: Vec<&str> = margins::without_margin(&lines).collect();
+    for (index, line) in around(&lines).iter().enumerate() {
+        if index > 0 {
+            out.extend(["\n", if line.is_empty() { "" } else { &item_indent }]);
+        }
+        out.push_str(line);
+    }
 }

@@ -62,7 +62,7 @@ fn indented_blocks_are_text_and_no_doctests() {
     assert_eq!(lines(" - item\n      goes on\n"), ["- item", "     goes on"]);
     // Indented text after a heading or a rule is code.
     assert_eq!(lines(" # Head\n     code\n"), ["# Head", "```text", "code", "```"]);
-    assert_eq!(lines(" text\n _ _ _\n     code\n"), ["text", "_ _ _", "```text", "code", "```"]);
+    assert_eq!(lines(" text\n _ _ _\n     code\n"), ["text", "\\_ _ _", "```text", "code", "```"]);
 }
 
 #[test]
@@ -90,7 +90,7 @@ fn a_comment_that_escapes_cannot_make_inert_is_preformatted() {
     // The quote ends the code span before the tag.
     assert_eq!(lines(" `a\n > <b>`\n"), ["```text", "`a", "> <b>`", "```"]);
     for end in ["", "x"] {
-        let line = format!("{}{end}", "- ".repeat(20_000));
+        let line = format!("{}{end}", "- + ".repeat(10_000));
         assert!(lines(&line).contains(&line.trim_end().to_owned()));
     }
 }
@@ -113,7 +113,7 @@ fn brackets_and_angles_are_escaped() {
     assert_eq!(lines(" `[a]` and ``b`[c]``\n"), ["`[a]` and ``b`[c]``"]);
     assert_eq!(lines(" a ` [b]\n"), ["a \\` \\[b\\]"]);
     assert_eq!(lines(" `over\n lines [x]` [y]\n"), ["`over", "lines [x]` \\[y\\]"]);
-    assert_eq!(lines(" \\[done\\]\n"), ["\\[done\\]"]);
+    assert_eq!(lines(" \\[done\\]\n"), [r"\\\[done\\\]"]);
 }
 
 #[test]
@@ -126,4 +126,46 @@ fn urls_become_links() {
         lines(" <https://a.example> [b](https://b.example/c) http:// xhttp://d\n"),
         ["<https://a.example> [b](https://b.example/c) http:// xhttp://d"]
     );
+}
+
+#[test]
+fn a_url_ends_where_its_sentence_goes_on() {
+    assert_eq!(lines(" コメントhttps://a.example/日本。次の文"), ["コメント<https://a.example/日本>。次の文"]);
+    assert_eq!(lines(" See (https://a.example/a_(b)) too."), ["See (<https://a.example/a_(b)>) too."]);
+    assert_eq!(lines(" [https://a.example/*/b](https://a.example)"), [r"[https://a.example/\*/b](https://a.example)"]);
+}
+
+#[test]
+fn emphasis_stays_only_around_whole_words() {
+    for text in ["**Note:** *this*, (_and that_) or ***both***.", "*`code`* and **two\nlines**!"] {
+        assert_eq!(lines(&format!(" {}", text.replace('\n', "\n "))).join("\n"), text);
+    }
+    assert_eq!(
+        lines(" a*b*c *log*.txt __init__ _row_id_ **x* ~~y~~"),
+        [r"a\*b\*c \*log\*.txt \_\_init\_\_ \_row_id\_ \*\*x\* \~\~y\~\~"]
+    );
+}
+
+#[test]
+fn only_characters_that_rustdoc_would_change_are_escaped() {
+    let text = r"Riak's n_val is a * b - c.. if a <= b && C:\dir is #1";
+    assert_eq!(lines(text), [text]);
+    assert_eq!(lines(r#" --all... "a" b'c' \. &lt;"#), [r#"\--all\... \"a\" b\'c\' \\. \&lt;"#]);
+}
+
+#[test]
+fn asterisks_directly_after_the_slashes_may_be_markup() {
+    assert_eq!(lines("* first\n* second\n"), ["* first", "* second"]);
+    assert_eq!(lines("**Deprecated**: use *that*.\n"), ["**Deprecated**: use *that*."]);
+    assert_eq!(lines("*.txt\n"), [r"\*.txt"]);
+    // These are block comments.
+    assert_eq!(lines("*Doc. "), ["Doc."]);
+    assert_eq!(lines("\n* first\n* second\n"), ["first", "second"]);
+}
+
+#[test]
+fn text_that_markdown_would_drop_stays() {
+    assert_eq!(lines(" |a|\n |--|\n |b|c|\n"), ["```text", "|a|", "|--|", "|b|c|", "```"]);
+    assert_eq!(lines(" ~~~ Take care\n"), [r"\~\~\~ Take care"]);
+    assert_eq!(lines(" `the\n # of keys`\n"), [r"\`the", r"\# of keys\`"]);
 }

@@ -176,6 +176,33 @@ fn a_method_that_takes_over_a_name_causes_a_notice() {
 }
 
 #[test]
+fn a_field_that_takes_over_a_method_or_a_variant_causes_a_notice() {
+    let text = "syntax = \"proto2\";
+        message A { optional int32 _id = 1; optional int32 id = 2; }
+        message B { optional int32 x = 1; optional int32 with_x = 2 [default = 1]; }
+        message C { oneof o { int32 _id = 1; int32 Id = 2; } }
+        message D { optional int32 maxLen = 1; optional int32 max_len = 2; }";
+    let files = Files::new(&[("a.proto", text)]);
+    let notices = |setters| {
+        let notices = notices(&files, &[("setters", setters)]).into_iter();
+        notices.map(|notice| notice.split(": ").nth(1).unwrap().to_owned()).collect::<Vec<_>>()
+    };
+    let variant = "the variant of C._id is `Id_` in Rust, because the variant of C.Id is `Id`";
+    let field = "the field D.maxLen is `max_len_` in Rust, because the field D.max_len is `max_len`";
+    assert_eq!(notices("false"), [variant, field]);
+    assert_eq!(
+        notices("true"),
+        [
+            "the setter of A._id is `with_id_` in Rust, because the setter of A.id is `with_id`",
+            "the setter of B.x is `with_x_` in Rust, because the getter of B.with_x is `with_x`",
+            variant,
+            "the setter of C.Id is `with_id_` in Rust, because the setter of C._id is `with_id`",
+            field,
+        ]
+    );
+}
+
+#[test]
 fn a_missing_include_directory_causes_a_notice() {
     let files = Files::new(&[("a.proto", "syntax = \"proto3\";")]);
     let missing = files.dir().join("missing");

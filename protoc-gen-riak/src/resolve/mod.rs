@@ -66,7 +66,7 @@ pub fn resolve_for(
     name_conflicts::report(&decls, &names, emit, &mut report);
     let mut fields = FieldResolver::new(&decls, &names, options);
     let (mut messages, enums) = messages::resolve(&mut fields, &mut report);
-    name_conflicts::report_fields(&decls, &messages, &mut report);
+    name_conflicts::report_fields(&decls, &messages, emit, &mut report);
     emit.extensions = extensions::apply(&mut fields, &mut messages, &mut report);
     let FieldResolver { text_in_bytes, redacted, used_bytes_rules, .. } = fields;
     emit.redacted = redacted;

@@ -9,6 +9,7 @@ use quote::quote;
 use super::Emitter;
 #[cfg(feature = "files")]
 use super::Items;
+use super::accessors::{self, Accessor};
 use super::attributes::REDUNDANT_MESSAGE_DERIVES;
 use super::declared::ImplHeader;
 use super::docs::{code_span, deprecated, docs, docs_or, line, link};
@@ -21,28 +22,6 @@ use super::scope::{Scope, ident};
 #[cfg(feature = "files")]
 use super::well_known::well_known_impl;
 use crate::model::{BytesType, Field, Kind, Literal as Value, Message, Presence, Type};
-
-/// The names of the methods and functions of messages, from inherent impls or traits. A getter with such a name would
-/// shadow the method.
-const METHOD_NAMES: &[&str] = &[
-    "append_to",
-    "at_least",
-    "clone",
-    "clone_from",
-    "decode",
-    "decode_blob",
-    "decode_within",
-    "default",
-    "encode",
-    "encode_to_vec",
-    "encoded_len",
-    "eq",
-    "fmt",
-    "merge",
-    "ne",
-    "new",
-    "shorten",
-];
 
 impl Emitter<'_> {
     /// Emits a message: the structs of both forms and all impls.
@@ -182,8 +161,10 @@ impl Emitter<'_> {
 
     /// Emits the getters of fields with declared defaults.
     pub(super) fn getters(&self, scope: &Scope<'_>, message: &Message) -> TokenStream {
-        let getters = fields_with_getters(message).zip(getter_names(message));
-        getters.map(|((field, default), name)| self.getter(scope, field, default, &name)).collect()
+        let getters = accessors::getters(message)
+            .into_iter()
+            .filter_map(|Accessor { field, name, .. }| Some(self.getter(scope, field, field.default.as_ref()?, &name)));
+        getters.collect()
     }
 
     fn getter(&self, scope: &Scope<'_>, field: &Field, default: &Value, name: &str) -> TokenStream {
@@ -254,19 +235,6 @@ impl Emitter<'_> {
             }
         }
     }
-}
-
-/// Iterates over the fields that have getters, with their defaults.
-fn fields_with_getters(message: &Message) -> impl Iterator<Item = (&Field, &Value)> {
-    let fields = message.fields.iter().filter(|field| field.presence == Presence::Explicit);
-    fields.filter_map(|field| Some((field, field.default.as_ref()?)))
-}
-
-/// Returns the names of the getters. Each getter has the name of its field, unless messages already have a method of
-/// that name.
-pub(super) fn getter_names(message: &Message) -> Vec<String> {
-    let members: Vec<&str> = fields_with_getters(message).map(|(field, _)| field.rust_name.as_str()).collect();
-    crate::ident::Scope::with_taken(METHOD_NAMES.iter().copied()).take_all(&members, ToOwned::to_owned)
 }
 
 /// Reports whether a parameter for this field is an `impl Into`.

@@ -11,6 +11,7 @@
 
 #![cfg_attr(not(feature = "files"), allow(dead_code, reason = "parts that only whole files have"))]
 
+pub mod accessors;
 #[cfg(feature = "files")]
 mod any_message;
 mod attributes;

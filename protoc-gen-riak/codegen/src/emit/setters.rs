@@ -3,13 +3,13 @@
 use proc_macro2::TokenStream;
 use quote::quote;
 
-use super::Emitter;
 use super::docs::line;
 use super::form::{Form, member};
-use super::message::{getter_names, takes_into};
+use super::message::takes_into;
 use super::oneof::oneof_path;
 use super::scope::{Scope, ident};
-use crate::ident::{Scope as Names, snake_case, strip_raw};
+use super::{Emitter, accessors};
+use crate::ident::strip_raw;
 use crate::model::{Field, Message, Presence, Type};
 
 /// The parameter of a setter, and the expression that converts the parameter to what the message stores.
@@ -25,12 +25,10 @@ impl Emitter<'_> {
         if !self.options.setters {
             return TokenStream::new();
         }
-        let fields: Vec<&Field> = message.fields.iter().filter(|field| field.presence != Presence::Required).collect();
-        let names: Vec<String> = fields.iter().map(|field| format!("with_{}", field.name)).collect();
-        let names: Vec<&str> = names.iter().map(String::as_str).collect();
-        // Getters keep their names, so that the option changes no existing method.
-        let names = Names::with_taken(getter_names(message)).take_all(&names, snake_case);
-        fields.iter().zip(names).map(|(field, name)| self.setter(scope, message, field, &name)).collect()
+        accessors::setters(message)
+            .iter()
+            .map(|setter| self.setter(scope, message, setter.field, &setter.name))
+            .collect()
     }
 
     fn setter(&self, scope: &Scope<'_>, message: &Message, field: &Field, name: &str) -> TokenStream {

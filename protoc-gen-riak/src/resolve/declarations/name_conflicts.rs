@@ -6,9 +6,9 @@
 use std::collections::HashMap;
 
 use protobuf::descriptor::{FieldDescriptorProto, ServiceDescriptorProto};
-use riak_codegen::emit;
+use riak_codegen::emit::{self, accessors};
 use riak_codegen::ident::{snake_case, upper_camel_case};
-use riak_codegen::model::{EnumId, Message, MessageId, Presence, Schema};
+use riak_codegen::model::{EnumId, Field, Message, MessageId, Presence, Schema};
 
 use super::names::{Names, derived, usual_module};
 use super::{Decls, FileDecl, MessageDecl};
@@ -52,18 +52,40 @@ pub(crate) fn report(decls: &Decls<'_>, names: &Names, emit: &emit::Options, rep
     }
 }
 
-/// Reports the conflicts between the fields of each message.
-pub(crate) fn report_fields(decls: &Decls<'_>, messages: &[Message], report: &mut Report) {
+/// Reports the conflicts between the names that the fields of each message get: of members, of variants, and of
+/// methods.
+pub(crate) fn report_fields(decls: &Decls<'_>, messages: &[Message], emit: &emit::Options, report: &mut Report) {
     let messages = decls.messages.iter().zip(messages);
     for (decl, message) in messages.filter(|(decl, _)| decls.files[decl.file.0].emit) {
-        let fields = message.fields.iter().filter(|field| !matches!(field.presence, Presence::Oneof(_)));
-        let items = fields.map(|field| Item {
-            name: field.rust_name.clone(),
-            usual_name: snake_case(&field.name),
-            declaration: format!("the field {}.{}", decl.full_name, field.name),
+        let item = |part: &str, field: &Field, name: &str, usual_name: String| Item {
+            name: name.to_owned(),
+            usual_name,
+            declaration: format!("{part} {}.{}", decl.full_name, field.name),
             location: decls.files[decl.file.0].locations.name_location(&decl.field_path(&field.name)),
-        });
-        report_in_module(&[], &items.collect::<Vec<_>>(), report);
+        };
+        let is_member = |field: &&Field| !matches!(field.presence, Presence::Oneof(_));
+        let members = message.fields.iter().filter(is_member);
+        let members = members.map(|field| item("the field", field, &field.rust_name, snake_case(&field.name)));
+        report_in_module(&[], &members.collect::<Vec<_>>(), report);
+
+        for oneof in &message.oneofs {
+            let variants = oneof.variants.iter().map(|(index, variant)| {
+                let field = &message.fields[*index];
+                item("the variant of", field, variant, upper_camel_case(&field.name))
+            });
+            report_in_module(&[], &variants.collect::<Vec<_>>(), report);
+        }
+
+        if emit.owned {
+            let setters = if emit.setters { accessors::setters(message) } else { Vec::new() };
+            let methods = [("the getter of", accessors::getters(message)), ("the setter of", setters)];
+            let methods = methods.iter().flat_map(|(part, methods)| methods.iter().map(move |method| (part, method)));
+            // If the member itself has another name, one warning is enough.
+            let methods =
+                methods.filter(|(_, it)| !is_member(&it.field) || it.field.rust_name == snake_case(&it.field.name));
+            let methods = methods.map(|(part, it)| item(part, it.field, &it.name, it.usual_name.clone()));
+            report_in_module(&[], &methods.collect::<Vec<_>>(), report);
+        }
     }
 }
 

@@ -41,6 +41,8 @@ struct Details {
     message: &'static str,
     /// The full name of the field that is not UTF-8, or an empty string if it is not known.
     text_field: &'static str,
+    /// The number that a missing field has in the input, if its enum does not declare this number.
+    undeclared_value: Option<i32>,
 }
 
 /// What is wrong with the bytes of a message.
@@ -57,7 +59,7 @@ pub enum DecodeErrorKind {
     UnexpectedEndGroup,
     /// A `string` field is not UTF-8.
     InvalidUtf8,
-    /// A required field is missing.
+    /// A required field is missing, or has a value that its closed enum does not declare.
     MissingField {
         /// The message that lacks the field.
         message: &'static str,
@@ -88,7 +90,7 @@ impl DecodeError {
     #[cold]
     #[must_use]
     pub fn new(kind: DecodeErrorKind, offset: usize) -> Self {
-        Self(Box::new(Details { kind, offset, message: "", text_field: "" }))
+        Self(Box::new(Details { kind, offset, message: "", text_field: "", undeclared_value: None }))
     }
 
     /// Creates the error that `message` lacks a required field: the first one of `fields` whose bit is set in
@@ -117,6 +119,14 @@ impl DecodeError {
         if self.0.kind == DecodeErrorKind::InvalidUtf8 && self.0.text_field.is_empty() {
             self.0.text_field = field;
         }
+        self
+    }
+
+    /// Returns this error about a missing field with the undeclared enum value that the input has for the field.
+    #[cold]
+    #[must_use]
+    pub(crate) fn with_undeclared_value(mut self, number: Option<i32>) -> Self {
+        self.0.undeclared_value = number;
         self
     }
 
@@ -182,7 +192,11 @@ impl fmt::Display for DecodeError {
                  DecodeLimits::expansion, if it is set)"
             }
             DecodeErrorKind::MissingField { message, field } => {
-                return write!(f, "the required field {message}.{field} is missing");
+                write!(f, "the required field {message}.{field} ")?;
+                return match self.0.undeclared_value {
+                    Some(number) => write!(f, "has the value {number}, which its enum does not declare"),
+                    None => f.write_str("is missing"),
+                };
             }
             DecodeErrorKind::InvalidValue { field } => {
                 return write!(f, "before byte {offset}: this is not a valid value of the field {field}");

@@ -39,14 +39,22 @@ fn a_missing_field_is_named_with_its_message() {
 }
 
 #[test]
-fn a_closed_enum_without_a_known_value_is_missing() {
+fn an_undeclared_value_of_a_required_enum_is_named() {
     let bytes = |colour| {
         let start = message().varint(1, 1).varint(2, 1).fixed32(3, [0; 4]).fixed64(4, [0; 8]).varint(5, 0);
         let start = start.bytes(6, "").bytes(7, "").varint(8, colour).nested(9, item("9"));
         start.group(10, message().varint(1, 1)).varint(11, 0)
     };
     decode_canonical::<Required>(bytes(7));
-    assert!(decode_error::<Required>(&bytes(6)).contains("colour"));
+    assert_eq!(
+        decode_error::<Required>(&bytes(6)),
+        "acme.Required: the required field acme.Required.colour has the value 6, which its enum does not declare"
+    );
+    let kind = DecodeErrorKind::MissingField { message: "acme.Required", field: "colour" };
+    assert_eq!(*Required::decode(&bytes(6).0).unwrap_err().kind(), kind);
+    // An undeclared value does not matter beside a declared one, nor for the error about another field.
+    Required::decode(&bytes(6).varint(8, 7).0).unwrap();
+    assert!(decode_error::<Required>(&message().varint(8, 6)).ends_with("acme.Required.int32 is missing"));
 }
 
 #[test]

@@ -46,7 +46,7 @@ impl Emitter<'_> {
         let wrap = |value: TokenStream| if is_optional { quote!(#some(#value)) } else { value };
         match Shape::of(field.ty) {
             Shape::Scalar if self.is_closed_enum(field) => {
-                let read = closed_read(scope, field, &unknown_fields(scope, message));
+                let read = closed_read(scope, message, field, &unknown_fields(scope, message));
                 let set = wrap(quote!(value));
                 quote! {
                     #tag => if let #some(value) = #read? { self.#member = #set; #mark_found },
@@ -155,7 +155,7 @@ impl Emitter<'_> {
         let forget = self.forget_missing(message, oneof, field);
         match Shape::of(field.ty) {
             Shape::Scalar if self.is_closed_enum(field) => {
-                let read = closed_read(scope, field, unknown);
+                let read = closed_read(scope, message, field, unknown);
                 quote!(if let #some(value) = #read? { #place = #some(#path::#variant(value)); #forget },)
             }
             Shape::Scalar => {
@@ -252,9 +252,13 @@ fn match_arm(tag: &Literal, action: &TokenStream, mark_found: Option<&TokenStrea
 }
 
 /// Emits the expression that reads the number of a closed enum. An unknown number is stored in the unknown fields.
-fn closed_read(scope: &Scope<'_>, field: &Field, unknown: &TokenStream) -> TokenStream {
-    let function = scope.wire("read_closed");
+fn closed_read(scope: &Scope<'_>, message: &Message, field: &Field, unknown: &TokenStream) -> TokenStream {
     let tag = hex(field::tag(field));
+    if field.presence == Presence::Required {
+        let (function, name) = (scope.wire("read_required_closed"), format!("{}.{}", message.full_name, field.name));
+        return quote!(#function(#name, #tag, #unknown, &mut input, ctx));
+    }
+    let function = scope.wire("read_closed");
     quote!(#function(#tag, #unknown, &mut input, ctx))
 }
 

@@ -79,7 +79,8 @@ impl<'a> Decode<'a> for MapField {
                     missing &= !1;
                 }
                 0x10 => {
-                    if let Some(value) = wire::read_closed(
+                    if let Some(value) = wire::read_required_closed(
+                        "MapField.type",
                         0x10,
                         &mut self.unknown_fields,
                         &mut input,
@@ -158,7 +159,8 @@ impl<'a> Decode<'a> for MapFieldRef<'a> {
                     missing &= !1;
                 }
                 0x10 => {
-                    if let Some(value) = wire::read_closed(
+                    if let Some(value) = wire::read_required_closed(
+                        "MapField.type",
                         0x10,
                         &mut self.unknown_fields,
                         &mut input,
@@ -1166,7 +1168,8 @@ impl<'a> Decode<'a> for DtFetchResp {
             match tag {
                 0x0a => wire::Bytes::set_optional(&mut self.context, &mut input, ctx)?,
                 0x10 => {
-                    if let Some(value) = wire::read_closed(
+                    if let Some(value) = wire::read_required_closed(
+                        "DtFetchResp.type",
                         0x10,
                         &mut self.unknown_fields,
                         &mut input,
@@ -1247,7 +1250,8 @@ impl<'a> Decode<'a> for DtFetchRespRef<'a> {
             match tag {
                 0x0a => self.context = Some(wire::Bytes::read(&mut input, ctx)?),
                 0x10 => {
-                    if let Some(value) = wire::read_closed(
+                    if let Some(value) = wire::read_required_closed(
+                        "DtFetchResp.type",
                         0x10,
                         &mut self.unknown_fields,
                         &mut input,

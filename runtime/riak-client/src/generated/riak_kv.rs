@@ -3442,7 +3442,8 @@ impl<'a> Decode<'a> for RpbIndexReq {
                     missing &= !2;
                 }
                 0x18 => {
-                    if let Some(value) = wire::read_closed(
+                    if let Some(value) = wire::read_required_closed(
+                        "RpbIndexReq.qtype",
                         0x18,
                         &mut self.unknown_fields,
                         &mut input,
@@ -3583,7 +3584,8 @@ impl<'a> Decode<'a> for RpbIndexReqRef<'a> {
                     missing &= !2;
                 }
                 0x18 => {
-                    if let Some(value) = wire::read_closed(
+                    if let Some(value) = wire::read_required_closed(
+                        "RpbIndexReq.qtype",
                         0x18,
                         &mut self.unknown_fields,
                         &mut input,
@@ -9149,7 +9151,8 @@ impl<'a> Decode<'a> for RpbAaeFoldMergeTreesRangeReq {
                 0x5a => wire::Bytes::set_optional(&mut self.start_key, &mut input, ctx)?,
                 0x62 => wire::Bytes::set_optional(&mut self.end_key, &mut input, ctx)?,
                 0xa0 => {
-                    if let Some(value) = wire::read_closed(
+                    if let Some(value) = wire::read_required_closed(
+                        "RpbAaeFoldMergeTreesRangeReq.tree_size",
                         0xa0,
                         &mut self.unknown_fields,
                         &mut input,
@@ -9316,7 +9319,8 @@ impl<'a> Decode<'a> for RpbAaeFoldMergeTreesRangeReqRef<'a> {
                 0x5a => self.start_key = Some(wire::Bytes::read(&mut input, ctx)?),
                 0x62 => self.end_key = Some(wire::Bytes::read(&mut input, ctx)?),
                 0xa0 => {
-                    if let Some(value) = wire::read_closed(
+                    if let Some(value) = wire::read_required_closed(
+                        "RpbAaeFoldMergeTreesRangeReq.tree_size",
                         0xa0,
                         &mut self.unknown_fields,
                         &mut input,
@@ -9497,7 +9501,8 @@ impl<'a> Decode<'a> for RpbAaeFoldTreeResp {
         while let Some(tag) = input.tag(ctx)? {
             match tag {
                 0x08 => {
-                    if let Some(value) = wire::read_closed(
+                    if let Some(value) = wire::read_required_closed(
+                        "RpbAaeFoldTreeResp.size",
                         0x08,
                         &mut self.unknown_fields,
                         &mut input,
@@ -9583,7 +9588,8 @@ impl<'a> Decode<'a> for RpbAaeFoldTreeRespRef<'a> {
         while let Some(tag) = input.tag(ctx)? {
             match tag {
                 0x08 => {
-                    if let Some(value) = wire::read_closed(
+                    if let Some(value) = wire::read_required_closed(
+                        "RpbAaeFoldTreeResp.size",
                         0x08,
                         &mut self.unknown_fields,
                         &mut input,
@@ -11197,7 +11203,8 @@ impl<'a> Decode<'a> for RpbAaeFoldFindKeysReq {
                 0x148 => self.last_mod_start = Some(wire::Uint32::read(&mut input, ctx)?),
                 0x150 => self.last_mod_end = Some(wire::Uint32::read(&mut input, ctx)?),
                 0x190 => {
-                    if let Some(value) = wire::read_closed(
+                    if let Some(value) = wire::read_required_closed(
+                        "RpbAaeFoldFindKeysReq.finder",
                         0x190,
                         &mut self.unknown_fields,
                         &mut input,
@@ -11321,7 +11328,8 @@ impl<'a> Decode<'a> for RpbAaeFoldFindKeysReqRef<'a> {
                 0x148 => self.last_mod_start = Some(wire::Uint32::read(&mut input, ctx)?),
                 0x150 => self.last_mod_end = Some(wire::Uint32::read(&mut input, ctx)?),
                 0x190 => {
-                    if let Some(value) = wire::read_closed(
+                    if let Some(value) = wire::read_required_closed(
+                        "RpbAaeFoldFindKeysReq.finder",
                         0x190,
                         &mut self.unknown_fields,
                         &mut input,
@@ -12488,7 +12496,8 @@ impl<'a> Decode<'a> for RpbAaeFoldReapTombsReq {
                 0x148 => self.last_mod_start = Some(wire::Uint32::read(&mut input, ctx)?),
                 0x150 => self.last_mod_end = Some(wire::Uint32::read(&mut input, ctx)?),
                 0x190 => {
-                    if let Some(value) = wire::read_closed(
+                    if let Some(value) = wire::read_required_closed(
+                        "RpbAaeFoldReapTombsReq.change_method",
                         0x190,
                         &mut self.unknown_fields,
                         &mut input,
@@ -12647,7 +12656,8 @@ impl<'a> Decode<'a> for RpbAaeFoldReapTombsReqRef<'a> {
                 0x148 => self.last_mod_start = Some(wire::Uint32::read(&mut input, ctx)?),
                 0x150 => self.last_mod_end = Some(wire::Uint32::read(&mut input, ctx)?),
                 0x190 => {
-                    if let Some(value) = wire::read_closed(
+                    if let Some(value) = wire::read_required_closed(
+                        "RpbAaeFoldReapTombsReq.change_method",
                         0x190,
                         &mut self.unknown_fields,
                         &mut input,
@@ -12948,7 +12958,8 @@ impl<'a> Decode<'a> for RpbAaeFoldEraseKeysReq {
                 0x148 => self.last_mod_start = Some(wire::Uint32::read(&mut input, ctx)?),
                 0x150 => self.last_mod_end = Some(wire::Uint32::read(&mut input, ctx)?),
                 0x190 => {
-                    if let Some(value) = wire::read_closed(
+                    if let Some(value) = wire::read_required_closed(
+                        "RpbAaeFoldEraseKeysReq.change_method",
                         0x190,
                         &mut self.unknown_fields,
                         &mut input,
@@ -13107,7 +13118,8 @@ impl<'a> Decode<'a> for RpbAaeFoldEraseKeysReqRef<'a> {
                 0x148 => self.last_mod_start = Some(wire::Uint32::read(&mut input, ctx)?),
                 0x150 => self.last_mod_end = Some(wire::Uint32::read(&mut input, ctx)?),
                 0x190 => {
-                    if let Some(value) = wire::read_closed(
+                    if let Some(value) = wire::read_required_closed(
+                        "RpbAaeFoldEraseKeysReq.change_method",
                         0x190,
                         &mut self.unknown_fields,
                         &mut input,

@@ -86,6 +86,8 @@ pub trait Message {
         0
     }
 
+    /// The low-level step of encoding: to write into a `Vec`, call [`append_to`](Message::append_to).
+    ///
     /// Writes the message's fields to `out`, and returns the writer at its new position.
     fn encode<'w>(&self, out: Writer<'w>) -> Writer<'w>;
 

@@ -144,6 +144,44 @@ pub fn read_closed<'a, E: Enumeration>(
     Ok(value)
 }
 
+/// Like [`read_closed`], for the required field with the full name `field`. If the field stays missing because the enum
+/// does not know the number, the error says so.
+///
+/// # Errors
+///
+/// The errors of [`read_closed`].
+#[inline]
+pub fn read_required_closed<'a, E: Enumeration>(
+    field: &'static str,
+    tag: u32,
+    unknown: &mut impl KeepUnknown<'a>,
+    input: &mut Reader<'a>,
+    ctx: &mut Context<'a>,
+) -> Result<Option<E>, DecodeError> {
+    let number = read_number(input, ctx)?;
+    let value = E::from_number(number);
+    if value.is_none() {
+        keep_required_number(tag, number, unknown, input, ctx, field)?;
+    }
+    Ok(value)
+}
+
+/// Like [`keep_number`], for a required field. With two calls in place of this one, the decoder would save `number` for
+/// the second call even if the enum knows it.
+#[cold]
+#[inline(never)]
+fn keep_required_number<'a>(
+    tag: u32,
+    number: i32,
+    unknown: &mut impl KeepUnknown<'a>,
+    input: &Reader<'a>,
+    ctx: &mut Context<'a>,
+    field: &'static str,
+) -> Result<(), DecodeError> {
+    ctx.undeclared_value(field, number);
+    keep_number(tag, number, unknown, input, ctx)
+}
+
 /// Reads a value of a repeated closed enum, and all values that follow it with the same tag.
 ///
 /// # Errors

@@ -38,6 +38,8 @@ pub(super) struct MissingFields {
     records: BTreeMap<Vec<u8>, Vec<MissingWord>>,
     /// How many records have been created, including those that were removed.
     records_created: usize,
+    /// The last undeclared value of each required enum field, by the field's full name, to explain why it is missing.
+    undeclared_values: BTreeMap<&'static str, i32>,
 }
 
 /// A message that is being read.
@@ -136,6 +138,11 @@ impl MissingFields {
         Ok(())
     }
 
+    /// Records that the required field with this full name has a value that its enum does not declare.
+    pub(super) fn record_undeclared(&mut self, field: &'static str, number: i32) {
+        self.undeclared_values.insert(field, number);
+    }
+
     /// Ends an occurrence, or an element of a repeated field.
     ///
     /// # Errors
@@ -186,10 +193,11 @@ impl MissingFields {
     ///
     /// If a required field is missing.
     pub(super) fn finish(&self) -> Result<(), DecodeError> {
-        match self.records.values().flatten().next() {
-            Some(word) => Err(DecodeError::missing(word.message, word.fields, word.missing)),
-            None => Ok(()),
-        }
+        let Some(word) = self.records.values().flatten().next() else { return Ok(()) };
+        let error = DecodeError::missing(word.message, word.fields, word.missing);
+        let DecodeErrorKind::MissingField { message, field } = error.kind() else { return Err(error) };
+        let number = self.undeclared_values.get(format!("{message}.{field}").as_str()).copied();
+        Err(error.with_undeclared_value(number))
     }
 
     /// Records at `path`, below the message being read, that an element lacks the `missing` fields, if there are any.

@@ -62,7 +62,7 @@ pub use codec::{Reads, Writes};
 pub use context::Context;
 pub use delimited::{Bytes, Text, text_field};
 pub(crate) use encode_buffer::{EncodeBuffer, LargeValue, MIN_BORROWED_LEN};
-pub use enumeration::{Enum, Enumeration, read_closed, read_packed_closed, read_repeated_closed};
+pub use enumeration::{Enum, Enumeration, read_closed, read_packed_closed, read_repeated_closed, read_required_closed};
 pub use map::{Map, put_map, put_message_map, read_map, read_map_closed};
 pub use nested::{
     Nested, behind, put_group, put_message, put_optional_group, put_optional_message, put_repeated_group,

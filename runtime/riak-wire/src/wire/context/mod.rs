@@ -273,6 +273,14 @@ impl<'a> Context<'a> {
         missing_fields.record(word, message, fields, missing, &mut self.budget.bytes)
     }
 
+    /// Reports that the required field with this full name has a value that its enum does not declare. Only the second
+    /// pass records this, which follows if the field has no other value.
+    pub(super) fn undeclared_value(&mut self, field: &'static str, number: i32) {
+        if let Some(missing_fields) = &mut self.missing_fields {
+            missing_fields.record_undeclared(field, number);
+        }
+    }
+
     /// Reports that the messages with these tags were replaced by another member of their oneof, so that their missing
     /// fields no longer matter.
     #[inline]

@@ -22,7 +22,8 @@ pub(crate) struct Member<'m> {
     pub(crate) rust_name: String,
     pub(crate) ident: Option<&'m Ident>,
     pub(crate) ty: &'m syn::Type,
-    pub(crate) docs: Docs,
+    /// The attributes of Rust itself, such as comments and `#[deprecated]`.
+    pub(crate) rust_attributes: &'m [syn::Attribute],
     pub(crate) attributes: &'m Attributes,
 }
 
@@ -101,8 +102,8 @@ impl Member<'_> {
             boxed: shape.value.boxed,
             bytes,
             with: None,
-            docs: self.docs.clone(),
-            deprecated: false,
+            docs: docs(self.rust_attributes),
+            deprecated: self.rust_attributes.iter().any(|attribute| attribute.path().is_ident("deprecated")),
         };
         field.default = self.default(&mut field, &shape, requirements, errors);
         if let Some(module) = with {

@@ -132,7 +132,7 @@ impl Members {
             rust_name: declaration.ident.as_ref().map_or_else(|| index.to_string(), Ident::to_string),
             ident: declaration.ident.as_ref(),
             ty: &declaration.ty,
-            docs: field::docs(&declaration.attrs),
+            rust_attributes: &declaration.attrs,
             attributes: &attributes,
         };
         if let Some(entry) = attributes.get("flatten") {

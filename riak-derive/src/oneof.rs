@@ -133,7 +133,7 @@ fn field(
         rust_name: variant.ident.to_string(),
         ident: Some(&plain),
         ty,
-        docs: field::docs(&variant.attrs),
+        rust_attributes: &variant.attrs,
         attributes,
     };
     let mut field = member.field(requirements, numbers, errors)?;

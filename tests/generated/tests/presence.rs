@@ -52,3 +52,10 @@ fn defaults_apply_to_absent_fields_and_are_not_encoded() {
     let decoded: Defaults = decode_canonical(message().varint(1, 0).varint(18, 0).bytes(19, "").varint(21, 2));
     assert_eq!((decoded.int32(), decoded.bool(), decoded.string(), decoded.colour()), (0, false, "", Colour::Blue));
 }
+
+#[test]
+#[deny(unfulfilled_lint_expectations)]
+#[expect(deprecated, reason = "the test does not compile without the warning")]
+fn the_getter_of_a_deprecated_field_is_deprecated() {
+    assert_eq!(Defaults::default().old(), "old");
+}

@@ -180,11 +180,11 @@ impl Emitter<'_> {
             Type::Bytes => quote!(&[u8]),
             _ => self.value_type(scope, field, Form::Owned),
         };
-        let allow = field.deprecated.then(|| quote!(#[allow(deprecated)]));
+        let deprecated = deprecated(field.deprecated);
         quote! {
             #docs
+            #deprecated
             #[must_use]
-            #allow
             pub fn #name(&self) -> #ty {
                 #body
             }

@@ -47,28 +47,28 @@ pub(crate) struct Attributes(Vec<Entry>);
 impl Attributes {
     /// Parses the entries of all `#[riak(…)]` attributes.
     pub(crate) fn read(attributes: &[Attribute], errors: &mut Errors) -> Self {
-        Self::parse("riak", attributes, errors)
+        let mut entries: Vec<Entry> = Vec::new();
+        for entry in Self::parse("riak", attributes, errors).0 {
+            if entries.iter().any(|other| other.name == entry.name) {
+                errors.add(&entry.name, format!("`{}` is given twice: remove one of the two", entry.name));
+            } else {
+                entries.push(entry);
+            }
+        }
+        Self(entries)
     }
 
-    /// Parses the entries of the attribute `name`, such as `serde`. Ignores errors, because the derive to which the
-    /// attribute belongs reports them.
+    /// Parses the entries of the attribute `name`, such as `serde`, which may repeat an entry. Ignores errors, because
+    /// the derive to which the attribute belongs reports them.
     pub(crate) fn of(name: &str, attributes: &[Attribute]) -> Self {
         Self::parse(name, attributes, &mut Errors::default())
     }
 
     fn parse(name: &str, attributes: &[Attribute], errors: &mut Errors) -> Self {
-        let mut entries: Vec<Entry> = Vec::new();
+        let mut entries = Vec::new();
         for attribute in attributes.iter().filter(|attribute| attribute.path().is_ident(name)) {
             let Some(list) = errors.handle(attribute.meta.require_list()) else { continue };
-            let parsed = errors.handle(parse_entries.parse2(list.tokens.clone())).unwrap_or_default();
-            for entry in parsed {
-                if entries.iter().any(|other| other.name == entry.name) {
-                    let text = format!("`{}` is given twice: remove one of the two", entry.name);
-                    errors.add(&entry.name, text);
-                } else {
-                    entries.push(entry);
-                }
-            }
+            entries.extend(errors.handle(parse_entries.parse2(list.tokens.clone())).unwrap_or_default());
         }
         Self(entries)
     }
@@ -209,6 +209,12 @@ impl Entry {
     /// Returns the string of another derive's entry, which that derive checks. Empty if the value is not a string.
     pub(crate) fn text(&self) -> String {
         self.string("").map(|text| text.value()).unwrap_or_default()
+    }
+
+    /// Returns the strings of a `serde` entry: one for `rename = "a"`, and up to two for
+    /// `rename(serialize = "a", deserialize = "b")`.
+    pub(crate) fn texts(&self) -> Vec<String> {
+        self.list("", parse_entries).map_or_else(|_| vec![self.text()], |inner| inner.iter().map(Self::text).collect())
     }
 
     /// Parses the value as a protobuf name. The name of a type may have a package.

@@ -8,22 +8,22 @@ use syn::ext::IdentExt;
 use syn::{Attribute, Data, DeriveInput, Field};
 
 use crate::attributes::Attributes;
-use crate::warning::warning;
+use crate::warning::{are_allowed, warning};
 
 /// Emits the warnings about a struct.
 pub(super) fn serde_warnings(input: &DeriveInput) -> TokenStream {
     let Data::Struct(data) = &input.data else { return TokenStream::new() };
-    if has_riak_attribute(&input.attrs, &["stored"]) {
+    if is_confirmed(&input.attrs, &["stored"]) {
         return TokenStream::new();
     }
-    let fields = data.fields.iter().filter(|field| !has_riak_attribute(&field.attrs, &["stored", "skip", "rename"]));
+    let fields = data.fields.iter().filter(|field| !is_confirmed(&field.attrs, &["stored", "skip", "rename"]));
     let fields: Vec<(&Field, String)> = fields
         .map(|field| (field, field.ident.as_ref().map(|ident| ident.unraw().to_string()).unwrap_or_default()))
         .collect();
 
     let struct_attributes = Attributes::of("serde", &input.attrs);
     let struct_warnings = struct_attributes.entries().filter(|entry| match entry.name.to_string().as_str() {
-        "rename_all" => fields.iter().any(|(_, member)| is_renamed(member, &entry.text())),
+        "rename_all" => entry.texts().iter().any(|rule| fields.iter().any(|(_, member)| is_renamed(member, rule))),
         "bound" | "crate" | "default" | "expecting" | "rename" => false,
         _ => true,
     });
@@ -31,12 +31,12 @@ pub(super) fn serde_warnings(input: &DeriveInput) -> TokenStream {
         let text = "a Riak map does not follow `serde`: its fields are called as the members are, and hold what their \
                     types say. Write `#[riak(stored)]` before the struct if that is meant, and \
                     `#[riak(rename = \"…\")]` before a member for another name";
-        warning(entry, text)
+        warning(entry.name.span(), text)
     });
     let member_warnings = fields.iter().map(|(field, member)| {
         let attributes = Attributes::of("serde", &field.attrs);
         let with_effect = attributes.entries().filter(|entry| match entry.name.to_string().as_str() {
-            "rename" => entry.text() != *member,
+            "alias" | "rename" => entry.texts().iter().any(|name| name != member),
             // A member that is `None` or empty is read back the same, whether or not the map stores it.
             "skip_serializing_if" => !["is_none", "is_empty"].iter().any(|test| entry.text().ends_with(test)),
             "default" => !entry.text().is_empty(),
@@ -48,15 +48,15 @@ pub(super) fn serde_warnings(input: &DeriveInput) -> TokenStream {
              it if that is meant, `#[riak(skip)]` to keep it out of the map, or `#[riak(rename = \"…\")]` for another \
              name"
         );
-        with_effect.map(|entry| warning(entry, &text)).collect::<TokenStream>()
+        with_effect.map(|entry| warning(entry.name.span(), &text)).collect::<TokenStream>()
     });
     struct_warnings.chain(member_warnings).collect()
 }
 
-/// Reports whether `#[riak(…)]` has one of these names.
-fn has_riak_attribute(attributes: &[Attribute], names: &[&str]) -> bool {
-    let attributes = Attributes::of("riak", attributes);
-    names.iter().any(|name| attributes.get(name).is_some())
+/// Reports whether `#[riak(…)]` has one of these names, or an `#[allow]` turns the warnings off.
+fn is_confirmed(attributes: &[Attribute], names: &[&str]) -> bool {
+    let riak = Attributes::of("riak", attributes);
+    names.iter().any(|name| riak.get(name).is_some()) || are_allowed(attributes)
 }
 
 /// Reports whether `serde`'s `rename_all` with this rule changes the name of a member.

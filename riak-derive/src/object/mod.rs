@@ -21,12 +21,13 @@ use crate::errors::Errors;
 use crate::names::{type_names, with_span};
 use crate::targets::Target;
 use crate::types::{has_fractions, is_byte_list};
+use crate::warning;
 
 pub(crate) fn derive(input: &DeriveInput) -> TokenStream {
     let mut errors = Errors::default();
     let object = Object::read(input, &mut errors);
     match (errors.tokens(), object) {
-        (None, Some(object)) => [warnings::serde_warnings(&object), object.impls()].into_iter().collect(),
+        (None, Some(object)) => [warnings::warnings(&object), object.impls()].into_iter().collect(),
         (errors, _) => errors_with_placeholder(input, &errors.unwrap_or_default()),
     }
 }
@@ -114,6 +115,8 @@ struct Member {
     skip: Option<Span>,
     /// The member's `#[serde(…)]` attributes.
     serde: Attributes,
+    /// Whether an `#[allow]` turns off the warnings about the member.
+    allows_warnings: bool,
 }
 
 impl Member {
@@ -296,6 +299,7 @@ fn members(fields: &Fields, client: &TokenStream, errors: &mut Errors) -> Vec<Me
             is_skipped: ["skip", "skip_serializing", "skip_deserializing"].iter().any(|name| serde.get(name).is_some()),
             skip: attributes.flag("skip", errors).then(|| attributes.span("skip")).flatten(),
             serde,
+            allows_warnings: warning::are_allowed(&field.attrs),
             ty: field.ty.to_token_stream(),
             span: field.ty.span().resolved_at(Span::call_site()),
             ident: member,
@@ -306,6 +310,7 @@ fn members(fields: &Fields, client: &TokenStream, errors: &mut Errors) -> Vec<Me
         });
     }
     check_names(&members, errors);
+    check_query_methods(&members, errors);
     check_parts(&members, errors);
     members
 }
@@ -395,6 +400,25 @@ fn check_names(members: &[Member], errors: &mut Errors) {
             errors.add_at_span(term.span, text);
         }
         seen.push((kind, member, term));
+    }
+}
+
+/// Records an error for each index whose query method has the same name as that of another index.
+fn check_query_methods(members: &[Member], errors: &mut Errors) {
+    let queries = members.iter().filter_map(|member| Some((member, member.index.as_ref()?, member.query_method()?)));
+    for (position, (_, index, method)) in queries.clone().enumerate() {
+        let Some((other, other_index, _)) = queries.clone().take(position).find(|(.., other)| *other == method) else {
+            continue;
+        };
+        // Two members with the same index already have an error.
+        if !other_index.name.eq_ignore_ascii_case(&index.name) {
+            let text = format!(
+                "the index of `{}` already has the query `{method}`: write `#[riak(index, rename = \"{}\")]`, which \
+                 names the query after the member, and rename one of the members if that is not enough",
+                other.name, index.name
+            );
+            errors.add_at_span(index.span, text);
+        }
     }
 }
 

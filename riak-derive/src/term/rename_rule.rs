@@ -37,11 +37,15 @@ const RULES: [(&str, RenameRule); 8] = [
 impl RenameRule {
     pub(super) const UNCHANGED: Self = Self { case: LetterCase::Unchanged, separator: "" };
 
+    /// Returns the rule with this name, such as `snake_case`.
+    pub(super) fn named(name: &str) -> Option<Self> {
+        RULES.iter().find(|(known, _)| *known == name).map(|(_, rule)| *rule)
+    }
+
     /// Parses the value of `rename_all`.
     pub(super) fn read(entry: &Entry) -> syn::Result<Self> {
         let name = entry.string("rename_all = \"snake_case\"")?;
-        let rule = RULES.iter().find(|(known, _)| *known == name.value()).map(|(_, rule)| *rule);
-        rule.ok_or_else(|| {
+        Self::named(&name.value()).ok_or_else(|| {
             let known = RULES.map(|(known, _)| known).join("`, `");
             syn::Error::new_spanned(&name, format!("unknown rule `{}`: write one of `{known}`", name.value()))
         })

@@ -71,6 +71,15 @@ pub struct Profile {
     pub r#type: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,
+    #[serde(rename(serialize = "city", deserialize = "city"))]
+    pub city: String,
+}
+
+#[derive(Default, Serialize, Deserialize, RiakMap)]
+#[allow(warnings)]
+pub struct Session {
+    #[serde(skip)]
+    pub token: String,
 }
 
 #[derive(Default, Serialize, Deserialize, RiakMap)]

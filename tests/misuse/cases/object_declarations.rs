@@ -133,4 +133,16 @@ struct WithoutEffect {
     age: u32,
 }
 
+#[derive(RiakObject)]
+#[riak(bucket = "users")]
+struct SameQuery {
+    #[riak(key)]
+    name: String,
+    #[riak(index, rename = "mail")]
+    email: String,
+    #[riak(index = "email")]
+    //~^ ERROR: the index of `email` already has the query `by_email`: write `#[riak(index, rename = "email")]`
+    other_emails: Vec<String>,
+}
+
 fn main() {}

@@ -27,11 +27,21 @@ pub struct User {
     #[serde(skip_deserializing)]
     //~^ ERROR: this lint expectation is unfulfilled
     pub is_admin: bool,
+    #[serde(alias = "Fax", alias = "telefax")]
+    //~^ ERROR: this lint expectation is unfulfilled
+    //~| NOTE: `#[serde(rename = "telefax")]`
+    #[riak(index)]
+    pub fax: String,
+    #[riak(index)]
+    //~^ ERROR: this lint expectation is unfulfilled
+    //~| NOTE: `by_key` queries this index, and hides the query for the keys of the objects
+    pub key: String,
 }
 
 #[derive(Serialize, Deserialize, RiakTerm)]
 #[serde(rename_all = "snake_case")]
 //~^ ERROR: this lint expectation is unfulfilled
+//~| NOTE: Write `#[riak(rename_all = "PascalCase")]` to keep them. With `#[riak(rename_all = "snake_case")]`
 pub enum Delivery {
     InTransit,
 }
@@ -44,9 +54,14 @@ pub enum Payment {
     #[serde(rename = "Canceled")]
     //~^ ERROR: this lint expectation is unfulfilled
     Cancelled,
+    #[serde(alias = "Open")]
+    #[serde(alias = "New")]
+    //~^ ERROR: this lint expectation is unfulfilled
+    Open,
 }
 
-// The `serde` attributes below cause no warning: a `riak` attribute confirms them, or they lose nothing.
+// The `serde` attributes below cause no warning: a `riak` attribute confirms them, an `allow` turns the warning off,
+// or they lose nothing.
 
 #[derive(Serialize, Deserialize, RiakObject)]
 #[serde(rename_all = "camelCase")]
@@ -78,6 +93,53 @@ pub struct Customer {
     pub is_changed: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last_note: Option<String>,
+    #[serde(rename(serialize = "zip", deserialize = "zip"))]
+    #[riak(index)]
+    pub zip: String,
+    #[serde(rename = "key")]
+    #[riak(index, rename = "key")]
+    pub api_key: String,
+    #[allow(warnings)]
+    #[serde(skip_serializing)]
+    pub secret: Option<String>,
+}
+
+#[derive(Serialize, Deserialize, RiakObject)]
+#[riak(bucket = "photos")]
+pub struct Photo {
+    #[riak(key, index)]
+    pub key: String,
+    #[serde(rename = "model")]
+    #[riak(meta)]
+    pub camera: String,
+    #[riak(value)]
+    pub pixels: Vec<u32>,
+}
+
+#[derive(Serialize, Deserialize, RiakObject)]
+#[allow(clippy::all, warnings, reason = "the index has no old terms")]
+#[riak(bucket = "users")]
+pub struct Guest {
+    #[riak(key)]
+    pub name: String,
+    #[serde(alias = "mail")]
+    #[riak(index)]
+    pub email: String,
+}
+
+#[derive(Serialize, Deserialize, RiakTerm)]
+#[allow(unfulfilled_lint_expectations)]
+#[serde(rename_all = "snake_case")]
+pub enum Freight {
+    InTransit,
+}
+
+#[derive(Serialize, Deserialize, RiakTerm)]
+#[serde(rename_all(serialize = "PascalCase", deserialize = "PascalCase"))]
+pub enum Postcard {
+    InTransit,
+    #[serde(rename(serialize = "Lost", deserialize = "Lost"))]
+    Lost,
 }
 
 #[derive(Serialize, Deserialize, RiakTerm)]

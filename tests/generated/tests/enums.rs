@@ -1,8 +1,9 @@
 //! Tests enums: closed enums keep unknown numbers as unknown fields, open enums keep them as values.
 
 use riak_runtime::wire::Enumeration;
+use riak_runtime::{Decode, RiakMessage};
 
-use super::bytes::message;
+use super::bytes::{Bytes, message};
 use super::forms::{decode_both_forms, decode_canonical};
 use super::generated::acme::modern::{Lists, Mood, Plain, lists};
 use super::generated::acme::stock::item::Kind;
@@ -62,6 +63,24 @@ fn unknown_numbers_of_a_closed_enum_are_unknown_fields() {
     assert_eq!(decoded.unknown_fields.len(), 12);
     let decoded: UsesOld = decode_canonical(message().varint(2, 2));
     assert_eq!(decoded.gone, None);
+}
+
+/// `docs/from-prost.md` shows these lines.
+#[test]
+fn an_undeclared_value_can_be_read_from_the_unknown_fields() {
+    #[derive(Default, RiakMessage)]
+    struct UndeclaredColour {
+        #[riak(tag = 16)]
+        number: Option<i32>,
+    }
+
+    let undeclared = |bytes: Bytes| {
+        let scalars = Scalars::decode(&bytes.0).unwrap();
+        UndeclaredColour::decode(scalars.unknown_fields.as_bytes()).unwrap().number
+    };
+    assert_eq!(undeclared(message().negative(16, -7)), Some(-7));
+    assert_eq!(undeclared(message().varint(16, 2)), None);
+    assert_eq!(undeclared(message().varint(999, 5)), None);
 }
 
 #[test]

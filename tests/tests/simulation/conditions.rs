@@ -39,6 +39,11 @@ impl Conditions {
         self.faults.get(&node).copied()
     }
 
+    /// Returns the number of nodes that have one of these faults.
+    pub(crate) fn count(&self, faults: &[Fault]) -> usize {
+        self.faults.values().filter(|fault| faults.contains(fault)).count()
+    }
+
     /// Reports whether a node is running, and so may handle requests of clients.
     pub(crate) fn is_running(&self, node: usize) -> bool {
         !matches!(self.fault(node), Some(Fault::Stopped | Fault::Frozen | Fault::Starting))
@@ -107,7 +112,7 @@ impl Timeline {
 
     /// Reports whether any node has one of these faults in a period.
     pub(crate) fn has_any(&self, faults: &[Fault], period: &Period) -> bool {
-        self.during(period).flat_map(|conditions| conditions.faults.values()).any(|fault| faults.contains(fault))
+        self.during(period).any(|conditions| conditions.count(faults) > 0)
     }
 
     /// Reports whether a node was frozen or isolated and has ceased to be, up to this time.

@@ -1,5 +1,6 @@
 //! The exceptions to the [rules](crate::rules): what Riak cannot promise, and failures that are the price of the rule
-//! "true" or of a limit of the client. `docs/operating.md` states each of them.
+//! "true" or of a limit of the client. `docs/operating.md` states those of the rule "true". For the others, the
+//! error of the call tells.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -12,12 +13,15 @@ use crate::conditions::{ABSENT, Conditions, Period, SILENT};
 use crate::history::{History, Outcome, Suspicion};
 use crate::method::{Effect, Keys, Method};
 use crate::rules::Untruth;
-use crate::scenario::{Fault, Job, KeyState, Scenario};
+use crate::scenario::{Fault, Job, KeyState, LARGE, Outsider, Scenario};
 use crate::survey::Survey;
 use crate::world::MAX_QUEUED_BYTES;
 
 /// The number of calls that earn a retry with the default of the option `retry_percent`.
 const CALLS_PER_RETRY: u64 = 10;
+
+/// The default of the option `wait_timeout`.
+const WAIT_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// How long a client takes at most to notice a change of the cluster.
 const TIME_TO_NOTICE: Duration = Duration::from_secs(6);
@@ -58,7 +62,8 @@ pub(crate) fn excuse_failure(history: &History<'_>, outcome: &Outcome) -> bool {
         || have_healthy_members_just_started(history, outcome)
         || is_link_congested(history, &outcome.period, Some(outcome.job.id))
         || waits_behind_calls_for_frozen_replicas(history, outcome)
-        || is_queued_at_slow_nodes(history, outcome)
+        || needs_more_reads(history, outcome)
+        || is_delayed_by_crashes(history, outcome)
         || do_other_jobs_fill_queue(history, outcome)
 }
 
@@ -68,16 +73,21 @@ pub(crate) fn excuse_blame(history: &History<'_>, suspicion: &Suspicion) -> bool
         || is_link_congested(history, &suspicion.period, None)
 }
 
-pub(crate) fn excuse_misjudgement(history: &History<'_>, survey: &Survey) -> bool {
-    // A connection that has lost a response is replaced only after a call has timed out on it.
-    may_use_outsider(history, survey.client_created_at)
+pub(crate) fn excuse_misjudgement(history: &History<'_>, survey: &Survey, node: usize) -> bool {
+    let has_fault = |fault| history.timeline.faults_of(node, &survey.period).any(|other| other == fault);
+    // The node's inquiry may wait for a response that was lost.
+    has_fault(Fault::Unreliable)
+        // Without ids, a node that refuses a request may be of another release, which is no reason to avoid it.
+        || has_fault(Fault::Starting) && !history.scenario.cluster.has_cluster_ids
+        || may_use_outsider(history, survey.client_created_at)
 }
 
 /// A node whose probe waits for a majority of its replicas in vain cannot be told from one that reaches no peer.
 fn may_lack_majority(history: &History<'_>, suspicion: &Suspicion) -> bool {
-    let has_two_silent =
-        |conditions: &Conditions| conditions.faults.values().filter(|fault| SILENT.contains(fault)).count() > 1;
-    history.timeline.during(&suspicion.period).any(has_two_silent)
+    let lacks_majority = |conditions: &Conditions| {
+        conditions.count(&SILENT) > 0 && conditions.count(&SILENT) + conditions.count(&ABSENT) > 1
+    };
+    history.timeline.during(&suspicion.period).any(lacks_majority)
 }
 
 /// In a bucket without siblings, one of several concurrent writes overwrites the others. Conditions prevent that only if they
@@ -105,11 +115,13 @@ fn is_index_incomplete(outcome: &Outcome) -> bool {
     outcome.job.method.effect().lists() && outcome.job.before == KeyState::OnOneReplica
 }
 
-/// A client recognises an empty node by the majority of its nodes. So it needs two members that respond when it starts.
+/// A new client recognises the outsider by the members that respond. One is enough if it can show that it has peers, and the
+/// outsider has none.
 fn may_use_outsider(history: &History<'_>, client_created_at: Duration) -> bool {
-    let period = client_created_at..client_created_at + COMPARISON_TIME;
-    history.scenario.listed_nodes().any(|node| node == history.scenario.cluster.outsider_node())
-        && history.healthy_members(&period).count() < 2
+    let (cluster, period) = (&history.scenario.cluster, client_created_at..client_created_at + COMPARISON_TIME);
+    let needed = if cluster.outsider == Outsider::Empty && cluster.permits_preflists { 1 } else { 2 };
+    history.scenario.listed_nodes().any(|node| node == cluster.outsider_node())
+        && history.healthy_members(&period).count() < needed
 }
 
 /// A closed client begins no further call or attempt. Only the first attempt of a method with a single call has begun for
@@ -205,15 +217,19 @@ fn has_conflicts(job: &Job) -> bool {
     job.callers > 1 && job.method.effect() == Effect::ReadAndWrite
 }
 
-/// A node that was failing when the client started may be empty. It gets no calls until it has named its cluster. Nor does
-/// a member that cannot be told from an empty node, because no other member responds.
+/// A member gets no calls while it has not named its cluster since its last fault, or while the client cannot tell it from an
+/// outsider because several other nodes are failing or outside.
 fn are_healthy_members_unconfirmed(history: &History<'_>, outcome: &Outcome) -> bool {
     let (timeline, period) = (&history.timeline, &outcome.period);
-    let at_start = outcome.client_created_at..outcome.client_created_at + COMPARISON_TIME;
     let lately = period.start.saturating_sub(TIME_TO_NOTICE)..period.end;
-    let mut healthy = history.healthy_members(period);
+    let outsiders =
+        history.scenario.listed_nodes().filter(|node| *node == history.scenario.cluster.outsider_node()).count();
+    let are_several_failing = timeline.during(&lately).any(|conditions| conditions.faults.len() + outsiders > 1);
+    let is_election_open =
+        period.start < outcome.client_created_at + COMPARISON_TIME || !history.scenario.cluster.permits_preflists;
     history.scenario.client.nodes.len() > 1
-        && healthy.all(|member| !timeline.is_healthy(member, &at_start) && !timeline.is_healthy(member, &lately))
+        && (history.healthy_members(period).all(|member| !timeline.is_healthy(member, &lately))
+            || are_several_failing && is_election_open)
         || may_use_outsider(history, outcome.client_created_at)
 }
 
@@ -238,7 +254,7 @@ fn waits_behind_calls_for_frozen_replicas(history: &History<'_>, outcome: &Outco
     let first_start = history.concurrent_outcomes(outcome).map(|other| other.period.start).min();
     let period = first_start.unwrap_or(outcome.period.start)..outcome.period.end;
     let do_calls_wait = |conditions: &Conditions| {
-        let count = |kinds: &[Fault]| conditions.faults.values().filter(|fault| kinds.contains(fault)).count();
+        let count = |kinds| conditions.count(kinds);
         let is_quorum_missing = count(&SILENT) + count(&ABSENT) > 1
             || client.quorums.w == Some(Quorum::ALL)
             || jobs().any(|job| job.n_val != 3);
@@ -247,14 +263,21 @@ fn waits_behind_calls_for_frozen_replicas(history: &History<'_>, outcome: &Outco
     outcome.answer.is_timeout() && callers > 1 && history.timeline.during(&period).any(do_calls_wait)
 }
 
-/// Small calls are not held back, and a pool opens slow connections one at a time. If a response takes more than a quarter of
-/// the timeout, a call that was queued behind others may be sent too late.
-fn is_queued_at_slow_nodes(history: &History<'_>, outcome: &Outcome) -> bool {
+/// Whether a read finds an object that only one replica has depends on the node. The plain client may be lucky, while the
+/// client under test needs up to three more reads, for which a slow cluster leaves no time.
+fn needs_more_reads(history: &History<'_>, outcome: &Outcome) -> bool {
     let Scenario { cluster, client, .. } = history.scenario;
-    let calls: usize = history.concurrent_jobs(outcome).chain([&outcome.job]).map(Job::calls_at_once).sum();
+    let is_slow = client.timeout.duration().is_some_and(|timeout| 8 * cluster.response_time() > timeout);
+    outcome.answer.is_timeout() && outcome.job.before == KeyState::OnOneReplica && is_slow
+}
+
+/// Each crash closes a connection that other calls share or wait for, and a pool pauses between connections that fail.
+fn is_delayed_by_crashes(history: &History<'_>, outcome: &Outcome) -> bool {
+    let is_timeout_short =
+        history.scenario.client.timeout.duration().is_some_and(|timeout| timeout <= 2 * RECONNECT_INTERVAL);
     outcome.answer.is_timeout()
-        && calls > 1
-        && client.timeout.duration().is_some_and(|timeout| 4 * cluster.response_time() > timeout)
+        && is_timeout_short
+        && history.concurrent_jobs(outcome).any(|job| job.method.effect() == Effect::Crash)
 }
 
 /// Only a bulk waits for room in the queue, of which it takes a quarter at most. Other calls fail at once, so that they do
@@ -271,6 +294,7 @@ fn do_other_jobs_fill_queue(history: &History<'_>, outcome: &Outcome) -> bool {
 ///
 /// - the link becomes slower while a job reads or writes ahead;
 /// - it is too slow for the values of another job than `failed_job`, whose requests stay on the link after their timeouts;
+/// - small calls of another job, which are never held back, take longer than `wait_timeout` together;
 /// - the callers of a job repeat their updates after conflicts.
 fn is_link_congested(history: &History<'_>, period: &Period, failed_job: Option<usize>) -> bool {
     let timeline = &history.timeline;
@@ -284,7 +308,11 @@ fn is_link_congested(history: &History<'_>, period: &Period, failed_job: Option<
         let is_too_large = load.job.size > 0 && is_abandoned && Some(load.job.id) != failed_job;
         let is_surprised = load.job.method.keys() == Keys::Many && timeline.has_link_slowed(&until_failure);
         let transfer_time = Duration::from_millis(1000 * (load.job.keys * load.job.size) as u64 / link_limit);
-        (is_too_large || is_surprised || has_conflicts(&load.job))
+        let is_small_bulk = load.job.size < LARGE
+            && load.job.method.keys() == Keys::Many
+            && transfer_time > WAIT_TIMEOUT
+            && Some(load.job.id) != failed_job;
+        (is_too_large || is_small_bulk || is_surprised || has_conflicts(&load.job))
             && load.period.start <= period.end
             && period.start <= load.period.end + transfer_time
     })

@@ -101,7 +101,7 @@ pub(crate) fn violations(history: &History<'_>) -> Vec<Violation> {
     for survey in &history.log.surveys {
         for (number, node) in &survey.nodes {
             if let Some(summary) = misjudged_node(history, survey, *number, *node)
-                && !exceptions::excuse_misjudgement(history, survey)
+                && !exceptions::excuse_misjudgement(history, survey, *number)
             {
                 add(Rule::Recovers, summary.to_owned(), format!("node {number}, {:?}: {node:?}", survey.period));
             }
@@ -235,7 +235,7 @@ fn plain_time_limit(history: &History<'_>, outcome: &Outcome) -> Duration {
     let is_alone = outcome.job.callers * outcome.job.loops == 1 && history.concurrent_jobs(outcome).next().is_none();
     if history.timeline.during(&outcome.period).any(|conditions| !conditions.faults.is_empty()) {
         timeout / 5
-    } else if is_alone {
+    } else if is_alone && outcome.job.before == KeyState::Existing {
         timeout * 3 / 4
     } else if history.timeline.is_faultless(&outcome.period) {
         timeout / 2

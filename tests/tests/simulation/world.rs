@@ -145,7 +145,9 @@ impl World {
         // The proxy of a stopped node would accept the connection.
         let address = if self.is_stopped(node) { self.node(node).addr() } else { self.proxies[node].addr() };
         let stream = self.network.connect(address).map_err(|error| ConnectionError::Io(Arc::new(error)))?;
-        if self.timeline().current().is_running(node) {
+        // Those that the kernel has accepted for a frozen node end as soon as the node runs again.
+        let last_second = self.now().saturating_sub(Duration::from_secs(1))..self.now();
+        if self.timeline().during(&last_second).all(|conditions| conditions.is_running(node)) {
             // The proxy counts the new connection only after this task has yielded.
             tokio::task::yield_now().await;
             self.peak_connections.fetch_max(self.proxies[node].connections(), Ordering::Relaxed);

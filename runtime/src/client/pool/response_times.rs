@@ -34,7 +34,8 @@ impl ResponseTimes {
         let nanos = (PoolTime::START + response_time).nanos();
         self.recent_latency.record(nanos, now.nanos());
         let usual = self.usual_latency.load(Ordering::Relaxed);
-        self.usual_latency.store(if usual == 0 { nanos } else { usual - usual / 8 + nanos / 8 }, Ordering::Relaxed);
+        let usual = if usual == 0 || nanos < usual { nanos } else { usual + (nanos - usual) / 8 };
+        self.usual_latency.store(usual, Ordering::Relaxed);
     }
 }
 
@@ -45,7 +46,8 @@ impl SharedPoolState {
         Duration::from_nanos(self.times.recent_latency.value_at(self.time(now).nanos()))
     }
 
-    /// Returns the latency for time limits: the average of the last responses, however old they are.
+    /// Returns the latency for time limits: it does not decay, rises slowly, and falls at once, so that the late
+    /// responses after a freeze do not hide the next freeze.
     pub(crate) fn usual_latency(&self) -> Duration {
         Duration::from_nanos(self.times.usual_latency.load(Ordering::Relaxed))
     }

@@ -51,9 +51,9 @@ pub enum Identity {
 /// Whether a node's cluster has other nodes. In a tie, the greater value wins.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Peers {
-    /// The node is alone, as an empty node is.
+    /// The node names no other node, as an empty node does.
     Absent,
-    /// The node does not say.
+    /// The node does not say in time, as happens while a peer is frozen.
     Unknown,
     /// The cluster has other nodes.
     Present,
@@ -125,6 +125,10 @@ impl Member {
     }
 }
 
+fn reports_of(members: &[Arc<Member>]) -> Vec<Report> {
+    members.iter().map(|member| member.report().clone()).collect()
+}
+
 impl Cluster {
     /// Sends calls only to the nodes that belong to the same cluster as most others. `identify` creates what asks the node
     /// of a pool. The nodes are asked from the first call on, so no runtime is needed yet.
@@ -159,7 +163,7 @@ impl ClusterInner {
         if !self.checks_membership() {
             members.iter().for_each(|member| member.set_standing(Standing::Inside));
         } else if chosen.is_some() || !self.discovery.is_awaited() {
-            let reports: Vec<Report> = members.iter().map(|member| member.report().clone()).collect();
+            let reports = reports_of(&members);
             *chosen = election::elect(&reports, chosen.as_ref()).or(chosen.as_ref()).cloned();
             for (member, report) in members.iter().zip(&reports) {
                 member.set_standing(election::standing(report, &reports, chosen.as_ref()).unwrap_or(member.standing()));

@@ -85,7 +85,9 @@ async fn serve_in_memory<S: Service>(
         });
     }
     drop(listener);
-    connections.join_all().await;
+    let ended = async { while connections.join_next().await.is_some() {} };
+    let _ = tokio::time::timeout(config.grace, ended).await;
+    connections.shutdown().await;
 }
 
 /// Returns the output of `future`, or `None` if `stop` is ready first. Unlike `select!`, it polls in a fixed order.
@@ -96,4 +98,29 @@ async fn until<T>(stop: impl Future<Output = ()>, future: impl Future<Output = T
         Poll::Pending => future.as_mut().poll(cx).map(Some),
     })
     .await
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use tokio::io::AsyncWriteExt;
+    use tokio::time::{Instant, sleep};
+
+    use super::*;
+    use crate::{Network, Node};
+
+    #[tokio::test(start_paused = true)]
+    async fn a_shutdown_in_memory_waits_no_longer_than_the_grace_period() {
+        let (network, grace) = (Network::new(), Duration::from_secs(3));
+        let node = Node::builder().network(&network).server_config(ServerConfig::new().grace(grace));
+        let node = node.start().await.unwrap();
+        node.set_delay(100 * grace);
+        let mut client = network.connect(node.addr()).unwrap();
+        client.write_all(&[0, 0, 0, 1, 1]).await.unwrap();
+        sleep(Duration::from_secs(1)).await;
+        let start = Instant::now();
+        node.shutdown().await;
+        assert_eq!(start.elapsed(), grace);
+    }
 }

@@ -3,6 +3,7 @@
 use std::net::SocketAddr;
 use std::path::PathBuf;
 
+use riak_testkit::Network;
 use tokio::net::TcpListener;
 
 /// Whether clients have to speak TLS and to authenticate.
@@ -47,13 +48,18 @@ impl SecurityArgs {
         self.tls.is_some()
     }
 
-    /// Starts the proxy in front of the node at the address `node`.
+    /// Starts the proxy in front of the node that has the address `node` in `network`.
     ///
     /// # Errors
     ///
     /// If the certificates cannot be read or created, or a permission or user does not exist.
     #[cfg(any(feature = "tls", feature = "tls-ring"))]
-    pub(crate) fn start_proxy(&self, listener: TcpListener, node: SocketAddr) -> Result<SecurityProxy, String> {
+    pub(crate) fn start_proxy(
+        &self,
+        listener: TcpListener,
+        network: &Network,
+        node: SocketAddr,
+    ) -> Result<SecurityProxy, String> {
         let users = self.users();
         let names = || users.iter().map(|user| user.split_once(':').map_or(&**user, |(name, _)| name));
         if let Some((unknown, _)) = self.grants.iter().find(|(user, _)| names().all(|name| name != user)) {
@@ -79,13 +85,13 @@ impl SecurityArgs {
         for (user, permissions) in &self.grants {
             security = security.grant(user, permissions);
         }
-        SecurityProxy::on(listener, node, security).map_err(|error| error.to_string())
+        SecurityProxy::bridge(listener, network, node, security).map_err(|error| error.to_string())
     }
 
     /// Returns an error that says how to install the command with TLS, which needs a C compiler.
     #[cfg(not(any(feature = "tls", feature = "tls-ring")))]
     #[expect(clippy::unused_self, reason = "as with the feature")]
-    pub(crate) fn start_proxy(&self, _: TcpListener, _: SocketAddr) -> Result<SecurityProxy, String> {
+    pub(crate) fn start_proxy(&self, _: TcpListener, _: &Network, _: SocketAddr) -> Result<SecurityProxy, String> {
         Err("this riak-node was built without TLS, which needs a C compiler; build it again, in the directory of \
              the repository: cargo install --path tests --locked --features tls"
             .to_owned())

@@ -8,7 +8,9 @@ use std::time::Duration;
 use std::{fs, future, io, slice};
 
 use riak_runtime::server::ServerConfig;
-use riak_testkit::{Cluster, ConditionalPutMode, DataFileError, DeleteMode, Faults, Node, NodeBuilder, Proxy, Store};
+use riak_testkit::{
+    Cluster, ConditionalPutMode, DataFileError, DeleteMode, Faults, Network, Node, NodeBuilder, Proxy, Store,
+};
 use tokio::net::{TcpListener, TcpSocket};
 use tokio::time::timeout;
 
@@ -150,8 +152,7 @@ async fn run_console(nodes: &Nodes, console: bool) {
             Ok(None) => lines = None,
             Err(_) => {}
         }
-        // A connection takes five open files if all proxies are in front of the node.
-        let is_out_of_files = [(); 5].map(|()| TcpSocket::new_v4()).iter().any(Result::is_err);
+        let is_out_of_files = TcpSocket::new_v4().is_err();
         if is_out_of_files && !was_out_of_files {
             print_message(
                 "no more connections can be accepted, since this program may not open more files: further clients \
@@ -239,11 +240,14 @@ async fn start(node: NodeBuilder, args: &ServeArgs) -> Result<(Vec<SocketAddr>, 
     let sockets = (1..attempts).map(bind).find(Result::is_ok).unwrap_or_else(|| bind(attempts)).map_err(failed)?;
     let addresses: Vec<SocketAddr> =
         sockets.iter().map(TcpSocket::local_addr).collect::<Result<_, _>>().map_err(failed)?;
-    let nodes = Nodes::start(node.advertise(addresses[0]), args.nodes).await.map_err(failed)?;
+    // Behind the proxies, connections are in memory, so that an accepted client needs no further open file. With sockets,
+    // the proxies could take all open files, and wait forever for nodes that have none left to accept a connection.
+    let network = Network::new();
+    let nodes = Nodes::start(node.network(&network).advertise(addresses[0]), args.nodes).await.map_err(failed)?;
     let mut proxies = Vec::new();
     for (socket, node) in sockets.into_iter().zip(nodes.iter()) {
         let listener = socket.listen(LISTEN_BACKLOG).map_err(failed)?;
-        proxies.push(start_proxies(listener, node.addr(), faults.as_ref(), args).await?);
+        proxies.push(start_proxies(listener, &network, node.addr(), faults.as_ref(), args)?);
     }
     Ok((addresses, nodes, proxies))
 }
@@ -269,8 +273,9 @@ fn bind_port(address: SocketAddr) -> io::Result<TcpSocket> {
 }
 
 /// Starts the proxies that add faults and security to a node.
-async fn start_proxies(
+fn start_proxies(
     listener: TcpListener,
+    network: &Network,
     node: SocketAddr,
     faults: Option<&Faults>,
     args: &ServeArgs,
@@ -282,15 +287,15 @@ async fn start_proxies(
         proxy
     };
     if !args.security.is_on() {
-        return Ok((Some(inject(Proxy::on(listener, node, seed).map_err(failed)?)), None));
+        return Ok((Some(inject(Proxy::bridge(listener, network, node, seed).map_err(failed)?)), None));
     }
     // The proxy with faults needs plain frames, so the proxy with TLS is in front of it.
     let proxy = match faults {
-        Some(_) => Some(inject(Proxy::start(node, seed).await.map_err(failed)?)),
+        Some(_) => Some(inject(Proxy::in_network(network, node, seed).map_err(failed)?)),
         None => None,
     };
     let backend = proxy.as_ref().map_or(node, Proxy::addr);
-    Ok((proxy, Some(args.security.start_proxy(listener, backend)?)))
+    Ok((proxy, Some(args.security.start_proxy(listener, network, backend)?)))
 }
 
 /// Returns the description of the nodes that is printed at the start.

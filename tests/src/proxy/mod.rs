@@ -127,6 +127,21 @@ impl Proxy {
         Self::launch(Transport::Memory(network.clone()), Listener::Memory(listener), target, seed)
     }
 
+    /// Starts a proxy like [`Proxy::on`], for clients over TCP and a `target` in a [`Network`] in memory.
+    ///
+    /// A connection then takes one open file of the process, instead of three if the target listens on a socket.
+    ///
+    /// # Errors
+    ///
+    /// If the socket has no address.
+    ///
+    /// # Panics
+    ///
+    /// Outside of a tokio runtime with I/O and timers.
+    pub fn bridge(listener: TcpListener, network: &Network, target: SocketAddr, seed: u64) -> io::Result<Self> {
+        Self::launch(Transport::Memory(network.clone()), Listener::Tcp(listener), target, seed)
+    }
+
     fn launch(transport: Transport, listener: Listener, target: SocketAddr, seed: u64) -> io::Result<Self> {
         let addr = listener.local_addr()?;
         let shared = Arc::new(Shared::new(transport, target, seed));

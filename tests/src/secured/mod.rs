@@ -26,7 +26,8 @@ use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use tokio_rustls::rustls::server::WebPkiClientVerifier;
 use tokio_rustls::rustls::{RootCertStore, ServerConfig};
 
-use crate::socket;
+use crate::network::Network;
+use crate::socket::{self, Transport};
 use permission::Grants;
 use relay::relay;
 
@@ -193,10 +194,39 @@ impl SecuredNode {
     ///
     /// Outside of a tokio runtime with I/O and timers.
     pub fn on(listener: TcpListener, backend: SocketAddr, security: Security) -> io::Result<Self> {
+        Self::launch(listener, Transport::Tcp, backend, security)
+    }
+
+    /// Starts a node like [`SecuredNode::on`], for clients over TCP and a `backend` in a [`Network`] in memory.
+    ///
+    /// A connection then takes one open file of the process, instead of three if the backend listens on a socket.
+    ///
+    /// # Errors
+    ///
+    /// If the certificate or the key cannot be used, or a permission does not exist.
+    ///
+    /// # Panics
+    ///
+    /// Outside of a tokio runtime with I/O and timers.
+    pub fn bridge(
+        listener: TcpListener,
+        network: &Network,
+        backend: SocketAddr,
+        security: Security,
+    ) -> io::Result<Self> {
+        Self::launch(listener, Transport::Memory(network.clone()), backend, security)
+    }
+
+    fn launch(
+        listener: TcpListener,
+        transport: Transport,
+        backend: SocketAddr,
+        security: Security,
+    ) -> io::Result<Self> {
         security.grants.values().try_for_each(Grants::check)?;
         let acceptor = security.acceptor()?;
         let addr = listener.local_addr()?;
-        let gateway = Arc::new(Gateway { acceptor, security, backend });
+        let gateway = Arc::new(Gateway { acceptor, security, transport, backend });
         let mut tasks = JoinSet::new();
         tasks.spawn(accept(listener, gateway));
         Ok(Self { addr, _tasks: tasks })
@@ -212,6 +242,8 @@ impl SecuredNode {
 struct Gateway {
     acceptor: TlsAcceptor,
     security: Security,
+    /// What carries the connections to the backend.
+    transport: Transport,
     backend: SocketAddr,
 }
 
@@ -258,12 +290,11 @@ impl Gateway {
             }
         };
         write(&mut secured, &Frame { code: RpbAuthResp::CODE, body: Blob::new() }).await?;
-        let mut backend = TcpStream::connect(self.backend).await?;
-        backend.set_nodelay(true)?;
+        let backend = self.transport.connect(self.backend).await?;
         if let Some(grants) = self.security.grants.get(&user) {
             return relay(secured, backend, user, grants.clone()).await;
         }
-        tokio::io::copy_bidirectional(&mut secured, &mut backend).await?;
+        tokio::io::copy_bidirectional(&mut secured, &mut tokio::io::join(backend.read, backend.write)).await?;
         Ok(())
     }
 }

@@ -17,6 +17,7 @@ use tokio_rustls::server::TlsStream;
 
 use super::permission::Grants;
 use super::{error, read, write};
+use crate::socket::Halves;
 
 /// The maximum frame size. Riak refuses objects of more than 50 MB.
 const MAX_FRAME_LEN: u32 = 128 * 1024 * 1024;
@@ -29,14 +30,10 @@ const UNKNOWN_CODE_ERROR: &str = "Unknown message code: 253";
 type Refusals = Mutex<VecDeque<Option<String>>>;
 
 /// Forwards frames until both sides have closed the connection.
-pub(super) async fn relay(
-    client: TlsStream<TcpStream>,
-    node: TcpStream,
-    user: String,
-    grants: Grants,
-) -> io::Result<()> {
+pub(super) async fn relay(client: TlsStream<TcpStream>, node: Halves, user: String, grants: Grants) -> io::Result<()> {
     let refusals = Arc::new(Refusals::default());
-    let ((mut from_client, to_client), (mut from_node, to_node)) = (split(client), split(node));
+    let (mut from_client, to_client) = split(client);
+    let Halves { read: mut from_node, write: to_node } = node;
     let mut directions = JoinSet::new();
     let requests = Arc::clone(&refusals);
     directions.spawn(async move {

@@ -4,6 +4,8 @@ mod decode;
 // These tests stop the command with a signal, to get all of its output.
 #[cfg(unix)]
 mod inspect;
+#[cfg(unix)]
+mod open_files;
 mod replay;
 #[cfg(any(feature = "tls", feature = "tls-ring"))]
 mod security;

@@ -5,8 +5,6 @@ use std::process::Command;
 
 use riak_client::riak_kv::{RpbGetReq, RpbPutReq};
 use riak_client::{DataType, Location, Riak, Update};
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
-use tokio::net::TcpStream;
 
 use super::{PROGRAM, ServerProcess, outcome};
 use crate::put;
@@ -79,51 +77,6 @@ async fn a_full_disk_is_reported_and_loses_no_acknowledged_write() {
     }
     assert!(riak.kv().get(get(stored)).await.unwrap().content.is_empty());
     drop(restarted);
-}
-
-/// The limit of open files is low on some systems, and a pool of connections reaches it.
-#[tokio::test]
-async fn a_node_recovers_from_too_many_connections() {
-    let mut limited = Command::new("sh");
-    limited.args(["-c", "ulimit -n 40 && exec \"$0\" \"$@\"", PROGRAM]);
-    // With `--latency`, the command starts a proxy in front of the node.
-    let mut node = ServerProcess::start_node_with(limited, &["--latency", "1us"]);
-    let stderr = BufReader::new(node.child.stderr.take().unwrap());
-    // Returns the pipe as well, so that it stays open.
-    let mut first_line = tokio::task::spawn_blocking(move || {
-        let mut lines = stderr.lines();
-        (lines.next(), lines)
-    });
-    let mut sockets = Vec::new();
-    let (warning, _stderr) = loop {
-        let mut socket = TcpStream::connect(node.addr).await.unwrap();
-        socket.write_all(&[0, 0, 0, 1, 1]).await.unwrap();
-        tokio::select! {
-            Ok(_) = socket.read_u32() => sockets.push(socket),
-            line = &mut first_line => break line.unwrap(),
-        }
-    };
-    assert!(sockets.len() < 40);
-    let warning = warning.unwrap().unwrap();
-    assert!(warning.contains("no more connections can be accepted"), "{warning}");
-    drop(sockets);
-    let riak = Riak::connect(node.addr).await.unwrap();
-    riak.server().ping().await.unwrap();
-}
-
-/// Most systems allow 1,024 open files, unless a program raises the limit.
-#[tokio::test]
-async fn a_node_raises_the_limit_of_its_connections() {
-    let mut limited = Command::new("sh");
-    limited.args(["-c", "ulimit -S -n 40 && exec \"$0\" \"$@\"", PROGRAM]);
-    let node = ServerProcess::start_node_with(limited, &[]);
-    let mut sockets = Vec::new();
-    for _ in 0..100 {
-        let mut socket = TcpStream::connect(node.addr).await.unwrap();
-        socket.write_all(&[0, 0, 0, 1, 1]).await.unwrap();
-        assert_eq!(socket.read_u32().await.unwrap(), 1);
-        sockets.push(socket);
-    }
 }
 
 #[test]

@@ -1,22 +1,14 @@
-//! Tests of derived types, also in comparison with generated types. They are one program, because each program takes as
-//! long to link as this one.
+//! Tests of derived types. They are one program, because each program takes as long to link as this one.
 
 use std::fmt::Debug;
 
 use riak_runtime::{Decode, Message};
 
-// Helpers that generate random messages and read printed schemas.
-mod random;
-mod reading;
-
 mod calls;
 mod forbidden;
 mod generics;
 mod macros;
-mod names;
 mod objects;
-mod schema;
-mod type_pairs;
 mod unusual_declarations;
 
 /// Asserts that a message decodes from its own encoding.

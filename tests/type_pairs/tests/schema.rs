@@ -5,10 +5,10 @@ use std::path::Path;
 use std::{fs, thread};
 
 use riak_codegen::model::Schema;
-use riak_derived::own::{classic, mixed, modern};
-use riak_derived::{TypePair, derived, generated, type_pair};
 use riak_runtime::schema::SchemaError;
 use riak_runtime::{Coded, Request, RiakMessage};
+use riak_type_pairs::own::{classic, mixed, modern};
+use riak_type_pairs::{TypePair, derived, generated, type_pair};
 
 use crate::random;
 use crate::reading::{descriptors, proto, through_protoc};

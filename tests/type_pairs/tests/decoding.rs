@@ -3,7 +3,7 @@
 use std::thread;
 
 use riak_agreement::peer;
-use riak_derived::derived::TYPE_PAIRS;
+use riak_type_pairs::derived::TYPE_PAIRS;
 
 use crate::random;
 

@@ -8,8 +8,8 @@ use riak_agreement::choices::{self, Choices};
 use riak_agreement::peer::MessageDescriptor;
 use riak_agreement::sample::Sampler;
 use riak_agreement::wire;
-use riak_derived::TypePair;
 use riak_runtime::Blob;
+use riak_type_pairs::TypePair;
 
 /// Compares both types of a pair with `count` random messages, most of which have to be valid.
 pub(crate) fn compare(type_pair: &TypePair, descriptor: &MessageDescriptor, count: u64) {

@@ -142,40 +142,53 @@ async fn siblings_are_not_written_to_a_bucket_that_keeps_none() {
     riak(&node, &["get", "users", "ada"]).assert_fails(1, "2 siblings");
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn data_types_are_copied() {
-    let (node, copy) = (node().await, crate::node().await);
+/// Starts a node whose only object is the data type `b/k`.
+async fn node_with_data_type(bucket_type: &'static str, update: Update) -> Node {
+    let node = node().await;
     let client = Riak::connect(node.addr()).await.unwrap();
-    let update = async |bucket_type: &'static str, update: Update| {
-        client.convergent().update(&Location::new("b", "k").of_type(bucket_type), update).await.unwrap();
-    };
-    update("counters", Update::increment(-5)).await;
-    update("sets", SetUpdate::new().insert("a").insert(b"\xff").into()).await;
-    update("gsets", Update::grow(["a", "b"])).await;
-    update("hlls", Update::observe(["a", "b"])).await;
-    let map = MapUpdate::new().increment("visits", 3).insert("tags", "x").assign("first_name", "Ada").enable("paid");
-    update("maps", map.map("address", |address| address.assign("city", "Ulm")).into()).await;
-    let get = |node: &Node, bucket_type: &str| riak(node, &["get", "-t", bucket_type, "b", "k"]).text().to_owned();
-    for (bucket_type, value) in [
-        ("counters", "-5\n"),
-        ("sets", "[\"a\",{\"base64\":\"/w==\"}]\n"),
-        ("gsets", "[\"a\",\"b\"]\n"),
-        (
-            "maps",
-            "{\"address_map\":{\"city_register\":\"Ulm\"},\"first_name_register\":\"Ada\",\"paid_flag\":true,\
-                  \"tags_set\":[\"x\"],\"visits_counter\":3}\n",
-        ),
-    ] {
-        assert_eq!(get(&node, bucket_type), value);
-        let exported = riak(&node, &["export", "-t", bucket_type, "b"]);
-        exported.text();
-        riak_with_input(&copy, &["import"], &exported.stdout).text();
-        assert_eq!(get(&copy, bucket_type), value);
-        let second_import = riak_with_input(&copy, &["import"], &exported.stdout);
-        assert!(second_import.stderr.contains("left as they are: 1"), "{}", second_import.stderr);
-        riak_with_input(&copy, &["import", "--replace"], &exported.stdout).text();
-        assert_eq!(get(&copy, bucket_type), value);
-    }
+    client.convergent().update(&Location::new("b", "k").of_type(bucket_type), update).await.unwrap();
+    node
+}
+
+/// Checks that the copy of a data type has this value, also after further imports.
+async fn check_data_type_is_copied(bucket_type: &'static str, update: Update, value: &str) {
+    let (node, copy) = (node_with_data_type(bucket_type, update).await, node().await);
+    let get = |node: &Node| riak(node, &["get", "-t", bucket_type, "b", "k"]).text().to_owned();
+    assert_eq!(get(&node), value);
+    let exported = riak(&node, &["export", "-t", bucket_type, "b"]);
+    exported.text();
+    riak_with_input(&copy, &["import"], &exported.stdout).text();
+    assert_eq!(get(&copy), value);
+    let second_import = riak_with_input(&copy, &["import"], &exported.stdout);
+    assert!(second_import.stderr.contains("left as they are: 1"), "{}", second_import.stderr);
+    riak_with_input(&copy, &["import", "--replace"], &exported.stdout).text();
+    assert_eq!(get(&copy), value);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn counters_are_copied() {
+    check_data_type_is_copied("counters", Update::increment(-5), "-5\n").await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn sets_are_copied() {
+    let update = SetUpdate::new().insert("a").insert(b"\xff");
+    check_data_type_is_copied("sets", update.into(), "[\"a\",{\"base64\":\"/w==\"}]\n").await;
+    check_data_type_is_copied("gsets", Update::grow(["a", "b"]), "[\"a\",\"b\"]\n").await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn maps_are_copied() {
+    let update = MapUpdate::new().increment("visits", 3).insert("tags", "x").assign("first_name", "Ada").enable("paid");
+    let update = update.map("address", |address| address.assign("city", "Ulm"));
+    let value = "{\"address_map\":{\"city_register\":\"Ulm\"},\"first_name_register\":\"Ada\",\"paid_flag\":true,\
+                 \"tags_set\":[\"x\"],\"visits_counter\":3}\n";
+    check_data_type_is_copied("maps", update.into(), value).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_hyperloglog_cannot_be_imported() {
+    let (node, copy) = (node_with_data_type("hlls", Update::observe(["a", "b"])).await, node().await);
     let exported = riak(&node, &["export", "-t", "hlls", "b"]);
     riak_with_input(&copy, &["import"], &exported.stdout).assert_fails(4, "hlls/b/k: a HyperLogLog cannot be written");
 }

@@ -162,8 +162,9 @@ async fn commands_need_only_the_permissions_of_their_requests() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_closed_output_is_not_reported() {
     let node = node().await;
-    let line = |key| format!("{{\"bucket\":\"users\",\"key\":\"{key:0500}\",\"values\":[{{\"value\":\"\"}}]}}\n");
-    let lines = (0..4_000).map(line).collect::<Vec<_>>().concat();
+    let line = |key| format!("{{\"bucket\":\"users\",\"key\":\"{key:020000}\",\"values\":[{{\"value\":\"\"}}]}}\n");
+    // The keys alone are more than a pipe holds.
+    let lines = (0..100).map(line).collect::<Vec<_>>().concat();
     assert_eq!(riak_with_input(&node, &["import"], lines.as_bytes()).code, 0);
     for command in ["ls", "export"] {
         let mut child = crate::command(&node, &[command, "users"]);

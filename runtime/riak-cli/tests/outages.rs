@@ -3,6 +3,7 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 
+use futures_util::future::join_all;
 use riak_client::operation::ErrorFrame;
 use riak_client::riak_kv::{RpbContent, RpbListKeysReq, RpbListKeysResp, RpbPutReq};
 use riak_client::server::{ErrorReply, Failure, Outbox, Service};
@@ -41,7 +42,7 @@ async fn a_listing_goes_on_with_the_page_that_has_failed() {
 async fn the_first_request_of_each_kind_waits_for_a_restart() {
     let line = br#"{"type":"accounts","bucket":"b","key":"k","values":[{"value":"v","indexes":[["n_int","1"]]}]}"#;
     let export = ["export", "-t", "accounts", "b"];
-    for (code, args, expected) in [
+    let cases = [
         (MessageCode::RpbGetBucketTypeReq, &export[..], r#""props":{"allow_mult":true"#),
         (MessageCode::RpbIndexReq, &export, r#"{"end":{"objects":1}}"#),
         (MessageCode::RpbGetReq, &export, r#"{"end":{"objects":1}}"#),
@@ -49,12 +50,15 @@ async fn the_first_request_of_each_kind_waits_for_a_restart() {
         (MessageCode::RpbIndexReq, &["ls", "-t", "accounts", "b", "--index", "n_int=1"], "k\n"),
         // The request that checks the bucket type.
         (MessageCode::RpbGetReq, &["import"], ""),
-    ] {
+    ];
+    // Concurrently, because each command waits for seconds.
+    join_all(cases.map(async |(code, args, expected)| {
         let node = GatedNode::start(code).await;
         riak(&node, &["put", "-t", "accounts", "b", "k", "v", "--index", "n_int=1"]).text();
         let outcome = run_with_restart(&node, 0, args, line).await;
         assert!(outcome.text().contains(expected), "{code:?}, {args:?}: {}", outcome.text());
-    }
+    }))
+    .await;
 }
 
 /// While a node restarts, the other nodes cannot cover all partitions.

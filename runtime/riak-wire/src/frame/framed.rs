@@ -22,6 +22,7 @@ use crate::{Blob, DecodeLimits};
 /// use riak_runtime::{Blob, Frame, Framed, RiakMessage};
 ///
 /// #[derive(Clone, Debug, Default, PartialEq, RiakMessage)]
+/// # #[riak(crate = riak_wire)]
 /// #[riak(borrowed = EntryRef)]
 /// struct Entry {
 ///     #[riak(tag = 1)]
@@ -29,6 +30,7 @@ use crate::{Blob, DecodeLimits};
 /// }
 ///
 /// #[derive(Clone, Debug, Default, PartialEq, RiakMessage)]
+/// # #[riak(crate = riak_wire)]
 /// #[riak(owned = Entry)]
 /// struct EntryRef<'a> {
 ///     #[riak(tag = 1)]

@@ -9,6 +9,7 @@
 //! use riak_runtime::json::ProtoJson;
 //! # use riak_runtime::RiakMessage;
 //! # #[derive(Clone, Debug, Default, PartialEq, RiakMessage)]
+//! # #[riak(crate = riak_wire)]
 //! # struct Order { #[riak(tag = 1)] order_id: u64, #[riak(tag = 2)] items: Vec<String> }
 //!
 //! let order = Order { order_id: 7, items: vec!["apple".into()] };

@@ -11,6 +11,7 @@
 //! use riak_runtime::{Decode, Message, RiakMessage};
 //!
 //! #[derive(Clone, Debug, Default, PartialEq, RiakMessage)]
+//! # #[riak(crate = riak_wire)]
 //! struct Place {
 //!     #[riak(tag = 1)]
 //!     shelf: u32,
@@ -187,6 +188,7 @@ pub trait Decode<'a>: Message + Default {
     /// use riak_runtime::{Decode, Message, RiakMessage};
     ///
     /// #[derive(Debug, Default, PartialEq, RiakMessage)]
+    /// # #[riak(crate = riak_wire)]
     /// struct Event {
     ///     #[riak(tag = 1)]
     ///     id: u32,

@@ -10,6 +10,7 @@
 //!
 //! /// Asks for a price.
 //! #[derive(Clone, Debug, Default, RiakMessage)]
+//! # #[riak(crate = riak_wire)]
 //! #[riak(code = 232, response = PriceResp, retry = "safe", rename = "shop.PriceReq")]
 //! struct PriceReq {
 //!     /// What is to be bought.
@@ -20,6 +21,7 @@
 //! }
 //!
 //! #[derive(Clone, Debug, Default, RiakMessage)]
+//! # #[riak(crate = riak_wire)]
 //! #[riak(code = 233, rename = "shop.PriceResp")]
 //! struct PriceResp {
 //!     #[riak(tag = 1)]

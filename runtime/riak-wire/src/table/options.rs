@@ -14,6 +14,7 @@ use crate::{Blob, DecodeError, Framed, Message, Owned};
 /// use serde::de::DeserializeSeed;
 /// # use riak_runtime::RiakMessage;
 /// # #[derive(Clone, Debug, Default, PartialEq, RiakMessage)]
+/// # #[riak(crate = riak_wire)]
 /// # struct Order { #[riak(tag = 1)] order_id: u64 }
 ///
 /// let options = ProtoOptions::new().schema_names(true).ignore_unknown(true);

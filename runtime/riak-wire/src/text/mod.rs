@@ -8,8 +8,10 @@
 //! use riak_runtime::text::ProtoText;
 //! # use riak_runtime::RiakMessage;
 //! # #[derive(Clone, Debug, Default, PartialEq, RiakMessage)]
+//! # #[riak(crate = riak_wire)]
 //! # struct Order { #[riak(tag = 1)] id: u64, #[riak(tag = 2)] items: Vec<Item> }
 //! # #[derive(Clone, Debug, Default, PartialEq, RiakMessage)]
+//! # #[riak(crate = riak_wire)]
 //! # struct Item { #[riak(tag = 1)] name: String }
 //!
 //! let order = Order { id: 7, items: vec![Item { name: "apple".into() }] };

@@ -16,6 +16,7 @@ use crate::varint;
 /// use riak_runtime::wire::Enumeration;
 ///
 /// #[derive(Clone, Copy, Debug, Default, PartialEq, RiakMessage)]
+/// # #[riak(crate = riak_wire)]
 /// #[riak(enum)]
 /// enum Level {
 ///     #[default]

@@ -19,6 +19,7 @@ use super::process_memory;
 /// use riak_runtime::{Decode, DecodeErrorKind, DecodeLimits, RiakMessage};
 ///
 /// #[derive(Debug, Default, RiakMessage)]
+/// # #[riak(crate = riak_wire)]
 /// struct Tree {
 ///     #[riak(tag = 1)]
 ///     children: Vec<Tree>,

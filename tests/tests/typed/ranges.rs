@@ -28,64 +28,113 @@ struct Thing<T> {
 
 type Query<T> = IndexQuery<Thing<T>, T>;
 
-/// Queries a range in all ways, and compares the results with the values in it.
-async fn check_range<T>(riak: &Riak, values: &[T], range: impl RangeBounds<T> + TermRange<T> + Clone + Debug)
-where
-    T: RiakTerm + Serialize + DeserializeOwned + Clone + Debug + PartialOrd + Sync,
+/// A type that can be the key and the index term of a [`Thing`].
+pub(super) trait Term:
+    RiakTerm + Serialize + DeserializeOwned + Clone + Debug + PartialOrd + Sync + 'static
 {
-    let things = riak.typed::<Thing<T>>();
-    let expected: Vec<_> = values.iter().filter(|value| range.contains(value)).cloned().collect();
-    check_query(&|| things.by_same(range.clone()), &expected, &range).await;
-    check_query(&|| things.by_key(range.clone()), &expected, &range).await;
 }
 
-/// This function is not generic over the type of the range, to shorten the build.
-async fn check_query<T>(query: &dyn Fn() -> Query<T>, expected: &[T], range: &dyn Debug)
-where
-    T: RiakTerm + Serialize + DeserializeOwned + Clone + Debug + PartialOrd + Sync,
-{
-    let is_expected = |mut found: Vec<T>| {
-        found.sort_by(|one, other| one.partial_cmp(other).unwrap());
-        assert_eq!(found, expected, "{range:?}");
-    };
-    is_expected(query().keys().all().await.unwrap());
-    is_expected(query().all().await.unwrap().into_iter().map(|thing| thing.value).collect());
-    is_expected(query().with_terms().all().await.unwrap().into_iter().map(|(term, _)| term).collect());
-    for size in [1, 3, 100] {
-        let (mut found, mut next) = (Vec::new(), None);
-        loop {
-            let page = query().after(next).page(size).await.unwrap();
-            let is_full = page.objects.len() == size as usize;
-            found.extend(page.objects.into_iter().map(|thing| thing.value));
-            next = page.next;
-            if next.is_none() {
-                break;
+impl<T: RiakTerm + Serialize + DeserializeOwned + Clone + Debug + PartialOrd + Sync + 'static> Term for T {}
+
+/// A query of a range, and the values in that range.
+struct Case<T: Term> {
+    query: Box<dyn Fn() -> Query<T>>,
+    expected: Vec<T>,
+    range: String,
+}
+
+impl<T: Term> Case<T> {
+    /// Returns the cases that query a range by the index and by the key.
+    fn of_range(
+        riak: &Riak,
+        values: &[T],
+        range: impl RangeBounds<T> + TermRange<T> + Clone + Debug + 'static,
+    ) -> [Self; 2] {
+        [true, false].map(|is_by_key| {
+            let (things, range) = (riak.typed::<Thing<T>>(), range.clone());
+            Self {
+                expected: values.iter().filter(|value| range.contains(value)).cloned().collect(),
+                range: format!("{range:?}"),
+                query: Box::new(
+                    move || if is_by_key { things.by_key(range.clone()) } else { things.by_same(range.clone()) },
+                ),
             }
-            assert!(is_full, "a page is full unless it is the last one");
+        })
+    }
+
+    /// Checks that `found` has the expected values, in any order.
+    #[track_caller]
+    fn assert_found(&self, found: &[T]) {
+        let is_complete = self.expected.iter().all(|value| found.contains(value));
+        assert!(
+            is_complete && found.len() == self.expected.len(),
+            "{}: {found:?}, not {:?}",
+            self.range,
+            self.expected
+        );
+    }
+
+    /// Checks the results as objects, with their terms, and in pages.
+    async fn check_objects(&self) {
+        let objects = (self.query)().all().await.unwrap();
+        self.assert_found(&objects.into_iter().map(|thing| thing.value).collect::<Vec<_>>());
+        let with_terms = (self.query)().with_terms().all().await.unwrap();
+        self.assert_found(&with_terms.into_iter().map(|(term, _)| term).collect::<Vec<_>>());
+        for size in [1, 3, 100] {
+            let (mut found, mut next) = (Vec::new(), None);
+            loop {
+                let page = (self.query)().after(next).page(size).await.unwrap();
+                let is_full = page.objects.len() == size as usize;
+                found.extend(page.objects.into_iter().map(|thing| thing.value));
+                next = page.next;
+                if next.is_none() {
+                    break;
+                }
+                assert!(is_full, "a page is full unless it is the last one");
+            }
+            self.assert_found(&found);
         }
-        is_expected(found);
     }
 }
 
-/// Stores an object for each value, and queries all ranges between two values. The values have to be sorted.
-pub(super) async fn check_all<T>(values: &[T])
-where
-    T: RiakTerm + Serialize + DeserializeOwned + Clone + Debug + PartialOrd + Sync,
-{
+/// Stores an object for each value, and returns the cases of all ranges between two values.
+async fn store_cases<T: Term>(values: &[T]) -> Vec<Case<T>> {
     let riak = connect().await;
     let things = riak.typed::<Thing<T>>();
-    for value in values {
-        things.save_blindly(&Thing { value: value.clone(), same: value.clone() }).await.unwrap();
-    }
-    check_range(&riak, values, ..).await;
+    let mut cases = Vec::from(Case::of_range(&riak, values, ..));
     for first in values {
-        assert_eq!(things.by_same(first).keys().all().await.unwrap(), slice::from_ref(first));
-        assert_eq!(things.by_key(first).keys().all().await.unwrap(), slice::from_ref(first));
-        check_range(&riak, values, first.clone()..).await;
-        check_range(&riak, values, ..=first.clone()).await;
+        things.save_blindly(&Thing { value: first.clone(), same: first.clone() }).await.unwrap();
+        cases.extend(Case::of_range(&riak, values, first.clone()..));
+        cases.extend(Case::of_range(&riak, values, ..=first.clone()));
         for last in values {
-            check_range(&riak, values, first.clone()..=last.clone()).await;
+            cases.extend(Case::of_range(&riak, values, first.clone()..=last.clone()));
         }
+    }
+    for value in values {
+        assert_eq!(things.by_same(value).keys().all().await.unwrap(), slice::from_ref(value));
+        assert_eq!(things.by_key(value).keys().all().await.unwrap(), slice::from_ref(value));
+    }
+    cases
+}
+
+/// Stores an object for each value, and checks the keys in all ranges between two values.
+pub(super) async fn check_all<T: Term>(values: &[T]) {
+    for case in store_cases(values).await {
+        case.assert_found(&(case.query)().keys().all().await.unwrap());
+    }
+}
+
+/// Three types suffice, because these results depend on a type only by whether Riak or the client selects the terms.
+#[tokio::test]
+async fn objects_terms_and_pages_are_those_in_the_range() {
+    for case in store_cases(&[-10, -9, 0, 7, 10, 100]).await {
+        case.check_objects().await;
+    }
+    for case in store_cases(&[Priority::Low, Priority::Medium, Priority::High, Priority::Urgent]).await {
+        case.check_objects().await;
+    }
+    for case in store_cases(&["a", "ab", "b"].map(String::from)).await {
+        case.check_objects().await;
     }
 }
 

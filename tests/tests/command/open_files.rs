@@ -13,10 +13,7 @@ use tokio::time::timeout;
 
 use super::{PROGRAM, ServerProcess};
 
-const MAX_OPEN_FILES: usize = 40;
-
-/// More clients than fit into [`MAX_OPEN_FILES`].
-const CLIENTS: usize = 60;
+const MAX_OPEN_FILES: usize = 32;
 
 /// Starts a node in a shell whose `ulimit` gets these flags.
 fn start_limited_node(ulimit_flags: &str, args: &[&str]) -> ServerProcess {
@@ -25,9 +22,10 @@ fn start_limited_node(ulimit_flags: &str, args: &[&str]) -> ServerProcess {
     ServerProcess::start_node_with(shell, args)
 }
 
+/// Opens more connections than fit into the limit, because a node also has other open files.
 async fn connect_clients(node: SocketAddr) -> Vec<TcpStream> {
     let mut clients = Vec::new();
-    for _ in 0..CLIENTS {
+    for _ in 0..MAX_OPEN_FILES {
         clients.push(TcpStream::connect(node).await.unwrap());
     }
     clients

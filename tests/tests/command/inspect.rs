@@ -193,14 +193,18 @@ async fn requests_without_a_response_are_printed_with_the_side_that_closed() {
             assert_eq!(node.read(&mut [0]).await.unwrap(), 0);
         }
     }
-    drop(listener);
+    inspect.read_until(&["the node closed the connection", "the client closed the connection"]);
+}
+
+#[tokio::test]
+async fn a_node_that_cannot_be_reached_is_reported() {
+    // Nothing listens on the port of a client. A dropped listener still accepts connections while a process that another
+    // test is starting has a copy of it.
+    let socket = TcpStream::connect(start_echo_server().await).await.unwrap();
+    let mut inspect = ServerProcess::start_inspect(socket.local_addr().unwrap(), &[]);
     let mut client = TcpStream::connect(inspect.addr).await.unwrap();
     assert_eq!(client.read(&mut [0]).await.unwrap_or(0), 0);
-    inspect.read_until(&[
-        "the node closed the connection",
-        "the client closed the connection",
-        "the node cannot be reached",
-    ]);
+    inspect.read_until(&["the node cannot be reached"]);
 }
 
 /// A service of the user's own, whose message codes are those of requests of Riak.

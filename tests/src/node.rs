@@ -357,8 +357,8 @@ impl<S: Service> NodeBuilder<S> {
         self
     }
 
-    /// Lets the node listen in a [`Network`] in memory, instead of on a TCP socket. There, the limits `max_connections`
-    /// and `grace` of a [`ServerConfig`] do not apply.
+    /// Lets the node listen in a [`Network`] in memory, instead of on a TCP socket. There, the limit `max_connections`
+    /// of a [`ServerConfig`] does not apply.
     #[must_use]
     pub fn network(mut self, network: &Network) -> Self {
         self.transport = Transport::Memory(network.clone());

@@ -198,10 +198,9 @@ impl CallLimits {
     }
 
     /// Reports whether another attempt may begin at `start`. `is_waiting` says whether the call only waits for a node to be
-    /// up. Any other attempt needs time for a queue and a response, or it would only leave the outcome of a write unknown.
-    pub(super) fn allows_retry(&self, is_waiting: bool, start: Instant, best_latency: Duration) -> bool {
-        let (end, needed) =
-            if is_waiting { (self.wait_until, Duration::ZERO) } else { (self.deadline, 2 * best_latency) };
+    /// up. Any other attempt needs the `expected` time, or it would only leave the outcome of a write unknown.
+    pub(super) fn allows_retry(&self, is_waiting: bool, start: Instant, expected: Duration) -> bool {
+        let (end, needed) = if is_waiting { (self.wait_until, Duration::ZERO) } else { (self.deadline, expected) };
         end.is_none_or(|end| end.saturating_duration_since(start) > needed)
     }
 

@@ -62,7 +62,7 @@ pub(crate) fn excuse_failure(history: &History<'_>, outcome: &Outcome) -> bool {
         || have_healthy_members_just_started(history, outcome)
         || is_link_congested(history, &outcome.period, Some(outcome.job.id))
         || waits_behind_calls_for_frozen_replicas(history, outcome)
-        || needs_more_reads(history, outcome)
+        || is_cluster_too_slow(history, outcome)
         || is_delayed_by_crashes(history, outcome)
         || do_other_jobs_fill_queue(history, outcome)
 }
@@ -263,12 +263,17 @@ fn waits_behind_calls_for_frozen_replicas(history: &History<'_>, outcome: &Outco
     outcome.answer.is_timeout() && callers > 1 && history.timeline.during(&period).any(do_calls_wait)
 }
 
-/// Whether a read finds an object that only one replica has depends on the node. The plain client may be lucky, while the
-/// client under test needs up to three more reads, for which a slow cluster leaves no time.
-fn needs_more_reads(history: &History<'_>, outcome: &Outcome) -> bool {
+/// In a slow cluster, there is no time for more than the plain client does: to wait for other calls, since small ones are
+/// never held back, or for up to three more reads of an object that only one replica has.
+fn is_cluster_too_slow(history: &History<'_>, outcome: &Outcome) -> bool {
     let Scenario { cluster, client, .. } = history.scenario;
-    let is_slow = client.timeout.duration().is_some_and(|timeout| 8 * cluster.response_time() > timeout);
-    outcome.answer.is_timeout() && outcome.job.before == KeyState::OnOneReplica && is_slow
+    let responses = match outcome.job.before {
+        KeyState::OnOneReplica => 8,
+        _ if outcome.job.calls_at_once() > 1 => 3,
+        _ => 1,
+    };
+    outcome.answer.is_timeout()
+        && client.timeout.duration().is_some_and(|timeout| responses * cluster.response_time() >= timeout)
 }
 
 /// Each crash closes a connection that other calls share or wait for, and a pool pauses between connections that fail.

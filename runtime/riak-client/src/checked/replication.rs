@@ -56,7 +56,11 @@ async fn read_release(call: &impl Call, request: &Outgoing<'_>) -> Result<Option
 }
 
 /// Sends an encoded request on its own connection, as a stream with one response.
-async fn call_exclusively(call: &impl Call, request: &Outgoing<'_>, body: &Blob) -> Result<Answered, CallError> {
+pub(crate) async fn call_exclusively(
+    call: &impl Call,
+    request: &Outgoing<'_>,
+    body: &Blob,
+) -> Result<Answered, CallError> {
     let encoded = Outgoing::raw_stream(request.operation(), body).brief();
     let encoded = request.deadline().map_or(encoded, |deadline| encoded.with_deadline(deadline));
     let mut responses = call.stream(&encoded).await?;

@@ -31,7 +31,7 @@ impl ResponseTimes {
 
     #[inline(always)]
     pub(super) fn record(&self, response_time: Duration, now: PoolTime) {
-        let nanos = (PoolTime::START + response_time).nanos();
+        let nanos = (PoolTime::START + response_time).nanos().max(1);
         self.recent_latency.record(nanos, now.nanos());
         let usual = self.usual_latency.load(Ordering::Relaxed);
         let usual = if usual == 0 || nanos < usual { nanos } else { usual + (nanos - usual) / 8 };

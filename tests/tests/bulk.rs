@@ -8,12 +8,12 @@ use riak_client::riak_kv::rpb_index_req::IndexQueryType;
 use riak_client::riak_kv::{RpbDelReq, RpbGetReq, RpbGetResp, RpbIndexReq, RpbListKeysReq};
 use riak_client::riak_services::{RpbPingReq, RpbPingResp};
 use riak_client::{
-    BreakerState, CallError, CallOptions, ClientConfig, Cluster, ConnectionConfig, Discovery, Membership,
+    BreakerState, CallError, CallOptions, ClientConfig, Cluster, Connection, ConnectionConfig, Discovery, Membership,
     Node as NodeAddress, NotSent, Quorums, Riak, ServerErrorKind,
 };
 use riak_runtime::client::{Discover, DiscoverError, Discovering, Dns};
 use riak_runtime::server::{Server, Service, unary};
-use riak_testkit::Node;
+use riak_testkit::{Network, Node};
 
 use crate::connect;
 use crate::in_memory::start_in_memory;
@@ -110,12 +110,15 @@ fn slow_service() -> impl Service {
 }
 
 /// A connection closes after too many cancelled calls without a response, and this client has a single connection.
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn dropping_bulk_results_keeps_the_only_connection_open() {
-    let node = Node::builder().with_service(slow_service()).start().await.unwrap();
+    let network = Network::new();
+    let node = Node::builder().network(&network).with_service(slow_service()).start().await.unwrap();
     for max_owed in [1, 10, 128] {
         let config = ConnectionConfig::new().max_owed(max_owed);
-        let riak = Riak::connect_one(node.addr(), config).await.unwrap();
+        let (connection, driver) = Connection::new(network.connect(node.addr()).unwrap(), config);
+        tokio::spawn(driver);
+        let riak = Riak::over(connection);
         let mut results = riak.bulk().concurrency(1000).get_many((0..2000).map(get));
         results.next().await.unwrap().1.unwrap();
         let in_flight = riak.carrier().in_flight();

@@ -129,3 +129,28 @@ async fn a_query_that_has_waited_at_a_stopped_node_moves_to_another_node() {
     let queries: JoinSet<_> = (0..20).map(|_| query(riak.clone())).collect();
     queries.join_all().await.into_iter().for_each(Result::unwrap);
 }
+
+/// Riak keeps a connection that the client has closed, for as long as it works on the request.
+#[tokio::test(start_paused = true)]
+async fn cancelled_calls_leave_few_connections_at_a_node() {
+    let (cluster, riak) = start_beside_frozen_nodes("").await;
+    cluster[2..].iter().for_each(Node::thaw);
+    let mut callers = JoinSet::new();
+    for caller in 0..64 {
+        let riak = riak.clone();
+        callers.spawn(async move {
+            for number in 0_u32.. {
+                let fetch = DtFetchReq {
+                    r: Some(Quorum::ALL),
+                    ..DtFetchReq::new("b", format!("{caller} {number}"), "counters")
+                };
+                let _ = tokio::time::timeout(Duration::from_millis(200), riak.data_types().fetch(fetch)).await;
+                sleep(Duration::from_millis(10)).await;
+            }
+        });
+    }
+    for _ in 0..120 {
+        sleep(Duration::from_secs(1)).await;
+        assert!(cluster[0].connections() <= 90, "{}", cluster[0].connections());
+    }
+}

@@ -8,6 +8,7 @@ mod in_memory;
 mod real_node;
 
 mod bulk;
+mod bulk_times;
 #[cfg(feature = "command")]
 mod command;
 #[cfg(feature = "command")]
@@ -19,6 +20,7 @@ mod index_pages;
 mod index_ranges;
 mod listings;
 mod map_reduce;
+mod membership;
 mod node_cluster;
 mod node_frames;
 mod node_frozen;

@@ -2,23 +2,15 @@
 //!
 //! Requests go directly to a node's store, except in tests that depend on the socket.
 
-use std::net::SocketAddr;
-use std::pin::Pin;
-use std::sync::Arc;
 use std::time::Duration;
 
 use riak_client::riak::RpbBucketProps;
 use riak_client::riak_dt::{DtFetchReq, DtUpdateReq};
 use riak_client::riak_kv::{
-    RpbContent, RpbCounterUpdateReq, RpbDelReq, RpbGetBucketKeyPreflistReq, RpbGetReq, RpbListKeysReq,
-    RpbMembershipReq, RpbPutReq,
+    RpbContent, RpbCounterUpdateReq, RpbDelReq, RpbGetBucketKeyPreflistReq, RpbGetReq, RpbListKeysReq, RpbPutReq,
 };
-use riak_client::{
-    BreakerState, CallOptions, Coded, Location, Membership, Newest, Node as NodeAddress, Quorums, Riak,
-    ServerErrorKind, Update,
-};
+use riak_client::{CallOptions, Location, Newest, Quorums, Riak, ServerErrorKind, Update};
 use riak_runtime::Quorum;
-use riak_runtime::client::{Call, Outgoing, Placement, Pool};
 use riak_testkit::{Clock, Cluster, Node, Store};
 
 use crate::data_types::requests::{count, counter, map, set};
@@ -74,151 +66,6 @@ async fn every_node_serves_every_object() {
     let members = riak.replication().membership().await.unwrap().up_nodes;
     let ports: Vec<_> = cluster.addrs().iter().map(|addr| u32::from(addr.port())).collect();
     assert_eq!(members.iter().map(|member| member.port).collect::<Vec<_>>(), ports);
-}
-
-/// Places all objects on the same nodes.
-#[derive(Debug)]
-struct FixedPlacement(Arc<[NodeAddress]>);
-
-impl Placement for FixedPlacement {
-    fn replicas(&self, _: &Outgoing<'_>) -> Option<Arc<[NodeAddress]>> {
-        Some(Arc::clone(&self.0))
-    }
-
-    fn update<'a>(&'a self, _: &'a [Pool]) -> Pin<Box<dyn Future<Output = ()> + Send + 'a>> {
-        Box::pin(async {})
-    }
-}
-
-#[tokio::test]
-async fn requests_go_to_the_nodes_that_the_placement_names() {
-    let cluster = start().await;
-    let riak = Riak::lazy(cluster.url()).unwrap();
-    riak.carrier().keep_placing(Arc::new(FixedPlacement(riak.carrier().nodes()[1..].into())));
-    for _ in 0..100 {
-        let response = riak.carrier().unary(&Outgoing::unary(&get("k"))).await.unwrap();
-        assert_ne!(response.node(), Some(&cluster[0].addr().into()));
-    }
-}
-
-/// Waits until `outside` gets no calls although it is up.
-async fn wait_until_it_gets_no_calls(riak: &Riak, outside: &Node) {
-    let is_outside = || {
-        let nodes = riak.stats().nodes;
-        let node = nodes.iter().find(|node| node.node == outside.addr().into()).unwrap();
-        node.breaker == BreakerState::Open && node.pool.connections > 0
-    };
-    let mut keys = (0_u32..).map(|number| number.to_string());
-    loop {
-        let is_known = is_outside();
-        let before = outside.store().keys("mult", "b").len();
-        for key in keys.by_ref().take(100) {
-            riak.kv().put(&put(&key, "1")).await.unwrap();
-        }
-        // On a busy machine, a node may seem to be down for a moment.
-        if is_known && is_outside() && outside.store().keys("mult", "b").len() == before {
-            return;
-        }
-    }
-}
-
-/// A node that has left a cluster, or has not joined it yet, would lose what it is sent. The cluster is the one that
-/// most nodes belong to, or else the one that has several nodes, wherever they are in the list.
-#[tokio::test]
-async fn a_node_outside_of_the_cluster_gets_no_calls() {
-    let cluster = start().await;
-    let outside = Node::builder().bucket_type("mult", &siblings()).start().await.unwrap();
-    let (members, outside_addr) = (cluster.addrs(), outside.addr());
-    // Riak 3.0.7 reports no members, and few users may ask for the nodes of an object.
-    let not_served = (RpbMembershipReq::CODE, "Unknown message code: 206");
-    let not_permitted = (
-        RpbGetBucketKeyPreflistReq::CODE,
-        "Permission denied: User 'shop' does not have 'riak_kv.get_preflist' on default/riak-client",
-    );
-    for (addrs, (code, error)) in [
-        (vec![members[0], members[1], members[2], outside_addr], not_permitted),
-        (vec![outside_addr, members[0], members[1], members[2]], not_permitted),
-        (vec![members[2], outside_addr], not_permitted),
-        (vec![outside_addr, members[2]], not_permitted),
-        (vec![outside_addr, members[2]], not_served),
-    ] {
-        cluster[2].stop_failing();
-        cluster[2].fail_next(code, error, usize::MAX);
-        let riak = Riak::connect(addrs.into_iter().map(NodeAddress::from).collect::<Vec<_>>()).await.unwrap();
-        wait_until_it_gets_no_calls(&riak, &outside).await;
-        cluster[2].stop_failing();
-        riak.carrier().discover(&Membership).await.unwrap();
-        assert!(!riak.carrier().nodes().contains(&outside_addr.into()));
-    }
-}
-
-/// A node that starts with an empty disk no longer knows its cluster.
-#[tokio::test]
-async fn a_node_that_is_back_without_its_data_gets_no_calls() {
-    let cluster = start().await;
-    let riak = Riak::connect(cluster.url()).await.unwrap();
-    let addr = cluster[2].addr();
-    cluster[2].stop();
-    // The second probe has failed, so the node counts as down.
-    while riak.stats().nodes[2].failures < 4 {
-        riak.kv().get(&get("0")).await.unwrap();
-    }
-    let empty = Node::builder().bucket_type("mult", &siblings()).bind(addr).start().await.unwrap();
-    wait_until_it_gets_no_calls(&riak, &empty).await;
-}
-
-/// The task that reads the ids of the clusters ends with its runtime.
-#[test]
-fn nodes_outside_of_the_cluster_are_found_after_the_runtime_of_connect_has_ended() {
-    let runtime = || tokio::runtime::Runtime::new().unwrap();
-    let nodes = runtime();
-    let (cluster, outside) = nodes
-        .block_on(async { (start().await, Node::builder().bucket_type("mult", &siblings()).start().await.unwrap()) });
-    let riak = runtime().block_on(Riak::connect(cluster.url())).unwrap();
-    let addrs = cluster.addrs().into_iter().chain([outside.addr()]);
-    riak.carrier().set_nodes(addrs.map(NodeAddress::from));
-    runtime().block_on(wait_until_it_gets_no_calls(&riak, &outside));
-}
-
-#[tokio::test]
-async fn a_node_outside_of_a_cluster_of_riak_2_9_gets_no_calls() {
-    let node = || Node::builder().bucket_type("mult", &siblings()).version("2.9.10");
-    let (cluster, outside) = (node().nodes(3).start().await.unwrap(), node().start().await.unwrap());
-    let addrs = [outside.addr()].into_iter().chain(cluster.addrs());
-    let riak = Riak::connect(addrs.map(NodeAddress::from).collect::<Vec<_>>()).await.unwrap();
-    wait_until_it_gets_no_calls(&riak, &outside).await;
-}
-
-/// Riak 3.0.0 to 3.0.6 do not return the ids of their clusters.
-#[tokio::test]
-async fn a_node_outside_of_the_cluster_is_recognised_after_an_upgrade() {
-    let start = async |version: &'static str, addr: SocketAddr| {
-        Node::builder().bucket_type("mult", &siblings()).version(version).bind(addr).start().await.unwrap()
-    };
-    let any = SocketAddr::from(([127, 0, 0, 1], 0));
-    let [old, old_outside] = [start("3.0.6", any).await, start("3.0.6", any).await];
-    let addrs = [old.addr(), old_outside.addr()];
-    let riak = Riak::connect(addrs.map(NodeAddress::from).to_vec()).await.unwrap();
-    for number in 0..100 {
-        riak.kv().put(&put(&number.to_string(), "1")).await.unwrap();
-    }
-    old.shutdown().await;
-    old_outside.shutdown().await;
-    let [_new, outside] = [start("3.0.17-nhse", addrs[0]).await, start("3.0.17-nhse", addrs[1]).await];
-    wait_until_it_gets_no_calls(&riak, &outside).await;
-}
-
-/// A lazy client can be created before there is a runtime.
-#[test]
-fn a_lazy_client_does_not_call_nodes_outside_of_the_cluster() {
-    let riak = Riak::lazy("riak://127.0.0.1:1").unwrap();
-    tokio::runtime::Runtime::new().unwrap().block_on(async {
-        let (cluster, outside) =
-            (start().await, Node::builder().bucket_type("mult", &siblings()).start().await.unwrap());
-        let addrs = cluster.addrs().into_iter().chain([outside.addr()]);
-        riak.carrier().set_nodes(addrs.map(NodeAddress::from));
-        wait_until_it_gets_no_calls(&riak, &outside).await;
-    });
 }
 
 #[tokio::test]

@@ -486,3 +486,21 @@ async fn a_deleted_data_type_does_not_come_back_from_a_stale_replica() {
     let riak = Riak::over(StaleReplica { stale: stale.carrier(), current: current.carrier() });
     assert_eq!(riak.typed_map::<Profile>("profiles", "ada").get().await.unwrap(), None);
 }
+
+/// Of two replicas, the first read needs one, but the second and third need both.
+#[tokio::test(start_paused = true)]
+async fn a_third_read_beside_a_frozen_replica_has_a_time_limit() {
+    let network = Network::new();
+    let two = RpbBucketProps { n_val: Some(2), r: Some(Quorum::ONE), ..RpbBucketProps::default() };
+    let cluster = Node::builder().network(&network).bucket_type("two", &two).nodes(3).start().await.unwrap();
+    let riak = Riak::connect(in_network(&network, [cluster[0].addr()], "timeout=off")).await.unwrap();
+    cluster[2].freeze();
+    let mut failures = 0;
+    for number in 0..10 {
+        let started = Instant::now();
+        let result = riak.objects().fetch(&Location::new("b", number.to_string()).of_type("two")).await;
+        failures += usize::from(result.is_err());
+        assert!(started.elapsed() <= Duration::from_secs(10), "{:?}: {result:?}", started.elapsed());
+    }
+    assert!(failures > 0, "no key has a replica at the frozen node");
+}

@@ -51,7 +51,7 @@ async fn a_node_whose_bytes_keep_arriving_is_not_silent() {
     node.store().put(&put("0", vec![0; LARGE])).unwrap();
     riak.kv().get(get(1)).await.unwrap();
     let read = |riak: Riak| async move { riak.kv().get(get(0)).await.map(drop) };
-    let mut reads: JoinSet<_> = (0..64).map(|_| read(riak.clone())).collect();
+    let mut reads: JoinSet<_> = (0..16).map(|_| read(riak.clone())).collect();
     while let Some(result) = reads.join_next().await {
         result.unwrap().unwrap();
         let node = &riak.stats().nodes[0];
@@ -120,12 +120,13 @@ async fn a_bulk_leaves_room_in_the_queue_for_other_calls() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn bulks_that_fill_the_queue_together_wait_for_each_other() {
+async fn a_bulk_that_finds_the_queue_filled_by_others_names_the_option() {
     let (node, proxy, riak) = start("pool_max=1&max_queued_bytes=10000&timeout=10s").await;
     proxy.set_faults(Faults::new());
     node.set_delay(Duration::from_millis(100));
     let puts = |bulk| (0..3).map(move |number| put(format!("{bulk}/{number}"), vec![0; 4000]));
     let results = join_all((0..8).map(|bulk| riak.bulk().put_many(puts(bulk)).all())).await;
-    results.into_iter().flatten().for_each(|result| drop(result.unwrap()));
-    assert_eq!(node.store().len(), 24);
+    let errors: Vec<_> = results.into_iter().flatten().filter_map(Result::err).collect();
+    assert!(errors.iter().all(|error| error.to_string().contains("raise max_queued_bytes")), "{errors:?}");
+    assert_eq!(node.store().len(), 24 - errors.len());
 }

@@ -124,7 +124,7 @@ impl<C: Call + Clone> Bulk<C> {
     /// Makes many calls with requests of one type, each of which gets a single response.
     ///
     /// A call that times out because of the other calls, or because the results were not polled, is repeated,
-    /// unless it may have changed data. If other callers have filled the queue, a call waits for room.
+    /// unless it may have changed data.
     ///
     /// Requests are taken from the iterator as they are sent.
     pub fn call_many<'c, R, I>(self, requests: I) -> Results<'c, R::Response>

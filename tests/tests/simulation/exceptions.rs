@@ -285,13 +285,11 @@ fn is_delayed_by_crashes(history: &History<'_>, outcome: &Outcome) -> bool {
         && history.concurrent_jobs(outcome).any(|job| job.method.effect() == Effect::Crash)
 }
 
-/// Only a bulk waits for room in the queue, of which it takes a quarter at most. Other calls fail at once, so that they do
-/// not pile up.
+/// A bulk takes a quarter of the queue at most. Calls that find it full fail at once, so that they do not pile up.
 fn do_other_jobs_fill_queue(history: &History<'_>, outcome: &Outcome) -> bool {
     let bytes = |job: &Job| (job.keys * job.size).min(MAX_QUEUED_BYTES / 4);
     let writers = history.concurrent_jobs(outcome).chain([&outcome.job]).filter(|job| job.method.effect().writes());
     matches!(&outcome.answer, Answer::Failed(error) if matches!(error.cause(), CallError::NotSent(NotSent::QueueFull { .. })))
-        && outcome.job.method.keys() == Keys::One
         && writers.map(bytes).sum::<usize>() >= MAX_QUEUED_BYTES
 }
 

@@ -45,7 +45,7 @@ impl Cluster {
     #[cold]
     pub(super) fn start_tasks(&self) {
         for member in self.inner.members().iter().filter(|member| !member.pool.is_closed()) {
-            member.keep_watching();
+            self.inner.keep_watching(member);
             self.inner.keep_asking(member);
         }
         self.resume_discovery();

@@ -1,0 +1,378 @@
+//! Which nodes belong to the cluster: no write goes to another node, and finding out hardly delays a healthy cluster.
+
+use std::net::SocketAddr;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
+
+use riak_client::client::{Call, Dns, Outgoing, Placement, Pool};
+use riak_client::riak_kv::RpbGetReq;
+use riak_client::server::{Failure, Outbox, Service};
+use riak_client::{
+    BreakerState, CallError, ClientConfig, Frame, Membership, MessageCode, Node as Address, NotSent, Riak,
+};
+use riak_testkit::{Cluster, Faults, Network, Node, NodeBuilder, Proxy};
+use tokio::time::{Instant, sleep, timeout};
+
+use crate::{in_network, put};
+
+const ALWAYS: u32 = 1_000_000;
+
+/// The members of a cluster, and an empty node that is a cluster of its own.
+struct Nodes {
+    network: Network,
+    members: Cluster,
+    empty: Node,
+}
+
+impl Nodes {
+    async fn start(members: usize) -> Self {
+        Self::start_with(members, Node::builder).await
+    }
+
+    async fn start_with(members: usize, builder: impl Fn() -> NodeBuilder) -> Self {
+        let network = Network::new();
+        let members = builder().network(&network).nodes(members).start().await.unwrap();
+        let empty = builder().network(&network).start().await.unwrap();
+        Self { network, members, empty }
+    }
+
+    /// Returns the address of the empty node, and then those of the members.
+    fn all(&self) -> Vec<SocketAddr> {
+        [vec![self.empty.addr()], self.members.addrs()].concat()
+    }
+
+    fn config(&self, listed: impl IntoIterator<Item = SocketAddr>, options: &str) -> ClientConfig {
+        in_network(&self.network, listed, options)
+    }
+
+    /// Returns a link to each member with this round-trip time.
+    fn links(&self, round_trip_millis: u64) -> Vec<Proxy> {
+        let link = |node: &Node| {
+            let proxy = Proxy::in_network(&self.network, node.addr(), 7).unwrap();
+            proxy.set_faults(Faults::new().latency(Duration::from_millis(round_trip_millis / 2)));
+            proxy
+        };
+        self.members.iter().map(link).collect()
+    }
+
+    /// Makes writes at once and over ten seconds, which all have to reach the members.
+    async fn assert_members_get_all_writes(&self, riak: &Riak) {
+        for number in 0..100 {
+            riak.kv().put(put(number.to_string(), "v")).await.unwrap();
+            sleep(Duration::from_millis(if number < 50 { 0 } else { 200 })).await;
+        }
+        assert_eq!(self.empty.store().len(), 0);
+    }
+}
+
+/// Makes a node respond as one that does not serve a request, or not yet.
+fn refuse(node: &Node, code: MessageCode) {
+    node.fail_at_random(code, format!("Unknown message code: {}", u8::from(code)), ALWAYS);
+}
+
+fn deny_preflists(node: &Node) {
+    let text = "Permission denied: User 'shop' does not have 'riak_kv.get_preflist' on default/riak-client";
+    node.fail_at_random(MessageCode::RpbGetBucketKeyPreflistReq, text, ALWAYS);
+}
+
+fn get() -> RpbGetReq {
+    RpbGetReq::new("b", "k")
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_client_of_any_constructor_writes_to_no_empty_node() {
+    for version in ["2.9.10", "3.2.3"] {
+        let nodes = Nodes::start_with(3, || Node::builder().version(version)).await;
+        let config = nodes.config(nodes.all(), "");
+        nodes.assert_members_get_all_writes(&Riak::connect(&config).await.unwrap()).await;
+        nodes.assert_members_get_all_writes(&Riak::lazy(&config).unwrap()).await;
+        nodes.assert_members_get_all_writes(&Riak::over(config.build().unwrap())).await;
+    }
+}
+
+/// Riak 3.0.7 reports no members, and few users may ask for the nodes of an object.
+#[tokio::test(start_paused = true)]
+async fn of_two_nodes_the_one_with_peers_is_the_member() {
+    for hide_peers in [deny_preflists, |node: &Node| refuse(node, MessageCode::RpbMembershipReq)] {
+        let nodes = Nodes::start(3).await;
+        hide_peers(&nodes.members[0]);
+        let (member, empty) = (nodes.members[0].addr(), nodes.empty.addr());
+        for listed in [[member, empty], [empty, member]] {
+            nodes.assert_members_get_all_writes(&Riak::connect(nodes.config(listed, "")).await.unwrap()).await;
+        }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn discovery_by_membership_removes_an_empty_node() {
+    let nodes = Nodes::start(3).await;
+    let riak = Riak::connect(nodes.config(nodes.all(), "")).await.unwrap();
+    riak.carrier().discover(&Membership).await.unwrap();
+    assert!(!riak.carrier().nodes().contains(&nodes.empty.addr().into()));
+}
+
+/// The listed address stands for a host name that leads to the empty node.
+#[tokio::test(start_paused = true)]
+async fn an_empty_node_in_dns_gets_no_writes() {
+    let nodes = Nodes::start(3).await;
+    let riak = Riak::lazy(nodes.config([nodes.empty.addr()], "")).unwrap();
+    let dns = Dns::new(nodes.all().into_iter().map(Address::from));
+    riak.carrier().keep_discovering(Arc::new(dns), Duration::from_secs(60));
+    nodes.assert_members_get_all_writes(&riak).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_empty_node_that_is_added_while_a_member_is_frozen_gets_no_writes() {
+    let nodes = Nodes::start(4).await;
+    let riak = Riak::connect(nodes.config(nodes.members.addrs(), "")).await.unwrap();
+    nodes.members[0].freeze();
+    // A write that meets the frozen node is not repeated, so reads have to find it first.
+    while riak.stats().nodes[0].breaker == BreakerState::Closed {
+        riak.kv().get(get()).await.unwrap();
+        sleep(Duration::from_millis(100)).await;
+    }
+    riak.carrier().set_nodes(nodes.all().into_iter().map(Address::from));
+    nodes.assert_members_get_all_writes(&riak).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_node_that_is_back_without_its_data_gets_no_writes() {
+    let mut nodes = Nodes::start(4).await;
+    let riak = Riak::connect(nodes.config(nodes.members.addrs(), "")).await.unwrap();
+    nodes.members[0].stop();
+    sleep(Duration::from_secs(6)).await;
+    nodes.empty = Node::builder().network(&nodes.network).bind(nodes.members[0].addr()).start().await.unwrap();
+    nodes.assert_members_get_all_writes(&riak).await;
+}
+
+/// Riak 3.0.0 to 3.0.6 do not return the ids of their clusters.
+#[tokio::test(start_paused = true)]
+async fn an_empty_node_is_recognised_after_an_upgrade() {
+    let old = Nodes::start_with(1, || Node::builder().version("3.0.6")).await;
+    let riak = Riak::connect(old.config([old.members[0].addr(), old.empty.addr()], "")).await.unwrap();
+    let outside = || Vec::from_iter(riak.stats().nodes.iter().map(|node| node.is_outside));
+    sleep(Duration::from_secs(6)).await;
+    assert_eq!(outside(), [false, false]);
+
+    let upgrade = async |node: &Node| {
+        node.stop();
+        Node::builder().network(&old.network).version("3.0.17-nhse").bind(node.addr()).start().await.unwrap()
+    };
+    let _new = [upgrade(&old.members[0]).await, upgrade(&old.empty).await];
+    for _ in 0..60 {
+        riak.kv().get(get()).await.unwrap();
+        sleep(Duration::from_millis(100)).await;
+    }
+    assert_eq!(outside(), [false, true]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_empty_node_gets_no_writes_while_the_member_is_starting() {
+    let nodes = Nodes::start(3).await;
+    let member = &nodes.members[0];
+    [MessageCode::RpbReplGetClusterIdReq, MessageCode::RpbPutReq].into_iter().for_each(|code| refuse(member, code));
+    let riak = Riak::connect(nodes.config([nodes.empty.addr(), member.addr()], "timeout=1s")).await.unwrap();
+    assert!(!riak.kv().put(put("k", "v")).await.unwrap_err().may_have_been_applied());
+    member.stop_failing();
+    sleep(Duration::from_secs(3600)).await;
+    nodes.assert_members_get_all_writes(&riak).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_nearby_node_of_another_cluster_gets_no_writes() {
+    let nodes = Nodes::start(3).await;
+    let (links, other) = (nodes.links(20), Node::builder().network(&nodes.network).nodes(3).start().await.unwrap());
+    let config = nodes.config([other[0].addr()].into_iter().chain(links.iter().map(Proxy::addr)), "");
+    for _ in 0..20 {
+        Riak::connect(&config).await.unwrap().kv().put(put("k", "v")).await.unwrap();
+    }
+    assert!(other[0].store().is_empty());
+}
+
+#[tokio::test(start_paused = true)]
+async fn nodes_without_cluster_ids_get_calls_while_one_is_stopped() {
+    let nodes = Nodes::start(5).await;
+    nodes.members.iter().for_each(|node| refuse(node, MessageCode::RpbReplGetClusterIdReq));
+    nodes.members[0].stop();
+    let started = Instant::now();
+    let riak = Riak::connect(nodes.config(nodes.members.addrs(), "")).await.unwrap();
+    assert!(started.elapsed() < Duration::from_millis(100), "{:?}", started.elapsed());
+    nodes.assert_members_get_all_writes(&riak).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_new_client_succeeds_at_nodes_that_take_a_third_of_its_timeout() {
+    let nodes = Nodes::start(4).await;
+    nodes.members.iter().for_each(|node| node.set_delay(Duration::from_millis(1100)));
+    let config = nodes.config(nodes.members.addrs(), "timeout=3s");
+    Riak::connect(&config).await.unwrap().kv().put(put("k", "v")).await.unwrap();
+    assert_eq!(Riak::lazy(&config).unwrap().kv().get(get()).await.unwrap().content[0].value, "v");
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_lazy_client_succeeds_from_far_away() {
+    let nodes = Nodes::start(4).await;
+    let links = nodes.links(100);
+    let config = nodes.config(links.iter().map(Proxy::addr), "timeout=500ms");
+    Riak::lazy(&config).unwrap().kv().get(get()).await.unwrap();
+    Riak::lazy(&config).unwrap().kv().put(put("k", "v")).await.unwrap();
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_unlisted_frozen_member_does_not_delay_a_user_with_few_permissions() {
+    let nodes = Nodes::start(4).await;
+    nodes.members.iter().for_each(deny_preflists);
+    nodes.members[3].freeze();
+    for listed in 1..=3 {
+        let started = Instant::now();
+        let riak =
+            Riak::connect(nodes.config(nodes.members.addrs()[..listed].to_vec(), "timeout=500ms")).await.unwrap();
+        assert!(started.elapsed() < Duration::from_millis(20), "{:?}", started.elapsed());
+        riak.kv().put(put("k", "v")).await.unwrap();
+    }
+}
+
+/// Counts the requests of all nodes, and leaves them to the nodes' own services.
+#[derive(Clone, Default)]
+struct RequestCount(Arc<AtomicUsize>);
+
+impl RequestCount {
+    fn take(&self) -> usize {
+        self.0.swap(0, Ordering::Relaxed)
+    }
+}
+
+impl Service for RequestCount {
+    fn serves(&self, _: u8) -> bool {
+        self.0.fetch_add(1, Ordering::Relaxed);
+        false
+    }
+
+    fn error_frame(&self, _: Option<u8>) -> Option<riak_client::operation::ErrorFrame> {
+        None
+    }
+
+    async fn call(&self, request: Frame, _: &mut Outbox) -> Result<(), Failure> {
+        Err(Failure::unknown_code(request.code))
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_short_program_and_an_idle_client_make_few_requests() {
+    let (network, count) = (Network::new(), RequestCount::default());
+    let cluster = Node::builder().network(&network).with_service(count.clone()).nodes(4).start().await.unwrap();
+    // A node asks its services several times about each request.
+    let (connection, driver) =
+        riak_client::Connection::new(network.connect(cluster[0].addr()).unwrap(), <_>::default());
+    tokio::spawn(driver);
+    Riak::over(connection).kv().get(get()).await.unwrap();
+    let counts_per_request = count.take();
+
+    let riak = Riak::connect(in_network(&network, cluster.addrs(), "")).await.unwrap();
+    riak.kv().get(get()).await.unwrap();
+    sleep(Duration::from_secs(1)).await;
+    let connections: u64 = riak.stats().nodes.iter().map(|node| node.pool.connects).sum();
+    let requests = count.take() / counts_per_request;
+    assert!(connections <= 8 && (1..=14).contains(&requests), "{connections} connections, {requests} requests");
+
+    sleep(Duration::from_secs(60)).await;
+    assert_eq!(count.take() / counts_per_request, 4 * 12, "each node is asked for its cluster every five seconds");
+}
+
+/// Places all objects on the same nodes.
+#[derive(Debug)]
+struct FixedPlacement(Arc<[Address]>);
+
+impl Placement for FixedPlacement {
+    fn replicas(&self, _: &Outgoing<'_>) -> Option<Arc<[Address]>> {
+        Some(Arc::clone(&self.0))
+    }
+
+    fn update<'a>(&'a self, _: &'a [Pool]) -> Pin<Box<dyn Future<Output = ()> + Send + 'a>> {
+        Box::pin(async {})
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_placement_chooses_among_the_members() {
+    let nodes = Nodes::start(4).await;
+    let config = nodes.config(nodes.all(), "");
+    for riak in [Riak::connect(&config).await.unwrap(), Riak::lazy(&config).unwrap()] {
+        let placed: Arc<[Address]> = riak.carrier().nodes()[..3].into();
+        riak.carrier().keep_placing(Arc::new(FixedPlacement(Arc::clone(&placed))));
+        nodes.assert_members_get_all_writes(&riak).await;
+        for _ in 0..50 {
+            let response = riak.carrier().unary(&Outgoing::unary(&get())).await.unwrap();
+            assert!(placed[1..].contains(response.node().unwrap()));
+        }
+    }
+}
+
+/// As for a client in a static, which is created without a runtime, and then used by several.
+#[test]
+fn a_client_outlives_the_runtime_of_a_cancelled_first_call() {
+    let runtime = || tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
+    let runtime_of_nodes = tokio::runtime::Runtime::new().unwrap();
+    let nodes = runtime_of_nodes.block_on(Nodes::start(3));
+    let riak = Riak::lazy(nodes.config(nodes.all(), "attempts=1&timeout=off")).unwrap();
+
+    nodes.members.iter().for_each(Node::freeze);
+    runtime().block_on(async { timeout(Duration::from_millis(20), riak.kv().put(put("k", "v"))).await.unwrap_err() });
+    nodes.members.iter().for_each(Node::thaw);
+    for number in 0..20 {
+        runtime().block_on(riak.kv().put(put(number.to_string(), "v"))).unwrap();
+    }
+    assert!(nodes.empty.store().is_empty());
+}
+
+#[tokio::test(start_paused = true)]
+async fn close_waits_for_a_call_at_the_gate() {
+    let nodes = Nodes::start(3).await;
+    nodes.members.iter().for_each(|node| node.set_delay(Duration::from_millis(200)));
+    let riak = Riak::lazy(nodes.config(nodes.all(), "")).unwrap();
+    let close = async {
+        sleep(Duration::from_millis(50)).await;
+        riak.close().await;
+        assert_eq!(nodes.members[0].store().len(), 1);
+    };
+    let (written, ()) = tokio::join!(riak.kv().put(put("k", "v")), close);
+    written.unwrap();
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_error_of_a_call_that_has_waited_at_the_gate_says_so() {
+    let nodes = Nodes::start(3).await;
+    nodes.members.iter().for_each(|node| node.set_delay(Duration::from_millis(400)));
+    let riak = Riak::lazy(nodes.config(nodes.members.addrs(), "timeout=500ms")).unwrap();
+    let error = riak.kv().put(put("k", "v")).await.unwrap_err();
+    assert!(matches!(error.cause(), CallError::NotSent(NotSent::Unconfirmed { .. })), "{error:#?}");
+    assert!(error.to_string().contains("waited to learn which nodes belong to the cluster"), "{error}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_error_names_the_node_on_which_the_cluster_has_been_rebuilt() {
+    let nodes = Nodes::start(3).await;
+    let riak = Riak::connect(nodes.config(nodes.members.addrs(), "timeout=1s")).await.unwrap();
+    nodes.members.iter().for_each(Node::stop);
+    let rebuilt = Node::builder().network(&nodes.network).bind(nodes.members[2].addr()).start().await.unwrap();
+    sleep(Duration::from_secs(10)).await;
+    let error = riak.kv().put(put("k", "v")).await.unwrap_err().to_string();
+    assert!(error.contains(&rebuilt.addr().to_string()) && error.contains("belongs to another cluster"), "{error}");
+    assert!(rebuilt.store().is_empty());
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_member_that_reaches_no_peer_counts_as_down() {
+    let nodes = Nodes::start(4).await;
+    let riak = Riak::connect(nodes.config(nodes.members.addrs(), "timeout=2s")).await.unwrap();
+    nodes.members.isolate(0);
+    let (end, mut failures) = (Instant::now() + Duration::from_secs(60), 0);
+    for number in (0_u32..).take_while(|_| Instant::now() < end) {
+        failures += usize::from(riak.kv().put(put(number.to_string(), "v")).await.is_err());
+        sleep(Duration::from_millis(20)).await;
+    }
+    assert!((1..=9).contains(&failures), "{failures}");
+    assert_ne!(riak.stats().nodes[0].breaker, BreakerState::Closed);
+}

@@ -154,6 +154,7 @@ async fn a_node_that_responds_slowly_can_be_connected_to_again() {
         riak.kv().get(get()).await.unwrap();
         sleep(ms(1)).await;
     }
+    assert!(riak.stats().nodes[0].latency > ms(150), "a ping counts with its real time: {:?}", riak.stats());
     riak.with(CallOptions::new().timeout(ms(100))).kv().get(get()).await.unwrap_err();
     let node = &riak.stats().nodes[0];
     assert_eq!((node.breaker, node.failures), (BreakerState::Closed, 0));

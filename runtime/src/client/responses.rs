@@ -16,7 +16,6 @@ use tokio::task::coop::consume_budget;
 
 use super::call::{Origin, decode};
 use super::clock::now;
-use super::cluster::Member;
 use super::connection::{self, Handle, Ticket};
 use super::error::{CallError, ConnectionError};
 use crate::operation::{Answer, Operation, StreamEnd};
@@ -62,7 +61,16 @@ pub struct FrameStream {
 struct StreamAttempt {
     origin: Origin,
     operation: &'static Operation,
-    member: Arc<Member>,
+    observer: Arc<dyn StreamObserver>,
+}
+
+/// Learns how a stream ends, so that a cluster can judge the node that sends it.
+pub(super) trait StreamObserver: Send + Sync {
+    /// Records that the stream has ended, successfully or with an error that is not the caller's fault.
+    fn stream_ended(&self, result: Result<(), &CallError>);
+
+    /// Records that the caller has dropped the stream before its end, without having read an error.
+    fn stream_dropped(&self);
 }
 
 impl FrameStream {
@@ -72,9 +80,14 @@ impl FrameStream {
         Self { call, first_frame: None, decode_limits, guard: None, attempt: None, is_pending: false }
     }
 
-    /// Sets the origin that the stream's errors name, and the node that records how the stream ends.
-    pub(super) fn with_attempt(mut self, origin: Origin, operation: &'static Operation, member: Arc<Member>) -> Self {
-        self.attempt = Some(Box::new(StreamAttempt { origin, operation, member }));
+    /// Sets the origin that the stream's errors name, and the observer of the stream's end.
+    pub(super) fn with_attempt(
+        mut self,
+        origin: Origin,
+        operation: &'static Operation,
+        observer: Arc<impl StreamObserver + 'static>,
+    ) -> Self {
+        self.attempt = Some(Box::new(StreamAttempt { origin, operation, observer }));
         self
     }
 
@@ -82,7 +95,7 @@ impl FrameStream {
     fn with_origin(&mut self, error: CallError, is_nodes_fault: bool) -> CallError {
         let Some(attempt) = self.attempt.take() else { return error };
         if is_nodes_fault {
-            attempt.member.stream_ended(Err(&error));
+            attempt.observer.stream_ended(Err(&error));
         }
         attempt.origin.error(error, attempt.operation)
     }
@@ -125,7 +138,7 @@ impl FrameStream {
         }
         let Some((handle, ticket)) = &self.call else {
             if let Some(attempt) = self.attempt.take() {
-                attempt.member.stream_ended(Ok(()));
+                attempt.observer.stream_ended(Ok(()));
             }
             return Poll::Ready(None);
         };
@@ -174,7 +187,7 @@ impl FrameStream {
         self.guard = None;
         // If the last poll was pending, it is unknown whether the node still responds, so nothing is recorded.
         if let Some(attempt) = self.attempt.take().filter(|_| !self.is_pending) {
-            attempt.member.stream_dropped();
+            attempt.observer.stream_dropped();
         }
     }
 }

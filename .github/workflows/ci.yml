@@ -44,7 +44,7 @@ jobs:
     steps:
       - uses: actions/checkout@v7
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy,rustfmt
-      - run: .ci/run lints documentation formatting dependency_rules
+      - run: .ci/run lints documentation formatting dependency_rules one_connection
 
   other-systems:
     name: ${{ matrix.os }}

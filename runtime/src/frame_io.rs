@@ -74,7 +74,7 @@ pub(crate) fn poll_write(
 }
 
 /// Returns how many bytes [`poll_write`] passes to the stream.
-#[cfg(feature = "client")]
+#[cfg(feature = "connection")]
 pub(crate) fn next_write_len(buffer: &WriteBuffer) -> usize {
     let mut slices = [IoSlice::new(&[]); MAX_SLICES];
     let used = buffer.slices(&mut slices);

@@ -5,8 +5,8 @@
 //! is built on this crate. Use this crate directly for messages of your own, generated
 //! by `protoc-gen-riak` or derived with `#[derive(RiakMessage)]`:
 //!
-#![cfg_attr(all(feature = "client", feature = "derive", feature = "server"), doc = "```")]
-#![cfg_attr(not(all(feature = "client", feature = "derive", feature = "server")), doc = "```ignore")]
+#![cfg_attr(all(feature = "connection", feature = "derive", feature = "server"), doc = "```")]
+#![cfg_attr(not(all(feature = "connection", feature = "derive", feature = "server")), doc = "```ignore")]
 //! use riak_runtime::RiakMessage;
 //! use riak_runtime::client::{CallExt, Connection};
 //! use riak_runtime::server::{Server, unary};
@@ -58,7 +58,8 @@
 //!
 //! | feature | adds |
 //! |--|--|
-//! | `client` (default) | [`client`], on tokio |
+//! | `connection` | [`client::Connection`] on tokio, and all that a generated client needs |
+//! | `client` (default) | `connection`, and the pools and clusters of the module [`client`] |
 //! | `server` (default) | [`server`], on tokio |
 //! | `tls` | [`tls`], using rustls with `aws-lc-rs`; `tls-ring` and `tls-no-provider` are the same with [another provider][cryptography] |
 //! | `derive` | `#[derive(RiakMessage)]` |
@@ -69,19 +70,18 @@
 //! | `tracing`, `metrics` | a span, counters and a histogram for each attempt: [see `client`][observation]; `tracing` also events of the server: failed accepts, and errors that no client sees |
 //! | `tower` | [`client::CallService`], calls as a `tower::Service` |
 //!
-//! With no features enabled, the crate depends only on its codec, `riak-wire`, which has no dependencies. Both crates
-//! need `std`.
+//! The features for TLS, `metrics` and `tower` enable `client`. With no features enabled, the crate depends only on its
+//! codec, `riak-wire`, which has no dependencies. Both crates need `std`.
 //!
 // The items of a disabled feature are not in the documentation. Links to them lead to the table, which names the
 // feature.
 #![cfg_attr(feature = "client", doc = "[observation]: client#observation")]
+#![cfg_attr(not(feature = "client"), doc = "\n[observation]: #features\n[`client::Cluster`]: #features\n")]
 #![cfg_attr(
-    not(feature = "client"),
+    not(feature = "connection"),
     doc = "
 [`client`]: #features
-[observation]: #features
 [`client::Connection`]: #features
-[`client::Cluster`]: #features
 [`client::CallError`]: #features
 "
 )]
@@ -95,7 +95,7 @@
 #![cfg_attr(docsrs, feature(doc_cfg))]
 #![forbid(unsafe_code)]
 
-#[cfg(feature = "client")]
+#[cfg(feature = "connection")]
 pub mod client;
 #[cfg(feature = "net")]
 mod frame_io;
@@ -103,7 +103,7 @@ mod frame_io;
 mod keepalive;
 #[cfg(feature = "server")]
 pub mod server;
-#[cfg(any(feature = "client", feature = "server"))]
+#[cfg(any(feature = "connection", feature = "server"))]
 mod settings;
 #[cfg(feature = "net")]
 mod shutdown;

@@ -215,7 +215,7 @@ impl fmt::Display for InvalidNode {
 
 impl Error for InvalidNode {}
 
-/// For functions that take either a text or an address, such as [`Cluster::lazy`](super::Cluster::lazy).
+/// For functions that take either a text or an address, such as `Cluster::lazy`.
 impl From<Infallible> for InvalidNode {
     fn from(never: Infallible) -> Self {
         match never {}

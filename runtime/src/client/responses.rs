@@ -29,12 +29,12 @@ use crate::{DecodeLimits, Frame};
 /// closes the connection; a pool or cluster replaces the connection.
 ///
 /// ```no_run
-/// use riak_runtime::client::{CallError, Cluster, frames};
+/// use riak_runtime::client::{Call, CallError, frames};
 /// use riak_runtime::{Blob, Request};
 ///
 /// /// Passes responses on without decoding them, as a proxy does.
-/// async fn pass_on<R: Request>(cluster: &Cluster, body: &Blob) -> Result<(), CallError> {
-///     let mut responses = frames(cluster, R::OPERATION, body).await?;
+/// async fn pass_on<R: Request>(server: &impl Call, body: &Blob) -> Result<(), CallError> {
+///     let mut responses = frames(server, R::OPERATION, body).await?;
 ///     while let Some(frame) = responses.next().await {
 ///         let frame = frame?;
 ///         println!("code {}, {} bytes", frame.code, frame.body.len());

@@ -5,7 +5,7 @@
 
 use std::fmt;
 
-#[cfg(feature = "client")]
+#[cfg(feature = "connection")]
 use crate::client::CallError;
 use crate::operation::{ErrorFlags, ErrorFrame};
 use crate::wire::{DELIMITED, VARINT};
@@ -110,7 +110,7 @@ impl From<FrameError> for Failure {
 /// For proxies, and handlers that call another server. The client gets the error of that server, or the reason why the
 /// call failed, which may contain the address of the server. After the text of a crash, the connection is closed, as in
 /// Riak, because some clients send the requests behind such a text again.
-#[cfg(feature = "client")]
+#[cfg(feature = "connection")]
 impl From<CallError> for Failure {
     fn from(error: CallError) -> Self {
         match error.server_error() {
@@ -168,19 +168,18 @@ impl ErrorReply {
         Self { number, ..self }
     }
 
-    /// Tells the client that the request has changed nothing, so that
-    /// [`may_have_been_applied`](crate::client::CallError::may_have_been_applied) returns `false`.
+    /// Tells the client that the request has changed nothing, so that `CallError::may_have_been_applied` returns `false`.
     #[must_use]
     pub fn nothing_applied(mut self) -> Self {
         self.flags.nothing_applied = true;
         self
     }
 
-    /// Tells the client that the same request may succeed later or at another server, so that
-    /// [`is_retryable`](crate::client::CallError::is_retryable) returns `true`.
+    /// Tells the client that the same request may succeed later or at another server, so that `CallError::is_retryable`
+    /// returns `true`.
     ///
-    /// A [`Cluster`](crate::client::Cluster) makes the call again if that is safe: if the request has [changed
-    /// nothing](Self::nothing_applied), or may be applied twice ([`Retry`](crate::operation::Retry)).
+    /// A `Cluster` makes the call again if that is safe: if the request has [changed nothing](Self::nothing_applied), or
+    /// may be applied twice ([`Retry`](crate::operation::Retry)).
     #[must_use]
     pub fn retryable(mut self) -> Self {
         self.flags.retryable = true;
@@ -190,8 +189,8 @@ impl ErrorReply {
     /// Adds the fields of an error message of your own, the one that `riak.error` names in the schema. The text, the
     /// number and the flags are those of this `ErrorReply`, whatever the message has in these fields.
     ///
-    /// The client gets the message with [`ServerError::message`](crate::client::ServerError::message). A message with
-    /// another code than the service's errors is left out.
+    /// The client gets the message with `ServerError::message`. A message with another code than the service's errors is
+    /// left out.
     ///
     #[cfg_attr(feature = "derive", doc = "```")]
     #[cfg_attr(not(feature = "derive"), doc = "```ignore")]
@@ -286,7 +285,7 @@ mod tests {
         assert!(out.to_vec().ends_with(b"253\x10\x00\x18\x01"));
     }
 
-    #[cfg(feature = "client")]
+    #[cfg(feature = "connection")]
     #[test]
     fn the_error_of_another_server_is_passed_on() {
         let error = crate::client::ServerError::new("t is not an active table.", 1019);

@@ -11,8 +11,8 @@
 //!
 //! Dispatchers use [`Outbox`], [`Replies`] and [`unserved`].
 //!
-#![cfg_attr(all(feature = "client", feature = "derive"), doc = "```")]
-#![cfg_attr(not(all(feature = "client", feature = "derive")), doc = "```ignore")]
+#![cfg_attr(all(feature = "connection", feature = "derive"), doc = "```")]
+#![cfg_attr(not(all(feature = "connection", feature = "derive")), doc = "```ignore")]
 //! use riak_runtime::RiakMessage;
 //! use riak_runtime::client::{CallError, CallExt, Connection};
 //! use riak_runtime::server::{ErrorReply, Server, ServerConfig, unary};

@@ -34,8 +34,7 @@ pub enum NotSent {
         /// The time limit.
         after: Duration,
     },
-    /// All connections for streams and long calls were in use
-    /// ([`max_streams`](crate::client::PoolConfig::max_streams)), and none became free in time.
+    /// All connections for streams and long calls were in use (`PoolConfig::max_streams`), and none became free in time.
     PoolTimeout {
         /// The time limit.
         after: Duration,

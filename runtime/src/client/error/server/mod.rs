@@ -34,7 +34,7 @@ pub struct ServerError {
     pub text: Blob,
     /// The server's error number. Riak TS sends error numbers; Riak KV always sends zero.
     pub number: u32,
-    /// The node that responded, if a [`Cluster`](crate::client::Cluster) made the call.
+    /// The node that responded, if a `Cluster` made the call.
     pub node: Option<Node>,
     /// What the text of the error begins with, if the client has set it: the name of the data that the request is
     /// about, such as `accounts/users/ada`, or a possible reason for a refused login.

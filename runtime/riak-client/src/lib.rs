@@ -113,13 +113,13 @@
 #[cfg(feature = "client")]
 mod bucket_type_cache;
 #[cfg(feature = "client")]
-mod bulk;
+pub mod bulk;
 #[cfg(feature = "client")]
 mod call_window;
 #[cfg(feature = "client")]
-mod config;
+pub mod config;
 #[cfg(feature = "client")]
-mod data_type;
+pub mod data_type;
 #[cfg(feature = "client")]
 mod facade;
 #[rustfmt::skip]
@@ -129,16 +129,16 @@ mod checked;
 #[cfg(feature = "client")]
 mod identify;
 #[cfg(feature = "client")]
-mod index;
+pub mod index;
 #[cfg(feature = "client")]
 #[doc(hidden)]
 pub mod jobs;
 #[cfg(feature = "derive")]
-mod map_reduce;
+pub mod map_reduce;
 #[cfg(feature = "client")]
 mod membership;
 #[cfg(feature = "client")]
-mod object;
+pub mod object;
 #[cfg(feature = "client")]
 mod object_stats;
 #[cfg(feature = "client")]
@@ -148,49 +148,62 @@ mod release;
 #[cfg(feature = "derive")]
 pub mod typed;
 
-/// The types of a map's fields, which [`MapUpdate::remove`] takes.
-#[cfg(feature = "client")]
-pub use generated::riak_dt::map_field::MapFieldType;
 pub use generated::*;
+#[doc(inline)]
 pub use riak_runtime::operation::{self, Retry};
 #[cfg(feature = "server")]
 pub use riak_runtime::server;
 #[cfg(feature = "tls-no-provider")]
-pub use riak_runtime::tls;
-#[cfg(all(feature = "client", feature = "tls-no-provider"))]
-pub use riak_runtime::tls::{TlsConfig, TlsError, Verify};
+pub use riak_runtime::tls::{self, TlsConfig};
 pub use riak_runtime::{
-    Answer, Blob, Coded, Decode, DecodeError, DecodeErrorKind, DecodeLimits, Frame, FrameError, FrameReader, Framed,
-    Message, Operation, Owned, Quorum, Request, View, WriteBuffer,
+    Blob, Coded, Decode, DecodeError, DecodeErrorKind, DecodeLimits, Frame, FrameError, Message, Owned, Quorum, View,
+    frame,
 };
 #[cfg(feature = "json")]
 pub use riak_runtime::{json, table, text};
 #[cfg(feature = "client")]
+#[doc(inline)]
 pub use {
-    bulk::{Bulk, Results},
     checked::Checked,
-    config::{ClientConfig, Discovery, DiscoverySource, IntoConfig, InvalidConfig, PARAMETERS, Parameter, Secret},
-    data_type::{
-        Blind, Causality, Context, DataType, DataTypes, Map, MapFields, MapUpdate, Removes, Seen, Set, SetUpdate,
-        Update,
-    },
+    config::{ClientConfig, InvalidConfig, PARAMETERS},
+    data_type::{DataType, MapUpdate, SetUpdate, Update},
     facade::{ConnectError, Riak},
-    index::{IndexEntries, IndexEntry, IndexPages},
-    membership::Membership,
-    object::{ConcurrentWrites, Fetched, Location, Newest, Object, Objects, Resolve, Siblings, VClock},
+    object::{Fetched, Location, Newest, Resolve, VClock},
     object_stats::ObjectStats,
     quorums::{Quorums, WithQuorums},
-    riak_runtime::client::{
-        self, Attempt, Balance, BreakerConfig, BreakerState, Call, CallError, CallExt, CallOptions, Candidate, Cluster,
-        ClusterConfig, ClusterStats, Connection, ConnectionConfig, ConnectionError, InvalidNode, LeastLoaded, Node,
-        NodeStats, NotSent, PoolConfig, PoolStats, QueueLimit, Responses, RetryConfig, RoundRobin, ServerError,
-        ServerErrorKind, Tried, With,
-    },
+    riak_runtime::client::{self, CallError, CallOptions, NotSent, ServerError, ServerErrorKind},
 };
 #[cfg(feature = "derive")]
+#[doc(inline)]
 pub use {
-    data_type::typed::{Counter, MapChanges, MapValue, RiakMap, TypedMap},
-    map_reduce::{Inputs, MapReduce, MapReduceError, MapReduceResults, PhaseResults},
+    map_reduce::{Inputs, MapReduceError},
     riak_derive::{RiakMap, RiakObject, RiakTerm},
-    typed::{Merge, ObjectError, RiakObject, RiakTerm, Typed, starting_with},
+    typed::{Counter, Merge, ObjectError, RiakMap, RiakObject, RiakTerm, Typed, starting_with},
+};
+
+// Few programs name the items below, so only their modules document them. `tests/hidden_paths.rs` keeps these paths.
+#[cfg(feature = "tls-no-provider")]
+#[doc(hidden)]
+pub use riak_runtime::tls::{TlsError, Verify};
+#[doc(hidden)]
+pub use riak_runtime::{Answer, FrameReader, Framed, Operation, Request, WriteBuffer};
+#[cfg(feature = "client")]
+#[doc(hidden)]
+pub use {
+    bulk::{Bulk, Results},
+    client::{
+        Attempt, Balance, BreakerConfig, BreakerState, Call, CallExt, Candidate, Cluster, ClusterConfig, ClusterStats,
+        Connection, ConnectionConfig, ConnectionError, InvalidNode, LeastLoaded, Node, NodeStats, PoolConfig,
+        PoolStats, QueueLimit, Responses, RetryConfig, RoundRobin, Tried, With,
+    },
+    config::{Discovery, DiscoverySource, IntoConfig, Membership, Parameter, Secret},
+    data_type::{Blind, Causality, Context, DataTypes, Map, MapFieldType, MapFields, Removes, Seen, Set},
+    index::{IndexEntries, IndexEntry, IndexPages},
+    object::{ConcurrentWrites, Object, Objects, Siblings},
+};
+#[cfg(feature = "derive")]
+#[doc(hidden)]
+pub use {
+    map_reduce::{MapReduce, MapReduceResults, PhaseResults},
+    typed::{MapChanges, MapValue, TypedMap},
 };

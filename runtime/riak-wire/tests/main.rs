@@ -4,6 +4,7 @@ extern crate riak_wire as riak_runtime;
 
 #[cfg(all(feature = "derive", feature = "json"))]
 mod equal_names;
+mod hidden_paths;
 #[cfg(all(feature = "derive", feature = "json"))]
 mod json;
 mod serde;

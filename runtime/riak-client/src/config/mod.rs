@@ -1,8 +1,7 @@
 //! [`ClientConfig`]: all settings of a client, in one place.
 //!
-//! A configuration is built by methods, or parsed from a URL (module `url`). The module `options` defines the
-//! options of the URL. Invariant: credentials without TLS are refused here, so that no password is sent in clear
-//! text.
+//! A configuration is built by methods, or parsed from a URL, whose options [`PARAMETERS`] lists. Invariant: credentials
+//! without TLS are refused here, so that no password is sent in clear text.
 
 #[cfg(feature = "tls-no-provider")]
 mod credentials;
@@ -24,6 +23,7 @@ use riak_runtime::client::{Cluster, ClusterConfig, ConnectionConfig, Connector, 
 use riak_runtime::tls::{SecuredConnector, TlsConfig};
 use riak_runtime::{Blob, Message, Quorum, Request};
 
+pub use crate::membership::Membership;
 pub use discovery::{Discovery, DiscoverySource};
 pub use error::InvalidConfig;
 pub use options::{PARAMETERS, Parameter};

@@ -10,6 +10,7 @@ use crate::Blob;
 use crate::error::{DecodeError, DecodeErrorKind};
 
 /// `bytes`.
+#[doc(hidden)]
 #[derive(Debug)]
 pub enum Bytes {}
 
@@ -109,6 +110,7 @@ fn push_long_blob<'a>(values: &mut Vec<Blob>, bytes: &'a [u8], ctx: &mut Context
 }
 
 /// `string`: bytes that must be UTF-8.
+#[doc(hidden)]
 #[derive(Debug)]
 pub enum Text {}
 
@@ -170,6 +172,7 @@ delimited! { Bytes: bytes::Bytes as [u8], Reader::delimited_to_copy, bytes::Byte
 /// # Errors
 ///
 /// Returns the error in `result`.
+#[doc(hidden)]
 #[inline]
 pub fn text_field<T>(field: &'static str, result: Result<T, DecodeError>) -> Result<T, DecodeError> {
     result.map_err(|error| error.in_text_field(field))

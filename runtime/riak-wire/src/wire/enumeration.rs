@@ -60,6 +60,7 @@ pub trait Enumeration: Copy + Default + 'static {
 
 /// `enum`: written like `int32`. Use [`read_closed`] for closed enums: this type reads their unknown numbers as the
 /// default.
+#[doc(hidden)]
 #[derive(Debug)]
 pub enum Enum {}
 
@@ -130,6 +131,7 @@ fn keep_number<'a>(
 /// # Errors
 ///
 /// If the input ends within the value, or the value is malformed.
+#[doc(hidden)]
 #[inline]
 pub fn read_closed<'a, E: Enumeration>(
     tag: u32,
@@ -151,6 +153,7 @@ pub fn read_closed<'a, E: Enumeration>(
 /// # Errors
 ///
 /// The errors of [`read_closed`].
+#[doc(hidden)]
 #[inline]
 pub fn read_required_closed<'a, E: Enumeration>(
     field: &'static str,
@@ -188,6 +191,7 @@ fn keep_required_number<'a>(
 /// # Errors
 ///
 /// The errors of [`read_closed`].
+#[doc(hidden)]
 #[inline]
 pub fn read_repeated_closed<'a, E: Enumeration>(
     tag: u32,
@@ -212,6 +216,7 @@ pub fn read_repeated_closed<'a, E: Enumeration>(
 /// # Errors
 ///
 /// The errors of [`read_closed`].
+#[doc(hidden)]
 #[inline]
 pub fn read_packed_closed<'a, E: Enumeration>(
     tag: u32,

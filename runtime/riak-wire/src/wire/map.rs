@@ -17,6 +17,7 @@ use crate::message::{Decode, Message};
 const MESSAGE_VALUE_TAG: u32 = 2 << 3 | super::DELIMITED;
 
 /// A Rust type that can hold a map field.
+#[doc(hidden)]
 pub trait Map<K, V> {
     /// Returns the entries.
     fn entries<'m>(&'m self) -> impl Iterator<Item = (&'m K, &'m V)>
@@ -88,6 +89,7 @@ fn decode_value<'a, M: Decode<'a>>(tag: u32, body: Reader<'a>, ctx: &mut Context
 
 /// Writes a map of scalars, whose keys and values have the protobuf types `KeyType` and `ValueType`. The two tags are
 /// the tags of the key and the value in an entry.
+#[doc(hidden)]
 pub fn put_map<'w, KeyType: Writes<K>, ValueType: Writes<V>, K, V>(
     tag: u32,
     [key_tag, value_tag]: [u32; 2],
@@ -102,6 +104,7 @@ pub fn put_map<'w, KeyType: Writes<K>, ValueType: Writes<V>, K, V>(
 }
 
 /// Writes a map of messages. The two tags are the tags of the key and the value in an entry.
+#[doc(hidden)]
 pub fn put_message_map<'w, KeyType: Writes<K>, K, M: Message>(
     tag: u32,
     [key_tag, value_tag]: [u32; 2],
@@ -128,6 +131,7 @@ fn entry_size<K, V>(map: &impl Map<K, V>) -> usize {
 /// # Errors
 ///
 /// If the entry is malformed, or the entries take too much memory for the size of the input.
+#[doc(hidden)]
 #[expect(clippy::inline_always, reason = "the reader stays in registers")]
 #[inline(always)]
 pub fn read_map<'a, KeyType: Reads<'a, K> + Writes<K>, ValueType: Reads<'a, V>, K: Default, V: Default>(
@@ -178,6 +182,7 @@ fn read_entry<'a, KeyType: Reads<'a, K> + Writes<K>, ValueType: Reads<'a, V>, K:
 /// # Errors
 ///
 /// The errors of [`read_map`].
+#[doc(hidden)]
 pub fn read_map_closed<'a, KeyType: Reads<'a, K> + Writes<K>, K: Default, E: Enumeration>(
     tag: u32,
     [key_tag, value_tag]: [u32; 2],

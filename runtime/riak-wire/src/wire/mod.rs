@@ -1,4 +1,4 @@
-//! Protobuf's wire format. Programs need only these items:
+//! Protobuf's wire format.
 //!
 //! | item | use it to |
 //! |--|--|
@@ -8,12 +8,12 @@
 //!
 //! # For generated and derived code
 //!
-//! All other items of this module are what generated and derived code calls. They are public because that code is in
-//! your crate.
+//! The items that only generated and derived code calls are left out of this documentation. They are public because that
+//! code is in your crate, and they stay compatible, as all other public items do.
 //!
 //! A message is encoded in one forward pass through a [`Writer`], and decoded by merging fields from a [`Reader`] in
-//! place. Each protobuf type has a marker type ([`Uint32`], [`Bytes`], …), whose functions write and read Rust values
-//! as that type: `Uint32::put(0x18, &value, out)` writes field 3.
+//! place. Each protobuf type has a marker type in this module (`Uint32`, `Bytes`, `Text`, …), which implements
+//! [`Writes`] and [`Reads`] for Rust values: `Uint32::put(0x18, &value, out)` writes field 3.
 //!
 //! A tag combines the field number and the wire type: `number << 3 | wire_type`.
 //!
@@ -60,39 +60,51 @@ mod writer;
 
 pub use codec::{Reads, Writes};
 pub use context::Context;
-pub use delimited::{Bytes, Text, text_field};
 pub(crate) use encode_buffer::{EncodeBuffer, LargeValue, MIN_BORROWED_LEN};
-pub use enumeration::{Enum, Enumeration, read_closed, read_packed_closed, read_repeated_closed, read_required_closed};
-pub use map::{Map, put_map, put_message_map, read_map, read_map_closed};
-pub use nested::{
-    Nested, behind, put_group, put_message, put_optional_group, put_optional_message, put_repeated_group,
-    put_repeated_message, read_group, read_member_group, read_member_message, read_message, read_optional_group,
-    read_optional_message, read_repeated_group, read_repeated_message,
-};
-pub use oneof::{Oneof, ReadOneof, has_numbers, put_oneof, read_oneof};
+pub use enumeration::Enumeration;
 pub use reader::Reader;
 pub(crate) use reader::{decode, decode_part};
-pub use scalar::{
-    Bool, Double, Fixed32, Fixed64, Float, Int32, Int64, Sfixed32, Sfixed64, Sint32, Sint64, Uint32, Uint64,
-};
-pub use unknown::{Ignore, KeepUnknown, UnknownFields, UnknownFieldsRef, read_unknown, read_unknown_text};
+pub use unknown::{UnknownFields, UnknownFieldsRef};
 pub use writer::Writer;
 pub(crate) use writer::too_long;
 
+// For generated and derived code. Each item is hidden where it is defined, because rustdoc ignores an attribute here when
+// it copies this module into `riak-runtime`. `tests/hidden_paths.rs` names the items, so that none is removed unnoticed.
+pub use {
+    delimited::{Bytes, Text, text_field},
+    enumeration::{Enum, read_closed, read_packed_closed, read_repeated_closed, read_required_closed},
+    map::{Map, put_map, put_message_map, read_map, read_map_closed},
+    nested::{
+        Nested, behind, put_group, put_message, put_optional_group, put_optional_message, put_repeated_group,
+        put_repeated_message, read_group, read_member_group, read_member_message, read_message, read_optional_group,
+        read_optional_message, read_repeated_group, read_repeated_message,
+    },
+    oneof::{Oneof, ReadOneof, has_numbers, put_oneof, read_oneof},
+    scalar::{Bool, Double, Fixed32, Fixed64, Float, Int32, Int64, Sfixed32, Sfixed64, Sint32, Sint64, Uint32, Uint64},
+    unknown::{Ignore, KeepUnknown, read_unknown, read_unknown_text},
+};
+
 /// Wire type of varints.
+#[doc(hidden)]
 pub const VARINT: u32 = 0;
 /// Wire type of eight-byte values.
+#[doc(hidden)]
 pub const FIXED64: u32 = 1;
 /// Wire type of values with a length prefix: bytes, text, messages, packed runs.
+#[doc(hidden)]
 pub const DELIMITED: u32 = 2;
 /// Wire type of a group's start tag.
+#[doc(hidden)]
 pub const GROUP: u32 = 3;
 /// Wire type of a group's end tag.
+#[doc(hidden)]
 pub const END_GROUP: u32 = 4;
 /// Wire type of four-byte values.
+#[doc(hidden)]
 pub const FIXED32: u32 = 5;
 
 /// Returns how many bytes a tag takes.
+#[doc(hidden)]
 #[inline]
 #[must_use]
 pub const fn tag_len(tag: u32) -> usize {

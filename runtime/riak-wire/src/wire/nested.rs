@@ -11,10 +11,12 @@ use crate::error::DecodeError;
 use crate::message::{Decode, Message};
 
 /// The marker type of nested messages, used for the values of a map.
+#[doc(hidden)]
 #[derive(Debug)]
 pub enum Nested {}
 
 /// Writes a message field.
+#[doc(hidden)]
 #[inline]
 pub fn put_message<'w, M: Message>(tag: u32, message: &M, out: Writer<'w>) -> Writer<'w> {
     let (out, mark) = out.open(tag, message.at_least());
@@ -22,6 +24,7 @@ pub fn put_message<'w, M: Message>(tag: u32, message: &M, out: Writer<'w>) -> Wr
 }
 
 /// Writes a message field that may be absent.
+#[doc(hidden)]
 #[inline]
 pub fn put_optional_message<'w, M: Message>(tag: u32, message: &Option<M>, out: Writer<'w>) -> Writer<'w> {
     match message {
@@ -31,6 +34,7 @@ pub fn put_optional_message<'w, M: Message>(tag: u32, message: &Option<M>, out: 
 }
 
 /// Writes a repeated message field.
+#[doc(hidden)]
 #[expect(clippy::inline_always, reason = "most such fields are empty, and an empty one then needs no call")]
 #[inline(always)]
 pub fn put_repeated_message<'w, M: Message>(tag: u32, messages: &[M], out: Writer<'w>) -> Writer<'w> {
@@ -71,6 +75,7 @@ pub(super) fn charge_heap<'a, M: Message>(body: &Reader<'a>, ctx: &mut Context<'
 
 /// Returns [`Message::BEHIND`] of the member that `_member` returns, so that generated code need not name the member's
 /// type `N`. A message `M` that always contains an `N` adds this number to its own `BEHIND`.
+#[doc(hidden)]
 #[must_use]
 pub const fn behind<M, N: Message>(_member: fn(&M) -> &N) -> usize {
     N::BEHIND
@@ -130,6 +135,7 @@ fn merge_slow<'a, M: Decode<'a>>(
 /// # Errors
 ///
 /// If the field is malformed, lacks a required field or nests too deep.
+#[doc(hidden)]
 #[expect(clippy::inline_always, reason = "the reader stays in registers")]
 #[inline(always)]
 pub fn read_message<'a, M: Decode<'a>>(
@@ -148,6 +154,7 @@ pub fn read_message<'a, M: Decode<'a>>(
 /// # Errors
 ///
 /// The errors of [`read_message`].
+#[doc(hidden)]
 #[expect(clippy::inline_always, reason = "the reader stays in registers")]
 #[inline(always)]
 pub fn read_optional_message<'a, M: Decode<'a>>(
@@ -166,6 +173,7 @@ pub fn read_optional_message<'a, M: Decode<'a>>(
 /// # Errors
 ///
 /// The errors of [`read_message`]. Also fails if the message takes too much memory for the size of the input.
+#[doc(hidden)]
 #[expect(clippy::inline_always, reason = "the reader stays in registers")]
 #[inline(always)]
 pub fn read_member_message<'a, M: Decode<'a>, O>(
@@ -187,6 +195,7 @@ const MAX_COUNTED_INPUT: usize = 256;
 /// # Errors
 ///
 /// The errors of [`read_message`]. Also fails if the elements take too much memory for the size of the input.
+#[doc(hidden)]
 #[inline]
 pub fn read_repeated_message<'a, M: Decode<'a>>(
     tag: u32,
@@ -262,12 +271,14 @@ fn read_elements<'a, M: Decode<'a>>(
 }
 
 /// Writes a group.
+#[doc(hidden)]
 #[inline]
 pub fn put_group<'w, M: Message>(tag: u32, message: &M, out: Writer<'w>) -> Writer<'w> {
     message.encode(out.tag(tag)).tag(tag ^ GROUP ^ END_GROUP)
 }
 
 /// Writes a group that may be absent.
+#[doc(hidden)]
 #[inline]
 pub fn put_optional_group<'w, M: Message>(tag: u32, message: &Option<M>, out: Writer<'w>) -> Writer<'w> {
     match message {
@@ -277,6 +288,7 @@ pub fn put_optional_group<'w, M: Message>(tag: u32, message: &Option<M>, out: Wr
 }
 
 /// Writes a repeated group.
+#[doc(hidden)]
 #[inline]
 pub fn put_repeated_group<'w, M: Message>(tag: u32, messages: &[M], mut out: Writer<'w>) -> Writer<'w> {
     for message in messages {
@@ -290,6 +302,7 @@ pub fn put_repeated_group<'w, M: Message>(tag: u32, messages: &[M], mut out: Wri
 /// # Errors
 ///
 /// The errors of [`read_message`].
+#[doc(hidden)]
 #[inline]
 pub fn read_group<'a, M: Decode<'a>>(
     tag: u32,
@@ -306,6 +319,7 @@ pub fn read_group<'a, M: Decode<'a>>(
 /// # Errors
 ///
 /// The errors of [`read_member_message`].
+#[doc(hidden)]
 #[inline]
 pub fn read_member_group<'a, M: Decode<'a>, O>(
     tag: u32,
@@ -322,6 +336,7 @@ pub fn read_member_group<'a, M: Decode<'a>, O>(
 /// # Errors
 ///
 /// The errors of [`read_message`].
+#[doc(hidden)]
 #[inline]
 pub fn read_optional_group<'a, M: Decode<'a>>(
     tag: u32,
@@ -337,6 +352,7 @@ pub fn read_optional_group<'a, M: Decode<'a>>(
 /// # Errors
 ///
 /// The errors of [`read_repeated_message`].
+#[doc(hidden)]
 #[inline]
 pub fn read_repeated_group<'a, M: Decode<'a>>(
     tag: u32,

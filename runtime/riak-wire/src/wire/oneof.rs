@@ -6,6 +6,7 @@ use super::{Context, KeepUnknown, Reader, Writer};
 use crate::error::DecodeError;
 
 /// A oneof: an enum with one field in each variant.
+#[doc(hidden)]
 #[diagnostic::on_unimplemented(
     message = "`{Self}` is no oneof",
     note = "`#[riak(oneof, tags(…))]` belongs at a member of type `Option<E>`, where `E` is an enum that has \
@@ -24,6 +25,7 @@ pub trait Oneof {
 }
 
 /// A oneof that can be read from bytes that live for `'a`.
+#[doc(hidden)]
 pub trait ReadOneof<'a>: Oneof + Sized {
     /// Reads the field with this tag into `target`. Returns `false`, and reads nothing, if the field does not belong to
     /// the oneof. A message is merged with the current message if the oneof already has this member; any other value is
@@ -42,6 +44,7 @@ pub trait ReadOneof<'a>: Oneof + Sized {
 }
 
 /// Writes a oneof.
+#[doc(hidden)]
 #[inline]
 pub fn put_oneof<'w, O: Oneof>(oneof: &Option<O>, out: Writer<'w>) -> Writer<'w> {
     match oneof {
@@ -55,6 +58,7 @@ pub fn put_oneof<'w, O: Oneof>(oneof: &Option<O>, out: Writer<'w>) -> Writer<'w>
 /// # Errors
 ///
 /// If the field is malformed.
+#[doc(hidden)]
 #[inline]
 pub fn read_oneof<'a, O: ReadOneof<'a>>(
     tag: u32,
@@ -68,6 +72,7 @@ pub fn read_oneof<'a, O: ReadOneof<'a>>(
 
 /// Reports whether a oneof has exactly these numbers, in any order. The containing message uses it to check the numbers
 /// that it declares for the oneof.
+#[doc(hidden)]
 #[must_use]
 pub const fn has_numbers(oneof: &[u32], declared: &[u32]) -> bool {
     let mut index = 0;

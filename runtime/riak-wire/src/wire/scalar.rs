@@ -17,6 +17,7 @@ macro_rules! scalars {
         $($(#[$doc:meta])* $kind:ident($value:ty), $least:literal, |$v:ident| $encode:expr, |$raw:ident| $decode:expr;)*
     ) => {$(
         $(#[$doc])*
+        #[doc(hidden)]
         #[derive(Debug)]
         pub enum $kind {}
 

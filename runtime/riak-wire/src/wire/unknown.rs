@@ -12,6 +12,7 @@ use crate::error::DecodeError;
 use crate::{Decode, Message, debug};
 
 /// The destination of fields that the schema does not know.
+#[doc(hidden)]
 #[diagnostic::on_unimplemented(
     message = "`{Self}` keeps no unknown fields",
     note = "a member with `#[riak(unknown)]` is a `riak_runtime::wire::UnknownFields`, or an \
@@ -45,6 +46,7 @@ const MIN_CAPACITY: usize = 8;
 /// # Errors
 ///
 /// If the tag or the value is malformed.
+#[doc(hidden)]
 #[inline]
 pub fn read_unknown<'a>(
     tag: u32,
@@ -82,6 +84,7 @@ pub(super) fn keep<'a>(
 /// # Errors
 ///
 /// The errors of [`read_unknown`]. Also fails if the value is not UTF-8.
+#[doc(hidden)]
 #[inline]
 pub fn read_unknown_text<'a>(
     tag: u32,
@@ -96,6 +99,7 @@ pub fn read_unknown_text<'a>(
 }
 
 /// Discards unknown fields.
+#[doc(hidden)]
 #[derive(Debug, Default, Clone, Copy, PartialEq, Eq)]
 pub struct Ignore;
 

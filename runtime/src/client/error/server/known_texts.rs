@@ -3,8 +3,6 @@
 //! The texts are from the server's sources, from 1.4 to 3.4: plain sentences, Erlang terms, or sentences in quotes. The
 //! first text that matches counts, so a specific text comes before a general one. A test checks this.
 
-use std::borrow::Cow;
-
 use super::Kind;
 
 /// An error text that Riak sends.
@@ -46,20 +44,17 @@ impl KnownText {
     }
 
     /// Returns the advice with the numbers of the text that was received.
-    pub(super) fn advice_for(&self, text: &[u8]) -> Cow<'static, str> {
-        if !self.advice.contains('#') {
-            return self.advice.into();
-        }
+    pub(super) fn advice_for(&self, text: &[u8]) -> String {
         let text = String::from_utf8_lossy(text);
         let mut numbers = text.split(|char: char| !char.is_ascii_digit()).filter(|number| !number.is_empty());
-        let mut advice = String::new();
-        for part in self.advice.split_inclusive('#') {
-            match part.strip_suffix('#') {
-                Some(before) => advice.extend([before, numbers.next().unwrap_or("?")]),
-                None => advice.push_str(part),
-            }
-        }
-        advice.into()
+        let mut parts = self.advice.split('#');
+        let mut advice = parts.next().unwrap_or_default().to_owned();
+        advice.extend(parts.flat_map(|part| [numbers.next().unwrap_or("?"), part]));
+        advice
+    }
+
+    const fn with(self, detail: Detail) -> Self {
+        Self { detail: Some(detail), ..self }
     }
 }
 
@@ -67,10 +62,9 @@ const fn known(pattern: &'static str, kind: Kind, advice: &'static str) -> Known
     KnownText { pattern, kind, advice, detail: None }
 }
 
-impl KnownText {
-    const fn with(self, detail: Detail) -> Self {
-        Self { detail: Some(detail), ..self }
-    }
+/// Returns the text of a crash that Riak sends in place of "Permission denied".
+const fn crashed_denial(pattern: &'static str) -> KnownText {
+    known(pattern, Kind::PermissionDenied, "").with(Detail::CrashedOnRefusal)
 }
 
 const KNOWN_TEXTS: &[KnownText] = &[
@@ -173,24 +167,13 @@ const KNOWN_TEXTS: &[KnownText] = &[
     // Sent instead if the bucket's name has a `~`, which Erlang takes for a placeholder, or is not UTF-8. Erlang prints
     // the text as numbers if it has unprintable characters. The patterns begin at the start of the text, because texts
     // of other crashes can quote a value.
-    known(
-        "Error processing incoming message: error:badarg:[{io_lib,format,[<<\"Permission denied: User *",
-        Kind::PermissionDenied,
-        "",
-    )
-    .with(Detail::CrashedOnRefusal),
-    known(
+    crashed_denial("Error processing incoming message: error:badarg:[{io_lib,format,[<<\"Permission denied: User *"),
+    crashed_denial(
         "Error processing incoming message: error:badarg:[{io_lib,format,[<<80,101,114,109,105,115,115,105,111,110,32,*",
-        Kind::PermissionDenied,
-        "",
-    )
-    .with(Detail::CrashedOnRefusal),
-    known(
+    ),
+    crashed_denial(
         "Error processing incoming message: error:badarg:[{unicode,characters_to_binary,[[\"Permission denied: User *",
-        Kind::PermissionDenied,
-        "",
-    )
-    .with(Detail::CrashedOnRefusal),
+    ),
     known("Error processing incoming message: error:function_clause:[{orddict,fetch,*", Kind::NotServed, "")
         .with(Detail::CrashedOnStart),
     known("Operation '{*}' is not enabled", Kind::Disabled, "the operator has disabled this kind of request"),

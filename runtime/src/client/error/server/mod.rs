@@ -5,7 +5,6 @@
 
 mod known_texts;
 
-use std::borrow::Cow;
 use std::fmt;
 
 use self::known_texts::{Detail, KnownText, kind_of_number};
@@ -164,31 +163,7 @@ impl ServerErrorKind {
     /// [`CallError::may_have_been_applied`](crate::client::CallError::may_have_been_applied).
     #[must_use]
     pub fn is_retryable(self) -> bool {
-        match self {
-            Self::Timeout | Self::Overload | Self::Unavailable | Self::QuorumUnmet | Self::NotServed => true,
-            Self::NotFound
-            | Self::ConditionFailed
-            | Self::Conflict
-            | Self::QuorumInvalid
-            | Self::HookRejected
-            | Self::ContextNeeded
-            | Self::NoSuchBucketType
-            | Self::NoSuchTable
-            | Self::InvalidProperties
-            | Self::WrongDataType
-            | Self::EmptyName
-            | Self::InvalidRequest
-            | Self::TooLarge
-            | Self::Disabled
-            | Self::SecurityRequired
-            | Self::SecurityOff
-            | Self::AuthenticationFailed
-            | Self::PermissionDenied
-            | Self::Crashed
-            | Self::Other
-            | Self::TooManySiblings
-            | Self::NoIndexes => false,
-        }
+        matches!(self, Self::Timeout | Self::Overload | Self::Unavailable | Self::QuorumUnmet | Self::NotServed)
     }
 
     /// Reports whether the server refused the request before it changed anything.
@@ -198,6 +173,7 @@ impl ServerErrorKind {
     /// [`Other`](Self::Other), after which data may have changed.
     #[must_use]
     pub fn is_refusal(self) -> bool {
+        // Lists every kind, so that a new kind does not compile until somebody has decided whether it can change data.
         match self {
             Self::Conflict | Self::Timeout | Self::Overload | Self::QuorumUnmet | Self::Crashed | Self::Other => false,
             Self::NotFound
@@ -257,20 +233,7 @@ impl ServerErrorKind {
             Self::PermissionDenied => {
                 "let an operator grant it with `riak admin security grant`, or `riak-admin` in Riak 2"
             }
-            Self::NotFound
-            | Self::Timeout
-            | Self::Overload
-            | Self::Unavailable
-            | Self::QuorumUnmet
-            | Self::HookRejected
-            | Self::NoSuchTable
-            | Self::InvalidProperties
-            | Self::WrongDataType
-            | Self::EmptyName
-            | Self::InvalidRequest
-            | Self::Disabled
-            | Self::Crashed
-            | Self::Other => return None,
+            _ => return None,
         })
     }
 }
@@ -444,14 +407,11 @@ impl ServerError {
         }
     }
 
-    /// Explains the text to people who do not know Riak's terms, or says what to do; empty if there is nothing to add.
-    fn advice(&self) -> Cow<'static, str> {
-        if self.service == Service::Other {
-            return self.meaning().advice().unwrap_or_default().into();
-        }
-        let for_text = KnownText::find(self.reason()).map(|text| text.advice_for(self.reason()));
-        let for_kind = || self.kind().advice().unwrap_or_default().into();
-        for_text.filter(|advice| !advice.is_empty()).unwrap_or_else(for_kind)
+    /// Explains the text to people who do not know Riak's terms, or says what to do; `None` if there is nothing to add.
+    fn advice(&self) -> Option<String> {
+        let known_text = KnownText::find(self.reason()).filter(|_| self.service != Service::Other);
+        let for_text = known_text.map(|text| text.advice_for(self.reason())).filter(|advice| !advice.is_empty());
+        for_text.or_else(|| self.meaning().advice().map(str::to_owned))
     }
 }
 
@@ -471,10 +431,7 @@ impl fmt::Display for ServerError {
             return f.write_str(", and does not say which");
         }
         write!(f, ": {}", Excerpt(self.printed_text()))?;
-        match self.advice() {
-            advice if advice.is_empty() => Ok(()),
-            advice => write!(f, " ({advice})"),
-        }
+        self.advice().map_or(Ok(()), |advice| write!(f, " ({advice})"))
     }
 }
 

@@ -104,10 +104,7 @@ impl FrameStream {
     /// connections or count calls.
     pub fn keeping(mut self, kept: impl Send + Sync + 'static) -> Self {
         if self.call.is_some() {
-            self.guard = match self.guard.take() {
-                Some(previous) => Some(Box::new((previous, kept))),
-                None => Some(Box::new(kept)),
-            };
+            self.guard = Some(Box::new((self.guard.take(), kept)));
         }
         self
     }
@@ -308,7 +305,6 @@ impl<A: Answer> Responses<A> {
         };
         if response.is_err() {
             // The rest of the stream is incomplete.
-
             self.frames.cancel();
         }
         Poll::Ready(Some(response))

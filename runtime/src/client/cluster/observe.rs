@@ -9,8 +9,7 @@
     allow(unused_variables, unused_mut, clippy::unused_self, reason = "each feature uses something else")
 )]
 
-use crate::client::error::CallError;
-use crate::client::error::ServerErrorKind;
+use crate::client::error::{CallError, ServerErrorKind};
 use crate::client::node::Node;
 use crate::client::outgoing::Outgoing;
 
@@ -167,15 +166,15 @@ fn outcome(result: Result<usize, &CallError>) -> &'static str {
 
 #[cfg(feature = "metrics")]
 mod meter {
-    use metrics::{SharedString, counter, histogram};
+    use metrics::{Label, counter, histogram};
 
     use super::{CallError, Node, Outgoing, outcome};
     use crate::client::clock::now;
 
     /// Updates the metrics of one attempt when it ends or is dropped.
     pub(super) struct Meter {
-        operation: &'static str,
-        node: SharedString,
+        /// The operation and the node.
+        labels: Vec<Label>,
         /// Bytes of the request that were sent, or may have been.
         bytes_out: usize,
         started_at: std::time::Instant,
@@ -184,17 +183,13 @@ mod meter {
 
     impl Meter {
         pub(super) fn new(request: &Outgoing<'_>, node: &Node) -> Self {
-            let (operation, node) = (request.operation().name, SharedString::from(node.to_string()));
-            Self { operation, node, bytes_out: request.body_len(), started_at: now(), outcome: "dropped" }
+            let labels = vec![Label::new("operation", request.operation().name), Label::new("node", node.to_string())];
+            Self { labels, bytes_out: request.body_len(), started_at: now(), outcome: "dropped" }
         }
 
         pub(super) fn ended(&mut self, result: Result<usize, &CallError>) {
             match result {
-                Ok(bytes) => {
-                    let (operation, node) = (self.operation, self.node.clone());
-                    counter!("riak_bytes_received_total", "operation" => operation, "node" => node)
-                        .increment(to_u64(bytes));
-                }
+                Ok(bytes) => counter!("riak_bytes_received_total", self.labels.clone()).increment(bytes as u64),
                 Err(CallError::NotSent(_) | CallError::Timeout { sent: false, .. }) => self.bytes_out = 0,
                 Err(_) => {}
             }
@@ -204,20 +199,12 @@ mod meter {
 
     impl Drop for Meter {
         fn drop(&mut self) {
-            let (operation, node) = (self.operation, &self.node);
-            counter!("riak_bytes_sent_total", "operation" => operation, "node" => node.clone())
-                .increment(to_u64(self.bytes_out));
-            counter!(
-                "riak_attempts_total",
-                "operation" => operation, "node" => node.clone(), "outcome" => self.outcome
-            )
-            .increment(1);
-            histogram!("riak_attempt_seconds", "operation" => operation, "node" => node.clone())
-                .record(now().saturating_duration_since(self.started_at).as_secs_f64());
+            let mut labels = std::mem::take(&mut self.labels);
+            let duration = now().saturating_duration_since(self.started_at);
+            counter!("riak_bytes_sent_total", labels.clone()).increment(self.bytes_out as u64);
+            histogram!("riak_attempt_seconds", labels.clone()).record(duration.as_secs_f64());
+            labels.push(Label::new("outcome", self.outcome));
+            counter!("riak_attempts_total", labels).increment(1);
         }
-    }
-
-    fn to_u64(bytes: usize) -> u64 {
-        u64::try_from(bytes).unwrap_or(u64::MAX)
     }
 }

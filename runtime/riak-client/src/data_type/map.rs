@@ -46,32 +46,29 @@ impl<K> MapUpdate<K> {
         Self { op: MapOp::default(), causality }
     }
 
-    fn change(mut self, name: impl Into<Blob>, ty: MapFieldType, update: FieldUpdate) -> Self {
-        self.op.updates.push(FieldUpdate { field: MapField::new(name, ty), ..update });
+    fn change(mut self, update: FieldUpdate) -> Self {
+        self.op.updates.push(update);
         self
     }
 
     /// Adds `by` to a counter field; a negative number subtracts.
     pub fn increment(self, name: impl Into<Blob>, by: i64) -> Self {
-        let counter = CounterOp { increment: Some(by), ..CounterOp::default() };
-        self.change(name, MapFieldType::Counter, FieldUpdate { counter_op: Some(counter), ..<_>::default() })
+        self.change(field(name, MapFieldType::Counter).with_counter_op(CounterOp::default().with_increment(by)))
     }
 
     /// Adds an element to a set field.
     pub fn insert(self, name: impl Into<Blob>, element: impl Into<Blob>) -> Self {
-        let set = SetOp { adds: vec![element.into()], ..SetOp::default() };
-        self.change(name, MapFieldType::Set, FieldUpdate { set_op: Some(set), ..<_>::default() })
+        self.change(field(name, MapFieldType::Set).with_set_op(SetOp::default().with_adds([element])))
     }
 
     /// Sets the value of a register field.
     pub fn assign(self, name: impl Into<Blob>, value: impl Into<Blob>) -> Self {
-        let value = value.into();
-        self.change(name, MapFieldType::Register, FieldUpdate { register_op: Some(value), ..<_>::default() })
+        self.change(field(name, MapFieldType::Register).with_register_op(value))
     }
 
     /// Enables a flag field.
     pub fn enable(self, name: impl Into<Blob>) -> Self {
-        self.change(name, MapFieldType::Flag, FieldUpdate { flag_op: Some(FlagOp::Enable), ..<_>::default() })
+        self.change(field(name, MapFieldType::Flag).with_flag_op(FlagOp::Enable))
     }
 }
 
@@ -79,7 +76,7 @@ impl<K: Clone> MapUpdate<K> {
     /// Changes a map field.
     pub fn map(self, name: impl Into<Blob>, change: impl FnOnce(Self) -> Self) -> Self {
         let nested = change(Self::with_causality(self.causality.clone())).op;
-        self.change(name, MapFieldType::Map, FieldUpdate { map_op: Some(nested), ..<_>::default() })
+        self.change(field(name, MapFieldType::Map).with_map_op(nested))
     }
 
     /// Removes an element from a set field.
@@ -87,8 +84,7 @@ impl<K: Clone> MapUpdate<K> {
     where
         K: Removes,
     {
-        let set = SetOp { removes: vec![element.into()], ..SetOp::default() };
-        self.change(name, MapFieldType::Set, FieldUpdate { set_op: Some(set), ..<_>::default() })
+        self.change(field(name, MapFieldType::Set).with_set_op(SetOp::default().with_removes([element])))
     }
 
     /// Disables a flag field.
@@ -96,7 +92,7 @@ impl<K: Clone> MapUpdate<K> {
     where
         K: Removes,
     {
-        self.change(name, MapFieldType::Flag, FieldUpdate { flag_op: Some(FlagOp::Disable), ..<_>::default() })
+        self.change(field(name, MapFieldType::Flag).with_flag_op(FlagOp::Disable))
     }
 
     /// Removes a field. Riak removes before it updates: if the same change also updates the field, the field is created
@@ -110,9 +106,13 @@ impl<K: Clone> MapUpdate<K> {
     }
 }
 
+/// Returns the update of a field, still without an operation.
+fn field(name: impl Into<Blob>, ty: MapFieldType) -> FieldUpdate {
+    FieldUpdate::new(MapField::new(name, ty))
+}
+
 impl<K: Causality> From<MapUpdate<K>> for Update {
     fn from(update: MapUpdate<K>) -> Self {
-        let op = DtOp { map_op: Some(update.op), ..DtOp::default() };
-        Self { op, context: update.causality.context() }
+        Self { op: DtOp::default().with_map_op(update.op), context: update.causality.context() }
     }
 }

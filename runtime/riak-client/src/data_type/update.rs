@@ -21,22 +21,17 @@ impl Update {
     /// Adds `by` to a counter; a negative number subtracts.
     #[must_use]
     pub fn increment(by: i64) -> Self {
-        let counter = CounterOp { increment: Some(by), ..CounterOp::default() };
-        Self { op: DtOp { counter_op: Some(counter), ..DtOp::default() }, context: None }
+        Self { op: DtOp::default().with_counter_op(CounterOp::default().with_increment(by)), context: None }
     }
 
     /// Adds elements to a grow-only set.
     pub fn grow<E: Into<Blob>>(elements: impl IntoIterator<Item = E>) -> Self {
-        let adds = elements.into_iter().map(Into::into).collect();
-        let grown = GSetOp { adds, ..GSetOp::default() };
-        Self { op: DtOp { gset_op: Some(grown), ..DtOp::default() }, context: None }
+        Self { op: DtOp::default().with_gset_op(GSetOp::default().with_adds(elements)), context: None }
     }
 
     /// Adds elements to a `HyperLogLog`.
     pub fn observe<E: Into<Blob>>(elements: impl IntoIterator<Item = E>) -> Self {
-        let adds = elements.into_iter().map(Into::into).collect();
-        let observed = HllOp { adds, ..HllOp::default() };
-        Self { op: DtOp { hll_op: Some(observed), ..DtOp::default() }, context: None }
+        Self { op: DtOp::default().with_hll_op(HllOp::default().with_adds(elements)), context: None }
     }
 }
 
@@ -91,7 +86,6 @@ impl<K> SetUpdate<K> {
 
 impl<K: Causality> From<SetUpdate<K>> for Update {
     fn from(update: SetUpdate<K>) -> Self {
-        let op = DtOp { set_op: Some(update.op), ..DtOp::default() };
-        Self { op, context: update.causality.context() }
+        Self { op: DtOp::default().with_set_op(update.op), context: update.causality.context() }
     }
 }

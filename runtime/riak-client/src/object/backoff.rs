@@ -1,4 +1,4 @@
-//! [`UpdateBackoff`]: how often an update starts over after a conflict, and the pause before each round.
+//! [`pauses`]: how often an update starts over after a conflict, and the pause before each round.
 //!
 //! Pauses are random, so that each of many concurrent writers sooner or later writes without a conflict. The number of
 //! pauses is limited.
@@ -14,25 +14,12 @@ const FIRST_MAX_PAUSE: Duration = Duration::from_millis(2);
 /// The upper bound of any pause.
 const MAX_PAUSE: Duration = Duration::from_millis(64);
 
-#[derive(Debug)]
-pub(super) struct UpdateBackoff {
-    conflicts: u32,
-}
-
-impl UpdateBackoff {
-    pub(super) fn new() -> Self {
-        Self { conflicts: 0 }
-    }
-
-    /// Records a conflict. Returns the pause before the next round, or `None` if this was the last round.
-    pub(super) fn next_pause(&mut self) -> Option<Duration> {
-        self.conflicts += 1;
-        if self.conflicts >= MAX_ROUNDS {
-            return None;
-        }
-        let max_pause = FIRST_MAX_PAUSE.saturating_mul(1 << (self.conflicts - 1)).min(MAX_PAUSE);
-        Some(max_pause * fastrand::u32(..1 << 16) / (1 << 16))
-    }
+/// Returns the pause after each conflict. There is none after the last round.
+pub(super) fn pauses() -> impl Iterator<Item = Duration> {
+    (0..MAX_ROUNDS - 1).map(|earlier_conflicts| {
+        let max_pause = FIRST_MAX_PAUSE.saturating_mul(1 << earlier_conflicts).min(MAX_PAUSE);
+        max_pause * fastrand::u32(..1 << 16) / (1 << 16)
+    })
 }
 
 #[cfg(test)]
@@ -41,10 +28,7 @@ mod tests {
 
     #[test]
     fn pauses_are_random_bounded_and_finite() {
-        let draw = || {
-            let mut backoff = UpdateBackoff::new();
-            std::iter::from_fn(|| backoff.next_pause()).collect::<Vec<_>>()
-        };
+        let draw = || pauses().collect::<Vec<_>>();
         let pauses = draw();
         assert_eq!(pauses.len(), 31);
         for (conflicts, pause) in (1..).zip(&pauses) {

@@ -9,6 +9,7 @@ mod results;
 use std::fmt;
 use std::time::Duration;
 
+use futures_util::TryStreamExt;
 use riak_runtime::client::{Call, Responses};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -182,12 +183,7 @@ impl<C: Call> MapReduce<'_, C> {
     ///
     /// Fails if the call or a phase fails, or if a result is not a `T`.
     pub async fn all<T: DeserializeOwned>(self) -> Result<Vec<T>, MapReduceError> {
-        let mut results = self.stream().await?;
-        let mut all = Vec::new();
-        while let Some(result) = results.next().await {
-            all.push(result?);
-        }
-        Ok(all)
+        self.stream().await?.try_collect().await
     }
 
     /// Runs the job, and returns the results of the last phase as they arrive. See [`MapReduce::all`] for their type.
@@ -254,20 +250,15 @@ impl<C: Call> MapReduce<'_, C> {
 
     /// Returns the job as JSON.
     fn job(&self) -> Result<Value, MapReduceError> {
-        let inputs = self.inputs.to_json();
-        let inputs = match &self.fault {
-            Some(fault) => Err(fault.clone()),
-            None => inputs,
-        };
+        if let Some(fault) = &self.fault {
+            return Err(MapReduceError::Job(fault.clone()));
+        }
+        let inputs = self.inputs.to_json().map_err(MapReduceError::Job)?;
         let phases = self.phases.iter().map(|phase| json!({ phase.step: phase.members }));
         let timeout = self.effective_timeout().unwrap_or(DEFAULT_TIMEOUT);
         // Riak interprets 0 as its default timeout, and its timers are limited to seven weeks.
         let timeout = u32::try_from(timeout.as_millis()).unwrap_or(u32::MAX).max(1);
-        Ok(json!({
-            "inputs": inputs.map_err(MapReduceError::Job)?,
-            "query": phases.collect::<Vec<_>>(),
-            "timeout": timeout,
-        }))
+        Ok(json!({ "inputs": inputs, "query": phases.collect::<Vec<_>>(), "timeout": timeout }))
     }
 }
 

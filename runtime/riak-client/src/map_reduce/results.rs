@@ -50,14 +50,10 @@ impl<T: DeserializeOwned> Stream for MapReduceResults<T> {
             if let Some(value) = results.part_results.next() {
                 return Poll::Ready(Some(convert_result(results.last_phase, &value)));
             }
-            match ready!(results.parts.poll_next_unpin(cx)) {
-                None => return Poll::Ready(None),
-                Some(Err(error)) => return Poll::Ready(Some(Err(error.into()))),
-                Some(Ok(part)) => match parse_part(&part) {
-                    Ok((phase, values)) if phase == results.last_phase => results.part_results = values.into_iter(),
-                    Ok(_) => {}
-                    Err(error) => return Poll::Ready(Some(Err(error))),
-                },
+            let Some(part) = ready!(results.parts.poll_next_unpin(cx)) else { return Poll::Ready(None) };
+            let (phase, values) = parse_part(&part?)?;
+            if phase == results.last_phase {
+                results.part_results = values.into_iter();
             }
         }
     }
@@ -137,12 +133,9 @@ fn convert_result<T: DeserializeOwned>(phase: usize, value: &Value) -> Result<T,
         Err(error) => error,
     };
     // Riak returns the value of an object as text, whatever its content type.
-    let error = match value {
-        Value::String(text) => match serde_json::from_str(text) {
-            Ok(result) => return Ok(result),
-            Err(text_error) if text_error.is_data() => text_error,
-            Err(_) => error,
-        },
+    let error = match value.as_str().map(serde_json::from_str) {
+        Some(Ok(result)) => return Ok(result),
+        Some(Err(text_error)) if text_error.is_data() => text_error,
         _ => error,
     };
     let mut reason = error.to_string();

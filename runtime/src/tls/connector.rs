@@ -9,7 +9,7 @@ use crate::DecodeLimits;
 use crate::client::{Connecting, Connection, ConnectionConfig, ConnectionError, Connector, Node, SetupStep, dial};
 
 /// Makes TCP connections that use TLS from the first byte, as HTTPS does. For servers that have a certificate
-/// ([`Server::tls`](crate::server::Server::tls)).
+/// (`Server::tls`).
 ///
 /// Riak's connections begin in clear text: see [`SecuredConnector`](super::SecuredConnector).
 ///

@@ -145,7 +145,7 @@ impl Timing {
 
     /// Returns when half of the attempt's time is over, counted from `start`.
     pub(super) fn half_time(&self, start: Instant) -> Option<Instant> {
-        self.attempt_end().map(|end| start + end.saturating_duration_since(start) / 2)
+        self.attempt_end().map(|end| halfway(start, end))
     }
 
     /// Returns this time, or the call's deadline if that is earlier.
@@ -197,6 +197,11 @@ impl CallLimits {
         Self { deadline: if kind.is_exclusive() { own_deadline } else { wait_until }, wait_until }
     }
 
+    /// Returns when half of the time is over that the call has left at `now`.
+    pub(super) fn half_time(&self, now: Instant) -> Option<Instant> {
+        self.deadline.map(|deadline| halfway(now, deadline))
+    }
+
     /// Reports whether another attempt may begin at `start`. `is_waiting` says whether the call only waits for a node to be
     /// up. Any other attempt needs the `expected` time, or it would only leave the outcome of a write unknown.
     pub(super) fn allows_retry(&self, is_waiting: bool, start: Instant, expected: Duration) -> bool {
@@ -207,7 +212,7 @@ impl CallLimits {
     /// Returns when an attempt that another one can follow ends early.
     #[inline(always)]
     pub(super) fn early_end(&self, attempt: &AttemptFacts) -> EarlyEnd {
-        let half_time = self.deadline.map(|deadline| deadline.saturating_duration_since(attempt.started_at) / 2);
+        let half_time = self.half_time(attempt.started_at).map(|time| time - attempt.started_at);
         let Some(limit) = half_time.into_iter().chain(attempt.timeout).min() else { return EarlyEnd::Never };
         let after = |min_time: Duration| saturating_add(attempt.started_at, limit.max(min_time));
         match (attempt.next_node, attempt.may_be_repeated) {
@@ -217,6 +222,10 @@ impl CallLimits {
             (NextNode::Same { .. }, false) | (NextNode::NoFaster, _) => EarlyEnd::Never,
         }
     }
+}
+
+fn halfway(start: Instant, end: Instant) -> Instant {
+    start + end.saturating_duration_since(start) / 2
 }
 
 /// What decides when an attempt ends early, besides the time that its call has left.

@@ -7,10 +7,10 @@ use crate::client::timing::TimeoutField;
 use crate::frame::encode_body;
 use crate::{Blob, FrameError, Request, WriteBuffer};
 
-/// A request of any type, or a queued request: the object-safe subset of [`Request`] used here.
+/// A request of any type: the object-safe subset of [`Request`] used here.
 pub(super) trait AnyRequest: Sync {
     fn as_any(&self) -> Option<&dyn Any>;
-    fn asks_for_stream(&self) -> Option<bool>;
+    fn asks_for_stream(&self) -> bool;
     fn timeout_field(&self) -> TimeoutField;
     fn has_context(&self) -> bool;
     fn bucket_type(&self) -> Option<&[u8]>;
@@ -24,8 +24,8 @@ impl<R: Request> AnyRequest for R {
         self.as_owned().map(|request| request as &dyn Any)
     }
 
-    fn asks_for_stream(&self) -> Option<bool> {
-        R::asks_for_stream(self)
+    fn asks_for_stream(&self) -> bool {
+        R::asks_for_stream(self) == Some(true)
     }
 
     fn timeout_field(&self) -> TimeoutField {

@@ -3,14 +3,12 @@
 //! Invariant: a request may be encoded several times, since a call may be retried on another connection. The
 //! bytes are always the same, except for the timeout field that tells the server how much time is left.
 
-use std::any::Any;
 use std::time::{Duration, Instant};
 
-use super::{AnyRequest, Outgoing};
+use super::{Body, Outgoing};
 use crate::client::timing::{CallKind, TimeoutField};
-use crate::frame::HEADER;
 use crate::operation::Mode;
-use crate::{Blob, FrameError, WriteBuffer, varint};
+use crate::{FrameError, WriteBuffer, varint};
 
 /// The longest timeout that the server is told: 24.8 days. Riak adds a margin, and crashes if the sum exceeds the maximum
 /// of Erlang's timers, 2^32 ms. Other schemas may declare the field as `int32`.
@@ -46,26 +44,34 @@ impl Outgoing<'_> {
 
     /// Returns the request's properties without its message.
     pub(in crate::client) fn without_message(&self) -> Outgoing<'static> {
-        Outgoing { message: None, encoded: None, retry: self.retry(), ..*self }
+        Outgoing { body: Body::Empty, retry: self.retry(), ..*self }
     }
 
     fn encode_with(&self, out: &mut WriteBuffer, push_more: impl FnOnce(&mut Fields)) -> Result<(), FrameError> {
         let code = self.operation.request;
         let mut fields = Fields::default();
-        if let Mode::Conditional { stream_if, .. } = self.operation.mode {
-            let wants_stream = self.message.map(|message| message.asks_for_stream() == Some(true));
-            // If a field occurs several times, its last value counts.
-            if wants_stream != Some(self.is_stream()) {
-                fields.push(stream_if, u64::from(self.is_stream()));
-            }
+        // If a field occurs several times, its last value counts.
+        if let Mode::Conditional { stream_if, .. } = self.operation.mode
+            && !self.has_right_stream_field()
+        {
+            fields.push(stream_if, u64::from(self.is_stream()));
         }
         push_more(&mut fields);
-        let fields = fields.bytes();
-        match (self.encoded, self.message) {
-            (Some(body), _) => out.push_blob(code, body, fields),
-            (None, Some(message)) => message.push(code, fields, out),
-            (None, None) => out.push_body(code, &[]),
+        match self.body {
+            Body::Empty => out.push_body(code, &[]),
+            Body::Message(message) => message.push(code, fields.bytes(), out),
+            Body::Encoded(encoded) | Body::Replaced { encoded, .. } => out.push_blob(code, encoded, fields.bytes()),
+            Body::Queued(queued) => {
+                out.push_frame(&queued.frame, fields.bytes());
+                Ok(())
+            }
         }
+    }
+
+    /// Reports whether the body is known to ask for a stream if, and only if, the call is one.
+    fn has_right_stream_field(&self) -> bool {
+        matches!(self.body, Body::Queued(_))
+            || self.body.original().is_some_and(|message| message.asks_for_stream() == self.is_stream())
     }
 }
 
@@ -75,13 +81,13 @@ pub(in crate::client) struct EncodedRequest {
     /// The request's properties, without a body.
     request: Outgoing<'static>,
     frame: WriteBuffer,
-    timeout_field: TimeoutField,
+    pub(super) timeout_field: TimeoutField,
 }
 
 impl EncodedRequest {
     /// Returns the request. Encoding it adds the timeout for the server.
     pub(in crate::client) fn outgoing(&self) -> Outgoing<'_> {
-        Outgoing { message: Some(self), ..self.request }
+        Outgoing { body: Body::Queued(self), ..self.request }
     }
 
     /// Limits how long the server waits for replicas in a second read.
@@ -92,43 +98,6 @@ impl EncodedRequest {
     /// Returns the length of the encoded frame in bytes.
     pub(in crate::client) fn size(&self) -> usize {
         self.frame.len()
-    }
-}
-
-/// The frame already has the field that asks for a stream.
-impl AnyRequest for EncodedRequest {
-    fn as_any(&self) -> Option<&dyn Any> {
-        None
-    }
-
-    fn asks_for_stream(&self) -> Option<bool> {
-        Some(self.request.is_stream())
-    }
-
-    fn timeout_field(&self) -> TimeoutField {
-        self.timeout_field
-    }
-
-    /// The retry class of `request` takes the context into account.
-    fn has_context(&self) -> bool {
-        false
-    }
-
-    fn bucket_type(&self) -> Option<&[u8]> {
-        None
-    }
-
-    fn push(&self, _code: u8, fields: &[u8], out: &mut WriteBuffer) -> Result<(), FrameError> {
-        out.push_frame(&self.frame, fields);
-        Ok(())
-    }
-
-    fn len(&self) -> usize {
-        self.frame.len() - HEADER
-    }
-
-    fn bytes(&self) -> Result<Blob, FrameError> {
-        Ok(self.frame.to_vec()[HEADER..].into())
     }
 }
 

@@ -27,8 +27,8 @@ impl AnyRequest for StubRequest {
         None
     }
 
-    fn asks_for_stream(&self) -> Option<bool> {
-        None
+    fn asks_for_stream(&self) -> bool {
+        false
     }
 
     fn timeout_field(&self) -> TimeoutField {
@@ -74,7 +74,7 @@ fn the_server_is_told_the_deadline_unless_the_request_sets_a_timeout() {
     let operation = Operation { timeout: Some(9), ..CONDITIONAL.clone() };
     let operation: &'static Operation = Box::leak(Box::new(operation));
     let (message, now) = (StubRequest::default(), Instant::now());
-    let request = Outgoing::of(operation, Some(&message), None, false);
+    let request = Outgoing::new(operation, Body::Message(&message), unary_kind(operation));
     let sent = |request: Outgoing<'_>| {
         let mut out = WriteBuffer::new();
         request.encode(&mut out, now).unwrap();
@@ -92,7 +92,7 @@ fn the_server_is_told_the_deadline_unless_the_request_sets_a_timeout() {
     let longest = request.with_options(&CallOptions::new().timeout(Duration::MAX), now);
     assert_eq!(sent(longest), [0x48, 0xff, 0xff, 0xff, 0xff, 7]);
     let message = StubRequest { server_timeout: Some(Duration::from_secs(1)), ..StubRequest::default() };
-    let request = Outgoing::of(operation, Some(&message), None, false);
+    let request = Outgoing::new(operation, Body::Message(&message), unary_kind(operation));
     assert_eq!(sent(request.with_deadline(now)), []);
     // A second read gets half of the time of its attempt, unless its own timeout is shorter.
     let second = request.with_options(&CallOptions::new().timeout(Duration::from_secs(9)).second_read(), now);
@@ -101,7 +101,7 @@ fn the_server_is_told_the_deadline_unless_the_request_sets_a_timeout() {
     assert_eq!(sent(Outgoing { timing: Timing { early_end, ..second.timing }, ..second }), [0x48, 40]);
     // Without a timeout, Riak ends a listing after a minute, so a timeout of a day is sent.
     let message = StubRequest::default();
-    let stream = Outgoing::of(operation, Some(&message), None, true);
+    let stream = Outgoing::new(operation, Body::Message(&message), CallKind::Stream);
     assert_eq!(sent(stream), [0x80, 0x7d, 1, 0x48, 0x80, 0xb8, 0x99, 0x29]);
     assert_eq!(sent(stream.without_stream_timeout()), [0x80, 0x7d, 1]);
     let soon = stream.without_stream_timeout().with_deadline(now + Duration::from_millis(80));
@@ -120,11 +120,12 @@ fn queueing_does_not_change_the_bytes_of_a_request() {
     let (now, large) = (Instant::now(), Blob::from(vec![7; 20_000]));
     let messages = [None, Some(Duration::from_secs(1))]
         .map(|server_timeout| StubRequest { server_timeout, ..StubRequest::default() });
-    let [first, second] = messages.each_ref().map(|message| Some(message as &dyn AnyRequest));
-    let bodies = [(first, None), (second, None), (None, None), (None, Some(&large)), (first, Some(&large))];
-    for (message, encoded) in bodies {
+    let [first, second] = &messages;
+    let replaced = Body::Replaced { original: first, encoded: &large };
+    for body in [Body::Message(first), Body::Message(second), Body::Empty, Body::Encoded(&large), replaced] {
         for (is_stream, is_limited) in [(false, false), (false, true), (true, false), (true, true)] {
-            let mut request = Outgoing::of(operation, message, encoded, is_stream);
+            let mut request =
+                Outgoing::new(operation, body, if is_stream { CallKind::Stream } else { CallKind::Short });
             if is_limited {
                 request = request.with_deadline(now + Duration::from_secs(2));
             }
@@ -144,7 +145,8 @@ fn queueing_does_not_change_the_bytes_of_a_request() {
 #[test]
 fn a_retry_class_that_depends_on_a_context_is_resolved_for_options_too() {
     let messages = [false, true].map(|has_context| StubRequest { has_context, ..StubRequest::default() });
-    let [without, with] = messages.each_ref().map(|message| Outgoing::of(&CONDITIONAL, Some(message), None, false));
+    let [without, with] =
+        messages.each_ref().map(|message| Outgoing::new(&CONDITIONAL, Body::Message(message), CallKind::Short));
     let options = CallOptions::new().retry(Retry::IfContext);
     assert_eq!(with.with_options(&options, Instant::now()).retry(), Retry::Safe);
     assert_eq!(without.with_options(&options, Instant::now()).retry(), Retry::IfContext);

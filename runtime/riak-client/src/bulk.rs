@@ -3,7 +3,6 @@
 //! No task is spawned: the calls make progress while the results are polled. Invariant: each request has one result,
 //! even if other requests fail, and the number of calls in flight never exceeds the concurrency.
 
-use std::fmt;
 use std::pin::Pin;
 use std::task::{Context, Poll};
 
@@ -200,8 +199,4 @@ impl<A> Stream for Results<'_, A> {
     }
 }
 
-impl<A> fmt::Debug for Results<'_, A> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Results").finish_non_exhaustive()
-    }
-}
+opaque_debug!(Results<'c, A>);

@@ -68,7 +68,8 @@ pub struct Riak<C = Cluster> {
 
 impl Riak {
     /// Connects to all nodes of a cluster at once, and returns as soon as one node is connected, and it is known which
-    /// nodes belong to the cluster. A node that is down or frozen delays this by 200 ms at most.
+    /// nodes belong to the cluster. That needs responses from most of the listed nodes. If half of them or more are frozen,
+    /// it takes about a second.
     ///
     /// Starts [discovery](crate::Discovery) if that is configured.
     ///
@@ -84,8 +85,7 @@ impl Riak {
     /// Panics outside of a tokio runtime with timers and IO.
     pub async fn connect(to: impl IntoConfig) -> Result<Self, ConnectError> {
         let config = to.into_config()?;
-        let riak = Self::over(config.build()?);
-        config.discovery.start(&riak.call, &config.nodes);
+        let riak = Self::lazy(&config)?;
         riak.call.connect().await?;
         // The test for HTTP opens a socket of its own, which would bypass a custom connector.
         if !config.has_custom_connector() && config.nodes.iter().all(|node| is_http_port(node.port())) {

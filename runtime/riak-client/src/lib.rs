@@ -111,6 +111,10 @@
 #![forbid(unsafe_code)]
 
 #[cfg(feature = "client")]
+#[macro_use]
+mod opaque_debug;
+
+#[cfg(feature = "client")]
 mod bucket_type_cache;
 #[cfg(feature = "client")]
 pub mod bulk;

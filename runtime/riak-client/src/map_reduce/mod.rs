@@ -6,7 +6,6 @@ mod inputs;
 mod request;
 mod results;
 
-use std::fmt;
 use std::time::Duration;
 
 use futures_util::TryStreamExt;
@@ -262,8 +261,4 @@ impl<C: Call> MapReduce<'_, C> {
     }
 }
 
-impl<C> fmt::Debug for MapReduce<'_, C> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("MapReduce").field("inputs", &self.inputs).finish_non_exhaustive()
-    }
-}
+opaque_debug!(MapReduce<'c, C>: inputs);

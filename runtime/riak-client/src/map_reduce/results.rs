@@ -59,11 +59,7 @@ impl<T: DeserializeOwned> Stream for MapReduceResults<T> {
     }
 }
 
-impl<T> fmt::Debug for MapReduceResults<T> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("MapReduceResults").finish_non_exhaustive()
-    }
-}
+opaque_debug!(MapReduceResults<T>);
 
 /// The results of a job by phase: see [`MapReduce::by_phase`](crate::MapReduce::by_phase).
 #[derive(Clone, Debug)]

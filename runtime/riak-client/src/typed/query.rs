@@ -4,7 +4,6 @@
 //! returns terms too, or the terms change meanwhile.
 
 use std::collections::HashSet;
-use std::fmt;
 use std::future::{IntoFuture, ready};
 use std::pin::Pin;
 use std::task::{Context, Poll};
@@ -314,11 +313,7 @@ fn is_new(entry: &Result<IndexEntry, ObjectError>, seen: &mut HashSet<Blob>) -> 
     entry.as_ref().map_or(true, |entry| seen.insert(entry.key.clone()))
 }
 
-impl<T, I, C> fmt::Debug for IndexQuery<T, I, C> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("IndexQuery").field("index", &self.request.index).finish_non_exhaustive()
-    }
-}
+opaque_debug!(IndexQuery<T, I, C>: request.index);
 
 /// The results of a query or [`Typed::get_many`], one at a time.
 ///
@@ -359,8 +354,4 @@ impl<T> Stream for Matches<'_, T> {
     }
 }
 
-impl<T> fmt::Debug for Matches<'_, T> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Matches").finish_non_exhaustive()
-    }
-}
+opaque_debug!(Matches<'c, T>);

@@ -17,13 +17,14 @@ mod inquiry;
 
 use std::future::Future;
 use std::pin::Pin;
-use std::sync::atomic::{AtomicU8, AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Arc, OnceLock};
 
 use tokio::sync::Notify;
 
 use super::{Cluster, ClusterInner, Member, observe};
 use crate::Blob;
+use crate::client::connection::{Mutex, MutexGuard, lock};
 use crate::client::error::CallError;
 use crate::client::pool::{Pool, SoleTask};
 use election::Report;
@@ -68,6 +69,9 @@ pub(super) enum Standing {
     Outside,
 }
 
+/// All standings. A new node has the first.
+const STANDINGS: [Standing; 3] = [Standing::Unconfirmed, Standing::Inside, Standing::Outside];
+
 /// The part of the state that belongs to the whole cluster.
 #[derive(Debug, Default)]
 pub(super) struct Membership {
@@ -81,10 +85,10 @@ pub(super) struct Membership {
 }
 
 /// The part of the state that belongs to one node.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(super) struct NodeMembership {
-    /// A [`Standing`]. Each call reads it, so it has no lock.
-    standing: AtomicU8,
+    /// The index of its [`Standing`] in [`STANDINGS`]. Each call reads it, so it has no lock.
+    standing: AtomicUsize,
     report: Mutex<Report>,
     /// Ends the pause between two inquiries.
     wakeup: Arc<Notify>,
@@ -92,11 +96,6 @@ pub(super) struct NodeMembership {
 }
 
 impl NodeMembership {
-    pub(super) fn new() -> Self {
-        let standing = AtomicU8::new(Standing::Unconfirmed as u8);
-        Self { standing, report: Mutex::default(), wakeup: Arc::default(), task: SoleTask::default() }
-    }
-
     /// Has the node asked now, unless it is being asked already.
     pub(super) fn ask_again(&self) {
         self.wakeup.notify_waiters();
@@ -106,13 +105,13 @@ impl NodeMembership {
 impl Member {
     #[inline(always)]
     pub(super) fn standing(&self) -> Standing {
-        const ALL: [Standing; 3] = [Standing::Inside, Standing::Unconfirmed, Standing::Outside];
-        ALL[usize::from(self.membership.standing.load(Ordering::Relaxed))]
+        STANDINGS[self.membership.standing.load(Ordering::Relaxed)]
     }
 
     fn set_standing(&self, standing: Standing) {
         let previous = self.standing();
-        self.membership.standing.store(standing as u8, Ordering::Relaxed);
+        let index = STANDINGS.iter().position(|other| *other == standing).unwrap_or_default();
+        self.membership.standing.store(index, Ordering::Relaxed);
         match (previous, standing) {
             (Standing::Inside | Standing::Unconfirmed, Standing::Outside) => observe::node_is_outside(self.node()),
             (Standing::Outside, Standing::Inside) => observe::node_is_back(self.node()),
@@ -121,7 +120,7 @@ impl Member {
     }
 
     fn report(&self) -> MutexGuard<'_, Report> {
-        self.membership.report.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.membership.report)
     }
 }
 
@@ -148,25 +147,29 @@ impl ClusterInner {
 
     /// Takes back the standings that nodes have got without being asked.
     pub(super) fn suspend_standings(&self) {
-        for member in
-            self.members().iter().filter(|member| self.checks_membership() && member.report().identity.is_none())
-        {
-            member.set_standing(Standing::Unconfirmed);
+        for member in self.members().iter() {
+            if self.checks_membership() && member.report().identity.is_none() {
+                member.set_standing(Standing::Unconfirmed);
+            }
         }
         self.update_standings();
     }
 
     /// Gives each node the standing that follows from the present reports.
     pub(super) fn update_standings(&self) {
-        let mut chosen = self.membership.chosen.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut chosen = lock(&self.membership.chosen);
         let members = self.members();
+        // The first choice needs the whole list.
+        let can_choose = chosen.is_some() || !self.discovery.is_awaited();
         if !self.checks_membership() {
             members.iter().for_each(|member| member.set_standing(Standing::Inside));
-        } else if chosen.is_some() || !self.discovery.is_awaited() {
+        } else if can_choose {
             let reports = reports_of(&members);
+            // While the election is open, the present cluster stays.
             *chosen = election::elect(&reports, chosen.as_ref()).or(chosen.as_ref()).cloned();
             for (member, report) in members.iter().zip(&reports) {
-                member.set_standing(election::standing(report, &reports, chosen.as_ref()).unwrap_or(member.standing()));
+                let standing = election::standing(report, &reports, chosen.as_ref());
+                member.set_standing(standing.unwrap_or(member.standing()));
             }
         }
         self.membership.updated.notify_waiters();

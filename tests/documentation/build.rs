@@ -4,10 +4,10 @@
 use std::path::Path;
 use std::{env, fs};
 
-/// The schemas: the page, a text that only this schema has on the page, and the file to write. The README's schema is a
-/// part of `acme.proto`, which its program uses.
-const SCHEMAS: [[&str; 3]; 4] = [
-    ["../../README.md", "service Acme", "readme.proto"],
+const README: &str = "../../README.md";
+
+/// The schemas: the page, a text that only this schema has on the page, and the file to write.
+const SCHEMAS: [[&str; 3]; 3] = [
     ["../../docs/extending-riak.md", "service Acme", "acme.proto"],
     ["../../docs/your-own-protocol.md", "service Greeter", "greeter.proto"],
     ["../../docs/your-own-protocol.md", "service Thermostat", "thermostat.proto"],
@@ -44,6 +44,20 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         }
     }
     fs::write(out.join("mod.rs"), root)?;
+    readme(&out.join("readme"))
+}
+
+/// Does what the README's build script does, and copies the README's programs that call `get`.
+fn readme(out: &Path) -> Result<(), Box<dyn std::error::Error>> {
+    code_block(README, "rust", r#"Config::new().compile(&["riak_services.proto"], &["."])?;"#)?;
+    protoc_gen_riak::Config::new().out_dir(out).compile(&["riak_services.proto"], &["."])?;
+
+    for [part, file] in [["RiakKv::new", "generated_program.rs"], ["RiakMessage", "derived_program.rs"]] {
+        let program = code_block(README, "rust", part)?.replace("/mod.rs", "/readme/mod.rs");
+        // The node of a test listens on a free port.
+        let (before, after) = program.split_once(r#""127.0.0.1:8087""#).ok_or("the program has no address")?;
+        fs::write(out.join(file), format!("{before}super::node_address(){after}"))?;
+    }
     Ok(())
 }
 

@@ -7,7 +7,6 @@ fn main() -> Result<(), protoc_gen_riak::Error> {
         .server(false) // the example only calls Riak
         .setters(true) // such as `with_key`
         .borrowed(false)
-        .code_tables(false)
         .compile(&[schema], &["../../proto"])?;
     // For the first line that the example prints. The overlay and its options are not Riak's files.
     let riaks_files = report

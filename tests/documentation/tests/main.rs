@@ -5,4 +5,5 @@ mod certificates;
 mod extending;
 mod links;
 mod proxy;
+mod readme;
 mod thermostat;

@@ -3,6 +3,7 @@
 //! `cargo run --example quickstart` starts an in-memory Riak node. With `RIAK_ADDR=host:port`, it uses the node at this
 //! address instead.
 
+use riak_quickstart::generated::MessageCode;
 use riak_quickstart::generated::riak::RpbPair;
 use riak_quickstart::generated::riak_kv::rpb_index_req::IndexQueryType;
 use riak_quickstart::generated::riak_kv::{RpbContent, RpbGetReq, RpbIndexReq, RpbPutReq};
@@ -13,6 +14,10 @@ use riak_testkit::Node;
 #[tokio::main]
 async fn main() -> Result<(), Box<dyn std::error::Error>> {
     println!("Generated a Rust client from {} of Riak's .proto files.", env!("SCHEMA_COUNT"));
+
+    let code = MessageCode::RpbGetReq;
+    let get = code.operation().expect("each request has an operation");
+    println!("{} has the message code {}, and its response has {}.", code.name(), get.request, get.response);
 
     // The node stops when it is dropped, so `main` keeps it until the end.
     let (address, _node) = if let Ok(address) = std::env::var("RIAK_ADDR") {

@@ -1,0 +1,98 @@
+//! Tests the README's section about the generator: its excerpts, and its programs that call `get`.
+//!
+//! The build script copies the programs from the page. `protoc-gen-riak/tests/protocol_page.rs` tests that the commands
+//! for `protoc` generate the same code as the build script.
+
+use std::cell::{Cell, RefCell};
+use std::error::Error;
+use std::net::SocketAddr;
+
+use riak_client::riak_kv::{RpbContent, RpbPutReq};
+use riak_testkit::Node;
+use tokio::runtime::Runtime;
+
+const README: &str = include_str!("../../../README.md");
+
+thread_local! {
+    static NODE_ADDRESS: Cell<Option<SocketAddr>> = const { Cell::new(None) };
+    static OUTPUT: RefCell<String> = const { RefCell::new(String::new()) };
+}
+
+/// Replaces the address in the programs.
+fn node_address() -> SocketAddr {
+    NODE_ADDRESS.get().unwrap()
+}
+
+/// Captures the line that a program prints.
+macro_rules! println {
+    ($($arguments:tt)*) => { super::OUTPUT.set(format!($($arguments)*)) };
+}
+
+type Main = fn() -> Result<(), Box<dyn Error>>;
+
+mod generated_program {
+    include!(concat!(env!("OUT_DIR"), "/readme/generated_program.rs"));
+    pub(super) const MAIN: super::Main = main;
+}
+
+mod derived_program {
+    include!(concat!(env!("OUT_DIR"), "/readme/derived_program.rs"));
+    pub(super) const MAIN: super::Main = main;
+}
+
+/// Runs a program with an empty node, and again after the node has got the object.
+fn assert_reads_the_object(main: Main) {
+    // The program starts a runtime of its own, so it cannot run in an async test.
+    let runtime = Runtime::new().unwrap();
+    let node = runtime.block_on(Node::start()).unwrap();
+    NODE_ADDRESS.set(Some(node.addr()));
+
+    main().unwrap();
+    let output = OUTPUT.take();
+    assert!(README.contains(&format!("`cargo run` prints `{output}`, because the node is empty")), "{output}");
+
+    node.store().put(&RpbPutReq::new("users", RpbContent::new("36")).with_key("ada")).unwrap();
+    main().unwrap();
+    assert_eq!(OUTPUT.take(), "found: true");
+}
+
+#[test]
+fn the_program_with_generated_code_reads_an_object() {
+    assert_reads_the_object(generated_program::MAIN);
+}
+
+#[test]
+fn the_program_with_a_derive_reads_an_object() {
+    assert_reads_the_object(derived_program::MAIN);
+}
+
+/// Checks that `source` has each item of the README's first code block in this language, with the lines that the README
+/// shows of the item.
+fn assert_is_excerpt(language: &str, source: &str) {
+    let (_, rest) = README.split_once(&format!("```{language}\n")).unwrap();
+    let (excerpt, _) = rest.split_once("\n```").unwrap();
+    assert!(excerpt.contains("RpbGetReq {"), "{excerpt}");
+    for item in excerpt.split("\n\n") {
+        let (first_line, lines) = item.strip_suffix("\n}").unwrap().split_once('\n').unwrap();
+        let (_, rest) = source.split_once(&format!("\n{first_line}\n")).unwrap_or_else(|| panic!("no {first_line}"));
+        let mut real_lines = rest.lines().take_while(|line| *line != "}");
+        for line in lines.lines().filter(|line| line.trim() != "// …") {
+            assert!(real_lines.any(|real| real == line), "`{first_line}` has no `{line}` at this position");
+        }
+    }
+}
+
+#[test]
+fn the_excerpt_of_the_schema_is_in_riaks_file() {
+    assert_is_excerpt("proto", include_str!("../../../proto/riak_kv.proto"));
+}
+
+#[test]
+fn the_excerpts_of_generated_code_are_in_the_generated_files() {
+    let files = [
+        include_str!(concat!(env!("OUT_DIR"), "/readme/riak_kv.rs")),
+        include_str!(concat!(env!("OUT_DIR"), "/readme/message_code.rs")),
+        include_str!(concat!(env!("OUT_DIR"), "/readme/riak_services.rs")),
+    ];
+    assert_is_excerpt("rust,ignore", &files.concat());
+}

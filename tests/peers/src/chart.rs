@@ -21,8 +21,9 @@ const TEXT_COLOUR: &str = "#757b84";
 const OUR_COLOUR: &str = "#e8590c";
 const OTHER_COLOUR: &str = "#8794a8";
 
-/// The name of this project in the charts.
-const OUR_NAME: &str = "protoc-gen-riak";
+/// The names of this project's codec and client in the charts.
+const OUR_CODEC: &str = "protoc-gen-riak";
+const OUR_CLIENT: &str = "riak-client";
 
 /// Bars that are compared with one another.
 struct Panel {
@@ -73,7 +74,7 @@ fn codec(cases: &[Case]) -> Vec<Panel> {
             #[expect(clippy::cast_precision_loss, reason = "there are a dozen")]
             let value = (ratios.iter().sum::<f64>() / ratios.len() as f64).exp();
             let name = match name {
-                "riak" => OUR_NAME,
+                "riak" => OUR_CODEC,
                 "google-v4" => "protobuf 4",
                 name => name,
             };
@@ -103,7 +104,7 @@ fn client(lines: &str) -> Result<Panel, String> {
             Some(("npm", name)) => format!("{name} (Node.js)"),
             Some(("pypi", name)) => format!("{name} (Python)"),
             Some((_, name)) => format!("{name} (Rust)"),
-            None if contender == "riak-cluster" && connections == "1" => OUR_NAME.to_owned(),
+            None if contender == "riak-cluster" && connections == "1" => OUR_CLIENT.to_owned(),
             None => continue,
         };
         let value: f64 = calls.parse().map_err(|_| format!("the client's measurement says `{line}`"))?;
@@ -112,9 +113,9 @@ fn client(lines: &str) -> Result<Panel, String> {
             None => bars.push(Bar { name, value, text: String::new() }),
         }
     }
-    let others = bars.iter().filter(|bar| bar.name != OUR_NAME).map(|bar| bar.value);
+    let others = bars.iter().filter(|bar| bar.name != OUR_CLIENT).map(|bar| bar.value);
     let best = others.fold(0.0, f64::max);
-    if best == 0.0 || bars.iter().all(|bar| bar.name != OUR_NAME) {
+    if best == 0.0 || bars.iter().all(|bar| bar.name != OUR_CLIENT) {
         return Err("the client's measurement has nothing to compare".to_owned());
     }
     for bar in &mut bars {
@@ -156,7 +157,8 @@ fn draw(panels: &[Panel]) -> String {
         for (row, bar) in panel.bars.iter().enumerate() {
             let (top, length) = (HEADING_HEIGHT + row as f64 * ROW_HEIGHT, full * bar.value / longest);
             let (x, text) = (left + labels, top + 12.0);
-            let (colour, weight) = if bar.name == OUR_NAME { (OUR_COLOUR, "bold") } else { (OTHER_COLOUR, "normal") };
+            let is_ours = [OUR_CODEC, OUR_CLIENT].contains(&bar.name.as_str());
+            let (colour, weight) = if is_ours { (OUR_COLOUR, "bold") } else { (OTHER_COLOUR, "normal") };
             let _ = writeln!(
                 out,
                 "<text x=\"{:.1}\" y=\"{text}\" text-anchor=\"end\" font-weight=\"{weight}\">{}</text>\
@@ -185,7 +187,7 @@ mod tests {
         }
         let panels = codec(&[case]);
         let bars: Vec<(&str, &str)> = panels[1].bars.iter().map(|bar| (bar.name.as_str(), bar.text.as_str())).collect();
-        assert_eq!(bars, [(OUR_NAME, "1.0"), ("prost", "2.5")]);
+        assert_eq!(bars, [(OUR_CODEC, "1.0"), ("prost", "2.5")]);
         let chart = draw(&panels);
         let [labels, numbers] = widths(&panels[1].bars);
         let full = (CHART_WIDTH - MARGIN) / 2.0 - labels - numbers;
@@ -203,7 +205,7 @@ mod tests {
             table\tinstant\t256\t256\tcrate:riak-async+\t81234\t1\n";
         let bars = client(lines).unwrap().bars;
         let bars: Vec<(&str, &str)> = bars.iter().map(|bar| (bar.name.as_str(), bar.text.as_str())).collect();
-        assert_eq!(bars, [(OUR_NAME, "15.2"), ("riak-async (Rust)", "1.0")]);
+        assert_eq!(bars, [(OUR_CLIENT, "15.2"), ("riak-async (Rust)", "1.0")]);
         assert!(client("").is_err());
     }
 }

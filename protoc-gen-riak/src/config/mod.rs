@@ -115,6 +115,9 @@ impl Config {
     /// # }
     /// ```
     ///
+    /// The alias is not enough if all fields of a oneof are `Uuid`s, because the oneof's borrowed form would not use
+    /// its lifetime. Then derive a type `UuidRef<'a>` that borrows, with `#[riak(owned = Uuid)]`.
+    ///
     /// # Errors
     ///
     /// Returns an error if `rust` is not a Rust path.
@@ -302,6 +305,9 @@ impl Config {
     /// protoc_gen_riak::Config::new().compile(&["riak_services.proto"], &["."])?;
     /// # Ok::<(), protoc_gen_riak::Error>(())
     /// ```
+    ///
+    /// Schemas can be UTF-8 or UTF-16. Unlike `protoc`, the generator does not check the rules of editions 2024 and
+    /// 2026 for the style of names, and for the number of fields, values and oneofs.
     ///
     /// In a build script, this method prints warnings. It tells cargo to run the script again if a file that was read
     /// changes, if a generated file is deleted, or if a schema is added to a directory without Rust code. The script

@@ -22,6 +22,8 @@ use crate::{DecodeError, DecodeLimits, Message};
 /// assert_eq!(PRIORITY.get(&order)?, None);
 /// assert_eq!(PRIORITY.get_or_default(&order)?, 7);
 /// ```
+///
+/// Custom options get no constant. Nor do the extensions of a message with the option `message_set_wire_format`.
 pub struct Extension<M, T> {
     tags: &'static [u32],
     read: Read<T>,

@@ -40,9 +40,11 @@ settings! {
         /// with [`NotSent::QueueFull`](crate::client::NotSent::QueueFull). Default 1,024; 0 counts as 1. The number of
         /// queued unary calls is limited by [`max_queued`](crate::client::ConnectionConfig::max_queued).
         pub max_waiting: usize = 1024,
-        /// How long a unary call may wait for a connection. Default 10 seconds. A stream or long call may wait 60 times
-        /// as long for earlier streams and long calls to end, as long as their callers read them. If another
-        /// node can take the call, it fails over after the shorter time.
+        /// How long a unary call may wait for a connection. Default 10 seconds. While connections are open, it also waits
+        /// for at most half of the time until its deadline.
+        ///
+        /// A stream or long call may wait 60 times as long for earlier streams and long calls to end, as long as their
+        /// callers read them. If another node can take the call, it fails over after the shorter time.
         pub wait_timeout: Duration = Duration::from_secs(10),
         /// How long a connection may be idle before it is closed. Default 5 minutes. Riak itself never closes an idle
         /// connection; firewalls do, mostly after an hour, some sooner. The last

@@ -152,7 +152,7 @@ async fn a_node_that_is_back_without_its_data_gets_no_writes() {
 async fn an_empty_node_is_recognised_after_an_upgrade() {
     let old = Nodes::start_with(1, || Node::builder().version("3.0.6")).await;
     let riak = Riak::connect(old.config([old.members[0].addr(), old.empty.addr()], "")).await.unwrap();
-    let outside = || Vec::from_iter(riak.stats().nodes.iter().map(|node| node.is_outside));
+    let outside = || riak.stats().nodes.iter().map(|node| node.is_outside).collect::<Vec<_>>();
     sleep(Duration::from_secs(6)).await;
     assert_eq!(outside(), [false, false]);
 
@@ -172,7 +172,8 @@ async fn an_empty_node_is_recognised_after_an_upgrade() {
 async fn an_empty_node_gets_no_writes_while_the_member_is_starting() {
     let nodes = Nodes::start(3).await;
     let member = &nodes.members[0];
-    [MessageCode::RpbReplGetClusterIdReq, MessageCode::RpbPutReq].into_iter().for_each(|code| refuse(member, code));
+    refuse(member, MessageCode::RpbReplGetClusterIdReq);
+    refuse(member, MessageCode::RpbPutReq);
     let riak = Riak::connect(nodes.config([nodes.empty.addr(), member.addr()], "timeout=1s")).await.unwrap();
     assert!(!riak.kv().put(put("k", "v")).await.unwrap_err().may_have_been_applied());
     member.stop_failing();

@@ -114,7 +114,7 @@ fn the_client_keeps_the_rules() {
         }
     });
     let results = results.into_inner().unwrap();
-    let failures = Vec::from_iter(results.iter().filter_map(|(seed, summary)| Some((*seed, summary.as_ref()?))));
+    let failures: Vec<_> = results.iter().filter_map(|(seed, summary)| Some((*seed, summary.as_ref()?))).collect();
     println!("{} of {} runs have failed", failures.len(), results.len());
     // Shortening takes many runs, so it is done only for the first failure of each kind.
     let mut kinds = BTreeSet::new();

@@ -15,14 +15,14 @@ pub(crate) fn to_json(history: &History<'_>) -> Value {
         "scenario": scenario.summary(),
         "requests": history.requests,
         "connections": history.peak_connections,
-        "jobs": Vec::from_iter(scenario.jobs().map(|job| job_to_json(history, job))),
+        "jobs": scenario.jobs().map(|job| job_to_json(history, job)).collect::<Vec<_>>(),
     })
 }
 
 fn job_to_json(history: &History<'_>, job: &Job) -> Value {
     let outcomes = || history.log.outcomes.iter().filter(|outcome| outcome.job.id == job.id);
     let calls = |matches: &dyn Fn(&Outcome) -> bool| {
-        Vec::from_iter(outcomes().filter(|outcome| matches(outcome)).map(|outcome| (outcome.key, outcome.mark)))
+        outcomes().filter(|outcome| matches(outcome)).map(|outcome| (outcome.key, outcome.mark)).collect::<Vec<_>>()
     };
     let (start, end) =
         (outcomes().map(|outcome| outcome.period.start).min(), outcomes().map(|outcome| outcome.period.end).max());

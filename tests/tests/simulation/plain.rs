@@ -40,7 +40,7 @@ impl Comparison<'_> {
         let first = if job.id == self.job.id { self.key } else { 0 };
         match job.method.keys() {
             Keys::One => (first..).take(job.loops.min(job.keys)).map(|key| key..key + 1).collect(),
-            Keys::Many => Vec::from_iter(std::iter::once(0..job.keys)),
+            Keys::Many => std::iter::once(0..job.keys).collect(),
         }
     }
 

@@ -238,7 +238,7 @@ fn keys_of_loops(job: &Job) -> Vec<Vec<Range<usize>>> {
     let keys_of_loop = |first: usize| (first..job.keys).step_by(job.loops).rev().map(|key| key..key + 1).collect();
     match job.method.keys() {
         Keys::One => (0..job.loops).map(keys_of_loop).collect(),
-        Keys::Many => vec![Vec::from_iter(std::iter::once(0..job.keys))],
+        Keys::Many => vec![std::iter::once(0..job.keys).collect()],
     }
 }
 

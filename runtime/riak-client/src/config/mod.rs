@@ -242,7 +242,7 @@ impl ClientConfig {
         config.ping.get_or_insert(RpbPingReq::OPERATION);
         config.probe.get_or_insert(Probe::new(RpbGetReq::OPERATION, missing_object));
         let cluster = Cluster::new(self.nodes.iter().cloned(), self.connector()?, config);
-        cluster.check_membership(RiakNode::boxed);
+        cluster.enable_membership_check(RiakNode::boxed);
         Ok(cluster)
     }
 }

@@ -9,6 +9,9 @@
 //! | `election` | decides from all reports which cluster is used, and the standing of each node |
 //! | `gate` | calls wait there while no node is inside |
 //!
+//! Standings follow from the reports and the list of nodes, so [`ClusterInner::update_standings`] is called after each change
+//! to either. It locks the chosen cluster, and then one report at a time.
+//!
 //! Invariant: a write is sent only to a node that is inside, and only such a node's response reaches the caller.
 
 mod election;
@@ -29,7 +32,7 @@ use crate::client::error::CallError;
 use crate::client::pool::{Pool, SoleTask};
 use election::Report;
 
-/// Asks one node about its cluster, in the protocol of the server: see [`Cluster::check_membership`].
+/// Asks one node about its cluster, in the protocol of the server: see [`Cluster::enable_membership_check`].
 pub trait Identify: Send {
     /// Asks which cluster the node belongs to. Fails if the node does not respond in time.
     fn identity(&mut self) -> Pin<Box<dyn Future<Output = Result<Identity, CallError>> + Send + '_>>;
@@ -69,8 +72,22 @@ pub(super) enum Standing {
     Outside,
 }
 
-/// All standings. A new node has the first.
-const STANDINGS: [Standing; 3] = [Standing::Unconfirmed, Standing::Inside, Standing::Outside];
+/// A [`Standing`] that each call can read without a lock. The default is `Unconfirmed`.
+#[derive(Debug, Default)]
+struct AtomicStanding(AtomicUsize);
+
+impl AtomicStanding {
+    const VALUES: [Standing; 3] = [Standing::Unconfirmed, Standing::Inside, Standing::Outside];
+
+    #[inline(always)]
+    fn load(&self) -> Standing {
+        Self::VALUES[self.0.load(Ordering::Relaxed)]
+    }
+
+    fn store(&self, standing: Standing) {
+        self.0.store(Self::VALUES.iter().position(|value| *value == standing).unwrap_or(0), Ordering::Relaxed);
+    }
+}
 
 /// The part of the state that belongs to the whole cluster.
 #[derive(Debug, Default)]
@@ -81,17 +98,18 @@ pub(super) struct Membership {
     chosen: Mutex<Option<Blob>>,
     /// Notified after each update of the standings.
     updated: Notify,
+    /// The number of calls that wait at the gate.
     calls_at_gate: AtomicUsize,
 }
 
 /// The part of the state that belongs to one node.
 #[derive(Debug, Default)]
 pub(super) struct NodeMembership {
-    /// The index of its [`Standing`] in [`STANDINGS`]. Each call reads it, so it has no lock.
-    standing: AtomicUsize,
+    standing: AtomicStanding,
     report: Mutex<Report>,
     /// Ends the pause between two inquiries.
     wakeup: Arc<Notify>,
+    /// The task that makes the inquiries.
     task: SoleTask,
 }
 
@@ -105,13 +123,12 @@ impl NodeMembership {
 impl Member {
     #[inline(always)]
     pub(super) fn standing(&self) -> Standing {
-        STANDINGS[self.membership.standing.load(Ordering::Relaxed)]
+        self.membership.standing.load()
     }
 
     fn set_standing(&self, standing: Standing) {
         let previous = self.standing();
-        let index = STANDINGS.iter().position(|other| *other == standing).unwrap_or_default();
-        self.membership.standing.store(index, Ordering::Relaxed);
+        self.membership.standing.store(standing);
         match (previous, standing) {
             (Standing::Inside | Standing::Unconfirmed, Standing::Outside) => observe::node_is_outside(self.node()),
             (Standing::Outside, Standing::Inside) => observe::node_is_back(self.node()),
@@ -119,6 +136,7 @@ impl Member {
         }
     }
 
+    /// Locks the node's report.
     fn report(&self) -> MutexGuard<'_, Report> {
         lock(&self.membership.report)
     }
@@ -132,7 +150,7 @@ impl Cluster {
     /// Sends calls only to the nodes that belong to the same cluster as most others. `identify` creates what asks the node
     /// of a pool. The nodes are asked from the first call on, so no runtime is needed yet.
     #[doc(hidden)]
-    pub fn check_membership(&self, identify: fn(Pool) -> Box<dyn Identify>) {
+    pub fn enable_membership_check(&self, identify: fn(Pool) -> Box<dyn Identify>) {
         if self.inner.membership.identify.set(identify).is_ok() {
             self.inner.suspend_standings();
         }
@@ -140,15 +158,17 @@ impl Cluster {
 }
 
 impl ClusterInner {
-    /// Reports whether the nodes are asked for their clusters. A single node gets all calls anyway.
-    pub(super) fn checks_membership(&self) -> bool {
+    /// Reports whether there is anything to compare: the list has several nodes, or DNS may yet turn its only name into
+    /// several.
+    pub(super) fn compares_clusters(&self) -> bool {
         self.membership.identify.get().is_some() && (self.members().len() > 1 || self.discovery.is_awaited())
     }
 
-    /// Takes back the standings that nodes have got without being asked.
+    /// Makes the nodes unconfirmed that are inside only because nothing was compared so far. Called when the comparison is
+    /// turned on, or DNS is.
     pub(super) fn suspend_standings(&self) {
         for member in self.members().iter() {
-            if self.checks_membership() && member.report().identity.is_none() {
+            if self.compares_clusters() && member.report().identity.is_none() {
                 member.set_standing(Standing::Unconfirmed);
             }
         }
@@ -159,17 +179,16 @@ impl ClusterInner {
     pub(super) fn update_standings(&self) {
         let mut chosen = lock(&self.membership.chosen);
         let members = self.members();
-        // The first choice needs the whole list.
+        // The first choice waits for the list from DNS.
         let can_choose = chosen.is_some() || !self.discovery.is_awaited();
-        if !self.checks_membership() {
+        if !self.compares_clusters() {
             members.iter().for_each(|member| member.set_standing(Standing::Inside));
         } else if can_choose {
             let reports = reports_of(&members);
             // While the election is open, the present cluster stays.
             *chosen = election::elect(&reports, chosen.as_ref()).or(chosen.as_ref()).cloned();
             for (member, report) in members.iter().zip(&reports) {
-                let standing = election::standing(report, &reports, chosen.as_ref());
-                member.set_standing(standing.unwrap_or(member.standing()));
+                member.set_standing(election::standing(member.standing(), report, &reports, chosen.as_ref()));
             }
         }
         self.membership.updated.notify_waiters();

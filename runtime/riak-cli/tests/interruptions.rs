@@ -336,7 +336,8 @@ async fn only_increments_with_an_unknown_outcome_are_left_out_while_nodes_restar
         node.restart().await.unwrap();
     }
     let imported = import.join().unwrap();
-    let failed = imported.stderr.lines().filter(|line| !line.starts_with("riak-cli: objects written"));
+    // The summary is an error only if an increment has failed, which depends on when the nodes stop.
+    let failed = imported.stderr.lines().filter(|line| !line.contains("objects written: "));
     for line in failed {
         assert!(line.contains("the increment may have been applied"), "{line}");
     }

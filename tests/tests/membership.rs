@@ -124,6 +124,21 @@ async fn an_empty_node_in_dns_gets_no_writes() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn dns_is_asked_again_soon_if_the_client_starts_before_the_nodes() {
+    let nodes = Nodes::start(3).await;
+    nodes.members.iter().for_each(Node::stop);
+    let riak = Riak::lazy(nodes.config([nodes.empty.addr()], "")).unwrap();
+    let members: Vec<Address> = nodes.members.addrs().into_iter().map(Address::from).collect();
+    riak.carrier().keep_discovering(Arc::new(Dns::new(members.clone())), Duration::from_secs(60));
+    sleep(Duration::from_secs(1)).await;
+    for node in nodes.members.iter() {
+        node.restart().await.unwrap();
+    }
+    sleep(Duration::from_secs(1)).await;
+    assert_eq!(riak.carrier().nodes(), members);
+}
+
+#[tokio::test(start_paused = true)]
 async fn an_empty_node_that_is_added_while_a_member_is_frozen_gets_no_writes() {
     let nodes = Nodes::start(4).await;
     let riak = Riak::connect(nodes.config(nodes.members.addrs(), "")).await.unwrap();
@@ -145,6 +160,55 @@ async fn a_node_that_is_back_without_its_data_gets_no_writes() {
     sleep(Duration::from_secs(6)).await;
     nodes.empty = Node::builder().network(&nodes.network).bind(nodes.members[0].addr()).start().await.unwrap();
     nodes.assert_members_get_all_writes(&riak).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_node_without_its_data_does_not_replace_a_member_that_is_down() {
+    let nodes = Nodes::start(3).await;
+    let riak = Riak::connect(nodes.config(nodes.members.addrs()[..2].to_vec(), "timeout=1s")).await.unwrap();
+    nodes.members[..2].iter().for_each(Node::stop);
+    sleep(Duration::from_secs(6)).await;
+    let empty = Node::builder().network(&nodes.network).bind(nodes.members[0].addr()).start().await.unwrap();
+    sleep(Duration::from_secs(6)).await;
+    riak.kv().put(put("k", "v")).await.unwrap_err();
+    assert!(empty.store().is_empty());
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_empty_node_that_fails_to_name_its_release_gets_no_writes() {
+    let nodes = Nodes::start(3).await;
+    nodes.empty.fail_next(MessageCode::RpbGetServerInfoReq, "Unknown message code: 7", 1);
+    nodes.assert_members_get_all_writes(&Riak::connect(nodes.config(nodes.all(), "")).await.unwrap()).await;
+}
+
+/// As in a synchronous program, whose runtime runs only during calls.
+#[tokio::test(start_paused = true)]
+async fn a_node_that_has_lost_its_data_while_the_program_was_paused_gets_no_writes() {
+    for _ in 0..10 {
+        let mut nodes = Nodes::start(4).await;
+        let riak = Riak::connect(nodes.config(nodes.members.addrs(), "")).await.unwrap();
+        sleep(Duration::from_secs(1)).await;
+        nodes.members[0].stop();
+        nodes.empty = Node::builder().network(&nodes.network).bind(nodes.members[0].addr()).start().await.unwrap();
+        // Its answer is still on the way when the first write begins.
+        nodes.empty.set_delay(Duration::from_millis(10));
+        tokio::time::advance(Duration::from_secs(3600)).await;
+        nodes.assert_members_get_all_writes(&riak).await;
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_call_at_the_gate_finds_a_node_that_comes_back() {
+    let nodes = Nodes::start(4).await;
+    let (frozen, stopped) = (&nodes.members[0], &nodes.members[1]);
+    frozen.freeze();
+    stopped.stop();
+    let riak = Riak::lazy(nodes.config([frozen.addr(), stopped.addr()], "timeout=3s")).unwrap();
+    let restart = async {
+        sleep(Duration::from_millis(500)).await;
+        stopped.restart().await.unwrap();
+    };
+    tokio::join!(riak.kv().put(put("k", "v")), restart).0.unwrap();
 }
 
 /// Riak 3.0.0 to 3.0.6 do not return the ids of their clusters.
@@ -311,6 +375,36 @@ async fn a_placement_chooses_among_the_members() {
     }
 }
 
+/// Excludes one node.
+#[derive(Debug)]
+struct Excluding(Address);
+
+impl Placement for Excluding {
+    fn replicas(&self, _: &Outgoing<'_>) -> Option<Arc<[Address]>> {
+        None
+    }
+
+    fn update<'a>(&'a self, _: &'a [Pool]) -> Pin<Box<dyn Future<Output = ()> + Send + 'a>> {
+        Box::pin(async {})
+    }
+
+    fn is_outside(&self, node: &Address) -> bool {
+        *node == self.0
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_node_that_a_placement_excludes_gets_no_writes_while_the_others_are_down() {
+    let nodes = Nodes::start_with(3, || Node::builder().version("2.2.3")).await;
+    let riak = Riak::connect(nodes.config(nodes.all(), "timeout=1s")).await.unwrap();
+    riak.carrier().keep_placing(Arc::new(Excluding(nodes.empty.addr().into())));
+    nodes.members.iter().for_each(Node::stop);
+    for _ in 0..10 {
+        riak.kv().put(put("k", "v")).await.unwrap_err();
+    }
+    assert!(nodes.empty.store().is_empty());
+}
+
 /// As for a client in a static, which is created without a runtime, and then used by several.
 #[test]
 fn a_client_outlives_the_runtime_of_a_cancelled_first_call() {
@@ -340,6 +434,18 @@ async fn close_waits_for_a_call_at_the_gate() {
     };
     let (written, ()) = tokio::join!(riak.kv().put(put("k", "v")), close);
     written.unwrap();
+}
+
+#[tokio::test(start_paused = true)]
+async fn close_waits_for_an_early_read() {
+    let nodes = Nodes::start(3).await;
+    nodes.members.iter().for_each(|node| node.set_delay(Duration::from_millis(1100)));
+    let riak = Riak::lazy(nodes.config(nodes.members.addrs(), "timeout=3s")).unwrap();
+    let close = async {
+        sleep(Duration::from_millis(1600)).await;
+        riak.close().await;
+    };
+    tokio::join!(riak.kv().get(get()), close).0.unwrap();
 }
 
 #[tokio::test(start_paused = true)]

@@ -46,6 +46,15 @@ async fn large_objects_are_written_and_read_in_bulk() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn large_objects_are_read_in_bulk_after_the_first_read_has_failed() {
+    let (node, _proxy, riak) = start("timeout=10s").await;
+    (0..OBJECTS).for_each(|number| drop(node.store().put(&put(number.to_string(), vec![0; LARGE])).unwrap()));
+    node.fail_next(riak_client::MessageCode::RpbGetReq, "overload", 3);
+    let results = riak.bulk().get_many((0..OBJECTS).map(get)).all().await;
+    assert_eq!(results.iter().filter(|result| result.is_err()).count(), 1);
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_node_whose_bytes_keep_arriving_is_not_silent() {
     let (node, _proxy, riak) = start("").await;
     node.store().put(&put("0", vec![0; LARGE])).unwrap();

@@ -40,7 +40,7 @@ settings! {
         pub timeout: Option<Duration> = None,
         /// A request without a body that shows whether a node still responds. It is sent to a node that has sent
         /// nothing for a second while a response is outstanding, or while there are streams or long calls. It is sent
-        /// to each node when [`Cluster::connect`](super::Cluster::connect) connects to several nodes. It is also sent on a new
+        /// to each node when [`Cluster::connect`](super::Cluster::connect) connects to several nodes that it asks nothing else. It is also sent on a new
         /// connection after all other connections were closed, because a load balancer accepts connections even if all
         /// its nodes are down. Idle connections get it as well, if they are to stay open
         /// ([`idle_timeout`](PoolConfig#structfield.idle_timeout)).

@@ -27,6 +27,9 @@ pub type Discovering<'a> = Pin<Box<dyn Future<Output = Result<Vec<Node>, Discove
 /// The minimum time between two queries, so that they do not overload the source.
 const MIN_INTERVAL: Duration = Duration::from_millis(10);
 
+/// Half of the pause after the first query of DNS has failed. The pause doubles until a query succeeds.
+const FIRST_PAUSE: Duration = Duration::from_millis(50);
+
 /// How long calls wait for further nodes of a source to refuse connections, once one node has accepted.
 const REFUSAL_WAIT: Duration = Duration::from_millis(20);
 
@@ -235,7 +238,7 @@ impl Cluster {
             return;
         }
         self.inner.discovery.set_source(Some((source, every.max(MIN_INTERVAL))));
-        self.inner.suspend_standings();
+        self.inner.unconfirm_unasked_nodes();
         self.inner.upkeep.make_due();
     }
 
@@ -252,6 +255,8 @@ impl Cluster {
 }
 
 async fn run_discovery(cluster: Weak<ClusterInner>, generation: u64, (source, every): ScheduledSource) {
+    // Until the names are resolved, they may lead to a node outside of the cluster, so their first queries follow sooner.
+    let mut pause = if source.resolves_listed_names() { FIRST_PAUSE } else { every };
     while let Some(inner) = cluster.upgrade().filter(|inner| !inner.is_list_final()) {
         // The query runs in a separate task, so that a panic of the source does not end the discovery task.
         let (mut query, source) = (JoinSet::new(), Arc::clone(&source));
@@ -264,10 +269,11 @@ async fn run_discovery(cluster: Weak<ClusterInner>, generation: u64, (source, ev
                 Err(_) => {}
             }
         };
-        if let (Some(Err(_)), Some(inner)) = (joined, cluster.upgrade()) {
+        if let (Some(Err(_)), Some(inner)) = (&joined, cluster.upgrade()) {
             inner.discovery.record(Some(&DiscoverError::Panicked), Some(generation));
         }
-        sleep(every).await;
+        pause = if matches!(joined, Some(Ok(Ok(())))) { every } else { every.min(pause.saturating_mul(2)) };
+        sleep(pause).await;
     }
 }
 

@@ -49,8 +49,8 @@ impl RuntimeGuard {
         if self.must_switch() {
             self.switch_to_shared();
         }
-        let runtime = self.shared().cloned().unwrap_or_else(Handle::current);
-        task.start(self.shared().is_some(), || runtime.spawn(future()).abort_handle());
+        let shared = self.shared();
+        task.start(shared.is_some(), || shared.cloned().unwrap_or_else(Handle::current).spawn(future()).abort_handle());
     }
 
     /// Returns the shared runtime if it drives the connections; `None` if the runtime of the callers does.

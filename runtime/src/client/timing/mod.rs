@@ -10,7 +10,13 @@
 //! A call of any kind also ends at its own deadline. [`early_end`] says when one attempt at it ends sooner, and
 //! [`server_timeout`] how long the server is told to work on an attempt.
 //!
-//! This module uses no clock.
+//! ```text
+//! call begins      attempt begins      half_time      attempt_end      deadline
+//!     |------------------|-----------------|---------------|---------------|
+//!       earlier attempts    may be queued     only sent        next attempt
+//! ```
+//!
+//! [`CallLimits`] holds for all attempts at a call, and [`Timing`] for one. This module uses no clock.
 
 mod early_end;
 mod server_timeout;
@@ -19,7 +25,7 @@ use std::time::{Duration, Instant};
 
 use super::clock::saturating_add;
 use super::connection::ConnectionConfig;
-pub(super) use early_end::{EarlyEnd, NextNode, Patience};
+pub(super) use early_end::{EarlyEnd, NextNode};
 pub use server_timeout::MAX_RETURN_MARGIN;
 pub(super) use server_timeout::TimeoutField;
 

@@ -152,7 +152,7 @@ impl Cluster {
     #[doc(hidden)]
     pub fn enable_membership_check(&self, identify: fn(Pool) -> Box<dyn Identify>) {
         if self.inner.membership.identify.set(identify).is_ok() {
-            self.inner.suspend_standings();
+            self.inner.unconfirm_unasked_nodes();
         }
     }
 }
@@ -160,15 +160,15 @@ impl Cluster {
 impl ClusterInner {
     /// Reports whether there is anything to compare: the list has several nodes, or DNS may yet turn its only name into
     /// several.
-    pub(super) fn compares_clusters(&self) -> bool {
+    pub(super) fn is_membership_checked(&self) -> bool {
         self.membership.identify.get().is_some() && (self.members().len() > 1 || self.discovery.is_awaited())
     }
 
     /// Makes the nodes unconfirmed that are inside only because nothing was compared so far. Called when the comparison is
     /// turned on, or DNS is.
-    pub(super) fn suspend_standings(&self) {
+    pub(super) fn unconfirm_unasked_nodes(&self) {
         for member in self.members().iter() {
-            if self.compares_clusters() && member.report().identity.is_none() {
+            if self.is_membership_checked() && member.report().identity.is_none() {
                 member.set_standing(Standing::Unconfirmed);
             }
         }
@@ -181,9 +181,10 @@ impl ClusterInner {
         let members = self.members();
         // The first choice waits for the list from DNS.
         let can_choose = chosen.is_some() || !self.discovery.is_awaited();
-        if !self.compares_clusters() {
+        if !self.is_membership_checked() {
             members.iter().for_each(|member| member.set_standing(Standing::Inside));
         } else if can_choose {
+            // Each node gets its standing from the same snapshot of the reports.
             let reports = reports_of(&members);
             // While the election is open, the present cluster stays.
             *chosen = election::elect(&reports, chosen.as_ref()).or(chosen.as_ref()).cloned();

@@ -245,7 +245,8 @@ async fn listings_within_loops_over_listings_do_not_wait_for_ever() {
         let error = listing.unwrap_err();
         assert!(error.to_string().contains("max_streams"), "{error}");
     }
-    assert!(start.elapsed() < Duration::from_secs(120), "{:?}", start.elapsed());
+    // After one timeout, the listings are found unread. After another, they have been unread for long enough.
+    assert!(start.elapsed() < 3 * PoolConfig::new().wait_timeout, "{:?}", start.elapsed());
 }
 
 /// The error names the option as in the URL, not the field of a type.

@@ -1,11 +1,13 @@
-//! Calls within a loop over a listing, which keeps its connection until the loop ends.
+//! Calls beside a listing, which keeps its connection until it has been read.
 
 use std::collections::BTreeSet;
 
 use riak_client::riak_kv::{RpbContent, RpbListKeysReq, RpbPutReq};
-use riak_client::{Blob, Riak};
+use riak_client::{Blob, CallError, NotSent, Riak};
+use riak_testkit::Node;
 
 use crate::connect;
+use crate::in_memory::start_in_memory;
 
 async fn put_objects(riak: &Riak, bucket: &'static str, count: usize) {
     for key in 0..count {
@@ -31,4 +33,25 @@ async fn a_loop_over_a_listing_can_list_another_bucket() {
         }
     }
     assert_eq!(found.len(), 20);
+}
+
+/// A stream is read from the socket only as fast as the caller reads it.
+#[tokio::test(start_paused = true)]
+async fn streams_lease_connections_and_return_them() {
+    let (_node, riak) = start_in_memory(Node::builder().part_size(10), "stream_buffer=1&max_streams=2").await;
+    put_objects(&riak, "b", 200).await;
+    let list = async || riak.kv().list_keys(RpbListKeysReq::new("b")).await;
+    let (first, second) = (list().await.unwrap(), list().await.unwrap());
+    assert_eq!(riak.stats().nodes[0].pool.streams, 2);
+    let error = list().await.unwrap_err();
+    assert!(matches!(error.cause(), CallError::NotSent(NotSent::PoolTimeout { .. })), "{error:?}");
+    // Unary calls continue while streams are open.
+    put_objects(&riak, "other", 1).await;
+    drop(second);
+    assert_eq!(first.all().await.unwrap().iter().map(|part| part.keys.len()).sum::<usize>(), 200);
+
+    let before = riak.stats().nodes[0].pool.connects;
+    list().await.unwrap().all().await.unwrap();
+    let pool = riak.stats().nodes[0].pool;
+    assert_eq!((pool.connects, pool.streams), (before, 0), "the first one's connection is used again");
 }

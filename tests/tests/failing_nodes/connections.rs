@@ -4,9 +4,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use riak_client::riak_kv::rpb_index_req::IndexQueryType;
-use riak_client::riak_kv::{RpbContent, RpbGetReq, RpbIndexReq, RpbListKeysReq, RpbPutReq};
+use riak_client::riak_kv::{RpbContent, RpbGetReq, RpbIndexReq, RpbPutReq};
 use riak_client::{CallError, CallOptions, Riak};
-use riak_runtime::client::{Cluster, ClusterConfig, ConnectionConfig, NotSent, Pool, PoolConfig, TcpConnector};
+use riak_runtime::client::{Cluster, ClusterConfig, ConnectionConfig, Pool, PoolConfig, TcpConnector};
 use riak_testkit::Node;
 use tokio::net::TcpListener;
 use tokio::runtime::Builder;
@@ -286,35 +286,4 @@ async fn a_page_after_an_interrupted_stream_has_a_continuation() {
         let responses = riak.kv().index_stream(&page).await.unwrap().all().await.unwrap();
         assert!(responses.last().unwrap().continuation.is_some(), "the walk would end here");
     }
-}
-
-/// A stream is read from the socket only as fast as the caller reads it.
-#[tokio::test]
-async fn streams_lease_connections_and_return_them() {
-    let node = Node::builder().part_size(10).start().await.unwrap();
-    let connector = TcpConnector::new(ConnectionConfig::new().stream_buffer(1));
-    // The timeout is long enough to open the first two streams on a busy machine.
-    let pool = PoolConfig::new().max_streams(2).wait_timeout(ms(2_000));
-    let riak = Riak::over(Cluster::new([node.addr().into()], Arc::new(connector), ClusterConfig::new().pool(pool)));
-    for number in 0..200 {
-        node.store().put(&RpbPutReq { key: Some(number.to_string().into()), ..put() }).unwrap();
-    }
-    let all_keys = RpbListKeysReq::new("b");
-    let mut first = riak.kv().list_keys(&all_keys).await.unwrap();
-    let second = riak.kv().list_keys(&all_keys).await.unwrap();
-    assert_eq!(riak.stats().nodes[0].pool.streams, 2);
-    let error = riak.kv().list_keys(&all_keys).await.map(drop).unwrap_err();
-    assert!(matches!(error.cause(), CallError::NotSent(NotSent::PoolTimeout { .. })), "{error:?}");
-    // Unary calls continue while streams are open.
-    riak.kv().get(RpbGetReq::new("b", "7")).await.unwrap();
-    drop(second);
-    let mut keys = 0;
-    while let Some(chunk) = first.next().await {
-        keys += chunk.unwrap().keys.len();
-    }
-    assert_eq!(keys, 200);
-    let before = riak.stats().nodes[0].pool.connects;
-    list(&riak).await.unwrap();
-    let pool = riak.stats().nodes[0].pool;
-    assert_eq!((pool.connects, pool.streams), (before, 0), "the first one's connection is used again");
 }

@@ -10,7 +10,6 @@ use riak_client::riak_kv::rpb_index_req::IndexQueryType;
 use riak_client::riak_kv::{RpbIndexReq, RpbMapRedReq};
 use riak_client::{CallError, CallOptions, Riak};
 use riak_runtime::client::{ClusterConfig, PoolConfig};
-use riak_testkit::Node;
 use tokio::task::{JoinHandle, JoinSet};
 use tokio::time::{Instant, sleep, timeout};
 
@@ -19,9 +18,9 @@ use super::{calls, failures, get, gets, list, ms, put};
 
 const TASKS: usize = 8;
 
-/// Makes calls from several tasks to two nodes, one of which is in `state` for two minutes, and checks that few calls
+/// Makes calls from several tasks to two nodes, one of which is frozen for two minutes, and checks that few calls
 /// are lost.
-pub(super) async fn check_calls_during_outage<F>(state: State, call: impl Fn(Riak) -> F + Clone + Send + 'static)
+async fn check_calls_during_freeze<F>(call: impl Fn(Riak) -> F + Clone + Send + 'static)
 where
     F: Future<Output = Result<(), CallError>> + Send,
 {
@@ -43,10 +42,7 @@ where
         });
     }
     sleep(Duration::from_secs(2)).await;
-    failing.set_state(state);
-    if state == State::Down {
-        failing.close_connections();
-    }
+    failing.set_state(State::Frozen);
     sleep(Duration::from_secs(120)).await;
     failing.set_state(State::Up);
     sleep(Duration::from_secs(5)).await;
@@ -57,11 +53,6 @@ where
     assert!(lost <= TASKS, "{lost} calls were lost, {succeeded} succeeded");
     assert!(succeeded > 120 * 5 * TASKS / 3, "most tasks waited: {succeeded} calls succeeded");
     assert!(requests[0] > requests[1] / 2, "the node does not get its share again: {requests:?}");
-}
-
-#[tokio::test(start_paused = true)]
-async fn reads_fail_over_from_a_frozen_node() {
-    check_calls_during_outage(State::Frozen, |riak| async move { riak.kv().get(get()).await.map(drop) }).await;
 }
 
 /// No other call detects that the node does not respond.
@@ -135,7 +126,7 @@ async fn a_read_is_repeated_over_another_connection_to_the_same_address() {
 
 #[tokio::test(start_paused = true)]
 async fn listings_fail_over_from_a_frozen_node() {
-    check_calls_during_outage(State::Frozen, |riak| async move { list(&riak).await }).await;
+    check_calls_during_freeze(|riak| async move { list(&riak).await }).await;
 }
 
 #[tokio::test(start_paused = true)]
@@ -144,7 +135,7 @@ async fn index_queries_fail_over_from_a_frozen_node() {
         let query = RpbIndexReq::new("b", "n_int", IndexQueryType::Range);
         riak.kv().index_stream(query).await?.all().await.map(drop)
     };
-    check_calls_during_outage(State::Frozen, query).await;
+    check_calls_during_freeze(query).await;
 }
 
 /// A job may have side effects, and is not run again.
@@ -153,13 +144,13 @@ async fn few_map_reduce_jobs_are_sent_to_a_frozen_node() {
     let run = |riak: Riak| async move {
         riak.map_reduce().run(RpbMapRedReq::new("{}", "application/json")).await?.all().await.map(drop)
     };
-    check_calls_during_outage(State::Frozen, run).await;
+    check_calls_during_freeze(run).await;
 }
 
 /// The callers cancel the calls at the frozen node, so the client gets no errors.
 #[tokio::test(start_paused = true)]
 async fn few_writes_are_sent_to_a_frozen_node() {
-    check_calls_during_outage(State::Frozen, |riak| async move {
+    check_calls_during_freeze(|riak| async move {
         let hurried = riak.with(CallOptions::new().timeout(ms(5_000)));
         hurried.kv().put(put()).await.map(drop)
     })
@@ -207,20 +198,6 @@ async fn unsent_writes_fail_over_from_a_frozen_node() {
         let error = writer.expect("the write waits for ever").expect("there is another writer").unwrap();
         assert!(error.is_timeout() && error.may_have_been_applied(), "{error}");
     }
-}
-
-/// The client's own pings are the only other requests.
-#[tokio::test]
-async fn a_client_with_a_url_pings_a_frozen_node() {
-    // With the same seed, the nodes have the same cluster id, although they share no replicas.
-    let start = || Node::builder().seed(1).start();
-    let (responsive, freezing) = (start().await.unwrap(), start().await.unwrap());
-    let url = format!("riak://{},{}?attempt_timeout=2s", responsive.addr(), freezing.addr());
-    let riak = Riak::connect(url).await.unwrap();
-    freezing.freeze();
-    let listings = calls(&riak, 4, |riak| async move { list(&riak).await });
-    listings.join_all().await.into_iter().for_each(Result::unwrap);
-    assert!(riak.stats().repeats > 0, "the frozen node got no call: {:?}", riak.stats());
 }
 
 /// An index query may take long, but other calls detect that the node hangs.

@@ -249,11 +249,12 @@ impl Server {
         }
     }
 
-    async fn serve(self: Arc<Self>, io: impl AsyncRead + AsyncWrite + Unpin) -> io::Result<()> {
+    async fn serve(self: Arc<Self>, mut io: impl AsyncRead + AsyncWrite + Unpin) -> io::Result<()> {
         let _open = OpenConnection::new(&self);
         tokio::select! {
-            result = self.serve_requests(io) => result,
-            () = self.close_all.notified() => Ok(()),
+            result = self.serve_requests(&mut io) => result,
+            // Dropping a socket does not close it while another test starts a process, which has a copy of it until `exec`.
+            () = self.close_all.notified() => io.shutdown().await,
         }
     }
 

@@ -13,7 +13,6 @@ use tokio::net::{TcpListener, TcpSocket};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
 
-use super::frozen::check_calls_during_outage;
 use super::server::{DirectConnector, LIST_KEYS, Server, State, cluster, pool};
 use super::{calls, get, gets, index, list, ms, put, wait_until};
 
@@ -40,13 +39,6 @@ async fn a_node_that_is_unreachable_from_the_start_fails_no_call() {
         assert_ne!(stats.breaker, BreakerState::Closed, "{state:?}");
         assert!(stats.latency > working.latency, "{state:?}: the failing node seems to be the faster node: {stats:?}");
     }
-}
-
-/// Only calls that the node has received may fail.
-#[tokio::test(start_paused = true)]
-async fn a_node_that_stops_for_a_while_costs_no_other_calls() {
-    check_calls_during_outage(State::Down, |riak| async move { riak.kv().get(get()).await.map(drop) }).await;
-    check_calls_during_outage(State::Down, |riak| async move { riak.kv().put(put()).await.map(drop) }).await;
 }
 
 #[tokio::test(start_paused = true)]

@@ -46,6 +46,7 @@ impl Cluster {
     pub(super) fn start_tasks(&self) {
         for member in self.inner.members().iter().filter(|member| !member.pool.is_closed()) {
             self.inner.keep_watching(member);
+            self.inner.expire_old_answer(member);
             self.inner.keep_asking(member);
         }
         self.resume_discovery();

@@ -113,7 +113,7 @@ impl Slot {
     /// so that the server gets the other half. Returns the deadline for being sent.
     pub(crate) fn limit_wait(&mut self, now: Instant, max_wait: Option<Duration>) -> Option<Instant> {
         let latest = max_wait.and_then(|max_wait| now.checked_add(max_wait));
-        self.deadline = [self.deadline, latest, self.request.timing.half_time(now)].into_iter().flatten().min();
+        self.deadline = [self.deadline, latest, self.request.timing.half_of_attempt(now)].into_iter().flatten().min();
         self.deadline
     }
 

@@ -11,9 +11,9 @@
 //! [`server_timeout`] how long the server is told to work on an attempt.
 //!
 //! ```text
-//! call begins      attempt begins      half_time      attempt_end      deadline
-//!     |------------------|-----------------|---------------|---------------|
-//!       earlier attempts    may be queued     only sent        next attempt
+//! call begins      attempt begins       half_of_attempt          attempt_end      deadline
+//!     |------------------|---------------------|-----------------------|--------------|
+//!       earlier attempts   may wait in a queue   waits for the response  next attempt
 //! ```
 //!
 //! [`CallLimits`] holds for all attempts at a call, and [`Timing`] for one. This module uses no clock.
@@ -101,7 +101,7 @@ impl Timing {
     }
 
     /// Returns when half of the attempt's time is over, counted from `start`. A request is queued for that long at most.
-    pub(super) fn half_time(&self, start: Instant) -> Option<Instant> {
+    pub(super) fn half_of_attempt(&self, start: Instant) -> Option<Instant> {
         self.attempt_end().map(|end| halfway(start, end))
     }
 
@@ -135,7 +135,7 @@ impl CallLimits {
     }
 
     /// Returns when half of the time is over that the call has left at `now`.
-    pub(super) fn half_time(&self, now: Instant) -> Option<Instant> {
+    pub(super) fn half_of_call(&self, now: Instant) -> Option<Instant> {
         self.deadline.map(|deadline| halfway(now, deadline))
     }
 

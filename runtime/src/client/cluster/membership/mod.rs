@@ -92,7 +92,7 @@ impl AtomicStanding {
 /// The part of the state that belongs to the whole cluster.
 #[derive(Debug, Default)]
 pub(super) struct Membership {
-    /// Creates what asks the node of a pool. Without it, all nodes are inside.
+    /// Creates the [`Identify`] for a node. If it is not set, all nodes are inside.
     identify: OnceLock<fn(Pool) -> Box<dyn Identify>>,
     /// The id of the cluster that gets the calls. It stays locked while standings are updated.
     chosen: Mutex<Option<Blob>>,
@@ -114,7 +114,7 @@ pub(super) struct NodeMembership {
 }
 
 impl NodeMembership {
-    /// Has the node asked now, unless it is being asked already.
+    /// Starts the next inquiry now, unless one is running.
     pub(super) fn ask_again(&self) {
         self.wakeup.notify_waiters();
     }
@@ -147,8 +147,8 @@ fn reports_of(members: &[Arc<Member>]) -> Vec<Report> {
 }
 
 impl Cluster {
-    /// Sends calls only to the nodes that belong to the same cluster as most others. `identify` creates what asks the node
-    /// of a pool. The nodes are asked from the first call on, so no runtime is needed yet.
+    /// Sends calls only to the nodes that belong to the same cluster as most others. `identify` is called with the pool
+    /// of each node. The nodes are asked from the first call on, so no runtime is needed yet.
     #[doc(hidden)]
     pub fn enable_membership_check(&self, identify: fn(Pool) -> Box<dyn Identify>) {
         if self.inner.membership.identify.set(identify).is_ok() {
@@ -164,8 +164,8 @@ impl ClusterInner {
         self.membership.identify.get().is_some() && (self.members().len() > 1 || self.discovery.is_awaited())
     }
 
-    /// Makes the nodes unconfirmed that are inside only because nothing was compared so far. Called when the comparison is
-    /// turned on, or DNS is.
+    /// Makes the nodes unconfirmed that are inside only because nothing was compared so far. Called when the membership
+    /// check or discovery by DNS is turned on.
     pub(super) fn unconfirm_unasked_nodes(&self) {
         for member in self.members().iter() {
             if self.is_membership_checked() && member.report().identity.is_none() {
@@ -186,7 +186,7 @@ impl ClusterInner {
         } else if can_choose {
             // Each node gets its standing from the same snapshot of the reports.
             let reports = reports_of(&members);
-            // While the election is open, the present cluster stays.
+            // While the election is open, the chosen cluster stays.
             *chosen = election::elect(&reports, chosen.as_ref()).or(chosen.as_ref()).cloned();
             for (member, report) in members.iter().zip(&reports) {
                 member.set_standing(election::standing(member.standing(), report, &reports, chosen.as_ref()));

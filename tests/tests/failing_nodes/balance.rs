@@ -73,6 +73,10 @@ async fn a_node_of_an_older_release_still_gets_supported_calls() {
     newer.set_responses(|request| (request.code == 19).then(|| super::server::frame(20, b"\x0a\x00")));
     older.set_responses(|request| (request.code != GET).then(|| error("Unknown message code: 19")));
     let riak = Riak::over(cluster(&[&newer, &older], ClusterConfig::new()));
+    // Until its first response to a get, the node cannot be told from one that is starting.
+    while older.requests() == 0 {
+        riak.kv().get(get()).await.unwrap();
+    }
     for _ in 0..50 {
         riak.kv().get(get()).await.unwrap();
         // The other node supports these requests, so all of them succeed.

@@ -246,6 +246,23 @@ async fn an_empty_node_gets_no_writes_while_the_member_is_starting() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn an_empty_node_that_starts_with_most_members_gets_no_writes() {
+    let nodes = Nodes::start(3).await;
+    for node in [&nodes.empty, &nodes.members[1], &nodes.members[2]] {
+        refuse(node, MessageCode::RpbReplGetClusterIdReq);
+    }
+    nodes.assert_members_get_all_writes(&Riak::connect(nodes.config(nodes.all(), "")).await.unwrap()).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn slow_nodes_do_not_count_as_down_before_the_first_response() {
+    let nodes = Nodes::start(3).await;
+    nodes.members.iter().for_each(|node| node.set_delay(Duration::from_millis(2500)));
+    let riak = Riak::connect(nodes.config(nodes.members.addrs(), "")).await.unwrap();
+    assert!(riak.stats().nodes.iter().all(|node| node.breaker == BreakerState::Closed), "{:?}", riak.stats());
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_nearby_node_of_another_cluster_gets_no_writes() {
     let nodes = Nodes::start(3).await;
     let (links, other) = (nodes.links(20), Node::builder().network(&nodes.network).nodes(3).start().await.unwrap());

@@ -165,7 +165,8 @@ async fn an_old_connection_is_used_until_its_successor_has_logged_in() {
         sleep(ms(10)).await;
     }
     assert!((4..8).contains(&server.connects()), "{} connects in a minute", server.connects());
-    assert_eq!(server.open_connections(), 1);
+    // A successor may be logging in just now.
+    wait_until(|| server.open_connections() == 1).await;
 }
 
 #[tokio::test(start_paused = true)]

@@ -38,12 +38,15 @@ settings! {
         /// [`call_timeout`](crate::client::ConnectionConfig::call_timeout), and Riak its own timeout of 60
         /// seconds. Set it: only the program knows how long it can wait.
         pub timeout: Option<Duration> = None,
-        /// A request without a body that shows whether a node still responds. It is sent to a node that has sent
-        /// nothing for a second while a response is outstanding, or while there are streams or long calls. It is sent
-        /// to each node when [`Cluster::connect`](super::Cluster::connect) connects to several nodes that it asks nothing else. It is also sent on a new
-        /// connection after all other connections were closed, because a load balancer accepts connections even if all
-        /// its nodes are down. Idle connections get it as well, if they are to stay open
-        /// ([`idle_timeout`](PoolConfig#structfield.idle_timeout)).
+        /// A request without a body that shows whether a node still responds. It is sent:
+        ///
+        /// - to a node that has sent nothing for a second while a response is outstanding, or while there are streams or
+        ///   long calls;
+        /// - to each of several nodes by [`Cluster::connect`](super::Cluster::connect), unless the nodes are asked for their
+        ///   cluster, which shows the same;
+        /// - on a new connection after all other connections were closed, because a load balancer accepts connections even
+        ///   if all its nodes are down;
+        /// - on idle connections that are to stay open ([`idle_timeout`](PoolConfig#structfield.idle_timeout)).
         ///
         /// Default `None`: only the program's own short calls show that a node hangs, and long calls in progress at
         /// such a node are not cancelled. A client that `riak-client` configures sends `RpbPingReq::OPERATION`.

@@ -27,7 +27,7 @@ pub type Discovering<'a> = Pin<Box<dyn Future<Output = Result<Vec<Node>, Discove
 /// The minimum time between two queries, so that they do not overload the source.
 const MIN_INTERVAL: Duration = Duration::from_millis(10);
 
-/// Half of the pause after the first query of DNS has failed. The pause doubles until a query succeeds.
+/// The initial backoff of DNS queries. Each failed query doubles it before the pause, so the first pause is twice as long.
 const FIRST_PAUSE: Duration = Duration::from_millis(50);
 
 /// How long calls wait for further nodes of a source to refuse connections, once one node has accepted.

@@ -7,11 +7,20 @@
 //! | `Long` | no | no | `long_call_timeout` |
 //! | `PageStream`, `QueryStream`, `Stream` | no | no | `stream_idle_timeout` |
 //!
-//! A call of any kind also ends at its own deadline. [`early_end`] says when one attempt at it ends sooner, and
-//! [`server_timeout`] how long the server is told to work on an attempt.
+//! These times occur:
+//!
+//! | time | meaning |
+//! |--|--|
+//! | `own_deadline` | set by the caller for this call; replaces the default deadline |
+//! | `default_deadline` | the start of the call plus the cluster's `timeout` |
+//! | `call_deadline` | ends the call: its own deadline or else, for the kinds marked above, the default deadline |
+//! | `wait_deadline` | ends the wait for a node to be up: the call's own deadline or else, for all kinds, the default deadline |
+//! | `attempt_end` | ends one attempt: the call's deadline, or an [`early_end`] before that |
+//!
+//! [`server_timeout`] says how long the server is told to work on an attempt.
 //!
 //! ```text
-//! call begins      attempt begins       half_of_attempt          attempt_end      deadline
+//! call begins      attempt begins       half_of_attempt          attempt_end   call_deadline
 //!     |------------------|---------------------|-----------------------|--------------|
 //!       earlier attempts   may wait in a queue   waits for the response  next attempt
 //! ```
@@ -118,36 +127,34 @@ impl Timing {
     }
 }
 
-/// Until when a cluster goes on with a call, over all attempts.
+/// The deadlines of a call over all its attempts, as the table above defines them. `None` means no limit.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct CallLimits {
-    pub(super) deadline: Option<Instant>,
-    /// Until when the call waits for a node to be up. The cluster's timeout limits this for calls of all kinds.
-    pub(super) wait_until: Option<Instant>,
+    pub(super) call_deadline: Option<Instant>,
+    pub(super) wait_deadline: Option<Instant>,
 }
 
 impl CallLimits {
-    /// Returns the limits of a call with this deadline of its own. `timeout_end` is when the cluster's timeout is over.
     #[inline(always)]
-    pub(super) fn new(kind: CallKind, own_deadline: Option<Instant>, timeout_end: Option<Instant>) -> Self {
-        let wait_until = own_deadline.or(timeout_end);
-        Self { deadline: if kind.is_exclusive() { own_deadline } else { wait_until }, wait_until }
+    pub(super) fn new(kind: CallKind, own_deadline: Option<Instant>, default_deadline: Option<Instant>) -> Self {
+        let wait_deadline = own_deadline.or(default_deadline);
+        Self { call_deadline: if kind.is_exclusive() { own_deadline } else { wait_deadline }, wait_deadline }
     }
 
     /// Returns when half of the time is over that the call has left at `now`.
     pub(super) fn half_of_call(&self, now: Instant) -> Option<Instant> {
-        self.deadline.map(|deadline| halfway(now, deadline))
+        self.call_deadline.map(|deadline| halfway(now, deadline))
     }
 
     /// Reports whether a call that has found all nodes down may try again at `start`.
     pub(super) fn allows_wait(&self, start: Instant) -> bool {
-        self.wait_until.is_none_or(|end| start < end)
+        self.wait_deadline.is_none_or(|end| start < end)
     }
 
     /// Reports whether an attempt from `start` on has the `expected` time. With less, it would only leave the outcome of a
     /// write unknown.
     pub(super) fn allows_retry(&self, start: Instant, expected: Duration) -> bool {
-        self.deadline.is_none_or(|deadline| saturating_add(start, expected) < deadline)
+        self.call_deadline.is_none_or(|deadline| saturating_add(start, expected) < deadline)
     }
 }
 
@@ -168,7 +175,7 @@ mod tests {
             (CallKind::Stream, two, (two, two)),
         ] {
             let limits = CallLimits::new(kind, own_deadline, one);
-            assert_eq!((limits.deadline, limits.wait_until), expected, "{kind:?}");
+            assert_eq!((limits.call_deadline, limits.wait_deadline), expected, "{kind:?}");
         }
     }
 }

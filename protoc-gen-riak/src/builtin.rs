@@ -12,9 +12,20 @@ use crate::replace::replace;
 /// The name and text of each of Riak's schemas, and of `riak_options.proto`.
 pub const FILES: &[(&str, &str)] = riak_proto::FILES;
 
+/// The file that declares the `riak.` options.
+pub(crate) const OPTIONS_FILE: &str = "riak_options.proto";
+
+/// The overlay that adds message codes and methods to Riak's schemas.
+pub(crate) const SERVICES_FILE: &str = "riak_services.proto";
+
+/// Returns the built-in text of [`SERVICES_FILE`].
+pub(crate) fn services_text() -> &'static str {
+    FILES.iter().find(|(name, _)| *name == SERVICES_FILE).expect("the overlay is built in").1
+}
+
 /// Reports whether a file is one of Riak's own schemas.
 pub(crate) fn is_riak_schema(name: &str) -> bool {
-    name != "riak_options.proto" && FILES.iter().any(|(known, _)| *known == name)
+    name != OPTIONS_FILE && FILES.iter().any(|(known, _)| *known == name)
 }
 
 /// The file that declares protobuf's built-in options.

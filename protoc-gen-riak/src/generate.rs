@@ -11,7 +11,7 @@ use crate::output::{self, OutputFile};
 use crate::riak_schema::RIAK_SCHEMA;
 use crate::settings::Settings;
 use crate::source::Loaded;
-use crate::{Diagnostic, Diagnostics, Error, boxes, hidden_additions, lints, resolve};
+use crate::{Diagnostic, Diagnostics, Error, boxes, hidden_additions, lints, missing_codes, resolve};
 
 /// The output of a run.
 pub(crate) struct GeneratorOutput {
@@ -32,6 +32,9 @@ pub(crate) fn resolve(loaded: &Loaded, settings: &Settings) -> Result<(Schema, e
     match resolve::resolve_for(&mut emit, set, to_generate, &options) {
         Ok((mut schema, mut warnings)) => {
             warnings.extend(empty_table_warning(settings, &options));
+            if settings.emit.codes {
+                warnings.extend(missing_codes::warning(&schema, to_generate));
+            }
             warnings.extend(relative_path_warnings(settings));
             warnings.extend(ineffective_setting_warnings(settings, &emit));
             warnings.extend(renamed_schema_warnings(settings, &options, set));

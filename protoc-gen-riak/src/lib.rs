@@ -65,6 +65,7 @@ mod generate;
 mod hidden_additions;
 mod lints;
 mod lookup;
+mod missing_codes;
 mod new_fields;
 mod output;
 mod path;

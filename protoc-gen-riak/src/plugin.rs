@@ -9,9 +9,10 @@ use protobuf::descriptor::FileDescriptorSet;
 use protobuf::plugin::{CodeGeneratorRequest, CodeGeneratorResponse, code_generator_response};
 use protobuf::{Message as _, UnknownValue};
 
+use crate::builtin::SERVICES_FILE;
 use crate::generate::{self, GeneratorOutput};
 use crate::settings::Settings;
-use crate::source::Loaded;
+use crate::source::{Loaded, riaks_overlay};
 use crate::{Diagnostic, Error, encoding, new_fields};
 
 /// `FEATURE_PROTO3_OPTIONAL` and `FEATURE_SUPPORTS_EDITIONS` of plugin.proto.
@@ -76,7 +77,11 @@ fn generate(request: CodeGeneratorRequest) -> Result<GeneratorOutput, Error> {
     let settings = parameters(request.parameter())?;
     let set = FileDescriptorSet { file: request.proto_file, ..FileDescriptorSet::default() };
     let mut loaded = Loaded { set, to_generate: request.file_to_generate, ..Loaded::default() };
-    generate::generate(&mut loaded, &settings)
+    if !settings.overlays.is_empty() {
+        riaks_overlay::add_to(&mut loaded)?;
+    }
+    let GeneratorOutput { files, warnings } = generate::generate(&mut loaded, &settings)?;
+    Ok(GeneratorOutput { files, warnings: [loaded.notices, warnings].concat() })
 }
 
 /// Reads `KEY=VALUE,KEY=VALUE`, with or without spaces around `=` and `,`. A value may contain equals
@@ -85,15 +90,18 @@ fn parameters(text: &str) -> Result<Settings, Error> {
     let mut settings = Settings::default();
     for parameter in split_at_commas(text).map(str::trim).filter(|parameter| !parameter.is_empty()) {
         let (name, value) = parameter.split_once('=').unwrap_or((parameter, ""));
-        let reason = match name.trim_end() {
-            "overlay" => "pass the overlay to protoc as one of its files; it must then match the schema",
-            "protoc" => "protoc has read the schema",
-            _ => "",
-        };
-        if !reason.is_empty() {
-            return Err(Error::parameter(name.trim_end(), format!("not a parameter: {reason}")));
+        match (name.trim_end(), value.trim_start()) {
+            // `protoc` does not tell a plugin its include directories.
+            ("overlay", file) if file != SERVICES_FILE => {
+                let message = format!(
+                    "the plugin takes only the built-in {SERVICES_FILE}: pass another overlay to protoc as one of its \
+                     files; it must then match the schema"
+                );
+                return Err(Error::parameter("overlay", message));
+            }
+            ("protoc", _) => return Err(Error::parameter("protoc", "not a parameter: protoc has read the schema")),
+            (name, value) => settings.set(name, value)?,
         }
-        settings.set(name.trim_end(), value.trim_start())?;
     }
     Ok(settings)
 }
@@ -126,6 +134,7 @@ mod tests {
         let paths: Vec<&str> = added.resolve.type_attributes.iter().map(|(path, _)| path.as_str()).collect();
         assert_eq!((paths.as_slice(), added.emit.client), (&[".a.B", "."][..], false));
         assert!(parameters("borrowed").is_err());
+        assert_eq!(parameters("overlay = riak_services.proto").unwrap().overlays.len(), 1);
         assert!(parameters("overlay=x.proto").unwrap_err().to_string().contains("to protoc"));
     }
 

@@ -1,21 +1,17 @@
 //! The model of Riak's own schemas, with which the schemas and code tables of users are compared.
 
-use std::path::PathBuf;
 use std::sync::LazyLock;
 
 use riak_codegen::model::Schema;
 
-use crate::builtin;
 use crate::resolve::{self, Options};
-use crate::source::{self, Sources};
+use crate::source::{Loaded, riaks_overlay};
 
 /// Riak's built-in schemas, with their message codes.
 pub(crate) static RIAK_SCHEMA: LazyLock<Schema> = LazyLock::new(|| {
-    // No file can have this path, so that the built-in schemas are read even if the user has copies of them.
-    let include = vec![PathBuf::from("\0")];
-    let overlays = vec!["riak_services.proto".into()];
-    let loaded = source::load(&Sources { include, overlays, builtin: builtin::FILES, ..Sources::default() });
-    let resolved = loaded.and_then(|loaded| resolve::resolve(&loaded.set, &loaded.to_generate, &Options::default()));
+    let mut loaded = Loaded::default();
+    let resolved = riaks_overlay::add_to(&mut loaded)
+        .and_then(|()| resolve::resolve(&loaded.set, &loaded.to_generate, &Options::default()));
     resolved.expect("the built-in schemas are valid").0
 });
 

@@ -18,6 +18,7 @@ mod resolve_codes;
 mod resolve_model;
 mod resolve_riak;
 mod riak_client_is_fresh;
+mod riak_releases;
 mod schema_errors;
 mod settings_page;
 mod source_load;

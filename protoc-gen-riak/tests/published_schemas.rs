@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use crate::generating::scratch::{Scratch, Setup};
-use crate::generating::{Schemas, by_command, riak_schemas};
+use crate::generating::{Schemas, assert_same, by_command, by_protoc, riak_schemas};
 use protoc_gen_riak::resolve::{CodeTable, Options, resolve};
 use protoc_gen_riak::source::{Sources, load};
 use riak_codegen::model::{Field, Message, Mode, Operation, Presence, Schema, Type};
@@ -42,8 +42,8 @@ fn model(schemas: &Schemas, codes: bool) -> Schema {
     let options = Options { codes: table, ..Options::default() };
     let (schema, warnings) =
         resolve(&loaded.set, &loaded.to_generate, &options).unwrap_or_else(|errors| panic!("{errors}"));
-    // Users cannot change Riak's own schemas, table and overlay, so these cause no warnings.
-    assert!(loaded.notices.is_empty() && warnings.is_empty(), "{:?} {warnings:?}", loaded.notices);
+    // Users cannot change Riak's own schemas, table and overlay, so the only warning lists the methods of later releases.
+    assert!(loaded.notices.len() <= usize::from(!codes) && warnings.is_empty(), "{:?} {warnings:?}", loaded.notices);
     schema
 }
 
@@ -62,6 +62,9 @@ fn published_schemas_compile_with_their_code_table_and_with_the_overlay() {
     let by_codes = by_command(&theirs, &[("codes", codes.to_str().unwrap())]);
     let by_overlay = by_command(&theirs, &[("overlay", "riak_services.proto")]);
     assert!(by_overlay.contains_key("riak_services.rs") && !by_codes.contains_key("riak_services.rs"));
+    let as_input = Schemas { dir: theirs.dir.clone(), files: vec!["riak_services.proto".into()] };
+    assert_same(&by_command(&as_input, &[]), &by_overlay, "the overlay as an input gives other code");
+    assert_same(&by_protoc(&theirs, &[("overlay", "riak_services.proto")]), &by_overlay, "the plugin gives other code");
     assert!(by_codes["riak_kv.rs"].contains("pub fn list_keys"));
     scratch.write_generated("src/by_codes", &by_codes);
     scratch.write_generated("src/by_overlay", &by_overlay);

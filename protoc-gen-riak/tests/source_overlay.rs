@@ -136,11 +136,8 @@ message RpbIndexResp { repeated bytes keys = 1; }",
         ]
     );
     assert_eq!(loaded.to_generate, ["riak.proto", "riak_kv.proto", "riak_services.proto"]);
-    // Nobody can change this overlay or Riak's releases, so only a request that gets no method causes a warning.
-    let warnings: Vec<&str> = loaded.notices.iter().map(|notice| notice.message.as_str()).collect();
-    let expected = "the method `Index` is left out: its response `RpbIndexResp` has no field `done`, which would end the \
-                    stream, in the schemas";
-    assert_eq!(warnings, [expected]);
+    let [warning] = &loaded.notices[..] else { panic!("{:?}", loaded.notices) };
+    assert!(warning.message.contains("RiakKv.Index") && !warning.message.contains("RiakKv.ListKeys"), "{warning}");
     let overlay = loaded.set.file.last().unwrap();
     let methods: Vec<_> = overlay.service.iter().flat_map(|service| &service.method).collect();
     let list_keys = methods.iter().find(|method| method.input_type() == ".RpbListKeysReq").unwrap();

@@ -26,6 +26,7 @@ pub(super) fn run(args: &[OsString]) -> Result<(), Failure> {
             return Err(Failure::Usage(format!("there is no format {other}: write text or json")));
         }
     };
+    flags.print_built_in_inputs();
     let (schema, warnings) = flags.config.schema(&flags.files, &flags.include)?;
     flags.error_format.print_warnings(&warnings);
     print_result(&format(&schema))

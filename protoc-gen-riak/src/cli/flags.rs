@@ -8,6 +8,7 @@ use std::path::PathBuf;
 use super::Failure;
 use super::report::ErrorFormat;
 use crate::Config;
+use crate::source::files;
 
 /// The parsed arguments of a command.
 #[derive(Default)]
@@ -48,6 +49,12 @@ impl Flags {
             return Err(Failure::Usage("no .proto files were named".to_owned()));
         }
         Ok(flags)
+    }
+
+    /// Says which inputs are built in. A build script does not, because cargo would repeat the warning at each build.
+    pub(super) fn print_built_in_inputs(&self) {
+        let sources = self.config.sources(&self.files, &self.include);
+        self.error_format.print_warnings(&files::built_in_input_warnings(&sources).collect::<Vec<_>>());
     }
 
     fn set(&mut self, name: &str, value: Option<OsString>) -> Result<(), Failure> {

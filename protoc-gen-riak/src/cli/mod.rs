@@ -106,7 +106,8 @@ protoc-gen-riak: typed Rust from Riak's protobuf schemas, or anyone's
       as a plugin of protoc or buf
   protoc-gen-riak generate [-I DIR …] -o OUT [--KEY VALUE …] FILE.proto …
       without protoc; imports are relative to DIR, or to the current directory;
-      FILE.proto may name a built-in schema: riak_services.proto is all of Riak's
+      FILE.proto may name a built-in schema: riak_services.proto is all of Riak's,
+      generated from your copies of Riak's files if DIR has them
   protoc-gen-riak codes [-I DIR …] [--format text|json] [--KEY VALUE …] FILE.proto …
       print the message-code table
   protoc-gen-riak include-dir

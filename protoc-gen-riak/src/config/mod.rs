@@ -12,7 +12,7 @@ use crate::build_script::BuildScript;
 use crate::generate::{self, GeneratorOutput};
 use crate::output::LostOutput;
 use crate::settings::Settings;
-use crate::source::{self, FailedLoad, Loaded, Sources, files};
+use crate::source::{self, FailedLoad, Loaded, Sources, files, riaks_overlay};
 use crate::{BytesType, Diagnostic, Diagnostics, Error, OutputFile, build_script, builtin, output};
 
 /// A builder for the generator's settings, which runs the generator on `.proto` files without `protoc`.
@@ -90,7 +90,7 @@ impl Config {
 
     /// Adds an overlay: a file that imports published schemas, and adds options to them. Options for declarations that
     /// an older schema does not have are removed, each with a warning. `riak_services.proto`, the overlay for Riak's
-    /// schemas, is built in, and causes a warning only if a request in the schemas gets no method.
+    /// schemas, is built in. A single warning lists the methods that it loses with an older release.
     #[must_use]
     pub fn overlay(mut self, file: impl Into<PathBuf>) -> Self {
         self.settings.overlays.push(file.into());
@@ -223,8 +223,8 @@ impl Config {
         self
     }
 
-    /// Reads schemas with an installed `protoc`, given by its name or path, instead of the built-in parser. Overlays
-    /// must then match the schema, because no parts of them are removed.
+    /// Reads schemas with an installed `protoc`, given by its name or path, instead of the built-in parser. Your own
+    /// overlays must then match the schema, because no parts of them are removed.
     ///
     /// Needs the feature `protoc`. Without it, the run fails with [`Error::Parameter`].
     #[must_use]
@@ -305,6 +305,9 @@ impl Config {
     /// protoc_gen_riak::Config::new().compile(&["riak_services.proto"], &["."])?;
     /// # Ok::<(), protoc_gen_riak::Error>(())
     /// ```
+    ///
+    /// If an include directory has the schemas of a release of Riak, such as `src` of `riak_pb`, the code is generated
+    /// from those, and `riak_services.proto` is their [overlay](Config::overlay).
     ///
     /// Schemas can be UTF-8 or UTF-16. Unlike `protoc`, the generator does not check the rules of editions 2024 and
     /// 2026 for the style of names, and for the number of fields, values and oneofs.
@@ -391,7 +394,7 @@ impl Config {
         Ok((schema, loaded.notices.into_iter().chain(warnings).collect()))
     }
 
-    fn sources(&self, files: &[impl AsRef<Path>], includes: &[impl AsRef<Path>]) -> Sources<'static> {
+    pub(crate) fn sources(&self, files: &[impl AsRef<Path>], includes: &[impl AsRef<Path>]) -> Sources<'static> {
         let include: Vec<PathBuf> = includes.iter().map(|dir| dir.as_ref().to_owned()).collect();
         Sources {
             include: if include.is_empty() { vec![PathBuf::from(".")] } else { include },
@@ -405,6 +408,7 @@ impl Config {
         if sources.files.is_empty() {
             return Err(Error::NoFiles);
         }
+        let sources = &riaks_overlay::move_from_inputs(sources);
         let mut loaded = match &self.settings.protoc {
             None => source::read(sources).map_err(|failed| self.add_resolve_errors(*failed))?,
             #[cfg(feature = "protoc")]

@@ -104,7 +104,7 @@ pub(crate) const SETTINGS: &[Setting] = &[
     setting(
         "overlay",
         "FILE.proto",
-        "add the services and options in this file to schemas that you do not want to change",
+        "add the services and options in this file to schemas that you do not want to change; the built-in riak_services.proto gives Riak's own files their codes and clients",
     ),
     setting(
         "protoc",

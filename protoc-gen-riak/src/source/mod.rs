@@ -24,6 +24,7 @@ mod overlay;
 mod parser;
 #[cfg(feature = "protoc")]
 pub(crate) mod protoc;
+pub(crate) mod riaks_overlay;
 mod text;
 mod types;
 
@@ -97,7 +98,11 @@ pub(crate) struct FailedLoad {
 
 /// Reads files and their imports. If there are errors, the error value also has the parts that could be read.
 pub(crate) fn read(sources: &Sources<'_>) -> Result<Loaded, Box<FailedLoad>> {
-    let mut graph = Graph::read(sources);
+    describe(Graph::read(sources), sources.builtin)
+}
+
+/// Checks the files of a graph, and creates their descriptors. Errors suggest imports from `builtin`.
+fn describe(mut graph: Graph, builtin: &[(&str, &str)]) -> Result<Loaded, Box<FailedLoad>> {
     let mut notices = overlay::prune(&mut graph);
     notices.extend(graph.units.iter().filter_map(Unit::hidden_rest_warning));
     notices.extend(graph.units.iter().filter_map(Unit::encoding_warning));
@@ -105,7 +110,7 @@ pub(crate) fn read(sources: &Sources<'_>) -> Result<Loaded, Box<FailedLoad>> {
     let parsed = graph.units.iter_mut().map(|unit| unit.parsed.as_mut());
     let mut locations: Vec<_> =
         parsed.map(|parsed| parsed.map_or_else(Vec::new, |parsed| std::mem::take(&mut parsed.locations))).collect();
-    let types = Types::collect(&graph, sources.builtin, &mut errors);
+    let types = Types::collect(&graph, builtin, &mut errors);
     let mut set = descriptors::describe(&types, &mut locations, &mut errors);
     drop(types);
     let valid_files = valid_files(&graph, &errors);

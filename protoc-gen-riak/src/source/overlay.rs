@@ -2,7 +2,7 @@
 //!
 //! An overlay is written for the newest schemas, but also used with older schemas. Options for a missing file, message
 //! or field are replaced by spaces before the checks, so that an older schema never causes an error. Each removal is as
-//! small as is safe, and causes a warning, except for most removals from the built-in overlay:
+//! small as is safe:
 //!
 //! - an import of a missing file;
 //! - a method whose request or response is missing, or a streaming method without the field that ends or requests the
@@ -12,9 +12,12 @@
 //!   field `number` of the option is removed;
 //! - an option for a missing field.
 //!
+//! Each removal causes a warning. The built-in overlay is an exception, because users can change neither it nor Riak's
+//! releases: a single warning lists the methods that it loses.
+//!
 //! Invariant: the text keeps its length, so that the positions of all other parts stay the same.
 
-use super::ast::{File, Method, OptionAssignment, Value, ValueField, ValueKind};
+use super::ast::{File, Method, OptionAssignment, Service, Value, ValueField, ValueKind};
 use super::graph::{Graph, Unit, UnitRole};
 use super::lexer::{self, Token};
 use super::parser::comments_before;
@@ -24,29 +27,65 @@ use crate::Diagnostic;
 use crate::lookup::join;
 use crate::resolve::options::annotations::{alternative, error, fact, number, operation};
 
-/// Removes the parts of overlays that refer to missing declarations. Returns a warning for each removal.
+/// Removes the parts of overlays that refer to missing declarations. Returns the warnings about them.
 pub(crate) fn prune(graph: &mut Graph) -> Vec<Diagnostic> {
-    let mut warnings = Vec::new();
-    if graph.units.iter().all(|unit| unit.role != UnitRole::Overlay) {
-        return warnings;
+    let overlays: Vec<usize> = (0..graph.units.len()).filter(|&at| graph.units[at].role == UnitRole::Overlay).collect();
+    if overlays.is_empty() {
+        return Vec::new();
     }
     // Errors are ignored here, because types are collected again from the remaining text.
     let types = Types::collect(graph, &[], &mut Vec::new());
-    let mut remaining = Vec::new();
-    for (unit_index, unit) in graph.units.iter().enumerate() {
-        let (UnitRole::Overlay, Some(file)) = (unit.role, unit.file()) else { continue };
-        let (tokens, removed_spans) = (lexer::lex(unit.source.text()).tokens, Vec::new());
-        let mut pruner =
-            Pruner { types: &types, unit_index, unit, file, tokens, removed_spans, warnings: &mut warnings };
-        pruner.prune_file();
-        if !pruner.removed_spans.is_empty() {
-            remaining.push((unit_index, blank_spans(unit.source.text(), &pruner.removed_spans)));
+    let removals: Vec<Removals> = overlays.iter().map(|&index| Removals::find(&types, index)).collect();
+    let mut warnings = Vec::new();
+    for (index, removals) in overlays.into_iter().zip(removals) {
+        let unit = &graph.units[index];
+        if unit.is_riaks_overlay() {
+            warnings.extend(lost_methods_warning(unit, &removals.lost_methods));
+        } else {
+            warnings.extend(removals.warnings);
+        }
+        if !removals.spans.is_empty() {
+            graph.replace_text(index, blank_spans(unit.source.text(), &removals.spans));
         }
     }
-    for (index, text) in remaining {
-        graph.replace_text(index, text);
-    }
     warnings
+}
+
+/// Reports whether the schemas have all declarations that the unit with this index refers to.
+pub(super) fn matches_schemas(graph: &Graph, index: usize) -> bool {
+    Removals::find(&Types::collect(graph, &[], &mut Vec::new()), index).spans.is_empty()
+}
+
+/// The parts of an overlay that refer to missing declarations.
+#[derive(Default)]
+struct Removals {
+    spans: Vec<Span>,
+    /// A warning for each part.
+    warnings: Vec<Diagnostic>,
+    /// The names of the removed methods, such as `RiakKv.Coverage`. A service that loses all of its methods is listed
+    /// in their place.
+    lost_methods: Vec<String>,
+}
+
+impl Removals {
+    fn find(types: &Types<'_>, unit_index: usize) -> Self {
+        let unit = &types.graph.units[unit_index];
+        let Some(file) = unit.file() else { return Self::default() };
+        let tokens = lexer::lex(unit.source.text()).tokens;
+        let mut pruner = Pruner { types, unit_index, unit, file, tokens, removals: Self::default() };
+        pruner.prune_file();
+        pruner.removals
+    }
+}
+
+/// Returns the only warning about the built-in overlay, if it has lost methods.
+fn lost_methods_warning(unit: &Unit, lost_methods: &[String]) -> Option<Diagnostic> {
+    let text = format!(
+        "these methods and services are left out, because the schemas lack their messages or fields, as those of an \
+         older release do: {}",
+        lost_methods.join(", ")
+    );
+    (!lost_methods.is_empty()).then(|| Diagnostic::new(&unit.source.display_name, 0, 0, text))
 }
 
 /// Replaces spans of a text by spaces, except for line ends.
@@ -83,18 +122,12 @@ struct Pruner<'a> {
     unit: &'a Unit,
     file: &'a File,
     tokens: Vec<Token>,
-    removed_spans: Vec<Span>,
-    warnings: &'a mut Vec<Diagnostic>,
+    removals: Removals,
 }
 
 impl<'a> Pruner<'a> {
-    /// Adds a warning about a removal. The built-in overlay has options for all releases of Riak, so most schemas lack
-    /// some of the declarations, and a warning would not help.
     fn warn(&mut self, span: Span, message: String) {
-        let is_built_in = self.unit.source.path.is_none();
-        if !is_built_in {
-            self.warnings.push(self.unit.source.diagnose(span.start, message));
-        }
+        self.removals.warnings.push(self.unit.source.diagnose(span.start, message));
     }
 
     fn prune_file(&mut self) {
@@ -109,14 +142,35 @@ impl<'a> Pruner<'a> {
             self.prune_field_option(package, option);
         }
         for service in &file.services {
-            let scope = join(package, &service.name.text);
-            for option in &service.options {
-                self.prune_error_frame(package, &scope, option);
-            }
-            for method in &service.methods {
-                self.prune_method(&scope, method);
+            self.prune_service(package, service);
+        }
+    }
+
+    fn prune_service(&mut self, package: &str, service: &'a Service) {
+        let scope = join(package, &service.name.text);
+        for option in &service.options {
+            self.prune_error_frame(package, &scope, option);
+        }
+        let (mut lost, mut has_methods) = (Vec::new(), false);
+        for method in &service.methods {
+            let fields = method.options.iter().filter_map(|it| self.option_fields(&scope, it, number::OPERATION));
+            let fields: Vec<OptionField<'a>> = fields.flatten().collect();
+            let Some((span, reason)) = self.missing_requirement(&scope, method, &fields) else {
+                has_methods = true;
+                self.prune_operation(&scope, method, &fields);
+                continue;
+            };
+            self.warn(span, format!("the method `{}` is left out: {reason} in the schemas", method.name.text));
+            self.blank_statement(method.span);
+            // The messages of replication are published apart from Riak's other schemas, so no release has them.
+            if field_text(&fields, operation::SERVED_BY).is_none_or(|(part, _)| part != "repl") {
+                lost.push(join(&service.name.text, &method.name.text));
             }
         }
+        if !has_methods && !lost.is_empty() {
+            lost = vec![service.name.text.clone()];
+        }
+        self.removals.lost_methods.extend(lost);
     }
 
     // Lookup.
@@ -215,30 +269,17 @@ impl<'a> Pruner<'a> {
         let full = &self.types.messages[message].full_name;
         let text = format!("{noun} is left out: `{full}` has no field `{field}` in the schemas");
         self.warn(span, text);
-        self.removed_spans.extend(fields.iter().filter(|field| field.has_number(number)).map(|field| field.span));
+        self.removals.spans.extend(fields.iter().filter(|field| field.has_number(number)).map(|field| field.span));
     }
 
-    fn prune_method(&mut self, scope: &str, method: &'a Method) {
-        let fields = method.options.iter().filter_map(|option| self.option_fields(scope, option, number::OPERATION));
-        let fields: Vec<OptionField<'_>> = fields.flatten().collect();
-        if let Some((span, reason)) = self.missing_requirement(scope, method, &fields) {
-            let message = format!("the method `{}` is left out: {reason} in the schemas", method.name.text);
-            let has_messages = [&method.input, &method.output].iter().all(|name| self.is_type(scope, &name.text));
-            if has_messages {
-                // Users expect a method for this request, also from the built-in overlay.
-                self.warnings.push(self.unit.source.diagnose(span.start, message));
-            } else {
-                self.warn(span, message);
-            }
-            self.blank_statement(method.span);
-            return;
-        }
+    /// Removes parts of the option `riak.operation` of a method that stays. The option has these `fields`.
+    fn prune_operation(&mut self, scope: &str, method: &Method, fields: &[OptionField<'a>]) {
         for alternative in fields.iter().filter(|field| field.has_number(operation::ALTERNATIVE)) {
             self.prune_alternative(scope, &method.name.text, alternative);
         }
         if let Some(request) = self.message(scope, &method.input.text) {
             let noun = format!("the time limit of `{}`", method.name.text);
-            self.blank_if_missing(request, &fields, operation::TIMEOUT, &noun);
+            self.blank_if_missing(request, fields, operation::TIMEOUT, &noun);
         }
     }
 
@@ -283,7 +324,7 @@ impl<'a> Pruner<'a> {
             );
             self.warn(span, message);
             let span = if in_list { self.item_with_comma(item.span) } else { option.span };
-            self.removed_spans.push(span);
+            self.removals.spans.push(span);
         }
     }
 
@@ -310,7 +351,7 @@ impl<'a> Pruner<'a> {
 
     fn blank_statement(&mut self, span: Span) {
         let span = self.statement_with_comments(span);
-        self.removed_spans.push(span);
+        self.removals.spans.push(span);
     }
 
     /// Returns the span of a list item including the comma after it, or before it if none follows.
@@ -318,7 +359,7 @@ impl<'a> Pruner<'a> {
         let tokens = &self.tokens;
         let is_comma = |index: usize| {
             let span = tokens[index].span;
-            let is_removed = self.removed_spans.iter().any(|gap| gap.start <= span.start && span.end <= gap.end);
+            let is_removed = self.removals.spans.iter().any(|gap| gap.start <= span.start && span.end <= gap.end);
             self.unit.source.slice(span) == "," && !is_removed
         };
         let after = self.token_at(item.end);

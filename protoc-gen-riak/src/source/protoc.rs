@@ -7,7 +7,7 @@ use std::fs;
 use std::io;
 use std::path::Path;
 
-use super::{Loaded, Sources, files};
+use super::{Loaded, Sources, files, riaks_overlay};
 use crate::{Diagnostic, Diagnostics};
 
 /// Reads files and their imports with the `protoc` at a path.
@@ -16,6 +16,20 @@ use crate::{Diagnostic, Diagnostics};
 ///
 /// Returns the errors that `protoc` reports, or the reason why it cannot be started.
 pub(crate) fn load(protoc: &Path, sources: &Sources<'_>) -> Result<Loaded, Diagnostics> {
+    let Some(position) = sources.overlays.iter().position(|path| riaks_overlay::needs_pruning(sources, path)) else {
+        return run(protoc, sources);
+    };
+    // `protoc` would reject the overlay, so it reads only the files that the overlay imports.
+    let mut schemas = sources.clone();
+    schemas.overlays.remove(position);
+    schemas.files.extend(files::copies_of_riaks_schemas(sources));
+    let mut loaded = run(protoc, &schemas)?;
+    riaks_overlay::add_to(&mut loaded)?;
+    Ok(loaded)
+}
+
+/// Passes all files and overlays to `protoc`.
+fn run(protoc: &Path, sources: &Sources<'_>) -> Result<Loaded, Diagnostics> {
     let plain = |message: String| Diagnostics::from(Diagnostic::new(files::display_path(protoc), 0, 0, message));
     let builtin = write_builtin_texts(sources).map_err(|error| {
         plain(format!("its built-in imports cannot be written to the directory for temporary files: {error}"))

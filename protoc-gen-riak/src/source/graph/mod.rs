@@ -13,7 +13,7 @@ use super::ast::{File, ImportKind, Name};
 use super::files;
 use super::parser::{self, ParsedFile};
 use super::text::{SourceText, Span};
-use crate::builtin::{DESCRIPTOR_FILE, STANDARD_FILES, is_riak_schema};
+use crate::builtin::{self, DESCRIPTOR_FILE, SERVICES_FILE, STANDARD_FILES, is_riak_schema};
 use crate::suggestions::SuggestionBudget;
 use crate::{Diagnostic, encoding};
 
@@ -51,6 +51,11 @@ impl Unit {
     /// Reports whether the unit is an input file or an overlay, and not only an import.
     pub(crate) fn is_root(&self) -> bool {
         matches!(self.role, UnitRole::Input | UnitRole::Overlay)
+    }
+
+    /// Reports whether the unit is the built-in `riak_services.proto`, or an unchanged copy of it.
+    pub(crate) fn is_riaks_overlay(&self) -> bool {
+        self.source.name == SERVICES_FILE && self.source.text() == builtin::services_text()
     }
 
     /// Reports whether the names of all declarations and imports of the unit are known.
@@ -118,17 +123,34 @@ impl Graph {
         for path in &sources.overlays {
             graph.add_root(files::read_overlay(sources, path), path, UnitRole::Overlay);
         }
-        for root in 0..graph.units.len() {
-            graph.read_imports(sources, root);
+        graph.with_imports(sources)
+    }
+
+    /// Parses the `roots`, each with its name and text, and their imports from `builtin`. Reads nothing from disk.
+    pub(crate) fn of_texts<'t>(
+        roots: impl Iterator<Item = (&'t str, &'t str, UnitRole)>,
+        builtin: &[(&str, &str)],
+    ) -> Self {
+        let mut graph = Self::default();
+        for (name, text, role) in roots {
+            graph.add(SourceText::new(name, name, text), role);
         }
-        graph.unify_names();
+        graph.with_imports(&Sources { builtin, ..Sources::default() })
+    }
+
+    /// Completes a graph that has only its roots.
+    fn with_imports(mut self, sources: &Sources<'_>) -> Self {
+        for root in 0..self.units.len() {
+            self.read_imports(sources, root);
+        }
+        self.unify_names();
         // `descriptor.proto` declares the built-in options, so it is needed even if no file imports it.
         let descriptor = files::built_in_text(STANDARD_FILES, DESCRIPTOR_FILE);
-        if let Some(text) = descriptor.filter(|_| !graph.by_name.contains_key(DESCRIPTOR_FILE)) {
-            graph.add(SourceText::new(DESCRIPTOR_FILE, DESCRIPTOR_FILE, text), UnitRole::Standard);
+        if let Some(text) = descriptor.filter(|_| !self.by_name.contains_key(DESCRIPTOR_FILE)) {
+            self.add(SourceText::new(DESCRIPTOR_FILE, DESCRIPTOR_FILE, text), UnitRole::Standard);
         }
-        graph.order_units();
-        graph
+        self.order_units();
+        self
     }
 
     /// Adds an input file or an overlay.
@@ -169,12 +191,13 @@ impl Graph {
                 file.imports.iter().map(|import| import.name.clone()).collect::<Vec<Name>>()
             });
             let is_overlay = unit.role == UnitRole::Overlay;
-            let has_own_schemas = is_overlay && has_own_schemas(sources);
+            // An overlay applies to the user's copies of Riak's schemas, if there are any. A file that their release
+            // lacks must not be taken from another release.
+            let has_copies = is_overlay && files::copies_of_riaks_schemas(sources).next().is_some();
             let mut targets = Vec::with_capacity(names.len());
             for name in names {
-                let is_from_other_release = || {
-                    has_own_schemas && files::find_on_disk(sources, &name.text).is_none() && is_riak_schema(&name.text)
-                };
+                let is_from_other_release =
+                    || has_copies && files::find_on_disk(sources, &name.text).is_none() && is_riak_schema(&name.text);
                 let target = match self.by_name.get(&name.text) {
                     Some(&known) => Some(known),
                     None if is_from_other_release() => None,
@@ -279,12 +302,4 @@ impl Graph {
         }
         visible
     }
-}
-
-/// Reports whether the include directories contain a copy of the built-in schemas. An overlay then applies to that
-/// copy. A file that is missing there must not be taken from another release.
-fn has_own_schemas(sources: &Sources<'_>) -> bool {
-    let is_overlay = |name: &str| sources.overlays.iter().any(|path| path.file_name().is_some_and(|file| file == name));
-    let mut schemas = sources.builtin.iter().map(|(name, _)| *name).filter(|name| is_riak_schema(name));
-    schemas.any(|name| !is_overlay(name) && files::find_on_disk(sources, name).is_some())
 }

@@ -1,0 +1,170 @@
+//! Tests that the files of a release of Riak give a table of codes and a client, or a warning that says how.
+//!
+//! The release here is a small one of our own. `published_schemas.rs` compiles the code for a real one.
+
+use std::path::Path;
+use std::process::{Command, Output};
+
+use protoc_gen_riak::Config;
+
+use crate::generating::{Schemas, Settings, Texts, assert_same, by_library, command, protoc, riak_schemas, texts};
+use crate::source::Files;
+
+const OVERLAY: Settings<'_> = &[("overlay", "riak_services.proto")];
+
+const RIAK: &str = "syntax = \"proto2\";
+    message RpbErrorResp { required bytes errmsg = 1; required uint32 errcode = 2; }
+    message RpbPair { required bytes key = 1; }";
+
+/// Has no field `timeout`, and cannot stream the results of an index.
+const RIAK_KV: &str = "syntax = \"proto2\"; import \"riak.proto\";
+    // Reads an object.
+    message RpbGetReq { required bytes bucket = 1; required bytes key = 2; optional uint32 r = 3; }
+    message RpbGetResp { optional bytes vclock = 2; repeated RpbPair pairs = 9; }
+    message RpbIndexReq { required bytes bucket = 1; }
+    message RpbIndexResp { repeated bytes keys = 1; }";
+
+fn old_release() -> Files {
+    Files::new(&[("riak.proto", RIAK), ("riak_kv.proto", RIAK_KV)])
+}
+
+/// Returns `riak_services.proto` as the only input, with `files` in the include directory.
+fn services_beside(files: &Files) -> Schemas {
+    Schemas { dir: files.dir().to_owned(), files: vec!["riak_services.proto".into()] }
+}
+
+/// Runs the command or `protoc`. Returns the code and the warnings.
+fn run(
+    program: fn(&Schemas, Settings<'_>, &Path) -> Output,
+    schemas: &Schemas,
+    settings: Settings<'_>,
+) -> (Texts, Vec<String>) {
+    let out = tempfile::tempdir().unwrap();
+    let output = program(schemas, settings, out.path());
+    let stderr = String::from_utf8(output.stderr).unwrap();
+    assert!(output.status.success(), "{stderr}");
+    (texts(out.path()), stderr.lines().map(str::to_owned).collect())
+}
+
+#[test]
+fn every_way_to_name_the_overlay_gives_the_same_code_and_one_warning() {
+    let files = old_release();
+    let (expected, warnings) = run(command, &files.schemas(), OVERLAY);
+    assert!(
+        expected["riak_services.rs"].contains("pub fn get<") && expected["message_code.rs"].contains("RpbGetReq = 9")
+    );
+    assert!(expected["riak_kv.rs"].contains("pub r: Option<Quorum>") && !expected.contains_key("riak_dt.rs"));
+    let [warning] = &warnings[..] else { panic!("{warnings:?}") };
+    assert!(warning.starts_with("riak_services.proto: these methods and services are left out"), "{warning}");
+    let lost: Vec<&str> = warning.rsplit(": ").next().unwrap().split(", ").collect();
+    assert!(["RiakKv.Put", "RiakKv.Index", "RiakDt"].iter().all(|name| lost.contains(name)), "{warning}");
+    assert!(!lost.contains(&"RiakKv.Get") && !lost.contains(&"RiakKv"), "{warning}");
+
+    let mut all_inputs = files.schemas();
+    all_inputs.files.insert(0, "riak_services.proto".into());
+    for (way, (code, found)) in [
+        ("as the only input", run(command, &services_beside(&files), &[])),
+        ("among the inputs", run(command, &all_inputs, &[])),
+        ("as an input and an overlay", run(command, &all_inputs, OVERLAY)),
+        ("with protoc", run(protoc, &files.schemas(), OVERLAY)),
+        ("with protoc and an import", run(protoc, &files.schemas().only(&["riak_kv.proto"]), OVERLAY)),
+    ] {
+        assert_same(&code, &expected, way);
+        assert_eq!(found, warnings, "{way}");
+    }
+    assert_same(&by_library(&services_beside(&files), &Config::new()).unwrap(), &expected, "in a build script");
+    #[cfg(feature = "protoc")]
+    for schemas in [services_beside(&files), all_inputs] {
+        let config = Config::new().protoc(protoc_bin_vendored::protoc_bin_path().unwrap());
+        assert_same(&by_library(&schemas, &config).unwrap(), &expected, "with the setting protoc");
+    }
+}
+
+#[test]
+fn an_unchanged_copy_of_the_overlay_is_an_overlay_too() {
+    let overlay = std::fs::read_to_string(riak_schemas().dir.join("riak_services.proto")).unwrap();
+    let files = Files::new(&[("riak.proto", RIAK), ("riak_kv.proto", RIAK_KV), ("riak_services.proto", &overlay)]);
+    let (code, warnings) = run(command, &files.schemas(), &[]);
+    assert_same(&code, &run(command, &old_release().schemas(), OVERLAY).0, "the copy makes a difference");
+    assert_eq!(warnings.len(), 1, "{warnings:?}");
+}
+
+#[test]
+fn the_plugin_applies_the_overlay_to_a_fork_like_the_command() {
+    let acme = "edition = \"2023\"; package acme; import \"riak_kv.proto\"; import \"riak_options.proto\";
+        message CountReq { option (riak.code) = 232; RpbGetReq get = 1; map<string, int32> message = 2; }";
+    let files = Files::new(&[
+        ("riak.proto", "syntax = \"proto2\"; import public \"fork/base.proto\";"),
+        ("fork/base.proto", RIAK),
+        ("riak_kv.proto", RIAK_KV),
+        ("acme.proto", acme),
+    ]);
+    let (code, _) = run(protoc, &files.schemas(), OVERLAY);
+    assert_same(&code, &run(command, &files.schemas(), OVERLAY).0, "the plugin differs from the command");
+    assert!(code["message_code.rs"].contains("CountReq = 232") && code["message_code.rs"].contains("RpbErrorResp = 0"));
+}
+
+#[test]
+fn without_copies_the_plugin_takes_the_built_in_schemas() {
+    let files = Files::new(&[("a.proto", "syntax = \"proto3\"; message A {}")]);
+    let (code, warnings) = run(protoc, &files.schemas(), OVERLAY);
+    assert_same(&code, &run(command, &files.schemas(), OVERLAY).0, "the plugin differs from the command");
+    assert!(code.contains_key("riak_dt.rs") && warnings.is_empty(), "{warnings:?}");
+}
+
+#[test]
+fn a_copy_that_only_adds_a_field_replaces_one_built_in_schema() {
+    let text = std::fs::read_to_string(riak_schemas().dir.join("riak_kv.proto")).unwrap();
+    let text = text.replace("message RpbGetReq {", "message RpbGetReq { optional bool ours = 99;");
+    let (code, warnings) = run(command, &services_beside(&Files::new(&[("riak_kv.proto", text)])), &[]);
+    assert!(code["riak_kv.rs"].contains("pub ours: Option<bool>"));
+    assert!(code.contains_key("riak_dt.rs") && code.contains_key("riak_repl.rs"));
+    assert_eq!(warnings, [""; 0]);
+}
+
+#[test]
+fn the_newest_release_causes_no_warning() {
+    let names =
+        ["riak", "riak_kv", "riak_dt", "riak_search", "riak_ts", "riak_yokozuna"].map(|it| format!("{it}.proto"));
+    let text = |name: &String| std::fs::read_to_string(riak_schemas().dir.join(name)).unwrap();
+    let files = Files::new(&names.each_ref().map(|name| (name, text(name))));
+    assert_eq!(run(protoc, &files.schemas(), OVERLAY).1, [""; 0]);
+}
+
+#[test]
+fn riaks_files_without_codes_cause_a_warning_that_names_the_setting() {
+    let files = old_release();
+    for program in [command, protoc] {
+        for schemas in [files.schemas(), files.schemas().only(&["riak_kv.proto"])] {
+            let (code, warnings) = run(program, &schemas, &[]);
+            let [warning] = &warnings[..] else { panic!("{warnings:?}") };
+            assert!(warning.contains("add the setting overlay=riak_services.proto"), "{warning}");
+            assert_eq!(run(program, &schemas, &[("code_tables", "false")]), (code, vec![]));
+        }
+    }
+    let nested = Files::new(&[("src/riak.proto", RIAK)]);
+    assert!(run(command, &nested.schemas(), &[]).1[0].contains("make their directory an include directory"));
+}
+
+#[test]
+fn other_files_without_codes_cause_no_warning() {
+    for file in [("riak.proto", "message Mine {}"), ("a.proto", "import \"riak.proto\"; message A {}")] {
+        assert_eq!(run(command, &Files::new(&[file]).schemas(), &[]).1, [""; 0]);
+    }
+}
+
+#[test]
+fn the_command_says_when_an_input_is_built_in() {
+    let files = Files::new(&[("proto/riak.proto", RIAK), ("proto/riak_kv.proto", RIAK_KV)]);
+    let says_so = |arguments: &[&str]| {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_protoc-gen-riak"));
+        let output = command.args(arguments).current_dir(files.dir()).output().unwrap();
+        assert!(output.status.success());
+        let expected = format!("{}: this is the built-in schema", arguments.last().unwrap());
+        String::from_utf8(output.stderr).unwrap().contains(&expected)
+    };
+    assert!(says_so(&["generate", "-o", "out", "riak_kv.proto"]));
+    assert!(says_so(&["codes", "riak_services.proto"]));
+    assert!(!says_so(&["generate", "-o", "out", "-I", "proto", "riak_kv.proto"]));
+    assert!(!says_so(&["codes", "-I", "proto", "riak_services.proto"]));
+}

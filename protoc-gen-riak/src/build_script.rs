@@ -6,16 +6,17 @@
 //! | watched | to notice | except |
 //! |--|--|--|
 //! | the files that were read | an edit | those in `OUT_DIR`, which the script writes |
-//! | their directories, and the include directories | a new schema | those in `OUT_DIR`, and those with Rust code |
-//! | generated files outside of `OUT_DIR` | that they were deleted | edited ones, because the script may format them after each run |
+//! | their directories, and the include directories | a new schema | those in `OUT_DIR`, and those with other files than schemas, which the script or a build may write |
+//!
+//! Generated files are not watched, because the script may move, format or delete them.
 
 use std::collections::BTreeSet;
 use std::path::{self, Path, PathBuf};
-use std::time::SystemTime;
 use std::{env, fs};
 
+use crate::Diagnostic;
 use crate::printable::printable;
-use crate::{Diagnostic, OutputFile};
+use crate::source::files::same_file;
 
 /// The build script that this process is, or that has started this process.
 pub(crate) struct BuildScript {
@@ -53,38 +54,11 @@ impl BuildScript {
         self.watch(read);
     }
 
-    /// Watches the outermost of `dirs` that change neither with a build nor with an edit of Rust code.
-    pub(crate) fn watch_directories(&self, dirs: &BTreeSet<PathBuf>, output_dir: &Path) {
-        let code_dirs = [self.package_dir.clone(), self.out_dir.clone(), canonical(output_dir)];
-        let mut outermost: Vec<PathBuf> = Vec::new();
-        // In the order of paths, the directories below a directory follow it.
-        for dir in dirs {
-            if outermost.last().is_none_or(|outer| !dir.starts_with(outer)) && !contains_code(dir, &code_dirs) {
-                outermost.push(dir.clone());
-            }
-        }
-        self.watch(&outermost);
-    }
-
-    /// Watches the files that are about to be generated into `dir` from the files that were `read`.
-    ///
-    /// Returns the modification time to give them, which is that of the newest input. With the current time, cargo
-    /// would run the script a second time after each change.
-    pub(crate) fn watch_output(&self, dir: &Path, files: &[OutputFile], read: &[PathBuf]) -> Option<SystemTime> {
-        if self.owns(dir) {
-            return None;
-        }
-        let inputs = read.iter().filter(|path| !self.owns(path)).cloned().chain(env::current_exe());
-        let newest_input = inputs.filter_map(|path| modified(&path)).max()?;
-        for file in files {
-            let path = dir.join(&file.name);
-            let is_edited = modified(&path).is_some_and(|time| time > newest_input)
-                && fs::read(&path).is_ok_and(|present| present != file.text.as_bytes());
-            if !is_edited {
-                rerun_if_changed(&path);
-            }
-        }
-        Some(newest_input)
+    /// Watches those of `dirs` that hold only schemas, and other files that were `read`, such as a table of codes.
+    pub(crate) fn watch_directories(&self, dirs: BTreeSet<PathBuf>, read: &[PathBuf]) {
+        let is_schema = |path: &Path| path.extension().is_some_and(|extension| extension == "proto");
+        let is_input = |path: &Path| is_schema(path) || read.iter().any(|file| same_file(file, path));
+        self.watch(&dirs.into_iter().filter(|dir| holds_only(dir, is_input)).collect::<Vec<_>>());
     }
 
     /// Makes cargo run the script at the next build, because a script may continue after an error.
@@ -98,25 +72,22 @@ pub(crate) fn warn(warning: &Diagnostic) {
     instruct_cargo("warning", &warning.to_string());
 }
 
-/// Reports whether a Rust file or one of `code_dirs`, which are canonical, is below a directory. Follows symbolic
-/// links, as cargo does, and skips what cannot be read.
-fn contains_code(dir: &Path, code_dirs: &[PathBuf]) -> bool {
+/// Reports whether `is_accepted` accepts all files below a directory. Follows symbolic links, as cargo does, and skips
+/// what cannot be read.
+fn holds_only(dir: &Path, is_accepted: impl Fn(&Path) -> bool) -> bool {
     let mut visited = BTreeSet::new();
     let mut queue = vec![dir.to_owned()];
     while let Some(dir) = queue.pop() {
         let Some(dir) = dir.canonicalize().ok().filter(|dir| visited.insert(dir.clone())) else { continue };
-        if code_dirs.iter().any(|code_dir| code_dir.starts_with(&dir)) {
-            return true;
-        }
         for path in fs::read_dir(dir).into_iter().flatten().flatten().map(|entry| entry.path()) {
             if path.is_dir() {
                 queue.push(path);
-            } else if path.extension().is_some_and(|extension| extension == "rs") {
-                return true;
+            } else if !is_accepted(&path) {
+                return false;
             }
         }
     }
-    false
+    true
 }
 
 fn rerun_if_changed(path: &Path) {
@@ -126,10 +97,6 @@ fn rerun_if_changed(path: &Path) {
 
 fn instruct_cargo(instruction: &str, value: &str) {
     println!("cargo:{instruction}={}", printable(value));
-}
-
-fn modified(path: &Path) -> Option<SystemTime> {
-    path.metadata().and_then(|metadata| metadata.modified()).ok()
 }
 
 /// Returns a path that does not depend on the current directory. Symbolic links stay, so that cargo looks at the target

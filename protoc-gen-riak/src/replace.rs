@@ -8,7 +8,7 @@ use std::fs::{self, File};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::{Duration, Instant, SystemTime};
+use std::time::{Duration, Instant};
 use std::{process, thread};
 
 /// How long to retry if Windows refuses to replace a file because a virus scanner or an editor reads it.
@@ -23,8 +23,8 @@ pub(crate) struct StagedFile {
 
 impl StagedFile {
     /// Writes the new content of the file at `path` to a temporary file. Creates the directory if necessary. A symbolic
-    /// link stays, and the file to which it points gets the content. `modified` replaces the modification time.
-    pub(crate) fn write(path: &Path, bytes: &[u8], modified: Option<SystemTime>) -> io::Result<Self> {
+    /// link stays, and the file to which it points gets the content.
+    pub(crate) fn write(path: &Path, bytes: &[u8]) -> io::Result<Self> {
         let target = if path.is_symlink() { fs::canonicalize(path)? } else { path.to_owned() };
         let path = target.as_path();
         if let Some(dir) = path.parent() {
@@ -33,10 +33,6 @@ impl StagedFile {
         let (temporary_path, mut file) = create_beside(path)?;
         let staged = Self { temporary_path: Some(temporary_path), path: path.to_owned() };
         file.write_all(bytes)?;
-        if let Some(time) = modified {
-            // The content is right even if a file system refuses to set the time.
-            let _ = file.set_modified(time);
-        }
         Ok(staged)
     }
 
@@ -96,7 +92,7 @@ fn create_beside(path: &Path) -> io::Result<(PathBuf, File)> {
 
 /// Replaces the content of a file, or creates it.
 pub(crate) fn replace(path: &Path, bytes: &[u8]) -> io::Result<()> {
-    StagedFile::write(path, bytes, None)?.commit()
+    StagedFile::write(path, bytes)?.commit()
 }
 
 #[cfg(all(test, windows))]

@@ -40,7 +40,6 @@ impl Package {
             ("package/Cargo.toml", "[package]\nname = \"package\"\nedition = \"2024\"\n[workspace]\n"),
             ("package/build.rs", &build_script),
             ("package/src/lib.rs", ""),
-            ("package/proto/README.md", ""),
         ]))
     }
 
@@ -148,28 +147,61 @@ fn a_schema_that_the_script_writes_does_not_run_the_generator() {
 }
 
 #[test]
-fn deleted_output_is_generated_again() {
-    let package = Package::with_script(r#"generate(&["-o", "src/generated", "-I", "proto", "a.proto"]);"#);
+fn a_table_of_codes_may_be_beside_a_new_schema() {
+    let package =
+        Package::with_script(r#"generate(&["-o", out, "-I", "proto", "--codes", "proto/a.csv", "a.proto"]);"#);
     package.write("proto/a.proto", SCHEMA);
+    package.write("proto/a.csv", "1,A");
     package.assert_generator_runs_once();
-    fs::remove_dir_all(package.path("src/generated")).unwrap();
-    package.assert_generator_runs_once();
-    fs::remove_file(package.path("src/generated/a.rs")).unwrap();
-    package.assert_generator_runs_once();
-    assert!(["a.rs", "mod.rs"].iter().all(|name| package.path("src/generated").join(name).exists()));
+    package.edit("proto/b.proto", "message B {}");
+    assert!(package.build_runs_generator());
 }
 
 #[test]
-fn output_that_the_script_edits_does_not_run_the_generator_for_ever() {
-    let package = Package::with_script(
-        r#"generate(&["-o", "src/generated", "-I", "proto", "a.proto"]);
-        let formatted = fs::read_to_string("src/generated/a.rs").unwrap().replace("    ", "\t");
-        fs::write("src/generated/a.rs", formatted).unwrap();"#,
-    );
+fn the_script_may_write_other_files_beside_the_schemas() {
+    let generate = r#"generate(&["-o", out, "-I", "proto", "a.proto"]);"#;
+    let write = r#"fs::write("proto/descriptor.bin", "").unwrap();"#;
+    let package = Package::with_script(&format!("{write} {generate}"));
     package.write("proto/a.proto", SCHEMA);
-    // Only the second run can see that the file is edited.
+    package.assert_only_schema_runs_generator("proto/a.proto");
+
+    // In this order, only the second run of the generator can see the file.
+    let package = Package::with_script(&format!("{generate} {write}"));
+    package.write("proto/a.proto", SCHEMA);
     let runs: Vec<bool> = (0..3).map(|_| package.build_runs_generator()).collect();
     assert!(matches!(runs[..], [true, _, false]), "{runs:?}");
+}
+
+#[test]
+fn the_script_may_do_anything_with_the_output() {
+    let generate = |dir: &str| format!(r#"generate(&["-o", {dir:?}, "-I", "proto", "a.proto"]);"#);
+    let in_src = generate("src/generated");
+    let reformat = r#"let text = fs::read_to_string("src/generated/a.rs").unwrap();
+        fs::write("src/generated/a.rs", text.replace("    ", "\t")).unwrap();"#;
+    let copy = r#"fs::copy("../tmp/a.rs", format!("{out}/a.rs")).unwrap(); fs::remove_dir_all("../tmp").unwrap();"#;
+    for script in [
+        format!(r#"{in_src} fs::rename("src/generated/mod.rs", "src/generated.rs").unwrap();"#),
+        format!(r#"{in_src} fs::remove_file("src/generated/mod.rs").unwrap();"#),
+        format!(r#"let _ = fs::remove_dir_all("src/generated"); {in_src} {reformat}"#),
+        generate("../tmp") + copy,
+        generate("proto/generated"),
+    ] {
+        let package = Package::with_script(&script);
+        package.write("proto/a.proto", SCHEMA);
+        package.assert_generator_runs_once();
+    }
+}
+
+/// Another crate that includes the output is compiled again only if the output is newer than its last build.
+#[test]
+fn output_has_the_time_at_which_it_was_written() {
+    let package = Package::with_script(r#"generate(&["-o", "src/generated", "-I", "proto", "a.proto"]);"#);
+    package.write("proto/a.proto", SCHEMA);
+    let modified = |name| package.path(name).metadata().unwrap().modified().unwrap();
+    let schema = fs::File::options().write(true).open(package.path("proto/a.proto")).unwrap();
+    schema.set_modified(SystemTime::UNIX_EPOCH + Duration::from_secs(1_000_000_000)).unwrap();
+    assert!(package.build_runs_generator());
+    assert!(modified("src/generated/a.rs") >= modified("Cargo.lock"));
 }
 
 #[test]

@@ -313,9 +313,9 @@ impl Config {
     /// 2026 for the style of names, and for the number of fields, values and oneofs.
     ///
     /// In a build script, this method prints warnings. It tells cargo to run the script again if a file that was read
-    /// changes, if a generated file is deleted, or if a schema is added to a directory without Rust code. The script
-    /// has to name its other inputs with `cargo::rerun-if-changed`, such as the original of a schema that it writes
-    /// into `OUT_DIR`.
+    /// changes, or if a schema is added to a directory that holds nothing but schemas. The script has to name its other
+    /// inputs with `cargo::rerun-if-changed`, such as the original of a schema that it writes into `OUT_DIR`. Cargo does
+    /// not notice deleted output: `touch build.rs` runs the script again.
     ///
     /// Pass all files in one call. If a build script needs several calls, for example with different settings, each
     /// call needs its own directory: see [`Config::out_dir`].
@@ -349,18 +349,19 @@ impl Config {
         // Old files in `OUT_DIR` need no attention.
         let is_private = script.is_some_and(|script| script.owns(dir));
         let lost = if is_private { LostOutput::default() } else { output::lost_output(dir, &generated.files) };
-        let mut modified = None;
-        if let Some(script) = script {
+        if script.is_some() {
             notices.extend(output::WRITTEN_FILES.record(dir, &generated.files)?);
-            let searched_dirs = shown.keys().flat_map(|name| files::searched_dirs(sources, name));
-            script.watch_input(&read);
-            script.watch_directories(&searched_dirs.collect(), dir);
-            // After these files are deleted, the next run has no warning about them.
-            script.watch(&lost.undeclared_files);
-            modified = script.watch_output(dir, &generated.files, &read);
         }
         notices.extend(lost.warnings);
-        let written = output::write(dir, &generated.files, modified)?;
+        let written = output::write(dir, &generated.files)?;
+        // This comes after writing, so that a directory with the output is never taken for one with only schemas.
+        if let Some(script) = script {
+            let searched_dirs = shown.keys().flat_map(|name| files::searched_dirs(sources, name));
+            script.watch_input(&read);
+            script.watch_directories(searched_dirs.collect(), &read);
+            // After these files are deleted, the next run has no warning about them.
+            script.watch(&lost.undeclared_files);
+        }
         Ok(Report { written, read, notices })
     }
 

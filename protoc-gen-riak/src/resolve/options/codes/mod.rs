@@ -1,13 +1,15 @@
 //! The message-code table that accompanies a schema: a CSV file of `code,name,file`.
 //!
-//! `records` splits the text into cells, `columns` finds the cells with the code and the name, and `reading` turns them
-//! into rows. This module chooses the separator.
+//! `records` splits the text into cells, `sections` finds the header, `columns` finds the cells with the code and the
+//! name, and `rows` reads them. `reading` takes these steps for one separator, and this module chooses the separator.
 //!
 //! Invariant: a table has no duplicate codes or names. A line that can mean two different rows is an error.
 
 mod columns;
 mod reading;
 mod records;
+mod rows;
+mod sections;
 #[cfg(test)]
 mod tests;
 

@@ -1,18 +1,23 @@
 //! Finds the markup that a comment clearly means: code, links to web pages, lists, tables, headings, and emphasis
 //! around whole words.
 //!
-//! The Markdown parser finds the candidates. Blocks that are not meant are hidden from it beforehand, because they
-//! would change how it reads the next lines. Emphasis and links are judged afterwards.
+//! The caller keeps this markup, and escapes the text between it. In `**Note:** a*b*c`, only the two `**` are markup, so
+//! the result is `**Note:** a\*b\*c`.
+//!
+//! The Markdown parser reads the [masked](super::mask) comment, and reports each element with its range, which is the
+//! same in the comment itself. [`intended_markup`] then decides whether the author has meant the element.
 
 use std::ops::Range;
 
 use pulldown_cmark::{CodeBlockKind, Event, Options, Parser, Tag, TagEnd};
 
+use super::mask::{false_block_marker, mask};
 use super::url;
 
 /// A part of a comment that is meant as markup.
 pub(super) struct Markup {
     pub(super) kind: MarkupKind,
+    /// The byte offsets of the markup in the comment. For emphasis or a link, the words inside are not part of it.
     pub(super) range: Range<usize>,
 }
 
@@ -24,74 +29,47 @@ pub(super) enum MarkupKind {
     ListMarker,
     /// A URL, with or without angle brackets.
     Url,
+    /// A code block between fences, including the fences.
     FencedCode {
+        /// Whether the comment has the closing fence.
         is_closed: bool,
     },
+    /// A code block that is marked by its indentation.
     IndentedCode,
 }
 
 /// Returns the markup of a text, in order and without overlaps.
 pub(super) fn find(text: &str) -> Vec<Markup> {
-    // The paragraph at the end shows whether a code block would include the documentation that follows the comment.
+    // The appended paragraph stands for the documentation that the generator writes after a comment.
     let masked = format!("{}\n\nend", mask(text));
     let mut found = Vec::new();
-    // Up to here, the text has been searched for URLs, or is markup or a link.
-    let mut searched = 0;
-    for (event, range) in Parser::new_ext(&masked, Options::ENABLE_TABLES).into_offset_iter() {
-        let Some(markup) = intended_markup(text, &event, range.clone()) else { continue };
-        found.extend(urls(text, searched..markup.range.start));
+    // The parser does not report bare URLs, so the plain text before each markup is searched for them.
+    let mut plain_start = 0;
+    for (event, element) in Parser::new_ext(&masked, Options::ENABLE_TABLES).into_offset_iter() {
+        let Some(markup) = intended_markup(text, &event, element.clone()) else { continue };
+        found.extend(urls(text, plain_start..markup.range.start));
+        // The text of a link is skipped as well, because a link cannot contain another link.
         let begins_link = matches!(event, Event::Start(Tag::Link { .. }));
-        searched = searched.max(if begins_link { range.end } else { markup.range.end });
+        plain_start = plain_start.max(if begins_link { element.end } else { markup.range.end });
         found.push(markup);
     }
-    found.extend(urls(text, searched..text.len()));
+    found.extend(urls(text, plain_start..text.len()));
     found
 }
 
-/// Replaces characters that are not meant as markup, such as those of HTML, quotes and escapes, by other punctuation.
-/// The parser then finds the same elements as after these characters are escaped.
-fn mask(text: &str) -> String {
-    // `\|` does not end a cell of a table.
-    let text = text.replace("\\|", "%%").replace(['<', '>', '\\'], "%");
-    let mask_line = |line: &str| false_block_marker(line).map_or(line.to_owned(), |marker| line.replace(marker, "%"));
-    text.split_inclusive('\n').map(mask_line).collect()
-}
-
-/// Returns the character with which a line only seems to begin a list, a heading or a code block.
-fn false_block_marker(line: &str) -> Option<char> {
-    let mut words = line.split_whitespace();
-    // `* * * * * backup` is a schedule.
-    if let Some(bullet @ ("*" | "-" | "+")) = words.next()
-        && words.next() == Some(bullet)
-    {
-        return bullet.chars().next();
-    }
-    let after_list_markers = line.trim_start_matches(|char: char| char.is_ascii_digit() || " *-+.)".contains(char));
-    let marker = after_list_markers.chars().next()?;
-    let rest = after_list_markers.trim_start_matches(marker).trim();
-    let is_language = || rest.chars().all(|char| char.is_ascii_alphanumeric() || ",+-_".contains(char));
-    let is_false = match marker {
-        // `# of retries`
-        '#' => rest.chars().next().is_none_or(char::is_lowercase),
-        // `~~~ Take care`
-        '~' => !is_language(),
-        // With further backticks, the line begins with a code span.
-        '`' => after_list_markers.starts_with("```") && !is_language() && !rest.contains('`'),
-        _ => false,
-    };
-    is_false.then_some(marker)
-}
-
+/// Returns the URLs in a part of a text.
 fn urls(text: &str, within: Range<usize>) -> impl Iterator<Item = Markup> {
     let start = within.start;
     let urls = url::find_all(text.get(within).unwrap_or_default()).into_iter();
     urls.map(move |url| Markup { kind: MarkupKind::Url, range: start + url.start..start + url.end })
 }
 
-/// Returns the characters that are markup in the element of an event, if the element is meant.
+/// Returns the markup at the start or the end of an element, which has this range in `text`. Returns `None` if the
+/// element is not meant, or has no markup there.
 fn intended_markup(text: &str, event: &Event<'_>, element: Range<usize>) -> Option<Markup> {
     use MarkupKind::{FencedCode, IndentedCode, ListMarker, Verbatim};
 
+    // Without a closing fence, a block goes on into the paragraph that `find` has appended.
     let is_closed = element.end <= text.len();
     let start = element.start;
     let source = text.get(start..element.end.min(text.len()))?.trim_end_matches('\n');
@@ -125,23 +103,29 @@ fn intended_markup(text: &str, event: &Event<'_>, element: Range<usize>) -> Opti
     Some(Markup { kind, range })
 }
 
-/// Reports whether emphasis is around whole words, unlike that in `a*b*c`, `*.txt*`, `__init__` or `_row_id_`.
+/// Reports whether emphasis is around whole words. `before` and `after` are the text outside of its delimiters.
 fn is_around_words(before: &str, emphasis: &str, after: &str) -> bool {
-    const DELIMITERS: [char; 2] = ['*', '_'];
     const SENTENCE_PUNCTUATION: [char; 7] = ['.', ',', ':', ';', '!', '?', ')'];
 
-    let words = emphasis.trim_matches(DELIMITERS);
-    let is_identifier = emphasis.starts_with('_') && emphasis.matches('_').count() > 2;
+    // `__init__` and `_row_id_` are identifiers.
+    if emphasis.starts_with('_') && emphasis.matches('_').count() > 2 {
+        return false;
+    }
+    // `*.txt*` is a pattern, because its content does not begin and end with a word.
+    let content = emphasis.trim_matches(['*', '_']);
     let is_in_word = |char: char| char.is_alphanumeric() || char == '`';
-    let has_words = words.starts_with(is_in_word) && words.trim_end_matches(SENTENCE_PUNCTUATION).ends_with(is_in_word);
-
-    // In `***both***`, the delimiters of other emphasis are around these.
+    if !content.starts_with(is_in_word) || !content.trim_end_matches(SENTENCE_PUNCTUATION).ends_with(is_in_word) {
+        return false;
+    }
+    // Further asterisks belong to an outer emphasis in `***both***`, but not in `**x*`.
     let (outer_before, outer_after) = (before.trim_end_matches('*'), after.trim_start_matches('*'));
-    let is_balanced = before.len() - outer_before.len() == after.len() - outer_after.len();
+    if before.len() - outer_before.len() != after.len() - outer_after.len() {
+        return false;
+    }
+    // `a*b*c` is a product, because the delimiters are inside a word.
     let is_boundary = |char: Option<char>| char.is_none_or(|char| char.is_whitespace() || char == '|');
-    let stands_alone = is_boundary(outer_before.trim_end_matches('(').chars().next_back())
-        && is_boundary(outer_after.trim_start_matches(SENTENCE_PUNCTUATION).chars().next());
-    has_words && !is_identifier && is_balanced && stands_alone
+    is_boundary(outer_before.trim_end_matches('(').chars().next_back())
+        && is_boundary(outer_after.trim_start_matches(SENTENCE_PUNCTUATION).chars().next())
 }
 
 /// Reports whether a link is `[text](URL)`, without characters that could give it another end.

@@ -12,6 +12,7 @@ mod escape;
 mod fence;
 mod margins;
 mod markup;
+mod mask;
 #[cfg(test)]
 mod tests;
 mod url;

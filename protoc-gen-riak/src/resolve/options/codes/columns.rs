@@ -1,11 +1,33 @@
 //! [`Columns`]: which cells of a row have the code, the name and the file, according to the header.
 
+use super::name_column::{self, LIKELY_TITLES, NameColumn};
 use super::records::Record;
 
-// The titles of each column, in lower case and with only their letters and digits. Earlier titles take precedence.
+// The titles of two columns, as `titled` takes them. Earlier titles take precedence.
 const CODE_TITLES: [&str; 5] = ["code", "codes", "messagecode", "messagecodes", "msgcode"];
-const NAME_TITLES: [&str; 5] = ["name", "messagename", "msgname", "messagetype", "message"];
 const FILE_TITLES: [&str; 3] = ["file", "filename", "protofile"];
+
+/// A record that has the titles of the columns.
+#[derive(Clone, Copy)]
+pub(super) struct Header<'r> {
+    pub(super) record: &'r Record<'r>,
+    /// The column of the codes.
+    pub(super) code: usize,
+}
+
+impl<'r> Header<'r> {
+    /// Returns `None` if the record is not a header.
+    pub(super) fn new(record: &'r Record<'r>) -> Option<Self> {
+        // A row may have a message or a file with the name `Code`.
+        let code = code_columns(record).next().filter(|_| !record.cells().any(is_number))?;
+        Some(Self { record, code })
+    }
+}
+
+/// Two columns, of which either may have the names.
+pub(super) struct AmbiguousNames {
+    pub(super) columns: [usize; 2],
+}
 
 /// The positions of the columns in a row, counted from 0.
 #[derive(Clone, Copy)]
@@ -19,20 +41,22 @@ impl Columns {
     /// The order of Riak's table, which has no header.
     pub(super) const USUAL: Self = Self { code: 0, name: 1, file: Some(2) };
 
-    /// Returns the order that a header declares, or `None` if the record is not a header.
-    ///
-    /// Only the codes need a title. Without a title, the names are in the first other column in which `first_row` has
-    /// text, because an earlier column may number the rows.
-    pub(super) fn of_header(header: &Record<'_>, first_row: Option<&Record<'_>>) -> Option<Self> {
-        // A row may have a message or a file with the name `Code`.
-        let code = code_columns(header).next().filter(|_| !header.cells().any(is_number))?;
-        let file = titled(header, &FILE_TITLES).next();
-        let has_name =
-            |(index, cell): (usize, &str)| index != code && Some(index) != file && !cell.is_empty() && !is_number(cell);
-        let name = titled(header, &NAME_TITLES).next().or_else(|| first_row?.cells().enumerate().position(has_name));
-        let name = name.unwrap_or(code + 1);
+    /// Returns the order that a header declares. Only the codes need a title.
+    pub(super) fn of_header(header: &Header<'_>, body: &[&Record<'_>]) -> Result<Self, AmbiguousNames> {
+        let Header { record, code } = *header;
+        let file = titled(record, &FILE_TITLES).next();
+        let name = match name_column::find(record, body, &[Some(code), file]) {
+            NameColumn::Found(column) => column,
+            NameColumn::Ambiguous(one, other) => {
+                return Err(AmbiguousNames { columns: [one.min(other), one.max(other)] });
+            }
+            NameColumn::Missing => code + 1,
+        };
+        // As in Riak's table, the files follow the codes and the names, unless that column is about the messages.
         let is_usual = (code, name) == (Self::USUAL.code, Self::USUAL.name);
-        Some(Self { code, name, file: file.or(Self::USUAL.file.filter(|_| is_usual)) })
+        let is_about_messages = |column| titled(record, &LIKELY_TITLES).any(|titled| titled == column);
+        let usual_file = Self::USUAL.file.filter(|&column| is_usual && !is_about_messages(column));
+        Ok(Self { code, name, file: file.or(usual_file) })
     }
 
     /// Returns the first column that is ignored, such as one with notes, if the code or the name comes after it.
@@ -54,8 +78,8 @@ pub(super) fn code_columns(header: &Record<'_>) -> impl Iterator<Item = usize> {
     titled(header, &CODE_TITLES)
 }
 
-/// Returns the columns that have one of these titles.
-fn titled(header: &Record<'_>, titles: &[&str]) -> impl Iterator<Item = usize> {
+/// Returns the columns that have one of these titles, which are in lower case and have only letters and digits.
+pub(super) fn titled(header: &Record<'_>, titles: &[&str]) -> impl Iterator<Item = usize> {
     let is_title = |cell: &str, title: &str| {
         cell.chars().filter(|char| char.is_alphanumeric()).flat_map(char::to_lowercase).eq(title.chars())
     };
@@ -72,4 +96,12 @@ pub(super) fn whole_digits(cell: &str) -> &str {
 pub(super) fn is_number(cell: &str) -> bool {
     let digits = whole_digits(cell);
     !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_digit())
+}
+
+/// Reports whether a cell has a valid name of a message, with or without its package.
+pub(super) fn is_message_name(cell: &str) -> bool {
+    cell.split('.').all(|part| {
+        part.starts_with(|char: char| char.is_ascii_alphabetic() || char == '_')
+            && part.chars().all(|char| char.is_ascii_alphanumeric() || char == '_')
+    })
 }

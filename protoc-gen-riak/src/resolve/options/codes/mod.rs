@@ -6,6 +6,7 @@
 //! Invariant: a table has no duplicate codes or names. A line that can mean two different rows is an error.
 
 mod columns;
+mod name_column;
 mod reading;
 mod records;
 mod rows;

@@ -3,7 +3,7 @@
 //! A file does not say which separator it has. So it is read with each, and the caller compares the readings.
 
 use super::CodeRow;
-use super::columns::{Columns, is_number};
+use super::columns::{AmbiguousNames, Columns, is_number};
 use super::records::{self, Record};
 use super::rows::RowReader;
 use super::sections::Sections;
@@ -27,8 +27,18 @@ impl Reading {
     pub(super) fn new(file: &str, text: &str, separator: u8) -> Self {
         let records = records::split(text, separator);
         let Sections { titles, header, body } = Sections::new(&records);
-        let columns = header.and_then(|it| Columns::of_header(it, body.first().copied())).unwrap_or(Columns::USUAL);
-        let reader = RowReader { file, separator, header, columns };
+        let (columns, header_error) = match header {
+            None => (Columns::USUAL, None),
+            Some(header) => match Columns::of_header(&header, &body) {
+                Ok(columns) => (columns, None),
+                // The rows are read in spite of the error, because their number decides which separator is right.
+                Err(ambiguous) => {
+                    let columns = Columns { code: header.code, name: ambiguous.columns[0], file: None };
+                    (columns, Some(ambiguous_names_error(file, header.record, &ambiguous)))
+                }
+            },
+        };
+        let reader = RowReader { file, separator, header: header.map(|header| header.record), columns };
 
         let (rows, mut errors) = read_rows(&reader, &body);
         let without_code: Vec<_> = body.iter().filter(|record| !is_number(record.cell(columns.code))).collect();
@@ -37,6 +47,7 @@ impl Reading {
         if is_no_table {
             errors = vec![no_table_error(file, without_code[0])];
         }
+        errors.extend(header_error);
         errors.extend(titles.iter().filter_map(|title| reader.row_above_header(title)));
         errors.extend(records.iter().filter_map(|record| reader.row_inside_cell(record)));
 
@@ -61,6 +72,14 @@ fn read_rows(reader: &RowReader<'_>, body: &[&Record<'_>]) -> (Vec<CodeRow>, Vec
         }
     }
     (rows, errors)
+}
+
+fn ambiguous_names_error(file: &str, header: &Record<'_>, ambiguous: &AmbiguousNames) -> Diagnostic {
+    let [one, other] = ambiguous.columns.map(|column| header.cell(column));
+    let message = format!(
+        "either \"{one}\" or \"{other}\" may be the column with the names of the messages: give that column the title name"
+    );
+    Diagnostic::new(file, header.line, 1, message)
 }
 
 /// Returns the only error about a file in which most lines have no code. `record` is the first such line.

@@ -1,6 +1,6 @@
 //! [`RowReader`]: turns a record into a row, and finds rows in places where they would be lost.
 
-use super::columns::{Columns, code_columns, whole_digits};
+use super::columns::{Columns, code_columns, is_message_name, whole_digits};
 use super::records::{self, Record};
 use super::{CodeRow, SEPARATORS};
 use crate::diagnostic::Diagnostic;
@@ -60,7 +60,7 @@ impl RowReader<'_> {
         if name.is_empty() {
             return Err(self.error(record, columns.code, format!("code {code} has no name: a row is code,name,file")));
         }
-        if !name.split('.').all(is_identifier) {
+        if !is_message_name(name) {
             return Err(self.error(record, columns.name, format!("\"{name}\" is not the name of a message")));
         }
         // A remark may follow the last cell after another separator, as in `1,A,shop;new`.
@@ -114,9 +114,4 @@ impl RowReader<'_> {
 
 fn parse_code(cell: &str) -> Option<u8> {
     whole_digits(cell).parse().ok()
-}
-
-fn is_identifier(text: &str) -> bool {
-    text.starts_with(|char: char| char.is_ascii_alphabetic() || char == '_')
-        && text.chars().all(|char| char.is_ascii_alphanumeric() || char == '_')
 }

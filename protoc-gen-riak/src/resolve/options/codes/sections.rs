@@ -10,13 +10,13 @@
 //! 233;PriceResp;shop    the body
 //! ```
 
-use super::columns::{Columns, is_number};
+use super::columns::{Header, is_number};
 use super::records::Record;
 
 pub(super) struct Sections<'r> {
     /// The records above the header.
     pub(super) titles: Vec<&'r Record<'r>>,
-    pub(super) header: Option<&'r Record<'r>>,
+    pub(super) header: Option<Header<'r>>,
     /// The records that have to be rows.
     pub(super) body: Vec<&'r Record<'r>>,
 }
@@ -24,27 +24,28 @@ pub(super) struct Sections<'r> {
 impl<'r> Sections<'r> {
     pub(super) fn new(records: &'r [Record<'r>]) -> Self {
         let content: Vec<&Record<'_>> = records.iter().filter(|record| !is_comment(record)).collect();
-        let Some(at) = find_header(&content) else { return Self { titles: Vec::new(), header: None, body: content } };
-        let header = content[at];
-        let body = content[at + 1..].iter().copied().filter(|record| !record.cells().eq(header.cells()));
+        let Some((at, header)) = find_header(&content) else {
+            return Self { titles: Vec::new(), header: None, body: content };
+        };
+        let body = content[at + 1..].iter().copied().filter(|record| !record.cells().eq(header.record.cells()));
         Self { titles: content[..at].to_vec(), header: Some(header), body: body.collect() }
     }
 }
 
-/// Returns the index of the header. A title such as `Message codes` looks like a header, so the last one before the
+/// Returns the header and its index. A title such as `Message codes` looks like a header, so the last one before the
 /// first row counts.
-fn find_header(records: &[&Record<'_>]) -> Option<usize> {
-    let mut found: Option<(usize, Columns)> = None;
+fn find_header<'r>(records: &[&'r Record<'r>]) -> Option<(usize, Header<'r>)> {
+    let mut found: Option<(usize, Header<'r>)> = None;
     for (index, record) in records.iter().enumerate() {
-        let is_row = found.is_some_and(|(_, columns)| is_number(record.cell(columns.code)));
+        let is_row = found.is_some_and(|(_, header)| is_number(record.cell(header.code)));
         if is_row {
             break;
         }
-        if let Some(columns) = Columns::of_header(record, None) {
-            found = Some((index, columns));
+        if let Some(header) = Header::new(record) {
+            found = Some((index, header));
         }
     }
-    found.map(|(index, _)| index)
+    found
 }
 
 /// Reports whether a record is a comment, or like `sep=;`, which some spreadsheets write in the first line.
@@ -52,7 +53,7 @@ fn is_comment(record: &Record<'_>) -> bool {
     let first = record.values().next().unwrap_or_default();
     if first == "#" {
         // In the header `#,code,name`, this is the title of a column that numbers the rows.
-        return Columns::of_header(record, None).is_none();
+        return Header::new(record).is_none();
     }
     if is_spreadsheet_error(first) {
         // In the row `#N/A,PriceReq`, a formula for the code has failed.

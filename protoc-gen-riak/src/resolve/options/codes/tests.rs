@@ -138,6 +138,33 @@ fn assert_error(text: &str, expected: &str) {
 }
 
 #[test]
+fn the_values_decide_between_titles_that_may_mean_the_names() {
+    let texts = [
+        "Message,Code,Message Type\nGetReq,1,request\nGetResp,2,response\n",
+        "Message,Code,Message Type\nGetReq,1,Read\nGetResp,2,Result\n",
+        "Message Type,Code,Message\nRequest,1,GetReq\nResponse,2,GetResp\n",
+        "Message,Code,Message Type\nreads an object,1,GetReq\nthe object,2,GetResp\n",
+        "Message,Code,Message Type\nGetReq,1,GetReq\nGetResp,2,GetResp\n",
+        "request,code,message\nGetReq,1,reads an object\nGetResp,2,\n",
+        "request,code,message\nGetReq,1,reads\nGetResp,2,returns\n",
+        "request,code,message\nyes,1,GetReq\nno,2,GetResp\n",
+        "rpc,code,message\nGet,1,GetReq\nGet,2,GetResp\n",
+    ];
+    assert_rows(&texts, &["1 GetReq -", "2 GetResp -"]);
+    assert_rows(&["Message,Code,Message Type\nPing,1,request\nPong,2,response\n"], &["1 Ping -", "2 Pong -"]);
+    // With the names in the second column, the third has the file, unless its title says otherwise.
+    assert_rows(
+        &["code,request,message\n1,GetReq,reads\n", "code,message,message type\n1,GetReq,request\n"],
+        &["1 GetReq -"],
+    );
+
+    let ambiguous = "c.csv:1:1: either \"request\" or \"message\" may be the column with the names";
+    assert_error("code,request,message\n1,Ping,Hello\n", ambiguous);
+    assert_error("code;request;message\n1;GetReq;GetResp\n", ambiguous);
+    assert_error("message,code,message type\nA,1,x\nB b,2,x\nC,3,x\n", "c.csv:3:1: \"B b\" is not the name");
+}
+
+#[test]
 fn a_note_may_contain_anything_that_csv_allows() {
     let texts = [
         "name;note;code\nA;replaces 17,18;232\n",

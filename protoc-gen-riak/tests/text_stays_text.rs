@@ -132,7 +132,10 @@ fn render(markdown: &str) -> Rendered {
     let (mut rendered, mut link_target) = (Rendered::default(), String::new());
     for event in Parser::new_ext(markdown, RUSTDOC_OPTIONS) {
         match &event {
-            Event::Text(text) | Event::Code(text) => rendered.text.push_str(text),
+            // Typographic quotes and ellipses do no harm.
+            Event::Text(text) | Event::Code(text) => {
+                rendered.text.push_str(&text.replace(['‘', '’'], "'").replace(['“', '”'], "\"").replace('…', "..."));
+            }
             Event::Start(Tag::Link { link_type: LinkType::Inline, dest_url, title, .. }) => {
                 link_target = format!("{dest_url}{title}");
             }
@@ -170,11 +173,8 @@ fn render_comments(comments: &[String]) -> Vec<Rendered> {
 #[track_caller]
 fn assert_same_characters(comment: &str, text: &str, markup: &str) {
     let is_visible = |char: &char| !char.is_whitespace() && *char != '\u{202e}' && !markup.contains(*char);
-    // An apostrophe inside a word may be typographic.
-    let is_in_word = |at: usize| text[..at].ends_with(char::is_alphabetic);
-    let shown = text.char_indices().map(|(at, char)| if char == '’' && is_in_word(at) { '\'' } else { char });
     let (shown, written): (String, String) =
-        (shown.filter(is_visible).collect(), comment.chars().filter(is_visible).collect());
+        (text.chars().filter(is_visible).collect(), comment.chars().filter(is_visible).collect());
     assert_eq!(shown, written, "{comment:?}");
 }
 

@@ -7938,7 +7938,7 @@ pub struct RpbFetchResp {
     pub deleted: Option<bool>,
     /// The CRC-32 of `replencoded_object`.
     pub crc_check: Option<u32>,
-    /// The object, in the servers\' own encoding for replication.
+    /// The object, in the servers' own encoding for replication.
     pub replencoded_object: Option<Blob>,
     /// The opaque vector clock of a tombstone.
     pub deleted_vclock: Option<Blob>,

@@ -1,8 +1,8 @@
 //! Turns the text of a comment into Markdown.
 //!
 //! The rule: the [markup](super::markup) that a comment clearly means stays, and every other character that rustdoc
-//! could remove or replace gets a backslash. The only exception is an apostrophe as in `Riak's`, which rustdoc may show
-//! as a typographic one, because generated code is also read as source.
+//! could remove or replace gets a backslash. Quotes and dots get none, because generated code is also read as
+//! source, and other tools copy its comments. Rustdoc may show them as typographic quotes and ellipses.
 
 use super::fence;
 use super::markup::{self, Markup, MarkupKind};
@@ -27,7 +27,7 @@ pub(super) fn to_markdown(text: &str) -> String {
     out
 }
 
-/// Reports whether rustdoc shows a line as it is.
+/// Reports whether a line can be documentation as it is.
 pub(super) fn needs_no_escape(line: &str) -> bool {
     plain_chars(line, Place::BlockStart).all(|(_, is_special)| !is_special)
 }
@@ -79,8 +79,8 @@ fn may_begin_block(char: char, after: &str) -> bool {
 fn is_special(before: &str, char: char, after: &str) -> bool {
     let is_between = |test: fn(char) -> bool| before.ends_with(test) && after.starts_with(test);
     match char {
-        // Links, code and typographic quotes.
-        '[' | ']' | '`' | '"' => true,
+        // Links and code.
+        '[' | ']' | '`' => true,
         // Emphasis and strikethrough.
         '*' | '~' => !is_between(char::is_whitespace),
         '_' => !is_between(char::is_whitespace) && !is_between(char::is_alphanumeric),
@@ -88,11 +88,8 @@ fn is_special(before: &str, char: char, after: &str) -> bool {
         '\\' => !after.starts_with(|next: char| next.is_alphanumeric() || next == ' '),
         '<' => !after.starts_with([' ', '\n', '=']),
         '&' => after.trim_start_matches(|next: char| next.is_ascii_alphanumeric() || next == '#').starts_with(';'),
-        // Typographic dashes, ellipses and apostrophes.
+        // A typographic dash would change a flag such as `--all`.
         '-' => after.starts_with('-'),
-        '.' => after.starts_with(".."),
-        // In `b'text'`, the first quote is between letters, too.
-        '\'' => !is_between(char::is_alphabetic) || after.trim_start_matches(char::is_alphanumeric).starts_with('\''),
         _ => false,
     }
 }

@@ -150,7 +150,7 @@ fn emphasis_stays_only_around_whole_words() {
 fn only_characters_that_rustdoc_would_change_are_escaped() {
     let text = r"Riak's n_val is a * b - c.. if a <= b && C:\dir is #1";
     assert_eq!(lines(text), [text]);
-    assert_eq!(lines(r#" --all... "a" b'c' \. &lt;"#), [r#"\--all\... \"a\" b\'c\' \\. \&lt;"#]);
+    assert_eq!(lines(r#" --all... "a" b'c' \. &lt;"#), [r#"\--all... "a" b'c' \\. \&lt;"#]);
 }
 
 #[test]

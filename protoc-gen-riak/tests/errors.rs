@@ -240,7 +240,10 @@ fn cargo_watches_the_files_that_were_read_and_their_directories() {
         ("package/other/far/b.proto", "syntax = \"proto3\";\n"),
     ]);
     let args = ["-I", "proto", "-I", "other", "-I", "missing", "proto/a.proto"];
-    assert_eq!(watched_paths(&files, &args), ["/proto/a.proto", "/other/far/b.proto", "/other", "/proto"]);
+    assert_eq!(
+        watched_paths(&files, &args),
+        ["/proto/a.proto", "/other/far/b.proto", "/other", "/other/far", "/proto"]
+    );
     // Directories with Rust code are not watched, but the directories of schemas below them.
     fs::write(files.dir().join("package/proto/mod.rs"), "").unwrap();
     assert_eq!(watched_paths(&files, &["proto/near/c.proto"]), ["/proto/near/c.proto", "/proto/near"]);

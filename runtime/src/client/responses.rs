@@ -25,8 +25,9 @@ use crate::{DecodeLimits, Frame};
 /// [`frames`](super::frames()) and by [`Responses::into_frames`].
 ///
 /// A stream has its connection to itself until its last response is taken. If it is not polled, reading from the socket
-/// stops once [`stream_buffer`](super::ConnectionConfig::stream_buffer) is full. Dropping the stream before its end
-/// closes the connection; a pool or cluster replaces the connection.
+/// stops once [`stream_buffer`](super::ConnectionConfig::stream_buffer) is full, and other calls on the connection
+/// wait until they time out. Dropping the stream before its end closes the connection; a pool or cluster replaces the
+/// connection.
 ///
 /// ```no_run
 /// use riak_runtime::client::{Call, CallError, frames};
@@ -213,6 +214,11 @@ impl fmt::Debug for FrameStream {
 ///
 /// Implements [`Stream`]; [`Responses::next`] and [`Responses::all`] work without combinators. The stream has a
 /// connection to itself, which is closed if the stream is dropped before its last response: see [`FrameStream`].
+///
+/// **On a single [`Connection`](super::Connection), make no other call while you read a stream.** The call waits for the
+/// end of the stream. It times out if the rest of the stream does not fit into the
+/// [`stream_buffer`](super::ConnectionConfig::stream_buffer), so the same loop may work with little data and fail with
+/// more. Collect the responses first with [`Responses::all`], or use a pool.
 ///
 #[cfg_attr(all(feature = "derive", feature = "server"), doc = "```")]
 #[cfg_attr(not(all(feature = "derive", feature = "server")), doc = "```ignore")]

@@ -112,9 +112,11 @@ mod tests {
     async fn missing_and_invalid_addresses_are_unresolved() {
         let after = Duration::from_secs(3600);
         let none: &[SocketAddr] = &[];
-        for error in [dial(none, after).await, dial("host without a port", after).await] {
+        let url = dial("riak://127.0.0.1:8087?timeout=5s", after).await;
+        for error in [dial(none, after).await, dial("127.0.0.1", after).await, url] {
             let error = error.unwrap_err();
             assert!(matches!(error, ConnectionError::Unresolved(_)), "{error:?}");
+            assert!(format!("{error:?}").contains("host:port"), "{error:?}");
         }
     }
 }

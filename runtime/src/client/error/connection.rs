@@ -15,12 +15,14 @@ use crate::{DecodeError, FrameError};
 ///
 /// Every call in flight gets a copy, as [`CallError::Lost`](crate::client::CallError::Lost) or
 /// [`NotSent::Connection`](crate::client::NotSent::Connection).
-#[derive(Clone, Debug)]
+///
+/// `{:?}` prints the same text as `{}`, because `main` and `unwrap` use `{:?}`; `{:#?}` shows the structure.
+#[derive(Clone)]
 #[non_exhaustive]
 pub enum ConnectionError {
     /// The socket failed.
     Io(Arc<io::Error>),
-    /// The address could not be resolved: it is invalid, or the host name has no address.
+    /// The address could not be resolved: it is not `host:port`, or the host name has no address.
     Unresolved(Arc<io::Error>),
     /// Connecting to every address of the node failed; this is the last address that refused. If none refused, the
     /// error is [`ConnectTimeout`](Self::ConnectTimeout).
@@ -221,9 +223,11 @@ impl fmt::Display for ConnectionError {
             Self::Unresolved(error) if lacks_descriptors(error) => {
                 write!(f, "the address cannot be resolved: {error}: {DESCRIPTOR_ADVICE}")
             }
-            Self::Unresolved(error) => {
-                write!(f, "the address cannot be resolved: {error}: check the host name and the port")
-            }
+            Self::Unresolved(error) => write!(
+                f,
+                "the address cannot be resolved: {error}: check that it is host:port, such as 127.0.0.1:8087, and that \
+                 the host exists"
+            ),
             Self::Unreachable(unreachable) => unreachable.fmt(f),
             Self::Closed { within_frame: true } => {
                 f.write_str("the server closed the connection in the middle of a frame")
@@ -302,6 +306,22 @@ impl fmt::Display for ConnectionError {
     }
 }
 
+/// Implements `Debug`, given the variants that depend on a feature.
+macro_rules! impl_debug {
+    ($($optional:tt)*) => {
+        crate::debug_as_text! {
+            ConnectionError: Io(error) Unresolved(error) Unreachable(error) Closed { within_frame } Frame(error)
+                UnexpectedCode { code, expected, operation } Unasked { code } Interrupted(error) Broken { operation }
+                StreamEnd(error) Abandoned { operation } Crashed { operation } Owed { count } ConnectTimeout { after }
+                SetupTimeout { after, step } Refused(error) Malformed(error) Stopped {} $($optional)*
+        }
+    };
+}
+#[cfg(feature = "tls-no-provider")]
+impl_debug!(Tls(error));
+#[cfg(not(feature = "tls-no-provider"))]
+impl_debug!();
+
 // `source` returns `None`, because the text of the error includes the text of its cause.
 impl std::error::Error for ConnectionError {}
 
@@ -322,6 +342,19 @@ mod tests {
         }
         let refused = unreachable(111);
         assert!(!refused.lacks_descriptors() && refused.to_string().contains("check that the node is up"));
+    }
+
+    #[test]
+    fn debug_prints_the_advice_and_alternate_debug_the_structure() {
+        let address = "127.0.0.1:8087".parse().unwrap();
+        let refused = Unreachable { address, error: io::ErrorKind::ConnectionRefused.into() };
+        let refused = ConnectionError::Unreachable(Arc::new(refused));
+        assert_eq!(
+            format!("{refused:?}"),
+            "cannot connect to 127.0.0.1:8087: connection refused: check that the node is up and listens there"
+        );
+        assert!(format!("{refused:#?}").starts_with("Unreachable(\n"));
+        assert_eq!(format!("{:#?}", ConnectionError::Stopped), "Stopped");
     }
 
     /// Riak refuses a password only after 5 seconds. Many calls have given up by then.

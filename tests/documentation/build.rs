@@ -44,7 +44,8 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         }
     }
     fs::write(out.join("mod.rs"), root)?;
-    readme(&out.join("readme"))
+    readme(&out.join("readme"))?;
+    without_client(&out.join("without_client"))
 }
 
 /// Does what the README's build script does, and copies the README's programs that call `get`.
@@ -54,11 +55,32 @@ fn readme(out: &Path) -> Result<(), Box<dyn std::error::Error>> {
 
     for [part, file] in [["RiakKv::new", "generated_program.rs"], ["RiakMessage", "derived_program.rs"]] {
         let program = code_block(README, "rust", part)?.replace("/mod.rs", "/readme/mod.rs");
-        // The node of a test listens on a free port.
-        let (before, after) = program.split_once(r#""127.0.0.1:8087""#).ok_or("the program has no address")?;
-        fs::write(out.join(file), format!("{before}super::node_address(){after}"))?;
+        fs::write(out.join(file), for_test(&program))?;
     }
     Ok(())
+}
+
+/// Does what the build script of `docs/without-riak-client.md` does, and copies the programs of that page.
+fn without_client(out: &Path) -> Result<(), Box<dyn std::error::Error>> {
+    let block = |part| code_block("../../docs/without-riak-client.md", "rust", part);
+    block(r#"Config::new().setters(true).compile(&["riak_services.proto"], &["."])?;"#)?;
+    protoc_gen_riak::Config::new().setters(true).out_dir(out).compile(&["riak_services.proto"], &["."])?;
+
+    let calls = block("RpbPutReq")?;
+    let connects = calls.lines().find(|line| line.contains("Connection::connect")).ok_or("no line connects")?;
+    let with_pool = calls.replace(connects, &block("Pool::new")?);
+    for (name, program) in [("calls", calls), ("pool", with_pool), ("frames", block("FrameReader")?)] {
+        // The programs share the module `generated`, so that it is compiled once.
+        let (_, program) = program.split_once("\n}\n").ok_or("the program does not begin with a module")?;
+        fs::write(out.join(format!("{name}_program.rs")), for_test(program))?;
+    }
+    Ok(())
+}
+
+/// Makes a program use the node of a test, which listens on a free port, and pass its output to the test.
+fn for_test(program: &str) -> String {
+    let program = program.replace(r#""127.0.0.1:8087""#, "crate::programs::node_address()");
+    program.replace("println!", "crate::programs::capture_line!")
 }
 
 /// Returns the first code block of a page that is in this language and contains `part`.

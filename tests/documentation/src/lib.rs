@@ -70,6 +70,9 @@ mod programs {
     #[doc = include_str!("../../../docs/testing.md")]
     mod testing {}
 
+    #[doc = include_str!("../../../docs/without-riak-client.md")]
+    mod without_riak_client {}
+
     #[doc = include_str!("../../../docs/your-own-protocol.md")]
     mod your_own_protocol {}
 }

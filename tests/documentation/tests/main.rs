@@ -4,6 +4,8 @@
 mod certificates;
 mod extending;
 mod links;
+mod programs;
 mod proxy;
 mod readme;
 mod thermostat;
+mod without_client;

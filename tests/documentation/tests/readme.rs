@@ -3,32 +3,11 @@
 //! The build script copies the programs from the page. `protoc-gen-riak/tests/protocol_page.rs` tests that the commands
 //! for `protoc` generate the same code as the build script.
 
-use std::cell::{Cell, RefCell};
-use std::error::Error;
-use std::net::SocketAddr;
-
 use riak_client::riak_kv::{RpbContent, RpbPutReq};
-use riak_testkit::Node;
-use tokio::runtime::Runtime;
+
+use crate::programs::{Main, TestNode};
 
 const README: &str = include_str!("../../../README.md");
-
-thread_local! {
-    static NODE_ADDRESS: Cell<Option<SocketAddr>> = const { Cell::new(None) };
-    static OUTPUT: RefCell<String> = const { RefCell::new(String::new()) };
-}
-
-/// Replaces the address in the programs.
-fn node_address() -> SocketAddr {
-    NODE_ADDRESS.get().unwrap()
-}
-
-/// Captures the line that a program prints.
-macro_rules! println {
-    ($($arguments:tt)*) => { super::OUTPUT.set(format!($($arguments)*)) };
-}
-
-type Main = fn() -> Result<(), Box<dyn Error>>;
 
 mod generated_program {
     include!(concat!(env!("OUT_DIR"), "/readme/generated_program.rs"));
@@ -42,18 +21,12 @@ mod derived_program {
 
 /// Runs a program with an empty node, and again after the node has got the object.
 fn assert_reads_the_object(main: Main) {
-    // The program starts a runtime of its own, so it cannot run in an async test.
-    let runtime = Runtime::new().unwrap();
-    let node = runtime.block_on(Node::start()).unwrap();
-    NODE_ADDRESS.set(Some(node.addr()));
-
-    main().unwrap();
-    let output = OUTPUT.take();
+    let node = TestNode::start();
+    let output = node.run(main).concat();
     assert!(README.contains(&format!("`cargo run` prints `{output}`, because the node is empty")), "{output}");
 
-    node.store().put(&RpbPutReq::new("users", RpbContent::new("36")).with_key("ada")).unwrap();
-    main().unwrap();
-    assert_eq!(OUTPUT.take(), "found: true");
+    node.put(&RpbPutReq::new("users", RpbContent::new("36")).with_key("ada"));
+    assert_eq!(node.run(main), ["found: true"]);
 }
 
 #[test]

@@ -26,6 +26,7 @@ use crate::object::ExportedObject;
 use crate::outage::repeat_read;
 use crate::progress::Progress;
 use crate::store::{ImportOutcome, StoreError};
+use crate::target::Target;
 use crate::text::{self, shell_word};
 use crate::write_queue::{WriteQueue, WriteResult};
 
@@ -42,6 +43,7 @@ const UNKNOWN_INCREMENT: &str = "the increment may have been applied, and was no
     after_help = "\
 Examples:
   riak-cli import < users.jsonl
+  riak-cli import --bucket users-restored < users.jsonl
   zcat users.jsonl.gz | riak-cli import
   riak-cli get users ada --json | riak-cli --url riak://127.0.0.1 import
 
@@ -51,6 +53,8 @@ pub(crate) struct ImportArgs {
     /// Overwrite existing objects
     #[arg(long)]
     replace: bool,
+    #[command(flatten)]
+    target: Target,
     /// A file name, which is refused with the advice to redirect standard input.
     #[arg(hide = true)]
     file: Option<String>,
@@ -67,6 +71,7 @@ pub(crate) async fn run(cluster: &ClusterArgs, args: ImportArgs) -> Result<(), F
         writes: WriteQueue::new(&riak, args.replace),
         riak,
         start,
+        target: args.target,
         existing_types: HashSet::new(),
         type_props: HashMap::new(),
         unchanged_count: 0,
@@ -103,10 +108,11 @@ struct Import<'s> {
     cluster: &'s ClusterArgs,
     riak: Riak,
     start: CopyStart,
+    target: Target,
     writes: WriteQueue,
     /// The bucket types that are known to exist.
     existing_types: HashSet<Blob>,
-    /// The properties of each bucket type in the exported cluster.
+    /// For each bucket type that is written, the properties of the exported type.
     type_props: HashMap<Blob, Map<String, Json>>,
     /// The number of objects that existed, and were not changed.
     unchanged_count: u64,
@@ -185,7 +191,8 @@ impl Import<'_> {
             match serde_json::from_slice(&value) {
                 Ok(ExportMark::Export { bucket_type, props, .. }) => {
                     counts.exports += 1;
-                    self.type_props.extend(bucket_type.map(|name| (name.0, props)));
+                    let target_type = self.target.bucket_type(bucket_type.as_ref().map(|name| &name.0));
+                    self.type_props.extend(target_type.map(|name| (name.clone(), props)));
                 }
                 Ok(ExportMark::End { objects }) => {
                     counts.ended_exports += 1;
@@ -214,8 +221,9 @@ impl Import<'_> {
     }
 
     /// Adds the write of an object whose JSON has `len` bytes.
-    async fn start_write(&mut self, object: ExportedObject, len: usize) -> Result<(), Failure> {
-        let location = object.location();
+    async fn start_write(&mut self, mut object: ExportedObject, len: usize) -> Result<(), Failure> {
+        let location = self.target.assign(object.location())?;
+        object.move_to(&location);
         if let Some(bucket_type) = location.bucket_type().filter(|name| !self.existing_types.contains(*name)) {
             self.check_type(bucket_type, &object).await?;
             self.existing_types.insert(bucket_type.clone());

@@ -27,6 +27,7 @@ mod progress;
 mod props;
 mod put;
 mod store;
+mod target;
 mod text;
 mod write_queue;
 

@@ -107,6 +107,12 @@ impl ExportedObject {
         let bucket_type = self.bucket_type.as_ref().map(|Text(name)| name);
         location(bucket_type, &self.bucket.0, self.key.0.clone())
     }
+
+    /// Moves the object to the bucket of a location.
+    pub(crate) fn move_to(&mut self, location: &Location) {
+        self.bucket_type = location.bucket_type().cloned().map(Text);
+        self.bucket = Text(location.bucket().clone());
+    }
 }
 
 impl Sibling {

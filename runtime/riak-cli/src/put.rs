@@ -12,6 +12,9 @@ use crate::index::{IndexType, stored_name};
 use crate::location::{ObjectArgs, object_name};
 use crate::text;
 
+const JSON: &str = "application/json";
+const BYTES: &str = "application/octet-stream";
+
 /// Store a value; the indexes and the metadata that the object has stay
 #[derive(clap::Args)]
 #[command(after_help = "\
@@ -94,10 +97,13 @@ pub(crate) async fn run(cluster: &ClusterArgs, args: PutArgs) -> Result<(), Fail
         }
         Some(content)
     };
-    match riak.objects().update(&location, &Newest, change).await {
-        Ok(_) => {}
+    let stored = match riak.objects().update(&location, &Newest, change).await {
+        Ok(stored) => stored,
         Err(CallError::NotSent(NotSent::Refused { .. })) => return Err(data_type_error()),
         Err(error) => return Err(error.into()),
+    };
+    if let Some(notice) = stored.filter(|_| args.content_type.is_none()).as_ref().and_then(content_type_notice) {
+        print_message(&format!("riak-cli: {notice}"));
     }
     if let Some(encoding) = dropped_encoding.filter(|_| args.content_encoding.is_none()) {
         let encoding = text::printable(&encoding);
@@ -134,13 +140,47 @@ fn read_input() -> Result<Vec<u8>, Failure> {
 
 /// Returns the content type from which other clients can tell how to decode a value.
 fn content_type_of(value: &[u8]) -> &'static str {
-    let is_json = |text: &str| {
-        text.trim_start().starts_with(['{', '[']) && serde_json::from_str::<serde::de::IgnoredAny>(text).is_ok()
-    };
-    match std::str::from_utf8(value) {
-        Ok(text) if is_json(text) => "application/json",
+    match std::str::from_utf8(json_text(value)) {
+        Ok(text) if text.starts_with(['{', '[']) && json_error(value).is_none() => JSON,
         Ok(_) => "text/plain",
-        Err(_) => "application/octet-stream",
+        Err(_) => BYTES,
+    }
+}
+
+/// Removes what may precede JSON: white space, and the byte order mark that some editors write.
+fn json_text(value: &[u8]) -> &[u8] {
+    value.strip_prefix(b"\xef\xbb\xbf").unwrap_or(value).trim_ascii_start()
+}
+
+fn json_error(value: &[u8]) -> Option<serde_json::Error> {
+    serde_json::from_slice::<serde::de::IgnoredAny>(json_text(value)).err()
+}
+
+/// Returns a message if other clients will probably fail to decode a stored value, because of its content type.
+fn content_type_notice(content: &RpbContent) -> Option<String> {
+    let stored_type = text::printable(content.content_type.as_ref()?);
+    let lower_case = stored_type.to_ascii_lowercase();
+    let (media_type, parameters) = lower_case.split_once(';').unwrap_or((&lower_case, ""));
+    // The bytes of a compressed value, or of text in another character set, do not show its type.
+    let has_other_charset = parameters.contains("charset") && !parameters.contains("utf-8");
+    if content.content_encoding.is_some() || content.charset.is_some() || has_other_charset {
+        return None;
+    }
+    let is_labelled_json = ["/json", "+json"].iter().any(|suffix| media_type.trim().ends_with(suffix));
+    let looks_like_json = media_type == "text/plain" && json_text(&content.value).starts_with(b"{");
+    let kept_type = |description: &str, value_type: &str| {
+        Some(format!(
+            "the value is {description}, but the object keeps its content type {stored_type}: --content-type \
+             {value_type} changes it"
+        ))
+    };
+    match (content_type_of(&content.value), json_error(&content.value)) {
+        (JSON, _) if !is_labelled_json => kept_type("JSON", JSON),
+        (BYTES, _) if is_labelled_json || media_type.starts_with("text/") => kept_type("not UTF-8", BYTES),
+        (_, Some(error)) if is_labelled_json || looks_like_json => {
+            Some(format!("the value is stored as {stored_type}, and is not valid JSON: {error}"))
+        }
+        _ => None,
     }
 }
 
@@ -164,6 +204,7 @@ mod tests {
     fn content_types_are_detected() {
         for (value, expected) in [
             (&b"{\"age\":37}"[..], "application/json"),
+            (b"\xef\xbb\xbf{\"age\":37}\r\n", "application/json"),
             (b"{age}", "text/plain"),
             (b"37", "text/plain"),
             (b"\xff\xd8", "application/octet-stream"),

@@ -87,7 +87,36 @@ async fn a_copy_has_all_values_and_metadata() {
     assert_eq!(objects_by_key(riak(&copy, &EXPORT_ARGS).text()), objects_by_key(exported.text()));
 }
 
-/// The manual changes the bucket type in an export with `sed`. The command relies on the order of the JSON members.
+#[tokio::test(flavor = "multi_thread")]
+async fn an_export_is_restored_under_another_name() {
+    let node = node().await;
+    store_examples(&node).await;
+    let exported = riak(&node, &EXPORT_ARGS);
+    riak(&node, &["put", "-t", "accounts", "users", "full", "changed"]).text();
+    riak_with_input(&node, &["import", "--replace", "--bucket", "restored"], &exported.stdout).text();
+    let restored = riak(&node, &["export", "-t", "accounts", "restored"]).text().replace("restored", "users");
+    assert_eq!(objects_by_key(&restored), objects_by_key(exported.text()));
+    assert_eq!(riak(&node, &["get", "-t", "accounts", "users", "full"]).text(), "changed");
+
+    let line = br#"{"type":"accounts","bucket":"b","key":"k","values":[{"value":"v"}]}"#;
+    riak_with_input(&node, &["import", "-t", "default"], line).text();
+    assert_eq!(riak(&node, &["get", "b", "k"]).text(), "v");
+    riak_with_input(&node, &["import", "-t", "new"], &exported.stdout).assert_fails(1, "bucket-type create new '");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn two_buckets_are_not_imported_into_one() {
+    let node = node().await;
+    let lines = br#"{"bucket":"a","key":"k","values":[{"value":"of a"}]}
+{"bucket":"b","key":"k","values":[{"value":"of b"}]}"#;
+    let refused = riak_with_input(&node, &["import", "--replace", "--bucket", "c"], lines);
+    refused.assert_fails(2, "ends before default/b/k, because it would be stored in the same bucket as default/a/k");
+    assert_eq!(riak(&node, &["get", "c", "k"]).text(), "of a");
+    riak_with_input(&node, &["import", "-t", "accounts"], lines).text();
+    assert_eq!(riak(&node, &["get", "-t", "accounts", "b", "k"]).text(), "of b");
+}
+
+/// Scripts change the bucket type in an export with `sed`, which relies on the order of the JSON members.
 #[tokio::test(flavor = "multi_thread")]
 async fn an_export_can_be_imported_into_another_bucket_type() {
     let node = node().await;

@@ -61,6 +61,30 @@ async fn a_put_keeps_indexes_and_metadata() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_put_says_when_the_value_contradicts_the_content_type() {
+    let node = node().await;
+    for (key, value, flags, message) in [
+        ("a", &b"{age:37}"[..], &[][..], "stored as text/plain, and is not valid JSON: key must be a string"),
+        ("a", br#"{"age":37}"#, &[], "keeps its content type text/plain: --content-type application/json changes it"),
+        ("a", br#"{"age":37}"#, &["--content-type", "application/json"], ""),
+        ("a", b"37", &[], ""),
+        ("a", b"text", &[], "stored as application/json, and is not valid JSON"),
+        ("a", b"\xff\xd8", &[], "is not UTF-8, but the object keeps its content type application/json"),
+        ("a", b"\x1f\x8b", &["--content-encoding", "gzip"], ""),
+        ("b", b"\xef\xbb\xbf{\"age\":37}", &[], ""),
+        ("b", b"[]", &[], ""),
+        ("c", b"a,b", &["--content-type", "text/csv; charset=latin1"], ""),
+        ("c", b"\xe4,b", &[], ""),
+    ] {
+        let outcome = riak_with_input(&node, &[&["put", "users", key], flags].concat(), value);
+        outcome.text();
+        let is_expected = outcome.stderr.contains(message) && outcome.stderr.is_empty() == message.is_empty();
+        assert!(is_expected, "{}: {}", value.escape_ascii(), outcome.stderr);
+    }
+    assert!(riak(&node, &["get", "users", "b", "--json"]).text().contains("application/json"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn the_encoding_stays_as_long_as_the_value_is_unchanged() {
     let node = node().await;
     let client = Riak::connect(node.addr()).await.unwrap();

@@ -2,13 +2,15 @@
 //!
 //! Invariant: different values have different terms.
 
+mod derived_order;
 mod rename_rule;
 mod warnings;
 
 use proc_macro2::TokenStream;
 use quote::quote;
-use syn::{Data, DataEnum, DataStruct, DeriveInput, Field, Fields, Generics, LitStr, parse_quote};
+use syn::{Data, DataEnum, DataStruct, DeriveInput, Field, Fields, Generics, LitStr, Member, Type, parse_quote};
 
+use self::derived_order::is_order_derived;
 use self::rename_rule::RenameRule;
 use crate::attributes::Attributes;
 use crate::errors::Errors;
@@ -35,7 +37,7 @@ pub(crate) fn derive(input: &DeriveInput) -> TokenStream {
             if rule.is_some() {
                 errors.add(&attributes.get("rename_all"), "`rename_all` renames the variants of an enum: remove it");
             }
-            newtype_functions(data, is_text, &mut generics, &client)
+            newtype_functions(input, data, is_text, &mut generics, &client)
         }
         Data::Enum(data) => {
             if is_text {
@@ -82,6 +84,7 @@ fn placeholder_functions(client: &TokenStream) -> TokenStream {
 /// Emits the functions of a newtype. Returns `None` if the struct does not have exactly one value. If `is_text` is set,
 /// the term is the text of that value. Otherwise, it is the value's own term.
 fn newtype_functions(
+    input: &DeriveInput,
     data: &DataStruct,
     is_text: bool,
     generics: &mut Generics,
@@ -103,11 +106,8 @@ fn newtype_functions(
         }
         predicates.push(parse_quote!(Self: ::std::marker::Send + 'static));
     }
-    // The texts of these types all have the same length, and sort like the values.
-    let has_sorted_text = is_named(ty, "Uuid") || is_named(ty, "Ulid");
-    let (order, constants, to_term, from_term) = if is_text {
+    let (constants, to_term, from_term) = if is_text {
         (
-            (!has_sorted_text).then(|| quote!(#client::typed::value_order::ValueOrder::<#ty>::ORDER)),
             None,
             quote!(<#ty as ::std::string::ToString>::to_string(&self.#member).into()),
             quote! {
@@ -117,7 +117,6 @@ fn newtype_functions(
         )
     } else {
         (
-            Some(quote!(<#ty as #client::RiakTerm>::order())),
             Some(quote! {
                 const KIND: #client::typed::TermKind = <#ty as #client::RiakTerm>::KIND;
                 const DEFAULT_IS_NOTHING: bool = <#ty as #client::RiakTerm>::DEFAULT_IS_NOTHING;
@@ -126,15 +125,7 @@ fn newtype_functions(
             quote!(<#ty as #client::RiakTerm>::from_term(term)?),
         )
     };
-    let order = order.map(|order| {
-        quote! {
-            fn order() -> ::std::option::Option<#client::typed::Order<Self>> {
-                use #client::typed::value_order::NoOrder as _;
-                #order?;
-                ::std::option::Option::Some(|one, other| #order?(&one.#member, &other.#member))
-            }
-        }
-    });
+    let order = newtype_order(input, member, ty, is_text, client);
     Some(quote! {
         #constants
 
@@ -151,6 +142,35 @@ fn newtype_functions(
             })
         }
     })
+}
+
+/// Emits the functions that return the order of a newtype: a hand-written `PartialOrd` if the type has one, and otherwise
+/// the order of its member.
+fn newtype_order(input: &DeriveInput, member: &Member, ty: &Type, is_text: bool, client: &TokenStream) -> TokenStream {
+    let value_order = quote!(#client::typed::value_order);
+    let own_order = (!is_order_derived(input)).then(|| quote!(#value_order::ValueOrder::<Self>::ORDER));
+    let function = |name: TokenStream, member_order: TokenStream| {
+        let own_order = own_order.iter();
+        quote! {
+            fn #name() -> ::std::option::Option<#client::typed::Order<Self>> {
+                use #value_order::NoOrder as _;
+                #(if let ::std::option::Option::Some(order) = #own_order {
+                    return ::std::option::Option::Some(order);
+                })*
+                #member_order?;
+                ::std::option::Option::Some(|one, other| #member_order?(&one.#member, &other.#member))
+            }
+        }
+    };
+    if !is_text {
+        let delegate = |name: TokenStream| function(name.clone(), quote!(<#ty as #client::RiakTerm>::#name()));
+        return [quote!(order), quote!(order_in_integer_index)].map(delegate).into_iter().collect();
+    }
+    // The texts of these types all have the same length, and sort like the values.
+    if is_named(ty, "Uuid") || is_named(ty, "Ulid") {
+        return function(quote!(order), quote!(::std::option::Option::None::<#client::typed::Order<#ty>>));
+    }
+    function(quote!(order), quote!(#value_order::ValueOrder::<#ty>::ORDER))
 }
 
 fn enum_functions(data: &DataEnum, rule: RenameRule, client: &TokenStream, errors: &mut Errors) -> TokenStream {

@@ -1,5 +1,6 @@
 //! Typed index queries.
 
+use riak_client::riak::RpbPair;
 use riak_client::riak_kv::{RpbContent, RpbGetReq, RpbGetResp, RpbIndexReq, RpbIndexResp};
 use riak_client::riak_services::{RiakKvIndexAnswer, RiakKvServer, RiakKvService};
 use riak_client::{Blob, Location, Riak, RiakObject};
@@ -119,6 +120,44 @@ async fn key_queries_find_only_keys_of_the_bucket() {
     let mut listed = users.list_keys_by_scanning_the_cluster().all().await.unwrap();
     listed.sort();
     assert_eq!(listed, ["u001", "u002", "u003"]);
+}
+
+#[tokio::test]
+async fn riaks_own_indexes_are_queried_by_their_names() {
+    let riak = connect().await;
+    save_users(&riak, 1..=3).await;
+    let users = riak.typed::<User>();
+    assert_eq!(users.index::<String>("$key", "u002"..).keys().all().await.unwrap(), ["u002", "u003"]);
+    assert_eq!(users.index::<String>("$bucket", "users").await.unwrap().len(), 3);
+}
+
+/// The query reads at most 64 objects ahead.
+#[tokio::test]
+async fn an_object_that_leaves_the_range_during_a_query_is_left_out() {
+    let riak = connect().await;
+    save_users(&riak, 1..=100).await;
+    let users = riak.typed::<User>();
+    let mut found = users.by_age(..=100).stream();
+    found.next().await.unwrap().unwrap();
+    users.update("u099", |user| user.age = 200).await.unwrap();
+    users.update("u100", |user| user.age = 50).await.unwrap();
+    let ages: Vec<_> = found.all().await.unwrap().iter().map(|user| user.age).collect();
+    assert_eq!(ages, (2..=98).chain([50]).collect::<Vec<_>>());
+}
+
+/// Another program may store an index that the type does not declare, with any number of terms.
+#[tokio::test]
+async fn the_stored_terms_of_the_newest_sibling_decide_in_an_index_of_another_program() {
+    let riak = connect().await;
+    let users = riak.typed::<User>();
+    for floors in [&["1"][..], &["2", "3"]] {
+        let indexes = floors.iter().map(|floor| RpbPair { value: Some((*floor).into()), ..RpbPair::new("floor_int") });
+        let value = serde_json::to_vec(&user("ada", 36)).unwrap();
+        let content = RpbContent { indexes: indexes.collect(), ..RpbContent::new(value) };
+        riak.objects().store_blindly(&users.location("ada"), content).await.unwrap();
+    }
+    assert_eq!(users.index::<u8>("Floor", 1).await.unwrap(), []);
+    assert_eq!(users.index::<u8>("Floor", ..).await.unwrap(), [user("ada", 36)]);
 }
 
 /// Responds to each query with one key, and with the continuation of the same page.

@@ -230,6 +230,68 @@ async fn a_custom_order_applies() {
     check_all(&[Year(476), Year(999), Year(1453), Year(2026)]).await;
 }
 
+/// Orders texts by their length first.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, RiakTerm)]
+struct Version(String);
+
+impl PartialOrd for Version {
+    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+        (self.0.len(), &self.0).partial_cmp(&(other.0.len(), &other.0))
+    }
+}
+
+/// Orders numbers in reverse.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, RiakTerm)]
+struct Rank(u8);
+
+impl PartialOrd for Rank {
+    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+        other.0.partial_cmp(&self.0)
+    }
+}
+
+#[tokio::test]
+async fn a_hand_written_order_of_a_struct_applies() {
+    #[derive(Clone, Debug, PartialEq, PartialOrd, Serialize, Deserialize, RiakTerm)]
+    struct Seat(Rank);
+
+    #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, RiakTerm)]
+    #[riak(text)]
+    struct Letter(char);
+
+    impl PartialOrd for Letter {
+        fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+            other.0.partial_cmp(&self.0)
+        }
+    }
+
+    check_all(&["1.2", "1.9", "1.10", "1.11"].map(|text| Version(text.into()))).await;
+    check_all(&[10, 9, 1].map(Rank)).await;
+    check_all(&[10, 9, 1].map(Rank).map(Seat)).await;
+    check_all(&['b', 'a'].map(Letter)).await;
+}
+
+#[test]
+fn a_derived_order_is_that_of_the_member_and_costs_nothing() {
+    #[derive(PartialEq, PartialOrd, RiakTerm)]
+    struct Name(String);
+
+    #[derive(PartialEq, PartialOrd)]
+    // Another attribute.
+    #[derive(riak_client::RiakTerm)]
+    struct Age(u8);
+
+    macro_rules! id {
+        ($name:ident) => {
+            #[derive(RiakTerm, PartialEq, PartialOrd)]
+            struct $name(String);
+        };
+    }
+    id!(ShopId);
+
+    assert!(Name::order().is_none() && ShopId::order().is_none() && Age::order_in_integer_index().is_none());
+}
+
 /// With these types, the client reads only the terms in the range.
 #[test]
 fn terms_that_ascend_with_their_values_need_no_order() {

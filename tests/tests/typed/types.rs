@@ -1,10 +1,12 @@
 //! Types of other crates as keys, index terms and fields of maps.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::error::Error;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use chrono::{DateTime, NaiveDate, TimeDelta, Utc};
-use riak_client::{Counter, Location, MapUpdate, RiakMap, RiakObject, RiakTerm, starting_with};
+use chrono::{DateTime, NaiveDate, NaiveDateTime, TimeDelta, Utc};
+use riak_client::typed::check_round_trip;
+use riak_client::{Counter, Inputs, Location, MapReduceError, MapUpdate, RiakMap, RiakObject, RiakTerm, starting_with};
 use rust_decimal::Decimal;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
@@ -110,6 +112,116 @@ async fn terms_of_times_sort_chronologically_in_all_years() {
     .await;
     let day = |year| NaiveDate::from_ymd_opt(year, 2, 28).unwrap();
     check_all(&[day(-20_000), day(-1), day(5), day(1999), day(2026), day(10_001), NaiveDate::MAX]).await;
+}
+
+#[tokio::test]
+async fn times_without_a_zone_are_terms() {
+    let local = |text: &str| time(&format!("{text}Z")).naive_utc();
+    let times = ["1969-12-31T23:59:59.999999999", "2026-01-31T12:00:00", "2026-01-31T12:00:00.1"].map(local);
+    check_all(&[&[NaiveDateTime::MIN], &times[..], &[NaiveDateTime::MAX]].concat()).await;
+
+    let text = "1969-12-31T23:59:59.000000001";
+    assert_eq!(local(text).to_term(), text);
+    assert_eq!(jiff::civil::DateTime::from_term(&text.into()).unwrap(), text.parse().unwrap());
+    assert_eq!(time::PrimitiveDateTime::from_term(&text.into()).unwrap().to_term(), text);
+    for time in [jiff::civil::DateTime::MIN, jiff::civil::DateTime::MAX] {
+        assert_eq!(jiff::civil::DateTime::from_term(&time.to_term()).unwrap(), time);
+    }
+    let error = NaiveDateTime::from_term(&"2026-01-31T12:00:00+02:00".into()).unwrap_err();
+    assert!(error.reason.ends_with("the type has no zone"), "{error}");
+}
+
+/// `NaiveDateTime` writes a space between the day and the hours, and reads only a `T`.
+#[test]
+fn check_round_trip_finds_terms_that_cannot_be_read() -> Result<(), Box<dyn Error>> {
+    #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, RiakTerm)]
+    #[riak(text)]
+    struct LocalTime(NaiveDateTime);
+
+    #[derive(Debug, PartialEq, Serialize, Deserialize, RiakObject)]
+    #[riak(bucket = "events")]
+    struct Event<K> {
+        #[riak(key)]
+        id: K,
+        #[riak(index)]
+        at: Option<LocalTime>,
+        #[riak(meta)]
+        seen: Option<LocalTime>,
+    }
+
+    let now = LocalTime(NaiveDateTime::default());
+    check_round_trip([Event { id: 1, at: None, seen: None }])?;
+    for (result, field) in [
+        (check_round_trip([Event { id: now.clone(), at: None, seen: None }]), "key"),
+        (check_round_trip([Event { id: 1, at: Some(now.clone()), seen: None }]), "at"),
+        (check_round_trip([Event { id: 1, at: None, seen: Some(now) }]), "seen"),
+    ] {
+        let fault = result.unwrap_err().to_string();
+        assert!(fault.starts_with(&format!("`{field}`: its type cannot read its own term")), "{fault}");
+    }
+    Ok(())
+}
+
+#[test]
+fn check_round_trip_finds_a_term_that_is_more_exact_than_its_value() -> Result<(), Box<dyn Error + Send + Sync>> {
+    #[derive(Debug, PartialEq, Serialize, Deserialize, RiakObject)]
+    #[riak(bucket = "events")]
+    struct Event {
+        #[riak(key)]
+        id: u32,
+        #[serde(with = "chrono::serde::ts_milliseconds")]
+        #[riak(index)]
+        at: DateTime<Utc>,
+    }
+
+    check_round_trip([Event { id: 1, at: time("2026-01-31T12:00:00.123Z") }])?;
+    let fault = check_round_trip([Event { id: 1, at: time("2026-01-31T12:00:00.123456Z") }]).unwrap_err();
+    assert!(fault.reason.contains(r#"the index `at_bin` has ["2026-01-31T12:00:00.123456000Z"]"#), "{fault}");
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_job_gets_the_objects_of_a_query() {
+    let riak = connect().await;
+    let orders = riak.typed::<Order>().of_type("siblings");
+    let noon = time("2026-01-31T12:00:00Z");
+    for id in 0..4 {
+        let order = Order {
+            id: uuid(id),
+            customer: uuid(0xada),
+            created: noon + TimeDelta::milliseconds(500 * i64::try_from(id).unwrap()),
+            total: Decimal::TEN,
+            status: Status::Paid,
+            shipped: None,
+            address: Address { street: "Main".into(), city: "London".into() },
+        };
+        orders.save_blindly(&order).await.unwrap();
+    }
+    let run = async |inputs| riak.map_reduce_over(inputs).map_object_value().all::<Order>().await;
+    let second = noon + TimeDelta::seconds(1);
+    for (inputs, expected) in [
+        (Inputs::query(orders.by_created(noon..=second)), 3),
+        (Inputs::query(orders.by_created(..second)), 2),
+        (Inputs::query(orders.by_created(second..)), 2),
+        (Inputs::query(orders.by_created(starting_with("2026-01-31T12:00:00"))), 2),
+        (Inputs::query(orders.by_total(Decimal::new(1000, 2))), 4),
+        (Inputs::query(orders.by_status(..)), 4),
+        (Inputs::query(orders.by_key(uuid(1)..)), 3),
+        (Inputs::query(orders.all()), 4),
+    ] {
+        let shown = format!("{inputs:?}");
+        assert_eq!(run(inputs).await.unwrap().len(), expected, "{shown}");
+    }
+    let next = orders.all().page(1).await.unwrap().next;
+    for (inputs, reason) in [
+        (Inputs::query(orders.by_total(Decimal::ONE..)), "Riak cannot select this range of `total_bin`"),
+        (Inputs::query(orders.index::<[u8; 2]>("hash", *b"ab"..)), "cannot name the end of an open range"),
+        (Inputs::query(orders.by_created(second..noon)), "no term is in the range"),
+        (Inputs::query(orders.all().after(next)), "remove `after`"),
+    ] {
+        let error = run(inputs).await.unwrap_err();
+        assert!(matches!(&error, MapReduceError::Job(text) if text.contains(reason)), "{error}");
+    }
 }
 
 #[tokio::test]

@@ -6,12 +6,14 @@
 use std::ops::RangeInclusive;
 
 use riak_runtime::Blob;
+use riak_runtime::client::Call;
 use serde::Serialize;
 use serde_json::{Value, json};
 
 use crate::Location;
 use crate::checked::parse_integer;
-use crate::typed::TermKind;
+use crate::riak_kv::RpbIndexReq;
+use crate::typed::{IndexQuery, RiakObject, RiakTerm, TermKind};
 
 /// The objects that a job of map-reduce works on: see [`Riak::map_reduce_over`](crate::Riak::map_reduce_over).
 #[derive(Clone, Debug)]
@@ -43,11 +45,45 @@ impl Inputs {
         Self::new(Source::Keys(keys.into_iter().collect()))
     }
 
-    /// Selects the objects with a term in this range. `index` is the full name of the index, such as `age_int`. Terms
-    /// are whole numbers for `_int`, and text for `_bin`. A range that ends before it begins is an error.
+    /// Selects the objects of a query, with its bucket, bucket type and range.
     ///
-    /// An object with several terms in the range is an input for each of them. To count it once, begin the job with
+    /// ```no_run
+    /// # use std::time::SystemTime;
+    /// # use riak_client::{Inputs, MapReduceError, Riak, RiakObject};
+    /// # #[derive(serde::Serialize, serde::Deserialize, RiakObject)]
+    /// # #[riak(bucket = "orders")]
+    /// # struct Order { #[riak(key)] id: u64, #[riak(index)] placed: SystemTime }
+    /// # async fn example(riak: Riak, from: SystemTime, to: SystemTime) -> Result<(), MapReduceError> {
+    /// let placed = Inputs::query(riak.typed::<Order>().by_placed(from..=to));
+    /// let count: Vec<u64> = riak.map_reduce_over(placed).reduce_count_inputs().all().await?;
+    /// # Ok(())
+    /// # }
+    /// ```
+    ///
+    /// Riak merges no siblings, so the inputs are the entries of the index: an object is an input for each term in the
+    /// range that any of its siblings has. To count it once, begin the job with
     /// [`reduce_set_union`](crate::MapReduce::reduce_set_union).
+    ///
+    /// The job fails with [`MapReduceError::Job`](crate::MapReduceError::Job) if the range is empty, or if Riak cannot
+    /// select it: a range of a type with an [order](RiakTerm::order) of its own, such as decimals or integer keys, a range
+    /// of terms that may not be UTF-8, and a query [after](IndexQuery::after) a page.
+    #[expect(clippy::needless_pass_by_value, reason = "a query is used once, as by its own methods")]
+    pub fn query<T: RiakObject, I: RiakTerm, C: Call + Clone>(query: IndexQuery<T, I, C>) -> Self {
+        let RpbIndexReq { r#type, bucket, index, .. } = query.request();
+        let index = index.to_string();
+        let terms = query
+            .range_in_riak()
+            .and_then(|[first, last]| index_bounds(&index, [to_json_text(&first)?, last_term_to_json::<I>(&last)?]));
+        Self { source: Source::Index { bucket: bucket.clone(), index, terms }, bucket_type: r#type.clone() }
+    }
+
+    /// Selects the objects with a term in this range, for numbers and for text as it is stored in the index. `index` is
+    /// the full name of the index, such as `age_int`. A range that ends before it begins is an error.
+    ///
+    /// **For times, decimals and other types, use [`query`](Self::query).** This function writes the bounds with `serde`,
+    /// whose texts differ from the terms, so that the job would get other objects.
+    ///
+    /// An object with several terms in the range is an input for each of them.
     ///
     /// ```
     /// use riak_client::Inputs;
@@ -146,6 +182,21 @@ fn index_bounds(index: &str, ends: [Value; 2]) -> Result<[Value; 2], String> {
         return Err(format!("no term is in the range from {} to {}", range[0], range[1]));
     }
     Ok(ends)
+}
+
+/// Returns the end of a range as JSON. An open range and a prefix end with bytes that are not UTF-8. The greatest
+/// characters take their place, which select the same terms if all terms are text.
+fn last_term_to_json<I: RiakTerm>(last: &Blob) -> Result<Value, String> {
+    let greatest = TermKind::Bytes.greatest();
+    let Some(prefix) = last.strip_suffix(greatest.as_slice()) else { return to_json_text(last) };
+    // Tries each length, because a type such as `[u8; 16]` accepts only one.
+    let has_binary_terms = (1..=greatest.len()).any(|len| I::from_term(&greatest[..len].into()).is_ok());
+    if has_binary_terms {
+        return Err("a job is JSON, and cannot name the end of an open range or a prefix of bytes: give the range an \
+                    end, or the index the type `String`"
+            .to_owned());
+    }
+    to_json_text(&[prefix, char::MAX.to_string().repeat(8).as_bytes()].concat().into())
 }
 
 fn to_json_text(name: &Blob) -> Result<Value, String> {

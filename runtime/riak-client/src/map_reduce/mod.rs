@@ -176,7 +176,9 @@ impl<C: Call> MapReduce<'_, C> {
 
     /// Runs the job, and returns all results of the last phase.
     ///
-    /// Riak returns the value of an object as text. If `T` is not a text, the value is parsed as JSON.
+    /// Riak returns the value of an object as text, which is parsed as JSON only if `T` does not accept text. So a
+    /// `serde_json::Value` is a string. A job does not return keys, indexes and metadata with a value, so fields with
+    /// `#[serde(skip)]` have their defaults: use a [query](crate::IndexQuery) for such types.
     ///
     /// # Errors
     ///

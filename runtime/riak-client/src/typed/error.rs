@@ -57,7 +57,7 @@ pub struct ValueError {
 /// What is wrong with a value, a key, a term or metadata.
 ///
 /// Errors of other types convert to a `ValueFault`, so that `?` works in a [`Format`](super::Format) or a
-/// [`RiakTerm`](super::RiakTerm) of your own.
+/// [`RiakTerm`](super::RiakTerm) of your own. A `ValueFault` converts to a `Box<dyn Error>`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ValueFault {
@@ -85,6 +85,19 @@ impl<E: std::error::Error> From<E> for ValueFault {
     fn from(error: E) -> Self {
         // serde's errors quote unexpected values of any length.
         Self::new(Excerpt(error).to_string())
+    }
+}
+
+// `ValueFault` cannot implement `Error`, because the conversion above would then conflict with `From<T> for T`.
+impl From<ValueFault> for Box<dyn std::error::Error + Send + Sync> {
+    fn from(fault: ValueFault) -> Self {
+        fault.to_string().into()
+    }
+}
+
+impl From<ValueFault> for Box<dyn std::error::Error> {
+    fn from(fault: ValueFault) -> Self {
+        fault.to_string().into()
     }
 }
 

@@ -1,7 +1,7 @@
 //! [`Merge`]: merges siblings, which are concurrent writes of an object.
 //!
-//! Invariant: merges are commutative and idempotent: the order of siblings does not matter, and merging a sibling twice
-//! changes nothing.
+//! Invariant: merges are idempotent: merging a sibling twice changes nothing. All clients merge siblings in the same
+//! order, from the newest to the oldest, on which the union of maps and lists depends.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::fmt;
@@ -42,7 +42,9 @@ pub trait Merge {
 
 /// A collection whose siblings are merged by union: `#[riak(merge = union)]`.
 ///
-/// No element is lost, but an element that only one sibling has removed is restored.
+/// No element is lost, but an element that only one sibling has removed is restored. A map keeps all keys, with the values
+/// of the newest sibling that has them. So of concurrent changes of values, even of different keys, only those of one
+/// sibling are kept: store such a map as a [Riak map](crate::RiakMap).
 ///
 /// Use a set or a map for more than a thousand elements. A `Vec` compares each element with all others, which blocks the
 /// thread for seconds with tens of thousands of elements.
@@ -68,7 +70,7 @@ impl<T: Eq + Hash, S: BuildHasher> Union for HashSet<T, S> {
     }
 }
 
-/// If both maps have a key, the newer value is kept.
+/// If both maps have a key, the value of the newer sibling is kept, even if only the older sibling has changed it.
 impl<K: Ord, V> Union for BTreeMap<K, V> {
     fn unite(&mut self, older: Self) {
         for (key, value) in older {
@@ -77,7 +79,7 @@ impl<K: Ord, V> Union for BTreeMap<K, V> {
     }
 }
 
-/// If both maps have a key, the newer value is kept.
+/// If both maps have a key, the value of the newer sibling is kept, even if only the older sibling has changed it.
 impl<K: Eq + Hash, V, S: BuildHasher> Union for HashMap<K, V, S> {
     fn unite(&mut self, older: Self) {
         for (key, value) in older {

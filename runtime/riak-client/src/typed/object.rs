@@ -1,6 +1,7 @@
 //! [`RiakObject`]: a type whose values are objects, and how they become Riak's messages.
 //!
 //! Invariant: an update keeps the indexes, metadata and links of other programs, which the type does not declare.
+//! Of siblings, it keeps those of the newest one.
 
 use std::ops::Deref;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -8,7 +9,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use riak_runtime::Blob;
 
 use super::format::{self, Format};
-use super::term::{RiakTerm, Terms, read_key};
+use super::term::{RiakTerm, Terms, check_term, read_key};
 use super::{Typed, ValueFault};
 use crate::riak::RpbPair;
 use crate::riak_kv::RpbContent;
@@ -73,6 +74,9 @@ pub trait RiakObject: Sized + Send + 'static {
 #[derive(Debug)]
 pub struct ObjectWriter<'w> {
     pub(super) content: &'w mut RpbContent,
+    /// Collects the faults of terms that cannot be read back. Only tests ask for them, because a save need not parse its
+    /// terms.
+    pub(super) term_faults: Option<&'w mut Vec<ValueFault>>,
 }
 
 impl ObjectWriter<'_> {
@@ -92,12 +96,20 @@ impl ObjectWriter<'_> {
     /// Writes the terms of an index, in place of its present terms. `name` is given without the suffix `_int` or
     /// `_bin`.
     pub fn index<T: Terms>(&mut self, name: &str, terms: &T) {
+        self.check_terms(name, terms);
         replace_terms(&mut self.content.indexes, T::Term::KIND.index(name), terms);
     }
 
     /// Writes user metadata, in place of metadata with the same name.
     pub fn meta<T: Terms>(&mut self, name: &str, values: &T) {
+        self.check_terms(name, values);
         replace_terms(&mut self.content.usermeta, name.into(), values);
+    }
+
+    fn check_terms<T: Terms>(&mut self, name: &str, terms: &T) {
+        if let Some(faults) = &mut self.term_faults {
+            faults.extend(terms.terms().filter_map(|term| check_term(term).err()).map(|fault| fault.of(name)));
+        }
     }
 }
 
@@ -203,6 +215,11 @@ impl ObjectReader<'_> {
         let vtag = self.content.vtag.as_ref().map(T::from_term);
         vtag.transpose().map_err(|fault| fault.of(field))
     }
+}
+
+/// Returns the terms that a content has in the index with this full name.
+pub(super) fn stored_terms<'c>(content: &'c RpbContent, index: &Blob) -> impl Iterator<Item = &'c Blob> {
+    content.indexes.iter().filter(|pair| pair.key.eq_ignore_ascii_case(index)).filter_map(|pair| pair.value.as_ref())
 }
 
 /// Returns the values of all pairs with a name.

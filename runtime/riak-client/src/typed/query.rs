@@ -1,7 +1,7 @@
 //! [`IndexQuery`]: objects by the terms of an index.
 //!
-//! Invariant: an object is returned if at least one of its terms is in the range. It is returned once, unless the query
-//! returns terms too, or the terms change meanwhile.
+//! Invariant: an object whose terms do not change meanwhile is returned if the index lists it in the range, and if it
+//! still has a term in the range after its siblings are merged. It is returned once, unless the query returns terms too.
 
 use std::collections::HashSet;
 use std::future::{IntoFuture, ready};
@@ -15,19 +15,32 @@ use riak_runtime::Blob;
 use riak_runtime::client::{Call, Cluster};
 
 use super::range::{RangeFilter, TermRange};
+use super::selection::{ReturnAt, Selection};
 use super::term::{RiakTerm, TermKind, Terms};
 use super::{ObjectError, RiakObject, Typed};
 use crate::index::{DEFAULT_PAGE_SIZE, IndexEntry};
 use crate::riak_kv::RpbIndexReq;
 use crate::riak_kv::rpb_index_req::IndexQueryType;
 
+/// Riak's index of the keys of a bucket.
+const KEY_INDEX: &str = "$key";
+
+/// Riak's index that lists all objects of a bucket under the bucket's name.
+const BUCKET_INDEX: &str = "$bucket";
+
 /// A query of objects of the type `T` by an index with terms of the type `I`. The methods `by_…` of a derived type
 /// return it.
 ///
-/// The query is sent when its results are requested, and reads the objects that the index names, up to 64 at a time. The
-/// objects are returned in the order of their terms. An object that was deleted meanwhile is left out, and a changed
-/// object is returned with its current value. An object whose terms in the index change meanwhile can be returned again
-/// or missed, so collect all keys before you change them.
+/// The query is sent when its results are requested, and reads the objects that the index names, up to 64 at a time. An
+/// object is returned with its current value, and left out if it was deleted or has left the range meanwhile. An object
+/// whose terms change within the range can be returned again or missed, so collect all keys before you change them.
+///
+/// **The objects are returned in Riak's order of their terms.** For integer keys, decimals and other types with an
+/// [order](RiakTerm::order) of their own, that is the order of their texts: 1, 10, 100, 2. So to continue a query, use
+/// [`after`](Self::after), and not a range that begins after the last result.
+///
+/// An object with siblings is returned once, and only if the merged object is in the range. Riak indexes only what is
+/// stored: a term that a merge computes, and that no sibling has, finds the object only after its next update.
 ///
 /// Awaiting a query returns all objects in a `Vec`, as [`all`](Self::all) does.
 ///
@@ -79,33 +92,48 @@ pub struct Page<T> {
 }
 
 impl<T: RiakObject, C: Call + Clone> Typed<T, C> {
-    /// Queries an index, whose name is given without `_int` and `_bin`, for objects with a term in a range. `I` is the
-    /// type of the member that has the terms.
+    /// Queries an index for objects with a term in a range. `I` is the type of the member that has the terms. The methods
+    /// `by_…` of a derived type call this.
     ///
-    /// The methods `by_…` of a derived type do this.
+    /// **Give the name without `_int` or `_bin`**, because the suffix for `I` is always added: `"email"` queries
+    /// `email_bin`, and `"email_bin"` queries `email_bin_bin`. Only `"$key"` and `"$bucket"` get no suffix, and select
+    /// the same objects as [`by_key`](Self::by_key) and [`all`](Self::all).
     pub fn index<I: Terms>(&self, name: &str, range: impl TermRange<I::Term>) -> IndexQuery<T, I::Term, C> {
-        let kind = I::Term::KIND;
-        let mut query = self.query(kind.index(name), kind, RangeFilter::of(range, kind));
-        query.may_have_duplicates = I::SEVERAL && query.request.key.is_none();
-        query
+        match name {
+            KEY_INDEX => self.query_of_keys(range),
+            BUCKET_INDEX => self.query_of_bucket(),
+            _ => {
+                let kind = I::Term::KIND;
+                let mut query = self.query(kind.index(name), kind, RangeFilter::of(range, kind));
+                query.may_have_duplicates = I::SEVERAL && query.request.key.is_none();
+                query
+            }
+        }
     }
 
     /// Queries the objects of the bucket by their keys: one key, or a range of them.
     ///
     /// This reads Riak's index `$key`. The cost grows with the number of keys in the range. If Riak does not sort the
     /// keys like their values, as with numbers, the cost of a range grows with the number of keys in the bucket: an
-    /// index of the same numbers is faster.
+    /// index of the same numbers is faster. The results are in Riak's order, too: 1, 10, 100, 2.
     pub fn by_key(&self, keys: impl TermRange<T::Key>) -> IndexQuery<T, T::Key, C> {
-        let kind = TermKind::Bytes;
-        self.query(Blob::from_static(b"$key"), kind, RangeFilter::of(keys, kind))
+        self.query_of_keys(keys)
     }
 
     /// Queries all objects of the bucket.
     ///
     /// This reads Riak's index `$bucket`. The cost grows with the number of keys in the bucket.
     pub fn all(&self) -> IndexQuery<T, T::Key, C> {
+        self.query_of_bucket()
+    }
+
+    fn query_of_keys<K: RiakTerm>(&self, keys: impl TermRange<K>) -> IndexQuery<T, K, C> {
+        self.query(KEY_INDEX.into(), TermKind::Bytes, RangeFilter::of(keys, TermKind::Bytes))
+    }
+
+    fn query_of_bucket<K>(&self) -> IndexQuery<T, K, C> {
         let name = self.bucket.clone();
-        self.query(Blob::from_static(b"$bucket"), TermKind::Bytes, (None, [name.clone(), name]))
+        self.query(BUCKET_INDEX.into(), TermKind::Bytes, (None, [name.clone(), name]))
     }
 
     fn query<I>(
@@ -138,7 +166,9 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
     where
         C: 'c,
     {
-        Matches::new(self.objects.clone().read_all(self.entries()).map_ok(|(_, object)| object))
+        let query = self.requesting_terms();
+        let selection = query.selection(query.return_once_at());
+        Matches::new(query.objects.clone().read_all(query.entries(), selection).map_ok(|(_, object)| object))
     }
 
     /// Returns all objects at once.
@@ -157,12 +187,12 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
     where
         C: 'c,
     {
-        self.may_have_duplicates = false;
-        self.request.return_terms = Some(true);
+        self = Self { may_have_duplicates: false, ..self.requesting_terms() };
         // A query for a single term has the term in the field `key`. A query of all objects has the bucket there.
-        let term = self.request.key.clone().filter(|_| self.request.index != "$bucket");
+        let term = self.request.key.clone().filter(|_| self.request.index != BUCKET_INDEX);
         let objects = self.objects.clone();
-        let results = objects.clone().read_all(self.entries());
+        let selection = self.selection(ReturnAt::EachOwnTerm);
+        let results = objects.clone().read_all(self.entries(), selection);
         Matches::new(results.map(move |result| {
             let (entry, object) = result?;
             // Riak returns terms only for ranges, and not for `$key`.
@@ -173,6 +203,9 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
     }
 
     /// Returns the keys of the objects, one at a time. The objects are not read.
+    ///
+    /// So siblings are not merged: a key is returned if any sibling is in the range, and can be returned once for each
+    /// sibling. Check the field again in an update.
     ///
     /// A query of the bucket's keys ([`all`](Typed::all), [`by_key`](Typed::by_key)) also returns the keys of deleted
     /// objects, until Riak has removed them.
@@ -186,9 +219,9 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
 
     /// Returns a page with the first objects, or with the objects [after](Self::after) another page.
     ///
-    /// A page may have fewer objects than `size`, or none, even if other objects follow, because deleted objects are
-    /// left out: [`Page::next`] says whether there is another page. An object with several terms in the range may be on
-    /// several pages.
+    /// A page may have fewer objects than `size`, or none, even if other objects follow, for example because deleted objects are
+    /// left out: [`Page::next`] says whether there is another page. An object with several terms in the range is on
+    /// the page of its first term.
     ///
     /// ```no_run
     /// # use riak_client::{Blob, ObjectError, RiakObject};
@@ -224,6 +257,7 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
         if self.is_empty {
             return Ok(Page { objects: Vec::new(), next: None });
         }
+        self = self.requesting_terms();
         // If the request has a larger range than the caller asked for, most entries may be filtered out, so that small
         // pages would be slow.
         let full_limit = if self.filter.is_some() && size > 0 { size.max(DEFAULT_PAGE_SIZE) } else { size };
@@ -251,9 +285,42 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
             (self.request.continuation, limit) = (next, full_limit);
         };
         let mut seen = HashSet::new();
-        found.retain(|entry| is_new(entry, &mut seen));
-        let objects = self.objects.read_all(stream::iter(found)).map_ok(|(_, object)| object);
-        Ok(Page { objects: objects.collect().await, next })
+        found.retain(|entry| !self.may_have_duplicates || is_new(entry, &mut seen));
+        let selection = self.selection(self.return_once_at());
+        // An object that has changed meanwhile is selected at all of its entries.
+        let mut returned = HashSet::new();
+        let objects = self.objects.read_all(stream::iter(found), selection);
+        let objects = objects.try_filter(|(entry, _)| ready(returned.insert(entry.key.clone())));
+        Ok(Page { objects: objects.map_ok(|(_, object)| object).collect().await, next })
+    }
+
+    /// Asks Riak for the term of each entry, if an object can have several entries.
+    fn requesting_terms(mut self) -> Self {
+        if self.request.qtype == IndexQueryType::Range && !self.is_of_keys() {
+            self.request.return_terms = Some(true);
+        }
+        self
+    }
+
+    /// Reports whether the query reads `$key` or `$bucket`, which have one entry for each object.
+    fn is_of_keys(&self) -> bool {
+        self.request.index == KEY_INDEX || self.request.index == BUCKET_INDEX
+    }
+
+    /// Returns the first and the last term that Riak is asked for.
+    fn ends(&self) -> [Blob; 2] {
+        let RpbIndexReq { key, range_min, range_max, .. } = &self.request;
+        [range_min, range_max].map(|end| end.as_ref().or(key.as_ref()).cloned().unwrap_or_default())
+    }
+
+    fn return_once_at(&self) -> ReturnAt {
+        if self.may_have_duplicates { ReturnAt::FirstEntry } else { ReturnAt::FirstOwnTerm }
+    }
+
+    /// Returns `None` if each entry stands for its object.
+    fn selection(&self, return_at: ReturnAt) -> Option<Selection<I>> {
+        let index = self.request.index.clone();
+        (!self.is_of_keys()).then(|| Selection { index, ends: self.ends(), filter: self.filter.clone(), return_at })
     }
 
     /// Returns a page of entries, and the continuation of the next page.
@@ -273,6 +340,30 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
     pub fn after(mut self, next: Option<Blob>) -> Self {
         self.request.continuation = next;
         self
+    }
+
+    /// Returns the first and the last term, for a map-reduce job.
+    ///
+    /// # Errors
+    ///
+    /// Fails with the reason if Riak alone cannot select the objects of the query.
+    pub(crate) fn range_in_riak(&self) -> Result<[Blob; 2], String> {
+        let index = &self.request.index;
+        if self.filter.as_ref().is_some_and(RangeFilter::has_bounds) {
+            return Err(format!(
+                "Riak cannot select this range of `{index}`, because it sorts the terms differently from their type: \
+                 collect the keys of the query, and pass their locations to `Inputs::keys`"
+            ));
+        }
+        if self.request.continuation.as_ref().is_some_and(|continuation| !continuation.is_empty()) {
+            return Err("a job cannot continue after a page: remove `after` from the query".to_owned());
+        }
+        Ok(self.ends())
+    }
+
+    /// Returns the request for the entries, which names the bucket and the index.
+    pub(crate) fn request(&self) -> &RpbIndexReq {
+        &self.request
     }
 
     /// Returns the entries in the range.

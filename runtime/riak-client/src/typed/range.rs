@@ -39,6 +39,12 @@ pub(super) struct RangeFilter<T> {
     bounds: [Option<Blob>; 2],
 }
 
+impl<T> Clone for RangeFilter<T> {
+    fn clone(&self) -> Self {
+        Self { order: self.order, bounds: self.bounds.clone() }
+    }
+}
+
 impl<T: RiakTerm> RangeFilter<T> {
     /// Returns a filter for the entries, and the bounds of the query that Riak gets. There is no filter if Riak sorts
     /// the terms like the values.
@@ -46,10 +52,19 @@ impl<T: RiakTerm> RangeFilter<T> {
         let are_bounds = range.are_bounds();
         let [first, last] = range.ends();
         let is_of_terms = are_bounds == [false; 2] && T::KIND == kind;
-        let order = if kind == TermKind::Integer || is_of_terms || first == last { None } else { T::order() };
+        let order = match kind {
+            _ if is_of_terms || first == last => None,
+            TermKind::Integer => T::order_in_integer_index(),
+            TermKind::Bytes => T::order(),
+        };
         let Some(order) = order else { return (None, [first, last]) };
         let bounds = [are_bounds[0].then_some(first), are_bounds[1].then_some(last)];
         (Some(Self { order, bounds }), [kind.least(), kind.greatest()])
+    }
+
+    /// Reports whether the filter can reject a valid term.
+    pub(super) fn has_bounds(&self) -> bool {
+        self.bounds.iter().any(Option::is_some)
     }
 
     /// Reports whether the value of a term is in the range.

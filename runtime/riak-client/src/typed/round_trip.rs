@@ -6,15 +6,18 @@ use std::fmt;
 
 use riak_runtime::Blob;
 
+use super::term::check_term;
 use super::{ObjectReader, ObjectWriter, RiakObject, RiakTerm, ValueFault};
 use crate::RiakMap;
 use crate::data_type::typed::read_back;
+use crate::riak::RpbPair;
 use crate::riak_kv::RpbContent;
 
 /// Checks that objects are equal after they are written and read back.
 ///
 /// An object that cannot be read back is refused when it is saved. This function also finds objects that are read back
-/// with other values. Call it in a test with objects of every kind:
+/// with other values, and keys, terms and metadata that their own types cannot read. Call it in a test with objects of
+/// every kind, and with times that have nanoseconds, which some formats round:
 ///
 /// ```
 /// use riak_client::RiakObject;
@@ -38,32 +41,57 @@ use crate::riak_kv::RpbContent;
 ///     fault.to_string(),
 ///     "Rating { product: \"nuts\", average: Some(NaN) } would be read as Rating { product: \"nuts\", average: None }"
 /// );
-/// # Ok::<(), riak_client::typed::ValueFault>(())
+/// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
 ///
 /// Members that Riak sets, such as a member with `vclock`, are not compared.
 ///
 /// # Errors
 ///
-/// Fails with the first object that cannot be written or read, or that comes back changed.
+/// Fails with the first object that cannot be written or read, or that comes back with other values or terms.
 pub fn check_round_trip<T: RiakObject + PartialEq + fmt::Debug>(
     objects: impl IntoIterator<Item = T>,
 ) -> Result<(), ValueFault> {
     check(objects, |object| {
         object.forget_read();
-        let mut content = RpbContent::default();
-        object.write_to(&mut ObjectWriter { content: &mut content })?;
-        // Riak sorts the terms of an index and removes duplicates.
-        content.indexes.sort_by_cached_key(|pair| {
-            let term = pair.value.clone().unwrap_or_default();
-            let number = term.to_str().ok().and_then(|term| term.parse::<i128>().ok());
-            (pair.key.clone(), number.filter(|_| pair.key.ends_with(b"_int")), term)
-        });
-        content.indexes.dedup();
+        check_term(object.key()).map_err(|fault| fault.of("key"))?;
+        let content = stored_content(object)?;
         let (bucket, key) = (Blob::from(T::BUCKET), object.key().to_term());
         let (bucket_type, vclock) = (None, None);
-        T::read_from(&ObjectReader { bucket_type, bucket: &bucket, key: &key, content: &content, vclock })
+        let read = T::read_from(&ObjectReader { bucket_type, bucket: &bucket, key: &key, content: &content, vclock })?;
+        check_same_terms(&content.indexes, &stored_content(&read)?.indexes)?;
+        Ok(read)
     })
+}
+
+/// Returns the content that Riak would store for an object. Fails if one of its terms cannot be read back.
+fn stored_content(object: &impl RiakObject) -> Result<RpbContent, ValueFault> {
+    let (mut content, mut term_faults) = (RpbContent::default(), Vec::new());
+    object.write_to(&mut ObjectWriter { content: &mut content, term_faults: Some(&mut term_faults) })?;
+    if let Some(fault) = term_faults.into_iter().next() {
+        return Err(fault);
+    }
+    // Riak sorts the terms of an index and removes duplicates.
+    content.indexes.sort_by_cached_key(|pair| {
+        let term = pair.value.clone().unwrap_or_default();
+        let number = term.to_str().ok().and_then(|term| term.parse::<i128>().ok());
+        (pair.key.clone(), number.filter(|_| pair.key.ends_with(b"_int")), term)
+    });
+    content.indexes.dedup();
+    Ok(content)
+}
+
+/// Checks that a query for a term of the object that was read finds the object that was stored.
+fn check_same_terms(stored: &[RpbPair], read: &[RpbPair]) -> Result<(), ValueFault> {
+    let Some(RpbPair { key: index, value: Some(term), .. }) = read.iter().find(|pair| !stored.contains(pair)) else {
+        return Ok(());
+    };
+    let stored_terms = stored.iter().filter(|pair| pair.key == *index).filter_map(|pair| pair.value.as_ref());
+    Err(ValueFault::new(format!(
+        "the object would be read with the term {term:?}, but the index `{index}` has {:?}, so a query for the value \
+         that was read finds nothing: store the member exactly, or round it before you save it",
+        stored_terms.collect::<Vec<_>>()
+    )))
 }
 
 /// Checks that [maps](macro@crate::RiakMap) are equal after they are written and read back.

@@ -52,7 +52,7 @@ impl TermKind {
     }
 
     /// Returns a term above all other terms.
-    pub(super) fn greatest(self) -> Blob {
+    pub(crate) fn greatest(self) -> Blob {
         match self {
             Self::Integer => Blob::from_static(b"1000000000000000000000000000000000000000"),
             // UTF-8 never contains the byte 255, and random bytes are unlikely to repeat it so often.
@@ -60,12 +60,17 @@ impl TermKind {
         }
     }
 
+    /// Compares two terms as Riak does.
+    pub(super) fn compare(self, one: &Blob, other: &Blob) -> Ordering {
+        match self {
+            Self::Integer => parse_integer(one).cmp(&parse_integer(other)),
+            Self::Bytes => one.cmp(other),
+        }
+    }
+
     /// Reports whether a range is empty because its end is before its start.
     pub(crate) fn is_empty(self, [first, last]: &[Blob; 2]) -> bool {
-        match self {
-            Self::Integer => parse_integer(first) > parse_integer(last),
-            Self::Bytes => first > last,
-        }
+        self.compare(first, last).is_gt()
     }
 }
 
@@ -121,7 +126,8 @@ pub type Order<T> = fn(&T, &T) -> Option<Ordering>;
 #[diagnostic::on_unimplemented(
     message = "Riak has no keys and no ordered terms of the type `{Self}`",
     label = "no `RiakTerm`",
-    note = "write `#[derive(riak_client::RiakTerm)]` before a type of your own; riak-client has features for those of `uuid`, `chrono`, `jiff`, `time` and `rust_decimal`"
+    note = "write `#[derive(riak_client::RiakTerm)]` before a type of your own; riak-client has features for those of `uuid`, `chrono`, `jiff`, `time` and `rust_decimal`",
+    note = "if the feature is on and lacks this type, put the type into a struct with `#[derive(riak_client::RiakTerm)]` and `#[riak(text)]`"
 )]
 pub trait RiakTerm: Sized + Send + 'static {
     /// How Riak orders the terms of an index.
@@ -155,6 +161,13 @@ pub trait RiakTerm: Sized + Send + 'static {
         let compare =
             |one: &Self, other: &Self| parse_integer(&one.to_term()).partial_cmp(&parse_integer(&other.to_term()));
         (Self::KIND == TermKind::Integer).then_some(compare)
+    }
+
+    /// Does the same as [`order`](Self::order) for an `_int` index, which Riak sorts by the numbers in the terms. `order`
+    /// applies to keys and `_bin` indexes, which Riak sorts as bytes.
+    #[must_use]
+    fn order_in_integer_index() -> Option<Order<Self>> {
+        None
     }
 
     /// Reports whether `term` is the value's term. Called for the key of each object that is read, so text is compared
@@ -266,11 +279,23 @@ pub(super) fn read_key<K: RiakTerm>(key: &Blob) -> Result<K, ValueFault> {
     Err(ValueFault::new(format!("the type of the key writes {key:?} as {written:?}, where another object is")))
 }
 
+/// Checks that the term of a value can be read back, as a value with the same term.
+pub(super) fn check_term<T: RiakTerm>(value: &T) -> Result<(), ValueFault> {
+    let term = value.to_term();
+    let unreadable = |fault: ValueFault| ValueFault::new(format!("its type cannot read its own term: {fault}"));
+    let read = T::from_term(&term).map_err(unreadable)?.to_term();
+    if read != term {
+        return Err(ValueFault::new(format!("the term {term:?} would be read as {read:?}")));
+    }
+    Ok(())
+}
+
 /// Types of fields with `index` or `meta`: a [`RiakTerm`], or an `Option`, a `Vec` or a set of them.
 #[diagnostic::on_unimplemented(
     message = "Riak has no ordered terms of the type `{Self}`",
     label = "no `RiakTerm`, and no `Option`, `Vec` or set of them",
-    note = "write `#[derive(riak_client::RiakTerm)]` before a type of your own; riak-client has features for those of `uuid`, `chrono`, `jiff`, `time` and `rust_decimal`"
+    note = "write `#[derive(riak_client::RiakTerm)]` before a type of your own; riak-client has features for those of `uuid`, `chrono`, `jiff`, `time` and `rust_decimal`",
+    note = "if the feature is on and lacks this type, put the type into a struct with `#[derive(riak_client::RiakTerm)]` and `#[riak(text)]`"
 )]
 pub trait Terms: Sized {
     /// The type of a single term.

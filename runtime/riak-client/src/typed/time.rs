@@ -17,7 +17,19 @@ fn format_day(time: i128) -> String {
     format_time(time).split('T').next().unwrap_or_default().to_owned()
 }
 
-/// A type of points in time, or of days.
+/// Returns the text of a time that has no zone: `2026-01-31T12:00:00.000000000`.
+#[cfg(any(feature = "chrono", feature = "jiff", feature = "time"))]
+fn format_local_time(time: i128) -> String {
+    format_time(time).trim_end_matches('Z').to_owned()
+}
+
+/// Parses a time that has no zone.
+#[cfg(any(feature = "chrono", feature = "jiff", feature = "time"))]
+fn parse_local_time(text: &str) -> Option<i128> {
+    parse_time(&format!("{text}Z"))
+}
+
+/// A type of points in time, or of days. A type without a zone counts as UTC.
 trait Time: Sized {
     /// Returns the nanoseconds since 1970.
     fn nanos(&self) -> i128;
@@ -75,6 +87,17 @@ impl Time for chrono::NaiveDate {
     }
 }
 
+#[cfg(feature = "chrono")]
+impl Time for chrono::NaiveDateTime {
+    fn nanos(&self) -> i128 {
+        self.and_utc().nanos()
+    }
+
+    fn of(nanos: i128) -> Option<Self> {
+        chrono::DateTime::<chrono::Utc>::of(nanos).map(|time| time.naive_utc())
+    }
+}
+
 #[cfg(feature = "jiff")]
 impl Time for jiff::Timestamp {
     fn nanos(&self) -> i128 {
@@ -95,6 +118,19 @@ impl Time for jiff::civil::Date {
     fn of(nanos: i128) -> Option<Self> {
         let (seconds, _) = split_seconds(nanos)?;
         Self::constant(1970, 1, 1).checked_add(jiff::SignedDuration::from_secs(seconds)).ok()
+    }
+}
+
+#[cfg(feature = "jiff")]
+impl Time for jiff::civil::DateTime {
+    fn nanos(&self) -> i128 {
+        self.duration_since(Self::constant(1970, 1, 1, 0, 0, 0, 0)).as_nanos()
+    }
+
+    fn of(nanos: i128) -> Option<Self> {
+        let (seconds, rest) = split_seconds(nanos)?;
+        let since_1970 = jiff::SignedDuration::new(seconds, rest.try_into().ok()?);
+        Self::constant(1970, 1, 1, 0, 0, 0, 0).checked_add(since_1970).ok()
     }
 }
 
@@ -120,8 +156,27 @@ impl Time for time::Date {
     }
 }
 
+#[cfg(feature = "time")]
+impl Time for time::PrimitiveDateTime {
+    fn nanos(&self) -> i128 {
+        self.assume_utc().nanos()
+    }
+
+    fn of(nanos: i128) -> Option<Self> {
+        time::OffsetDateTime::of(nanos).map(|time| Self::new(time.date(), time.time()))
+    }
+}
+
+/// Explains why a term is not a time of the type whose terms `format` writes.
+fn invalid_term(term: &Blob, format: fn(i128) -> String) -> ValueFault {
+    let example = format(0);
+    let lacks_zone = example.contains('T') && !example.ends_with('Z');
+    let advice = if lacks_zone { "the type has no zone" } else { "hours need a zone" };
+    ValueFault::new(format!("{term:?} is no time such as `{example}`: {advice}"))
+}
+
 macro_rules! terms {
-    ($($(#[$feature:meta])* $format:ident of $time:ty $(where [$($generics:tt)*] [$($bound:tt)*])?;)*) => {$(
+    ($($(#[$feature:meta])* $format:ident, $parse:ident of $time:ty $(where [$($generics:tt)*] [$($bound:tt)*])?;)*) => {$(
         $(#[$feature])*
         #[diagnostic::do_not_recommend]
         impl $(<$($generics)*>)? RiakTerm for $time $(where $($bound)*)? {
@@ -132,9 +187,7 @@ macro_rules! terms {
             }
 
             fn from_term(term: &Blob) -> Result<Self, ValueFault> {
-                let time = term.to_str().ok().and_then(parse_time).and_then(Self::of);
-                let error_text = || format!("{term:?} is no time such as `{}`: hours need a zone", $format(0));
-                time.ok_or_else(|| ValueFault::new(error_text()))
+                term.to_str().ok().and_then($parse).and_then(Self::of).ok_or_else(|| invalid_term(term, $format))
             }
         }
 
@@ -158,19 +211,25 @@ macro_rules! terms {
 }
 
 terms! {
-    format_time of SystemTime;
+    format_time, parse_time of SystemTime;
     #[cfg(feature = "chrono")]
-    format_time of chrono::DateTime<Z> where [Z: chrono::TimeZone<Offset: Send> + 'static] [chrono::DateTime<Z>: From<chrono::DateTime<chrono::Utc>>];
+    format_time, parse_time of chrono::DateTime<Z> where [Z: chrono::TimeZone<Offset: Send> + 'static] [chrono::DateTime<Z>: From<chrono::DateTime<chrono::Utc>>];
     #[cfg(feature = "chrono")]
-    format_day of chrono::NaiveDate;
+    format_day, parse_time of chrono::NaiveDate;
+    #[cfg(feature = "chrono")]
+    format_local_time, parse_local_time of chrono::NaiveDateTime;
     #[cfg(feature = "jiff")]
-    format_time of jiff::Timestamp;
+    format_time, parse_time of jiff::Timestamp;
     #[cfg(feature = "jiff")]
-    format_day of jiff::civil::Date;
+    format_day, parse_time of jiff::civil::Date;
+    #[cfg(feature = "jiff")]
+    format_local_time, parse_local_time of jiff::civil::DateTime;
     #[cfg(feature = "time")]
-    format_time of time::OffsetDateTime;
+    format_time, parse_time of time::OffsetDateTime;
     #[cfg(feature = "time")]
-    format_day of time::Date;
+    format_day, parse_time of time::Date;
+    #[cfg(feature = "time")]
+    format_local_time, parse_local_time of time::PrimitiveDateTime;
 }
 
 #[cfg(test)]

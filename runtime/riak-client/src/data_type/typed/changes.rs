@@ -1,6 +1,7 @@
 //! [`MapChanges`]: the difference between a stored map and a struct.
 //!
 //! Invariant: a struct field that has not changed since the read is not in the update, even if the map lacks it.
+//! A map that does not exist counts as empty, so its first update has the values of a hand-written `Default`.
 
 use riak_runtime::Blob;
 

@@ -22,7 +22,8 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 /// ```
 ///
 /// An edit of the map sends the difference between the old and the new value. Setting a counter to 0 subtracts the
-/// value that was read, and keeps concurrent increments.
+/// value that was read, and keeps concurrent increments. If two edits do that at the same time, the value is subtracted
+/// twice, and the counter becomes negative.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Counter(i64);
 

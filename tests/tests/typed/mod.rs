@@ -2,6 +2,7 @@
 
 mod encodings;
 mod indexes;
+mod model;
 mod ranges;
 mod removed_fields;
 mod rename_rules;

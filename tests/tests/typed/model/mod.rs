@@ -1,0 +1,27 @@
+//! Several writers at once, whose reads and queries are compared with a model in a `BTreeMap`.
+//!
+//! The seeds are fixed. `MODEL_SECONDS` runs random seeds for this long instead, and `MODEL_SEED` repeats one. With
+//! `RIAK_ADDR`, the tests run on a real node.
+
+mod maps;
+mod objects;
+mod order;
+mod queries;
+
+use std::time::{Duration, Instant};
+
+const FIXED_SEEDS: u64 = 3;
+
+/// Returns the seeds to run, and prints each of them, so that the output of a failed test ends with its seed.
+fn seeds() -> impl Iterator<Item = u64> {
+    let number = |name| std::env::var(name).ok().map(|text| text.parse::<u64>().expect(name));
+    let seeds: Box<dyn Iterator<Item = u64>> = match (number("MODEL_SEED"), number("MODEL_SECONDS")) {
+        (Some(seed), _) => Box::new(std::iter::once(seed)),
+        (None, Some(seconds)) => {
+            let (end, mut random) = (Instant::now() + Duration::from_secs(seconds), fastrand::Rng::new());
+            Box::new(std::iter::from_fn(move || (Instant::now() < end).then(|| random.u64(..))))
+        }
+        (None, None) => Box::new(0..FIXED_SEEDS),
+    };
+    seeds.inspect(|seed| println!("MODEL_SEED={seed}"))
+}

@@ -51,6 +51,7 @@
 //!   responds to some of these requests, in the middle of the stream.
 //! - Requests that crash a partition's process in Riak, such as an update of a counter with a context or an update
 //!   with an invalid context, get the response "timeout" at once, not after a minute.
+//! - A removal with the context of a deleted map has no effect on later updates. In Riak, it removes what they write.
 //! - A plain read of a data type returns bytes that begin like Riak's, and continue in a format of this crate.
 //! - Estimates of a `HyperLogLog` equal Riak's in the range of linear counting, up to 11,500 elements at the default
 //!   precision. Above this range, up to 80,000 elements, the estimates are as accurate as Riak's, but not identical.

@@ -40,7 +40,7 @@ struct Product {
 ///
 /// Ordering removes nothing from the cart. An order stores how many items had been added until then, and contains those
 /// that are not in earlier orders. So each item is in one order or still in the cart, even if several devices make the
-/// same order while a tab adds items.
+/// same order while a tab adds items. A cart is never deleted, because Riak could then lose later edits of it.
 #[derive(Default, RiakMap)]
 struct Cart {
     items: BTreeMap<String, Item>,

@@ -92,8 +92,8 @@ pub struct Page<T> {
 }
 
 impl<T: RiakObject, C: Call + Clone> Typed<T, C> {
-    /// Queries an index for objects with a term in a range. `I` is the type of the member that has the terms. The methods
-    /// `by_…` of a derived type call this.
+    /// Queries an index for objects with a term in a range. `I` is the type of the member that has the terms. The
+    /// methods `by_…` of a derived type call this.
     ///
     /// **Give the name without `_int` or `_bin`**, because the suffix for `I` is always added: `"email"` queries
     /// `email_bin`, and `"email_bin"` queries `email_bin_bin`. Only `"$key"` and `"$bucket"` get no suffix, and select
@@ -219,9 +219,9 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
 
     /// Returns a page with the first objects, or with the objects [after](Self::after) another page.
     ///
-    /// A page may have fewer objects than `size`, or none, even if other objects follow, for example because deleted objects are
-    /// left out: [`Page::next`] says whether there is another page. An object with several terms in the range is on
-    /// the page of its first term.
+    /// A page may have fewer objects than `size`, or none, even if other objects follow, for example because
+    /// deleted objects are left out: [`Page::next`] says whether there is another page. An object with several terms in
+    /// the range is on the page of its first term.
     ///
     /// ```no_run
     /// # use riak_client::{Blob, ObjectError, RiakObject};

@@ -13,7 +13,7 @@ use crate::builtin::SERVICES_FILE;
 use crate::generate::{self, GeneratorOutput};
 use crate::settings::Settings;
 use crate::source::{Loaded, riaks_overlay};
-use crate::{Diagnostic, Error, encoding, new_fields};
+use crate::{Diagnostic, Diagnostics, Error, encoding, new_fields};
 
 /// `FEATURE_PROTO3_OPTIONAL` and `FEATURE_SUPPORTS_EDITIONS` of plugin.proto.
 const SUPPORTED_FEATURES: u64 = 1 | 2;
@@ -77,11 +77,26 @@ fn generate(request: CodeGeneratorRequest) -> Result<GeneratorOutput, Error> {
     let settings = parameters(request.parameter())?;
     let set = FileDescriptorSet { file: request.proto_file, ..FileDescriptorSet::default() };
     let mut loaded = Loaded { set, to_generate: request.file_to_generate, ..Loaded::default() };
-    if !settings.overlays.is_empty() {
-        riaks_overlay::add_to(&mut loaded)?;
+    if settings.overlays.is_empty() {
+        return generate::generate(&mut loaded, &settings).map_err(with_overlay_advice);
     }
+    riaks_overlay::add_to(&mut loaded)?;
     let GeneratorOutput { files, warnings } = generate::generate(&mut loaded, &settings)?;
     Ok(GeneratorOutput { files, warnings: [loaded.notices, warnings].concat() })
+}
+
+/// Adds advice to errors in `riak_services.proto`, which `protoc` may have read beside the files of another release.
+fn with_overlay_advice(error: Error) -> Error {
+    match error {
+        Error::Schema(errors) if errors.iter().any(|error| error.file == SERVICES_FILE) => {
+            let text = format!(
+                "if the schemas are those of a release of Riak, pass only them to protoc, with the option \
+                 overlay={SERVICES_FILE}"
+            );
+            Diagnostics::sorted(errors.into_iter().chain([Diagnostic::new("", 0, 0, text)]).collect(), []).into()
+        }
+        error => error,
+    }
 }
 
 /// Reads `KEY=VALUE,KEY=VALUE`, with or without spaces around `=` and `,`. A value may contain equals

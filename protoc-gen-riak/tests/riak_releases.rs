@@ -123,6 +123,15 @@ fn a_copy_that_only_adds_a_field_replaces_one_built_in_schema() {
 }
 
 #[test]
+fn an_error_in_an_overlay_that_protoc_has_read_names_the_setting() {
+    let text = std::fs::read_to_string(riak_schemas().dir.join("riak_kv.proto")).unwrap();
+    let files = Files::new(&[("riak_kv.proto", text.replace("node_confirms", "renamed"))]);
+    let output = protoc(&services_beside(&files), &[], files.dir());
+    let stderr = String::from_utf8(output.stderr).unwrap();
+    assert!(!output.status.success() && stderr.trim_end().ends_with("overlay=riak_services.proto"), "{stderr}");
+}
+
+#[test]
 fn the_newest_release_causes_no_warning() {
     let names =
         ["riak", "riak_kv", "riak_dt", "riak_search", "riak_ts", "riak_yokozuna"].map(|it| format!("{it}.proto"));

@@ -123,6 +123,14 @@ fn a_copy_that_only_adds_a_field_replaces_one_built_in_schema() {
 }
 
 #[test]
+fn the_overlay_applies_to_a_built_in_schema_that_a_copy_imports() {
+    let files = Files::new(&[("riak_kv.proto", RIAK_KV)]);
+    let (code, _) = run(command, &services_beside(&files), &[]);
+    assert!(code["message_code.rs"].contains("RpbErrorResp = 0"));
+    assert_same(&code, &run(protoc, &files.schemas(), OVERLAY).0, "the command differs from the plugin");
+}
+
+#[test]
 fn an_error_in_an_overlay_that_protoc_has_read_names_the_setting() {
     let text = std::fs::read_to_string(riak_schemas().dir.join("riak_kv.proto")).unwrap();
     let files = Files::new(&[("riak_kv.proto", text.replace("node_confirms", "renamed"))]);

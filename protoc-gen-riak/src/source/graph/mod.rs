@@ -143,6 +143,7 @@ impl Graph {
         for root in 0..self.units.len() {
             self.read_imports(sources, root);
         }
+        self.link_skipped_imports();
         self.unify_names();
         // `descriptor.proto` declares the built-in options, so it is needed even if no file imports it.
         let descriptor = files::built_in_text(STANDARD_FILES, DESCRIPTOR_FILE);
@@ -151,6 +152,15 @@ impl Graph {
         }
         self.order_units();
         self
+    }
+
+    /// Lets overlays use the built-in schemas that they have skipped as those of another release, if a copy has turned
+    /// out to import them.
+    fn link_skipped_imports(&mut self) {
+        for unit in self.units.iter_mut().filter(|unit| unit.role == UnitRole::Overlay) {
+            let statements = unit.parsed.iter().flat_map(|parsed| &parsed.file.imports);
+            unit.imports = statements.map(|import| self.by_name.get(&import.name.text).copied()).collect();
+        }
     }
 
     /// Adds an input file or an overlay.

@@ -54,7 +54,7 @@ impl BuildScript {
         self.watch(read);
     }
 
-    /// Watches those of `dirs` that hold only schemas, and other files that were `read`, such as a table of codes.
+    /// Watches those of `dirs` that hold nothing but schemas and files that were `read`, such as a table of codes.
     pub(crate) fn watch_directories(&self, dirs: BTreeSet<PathBuf>, read: &[PathBuf]) {
         let is_schema = |path: &Path| path.extension().is_some_and(|extension| extension == "proto");
         let is_input = |path: &Path| is_schema(path) || read.iter().any(|file| same_file(file, path));

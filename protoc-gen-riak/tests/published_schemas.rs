@@ -42,7 +42,8 @@ fn model(schemas: &Schemas, codes: bool) -> Schema {
     let options = Options { codes: table, ..Options::default() };
     let (schema, warnings) =
         resolve(&loaded.set, &loaded.to_generate, &options).unwrap_or_else(|errors| panic!("{errors}"));
-    // Users cannot change Riak's own schemas, table and overlay, so the only warning lists the methods of later releases.
+    // Users cannot change Riak's own schemas, table and overlay, so the only warning lists the methods of later
+    // releases.
     assert!(loaded.notices.len() <= usize::from(!codes) && warnings.is_empty(), "{:?} {warnings:?}", loaded.notices);
     schema
 }

@@ -58,8 +58,8 @@ pub(crate) fn add_to(loaded: &mut Loaded) -> Result<(), Diagnostics> {
 fn read_over(schemas: &[FileDescriptorProto]) -> Result<Loaded, Diagnostics> {
     // An outline has no options, so the files that declare options are read from their built-in texts.
     let has_outline = |name: &str| name != OPTIONS_FILE && files::built_in_text(STANDARD_FILES, name).is_none();
-    let outlined = schemas.iter().filter(|file| has_outline(file.name()));
-    let outlines: Vec<(&str, String)> = outlined.map(|file| (file.name(), outline(file))).collect();
+    let described = schemas.iter().filter(|file| has_outline(file.name()));
+    let outlines: Vec<(&str, String)> = described.map(|file| (file.name(), outline(file))).collect();
 
     // A file that the user's release lacks must not be taken from another release.
     let has_copies = schemas.iter().any(|file| is_riak_schema(file.name()));

@@ -215,8 +215,8 @@ impl fmt::Debug for FrameStream {
 /// Implements [`Stream`]; [`Responses::next`] and [`Responses::all`] work without combinators. The stream has a
 /// connection to itself, which is closed if the stream is dropped before its last response: see [`FrameStream`].
 ///
-/// **On a single [`Connection`](super::Connection), make no other call while you read a stream.** The call waits for the
-/// end of the stream. It times out if the rest of the stream does not fit into the
+/// **On a single [`Connection`](super::Connection), make no other call while you read a stream.** The call waits for
+/// the end of the stream. It times out if the rest of the stream does not fit into the
 /// [`stream_buffer`](super::ConnectionConfig::stream_buffer), so the same loop may work with little data and fail with
 /// more. Collect the responses first with [`Responses::all`], or use a pool.
 ///

@@ -1,8 +1,8 @@
 //! Finds the markup that a comment clearly means: code, links to web pages, lists, tables, headings, and emphasis
 //! around whole words.
 //!
-//! The caller keeps this markup, and escapes the text between it. In `**Note:** a*b*c`, only the two `**` are markup, so
-//! the result is `**Note:** a\*b\*c`.
+//! The caller keeps this markup, and escapes the text between it. In `**Note:** a*b*c`, only the two `**` are markup,
+//! so the result is `**Note:** a\*b\*c`.
 //!
 //! The Markdown parser reads the [masked](super::mask) comment, and reports each element with its range, which is the
 //! same in the comment itself. [`intended_markup`] then decides whether the author has meant the element.

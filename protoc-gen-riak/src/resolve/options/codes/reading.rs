@@ -77,7 +77,8 @@ fn read_rows(reader: &RowReader<'_>, body: &[&Record<'_>]) -> (Vec<CodeRow>, Vec
 fn ambiguous_names_error(file: &str, header: &Record<'_>, ambiguous: &AmbiguousNames) -> Diagnostic {
     let [one, other] = ambiguous.columns.map(|column| header.cell(column));
     let message = format!(
-        "either \"{one}\" or \"{other}\" may be the column with the names of the messages: give that column the title name"
+        "either \"{one}\" or \"{other}\" may be the column with the names of the messages: give that column the title \
+         name"
     );
     Diagnostic::new(file, header.line, 1, message)
 }

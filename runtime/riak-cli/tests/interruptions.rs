@@ -314,11 +314,11 @@ async fn a_copy_is_exact_after_interruptions() {
     copy_with_interruptions(&node.url(), "copy").await;
 }
 
-/// Runs if `RIAK_ADDR` is the address of a real node.
 #[cfg(unix)]
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs a real node: .ci/real-riak runs it"]
 async fn a_copy_to_a_real_node_is_exact_after_interruptions() {
-    let Ok(address) = env::var("RIAK_ADDR") else { return };
+    let address = env::var("RIAK_ADDR").expect("RIAK_ADDR is the address of a real node");
     copy_with_interruptions(&format!("riak://{address}"), &format!("copy-{}", std::process::id())).await;
 }
 

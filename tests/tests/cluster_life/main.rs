@@ -2,7 +2,7 @@
 //! disk and fail.
 //!
 //! The test needs the environment variables `RIAK_ADDR`, `RIAK_NODE` and `RIAK_NODE_DIRS`, which `.ci/real-riak`
-//! describes and sets. Without them, it passes, and says that it was skipped. It leaves the nodes in any state.
+//! describes and sets. It leaves the nodes in any state.
 //!
 //! By default, it applies [`SHORT_SEQUENCE`]. With `CLUSTER_LIFE_SEED`, it applies random steps for
 //! `CLUSTER_LIFE_MINUTES`, 60 by default. The same seed leads to the same steps.
@@ -33,7 +33,7 @@ const SHORT_SEQUENCE: [Step; 4] = [Step::StageJoin(4), Step::Kill(0), Step::Star
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn clients_can_always_use_a_cluster_that_operators_change() {
-    let Some(operator) = Operator::start().await else { return };
+    let operator = Operator::start().await;
     let number = |variable| std::env::var(variable).ok().map(|value| value.parse::<u64>().unwrap());
     let minutes = number("CLUSTER_LIFE_MINUTES").unwrap_or(60);
     let steps: Box<dyn Iterator<Item = Step>> = match number("CLUSTER_LIFE_SEED") {

@@ -21,14 +21,10 @@ pub(crate) struct Operator {
 }
 
 impl Operator {
-    /// Takes over the cluster that the environment variables name, and starts another node beside it; `None` if they
-    /// name none.
-    pub(crate) async fn start() -> Option<Self> {
-        let variables = ["RIAK_ADDR", "RIAK_NODE", "RIAK_NODE_DIRS"].map(std::env::var);
-        let [Ok(first_address), Ok(command), Ok(dirs)] = variables else {
-            println!("skipped: RIAK_ADDR, RIAK_NODE and RIAK_NODE_DIRS do not name the nodes of a cluster");
-            return None;
-        };
+    /// Takes over the cluster that the environment variables name, and starts another node beside it.
+    pub(crate) async fn start() -> Self {
+        let [first_address, command, dirs] = ["RIAK_ADDR", "RIAK_NODE", "RIAK_NODE_DIRS"]
+            .map(|name| std::env::var(name).unwrap_or_else(|_| panic!("{name} is not set: see .ci/real-riak")));
         let mut dirs: Vec<PathBuf> = dirs.split_whitespace().map(PathBuf::from).collect();
         assert_eq!(dirs.len(), NODES - 1, "the test needs a cluster of this size");
         dirs.push(dirs[0].with_file_name("outside"));
@@ -44,7 +40,7 @@ impl Operator {
             let name = riak.server().get_server_info().await.unwrap().node.unwrap();
             operator.names.push(String::from_utf8(name.to_vec()).unwrap());
         }
-        Some(operator)
+        operator
     }
 
     /// Applies a step to the nodes, whose states are those before the step.

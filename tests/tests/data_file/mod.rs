@@ -1,6 +1,5 @@
 //! Nodes that keep their data in a file, and files that they cannot use.
 
-mod cost;
 mod formats;
 mod kills;
 

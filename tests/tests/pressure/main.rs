@@ -4,9 +4,9 @@
 //! Each test takes one step in a process of its own, so that an abort or a hang ends only this step. `load` has the
 //! checks that follow each step.
 //!
-//! With `PRESSURE_SEED`, `random_steps` takes random steps for `PRESSURE_MINUTES`, 60 by default. Each process takes
-//! [`RANDOM_STEPS`] steps with the same client, and the next process has the next seed. The same seed leads to the same
-//! steps.
+//! With `--ignored` and `PRESSURE_SEED`, `random_steps` takes random steps for `PRESSURE_MINUTES`, 60 by default. Each
+//! process takes [`RANDOM_STEPS`] steps with the same client, and the next process has the next seed. The same seed leads
+//! to the same steps.
 //!
 //! | file | |
 //! |--|--|
@@ -49,12 +49,10 @@ steps! {
 }
 
 #[test]
+#[ignore = "takes an hour, and needs PRESSURE_SEED"]
 fn random_steps() {
     let number = |variable| std::env::var(variable).ok().map(|value| value.parse::<u64>().unwrap());
-    let Some(first_seed) = number(SEED_VARIABLE) else {
-        println!("skipped: {SEED_VARIABLE} is not set");
-        return;
-    };
+    let first_seed = number(SEED_VARIABLE).unwrap_or_else(|| panic!("{SEED_VARIABLE} is not set"));
     let (started, minutes) = (Instant::now(), number("PRESSURE_MINUTES").unwrap_or(60));
     let mut failures = Vec::new();
     for seed in first_seed.. {

@@ -41,7 +41,7 @@ pub(crate) fn run_in_process(
     }
     let _guard = PROCESSORS.lock().unwrap_or_else(PoisonError::into_inner);
     let mut command = Command::new(env::current_exe().unwrap());
-    command.args(["--exact", "--nocapture", name]).env(PROCESS_VARIABLE, "");
+    command.args(["--exact", "--include-ignored", "--nocapture", name]).env(PROCESS_VARIABLE, "");
     command.envs(seed.map(|seed| (SEED_VARIABLE, seed.to_string())));
     let output = command.output().unwrap();
     let printed = String::from_utf8_lossy(&output.stdout);

@@ -12,7 +12,7 @@ const OBJECTS: u32 = 20;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_frozen_node_delays_second_reads_only_for_a_short_time() {
-    let Some(cluster) = RealCluster::connect().await else { return };
+    let cluster = RealCluster::connect().await;
     let logs = cluster.riak.typed::<Log>().in_bucket(new_bucket());
     for number in 0..OBJECTS {
         logs.create(&Log::new(number, &["before"])).await.unwrap();

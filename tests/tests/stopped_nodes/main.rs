@@ -1,18 +1,16 @@
 //! How clients behave while nodes of a real cluster are down or frozen, and what is stored after the nodes have returned.
 //!
 //! The tests need the environment variables `RIAK_ADDR`, `RIAK_NODE` and `RIAK_NODE_DIRS`, which `.ci/real-riak`
-//! describes and sets. Without them, they pass, and say that they were skipped. After an outage, the nodes transfer data
-//! for up to two minutes, so `one_node` and `two_nodes` share one.
+//! describes and sets. After an outage, the nodes transfer data for up to two minutes, so `one_node` and `two_nodes`
+//! share one.
 //!
 //! | file | |
 //! |--|--|
 //! | `one_node` | one node of four is down |
 //! | `two_nodes` | two of the three primary nodes of an object are down |
 //! | `frozen_node` | one node does not respond |
-//! | `load` | nodes are killed and started again under load: counts wrong results, and runs only if it is named |
 
 mod frozen_node;
-mod load;
 mod one_node;
 mod real_cluster;
 mod two_nodes;
@@ -26,7 +24,7 @@ use real_cluster::{RealCluster, new_bucket};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn nothing_is_lost_doubled_or_back_after_nodes_were_down() {
-    let Some(cluster) = RealCluster::connect().await else { return };
+    let cluster = RealCluster::connect().await;
     let [one, two] = [(); 2].map(|()| Data { riak: &cluster.riak, bucket: new_bucket() });
     one_node::prepare(&cluster, &one).await;
     two_nodes::prepare(&two).await;

@@ -29,13 +29,10 @@ pub(crate) struct RealCluster {
 }
 
 impl RealCluster {
-    /// Connects to the cluster; `None` if the environment variables do not name any.
-    pub(crate) async fn connect() -> Option<Self> {
-        let variables = ["RIAK_ADDR", "RIAK_NODE", "RIAK_NODE_DIRS"].map(std::env::var);
-        let [Ok(address), Ok(command), Ok(dirs)] = variables else {
-            println!("skipped: RIAK_ADDR, RIAK_NODE and RIAK_NODE_DIRS do not name the nodes of a cluster");
-            return None;
-        };
+    /// Connects to the cluster that the environment variables name.
+    pub(crate) async fn connect() -> Self {
+        let [address, command, dirs] = ["RIAK_ADDR", "RIAK_NODE", "RIAK_NODE_DIRS"]
+            .map(|name| std::env::var(name).unwrap_or_else(|_| panic!("{name} is not set: see .ci/real-riak")));
         let nodes = NODES.lock().await;
         let dirs: Vec<_> = dirs.split_whitespace().map(str::to_owned).collect();
         // Where nodes are busy with transfers, calls take longer than usual.
@@ -50,7 +47,7 @@ impl RealCluster {
         cluster
             .wait_until("the client knows all nodes", async || cluster.riak.stats().nodes.len() == cluster.dirs.len())
             .await;
-        Some(cluster)
+        cluster
     }
 
     /// Runs the command that manages nodes.

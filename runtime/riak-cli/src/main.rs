@@ -3,6 +3,8 @@
 //! Invariant: results go to standard output, everything else to standard error. The exit code is 0 only if the command
 //! has succeeded entirely; [`Failure`] has the other exit codes.
 
+#![forbid(unsafe_code)]
+
 mod bucket_type;
 mod call;
 mod cluster;

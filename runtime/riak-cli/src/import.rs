@@ -222,7 +222,7 @@ impl Import<'_> {
 
     /// Adds the write of an object whose JSON has `len` bytes.
     async fn start_write(&mut self, mut object: ExportedObject, len: usize) -> Result<(), Failure> {
-        let location = self.target.assign(object.location())?;
+        let location = self.target.assign(&object.location())?;
         object.move_to(&location);
         if let Some(bucket_type) = location.bucket_type().filter(|name| !self.existing_types.contains(*name)) {
             self.check_type(bucket_type, &object).await?;

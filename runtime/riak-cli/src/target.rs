@@ -31,15 +31,15 @@ impl Target {
     }
 
     /// Returns where an exported object is stored, and records its bucket. Fails if another bucket has this target.
-    pub(crate) fn assign(&mut self, source: Location) -> Result<Location, Failure> {
+    pub(crate) fn assign(&mut self, source: &Location) -> Result<Location, Failure> {
         let bucket = self.bucket.as_ref().unwrap_or(source.bucket());
         let target = location(self.bucket_type(source.bucket_type()), bucket, source.key().clone());
         let first_source = self.first_sources.entry(type_and_bucket(&target)).or_insert_with(|| source.clone());
-        if type_and_bucket(first_source) != type_and_bucket(&source) {
+        if type_and_bucket(first_source) != type_and_bucket(source) {
             return Err(Failure::Usage(format!(
                 "the import ends before {}, because it would be stored in the same bucket as {}: import one bucket at a \
                  time",
-                object_name(&source),
+                object_name(source),
                 object_name(first_source)
             )));
         }

@@ -89,7 +89,9 @@ impl Cart {
 /// Returns the map that concurrent edits of `read` leave. `found` decides where Riak's result depends on its nodes.
 fn merge(read: &Cart, edits: &[Cart], found: &Cart) -> Cart {
     let mut merged = read.clone();
-    edits.iter().for_each(|edited| merged.apply(read, edited));
+    for edited in edits {
+        merged.apply(read, edited);
+    }
     for (number, line) in &read.lines {
         let is_removed = edits.iter().any(|edited| !edited.lines.contains_key(number));
         let changes: Vec<_> =

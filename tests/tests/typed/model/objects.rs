@@ -116,7 +116,7 @@ impl Write {
 
 /// The writers of a bucket, and its model.
 struct Run<const MERGES: bool> {
-    writers: Vec<Box<Typed<Stored<MERGES>>>>,
+    writers: Vec<Typed<Stored<MERGES>>>,
     riak: Riak,
     keeps_siblings: bool,
     /// All writes so far. The number of a write is its position.
@@ -173,7 +173,9 @@ impl<const MERGES: bool> Run<MERGES> {
         assert!(self.keeps_siblings || siblings.len() <= 1, "{siblings:#?}");
         let mut merged = siblings.first()?.clone();
         if MERGES {
-            siblings.iter().for_each(|sibling| merged.absorb(sibling));
+            for sibling in &siblings {
+                merged.absorb(sibling);
+            }
         }
         Some(Expected { siblings, merged })
     }
@@ -287,7 +289,7 @@ fn check<const MERGES: bool>(bucket_type: &'static str) {
         // The client draws the pauses after conflicts from this generator.
         fastrand::seed(seed);
         let (_node, clients) = connect_writers(is_real, seed).await;
-        let orders = |riak: &Riak| riak.typed::<Stored<MERGES>>().of_type(bucket_type).in_bucket("orders-of-model");
+        let orders = |riak: &Riak| *riak.typed::<Stored<MERGES>>().of_type(bucket_type).in_bucket("orders-of-model");
         let (writers, riak) = (clients.iter().map(orders).collect(), clients[0].clone());
         let mut run = Run { writers, riak, keeps_siblings, writes: Vec::new(), model: Model::new(), races: 0 };
         let mut random = Rng::with_seed(seed);

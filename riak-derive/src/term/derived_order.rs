@@ -43,9 +43,11 @@ fn removed_attributes() -> Option<Vec<Attribute>> {
 /// Parses the attribute at a byte position, and the attributes between it and the previous item.
 fn attributes_around(source: &str, position: usize) -> Option<Vec<Attribute>> {
     let end = position + source[position..].find(']')?;
-    let code: Vec<&str> = source[..=end].lines().filter(|line| !line.trim_start().starts_with("//")).collect();
-    let code = code.join("\n");
-    let after_previous_item = code.rsplit([';', '{', '}']).next()?;
+    let code = source[..=end].lines().rev().map(str::trim).filter(|line| !line.starts_with("//"));
+    let mut lines: Vec<&str> = code.take_while(|line| !line.ends_with([';', '{', '}'])).collect();
+    lines.reverse();
+    let after_previous_item = lines.join("\n");
+    // Only text that consists of attributes can be parsed. That skips an item on the same line, or a macro's variables.
     let parse_from = |(start, _)| Attribute::parse_outer.parse_str(&after_previous_item[start..]).ok();
     after_previous_item.match_indices("#[").find_map(parse_from)
 }
@@ -64,7 +66,7 @@ mod tests {
         for source in [
             "#[derive(PartialOrd, RiakTerm)] struct A(u8);",
             "#[derive(\r\n    RiakTerm,\r\n    std::cmp::PartialOrd,\r\n)]\r\nstruct A(u8);",
-            "use a::b;\n#[derive(PartialOrd)]\n/// One; or two.\n#[serde(transparent)]\n#[derive(RiakTerm)] struct A(u8);",
+            "use a::b;\n#[derive(PartialOrd)]\n/// One; or two.\n#[display(\"{_0}\")]\n#[derive(RiakTerm)] struct A(u8);",
             "($name:ident) => { $(#[$doc])* #[derive(PartialOrd, $crate::RiakTerm)] struct $name(u8); }",
         ] {
             assert!(is_found_in(source), "{source}");

@@ -162,8 +162,9 @@ fn content_type_notice(content: &RpbContent) -> Option<String> {
     let lower_case = stored_type.to_ascii_lowercase();
     let (media_type, parameters) = lower_case.split_once(';').unwrap_or((&lower_case, ""));
     // The bytes of a compressed value, or of text in another character set, do not show its type.
-    let has_other_charset = parameters.contains("charset") && !parameters.contains("utf-8");
-    if content.content_encoding.is_some() || content.charset.is_some() || has_other_charset {
+    let has_other_charset = parameters.contains("charset") && !parameters.contains("utf-8")
+        || content.charset.as_ref().is_some_and(|charset| !charset.eq_ignore_ascii_case(b"utf-8"));
+    if content.content_encoding.is_some() || has_other_charset {
         return None;
     }
     let is_labelled_json = ["/json", "+json"].iter().any(|suffix| media_type.trim().ends_with(suffix));

@@ -65,7 +65,12 @@ async fn a_put_says_when_the_value_contradicts_the_content_type() {
     let node = node().await;
     for (key, value, flags, message) in [
         ("a", &b"{age:37}"[..], &[][..], "stored as text/plain, and is not valid JSON: key must be a string"),
-        ("a", br#"{"age":37}"#, &[], "keeps its content type text/plain: --content-type application/json changes it"),
+        (
+            "a",
+            br#"{"age":37}"#,
+            &["--charset", "UTF-8"],
+            "keeps its content type text/plain: --content-type application/json changes it",
+        ),
         ("a", br#"{"age":37}"#, &["--content-type", "application/json"], ""),
         ("a", b"37", &[], ""),
         ("a", b"text", &[], "stored as application/json, and is not valid JSON"),

@@ -145,6 +145,30 @@ async fn an_object_that_leaves_the_range_during_a_query_is_left_out() {
     assert_eq!(ages, (2..=98).chain([50]).collect::<Vec<_>>());
 }
 
+/// The update removes the entry of the older sibling, which the query has already got from Riak.
+#[tokio::test]
+async fn an_object_whose_siblings_the_caller_resolves_during_a_query_is_returned_once() {
+    let riak = connect().await;
+    let users = riak.typed::<User>();
+    users.save_blindly(&user("u001", 200)).await.unwrap();
+    save_users(&riak, 1..=100).await;
+    let mut found = users.by_age(..).stream();
+    let first = found.next().await.unwrap().unwrap();
+    users.update(&first.name, |_| ()).await.unwrap();
+    assert_eq!((&*first.name, found.all().await.unwrap().len()), ("u001", 99));
+}
+
+#[tokio::test]
+async fn an_object_that_gets_another_term_during_a_query_is_returned() {
+    let riak = connect().await;
+    save_users(&riak, 1..=100).await;
+    let users = riak.typed::<User>();
+    let mut found = users.by_email(..).stream();
+    found.next().await.unwrap().unwrap();
+    users.update("u099", |user| user.emails.push("0@example.com".into())).await.unwrap();
+    assert_eq!(found.all().await.unwrap().len(), 99);
+}
+
 /// Another program may store an index that the type does not declare, with any number of terms.
 #[tokio::test]
 async fn the_stored_terms_of_the_newest_sibling_decide_in_an_index_of_another_program() {

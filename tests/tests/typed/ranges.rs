@@ -265,6 +265,16 @@ async fn a_hand_written_order_of_a_struct_applies() {
         }
     }
 
+    #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, RiakTerm)]
+    struct Reversed<T: PartialOrd>(T);
+
+    impl<T: PartialOrd> PartialOrd for Reversed<T> {
+        fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+            other.0.partial_cmp(&self.0)
+        }
+    }
+
+    check_all(&[10, 9].map(Reversed)).await;
     check_all(&["1.2", "1.9", "1.10", "1.11"].map(|text| Version(text.into()))).await;
     check_all(&[10, 9, 1].map(Rank)).await;
     check_all(&[10, 9, 1].map(Rank).map(Seat)).await;

@@ -215,7 +215,7 @@ async fn a_job_gets_the_objects_of_a_query() {
     let next = orders.all().page(1).await.unwrap().next;
     for (inputs, reason) in [
         (Inputs::query(orders.by_total(Decimal::ONE..)), "Riak cannot select this range of `total_bin`"),
-        (Inputs::query(orders.index::<[u8; 2]>("hash", *b"ab"..)), "cannot name the end of an open range"),
+        (Inputs::query(orders.index::<[u8; 64]>("hash", [0; 64]..)), "cannot name the end of an open range"),
         (Inputs::query(orders.by_created(second..noon)), "no term is in the range"),
         (Inputs::query(orders.all().after(next)), "remove `after`"),
     ] {

@@ -62,7 +62,8 @@ impl Inputs {
     ///
     /// Riak merges no siblings, so the inputs are the entries of the index: an object is an input for each term in the
     /// range that any of its siblings has. To count it once, begin the job with
-    /// [`reduce_set_union`](crate::MapReduce::reduce_set_union).
+    /// [`reduce_set_union`](crate::MapReduce::reduce_set_union). With `all` and `by_key`, deleted objects are inputs until
+    /// Riak has removed them.
     ///
     /// The job fails with [`MapReduceError::Job`](crate::MapReduceError::Job) if the range is empty, or if Riak cannot
     /// select it: a range of a type with an [order](RiakTerm::order) of its own, such as decimals or integer keys, a range
@@ -190,7 +191,7 @@ fn last_term_to_json<I: RiakTerm>(last: &Blob) -> Result<Value, String> {
     let greatest = TermKind::Bytes.greatest();
     let Some(prefix) = last.strip_suffix(greatest.as_slice()) else { return to_json_text(last) };
     // Tries each length, because a type such as `[u8; 16]` accepts only one.
-    let has_binary_terms = (1..=greatest.len()).any(|len| I::from_term(&greatest[..len].into()).is_ok());
+    let has_binary_terms = (1..=1024).any(|len| I::from_term(&vec![0xff; len].into()).is_ok());
     if has_binary_terms {
         return Err("a job is JSON, and cannot name the end of an open range or a prefix of bytes: give the range an \
                     end, or the index the type `String`"

@@ -166,7 +166,9 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
     where
         C: 'c,
     {
-        let query = self.requesting_terms();
+        // `entries` removes duplicates, except for those of earlier pages.
+        let reads_each_object_once = self.may_have_duplicates && self.request.continuation.is_none();
+        let query = if reads_each_object_once { self } else { self.requesting_terms() };
         let selection = query.selection(query.return_once_at());
         Matches::new(query.objects.clone().read_all(query.entries(), selection).map_ok(|(_, object)| object))
     }
@@ -319,8 +321,13 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
 
     /// Returns `None` if each entry stands for its object.
     fn selection(&self, return_at: ReturnAt) -> Option<Selection<I>> {
-        let index = self.request.index.clone();
-        (!self.is_of_keys()).then(|| Selection { index, ends: self.ends(), filter: self.filter.clone(), return_at })
+        (!self.is_of_keys()).then(|| Selection {
+            index: self.request.index.clone(),
+            ends: self.ends(),
+            filter: self.filter.clone(),
+            return_at,
+            returned_with_siblings: HashSet::new(),
+        })
     }
 
     /// Returns a page of entries, and the continuation of the next page.

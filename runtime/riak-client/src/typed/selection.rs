@@ -3,8 +3,10 @@
 //! Riak lists an object under each term of each sibling. For example, an order with the siblings `open` and `paid` is
 //! listed under both terms until its next write, although a read merges the siblings to one order.
 //!
-//! Invariant: the decision depends only on the entry and the object, and not on earlier entries. So it is the same on
-//! each page, and in each process.
+//! Invariant: for an object that has not changed since Riak listed it, the decision depends only on the entry and the
+//! object. So it is the same on each page, and in each process.
+
+use std::collections::HashSet;
 
 use riak_runtime::Blob;
 
@@ -34,13 +36,16 @@ pub(super) struct Selection<I> {
     pub(super) ends: [Blob; 2],
     pub(super) filter: Option<RangeFilter<I>>,
     pub(super) return_at: ReturnAt,
+    /// The keys of the objects with siblings that were returned. The caller may update such an object before the query
+    /// reaches the entries of its other siblings.
+    pub(super) returned_with_siblings: HashSet<Blob>,
 }
 
 impl<I: RiakTerm> Selection<I> {
     /// Returns the entry with which the query returns `merged`; `None` if the query leaves the object out at this
     /// entry. `merged` is the object whose siblings are `contents`.
     pub(super) fn select<T: RiakObject, C>(
-        &self,
+        &mut self,
         objects: &Typed<T, C>,
         entry: IndexEntry,
         contents: &[RpbContent],
@@ -54,10 +59,19 @@ impl<I: RiakTerm> Selection<I> {
         let own_terms = objects.terms_of_merged(&entry.key, &self.index, contents, merged)?;
         let (own, listed) = (self.in_range(&own_terms), self.in_range(listed_terms()));
         let Some(term) = &entry.term else {
-            // In a query of one term, each object has one entry.
+            // The query has not asked for terms, because it reads each object once.
             return Ok((!own.is_empty()).then_some(entry));
         };
-        Ok(returned_term(self.return_at, term, &own, &listed).map(|term| IndexEntry { term: Some(term), ..entry }))
+        let returned = if listed.contains(&term) {
+            returned_term(self.return_at, term, &own, &listed)
+        } else {
+            // The object has changed since Riak listed it, so the query may not have any of its present entries.
+            (!own.is_empty() && !self.returned_with_siblings.contains(&entry.key)).then(|| term.clone())
+        };
+        if returned.is_some() && contents.len() > 1 {
+            self.returned_with_siblings.insert(entry.key.clone());
+        }
+        Ok(returned.map(|term| IndexEntry { term: Some(term), ..entry }))
     }
 
     /// Returns the terms that are in the range, in Riak's order.
@@ -74,14 +88,10 @@ impl<I: RiakTerm> Selection<I> {
 
 /// Returns the term with which an object is returned at the entry with `term`; `None` if it is not returned there.
 ///
-/// `own` has the terms of the merged object, and `listed` those of all siblings. Both have only terms in the range, in
-/// Riak's order.
+/// `own` has the terms of the merged object, and `listed` those of all siblings, among them `term`. Both have only terms
+/// in the range, in Riak's order.
 fn returned_term(return_at: ReturnAt, term: &Blob, own: &[&Blob], listed: &[&Blob]) -> Option<Blob> {
     let first_own = *own.first()?;
-    if !listed.contains(&term) {
-        // The object has changed since Riak listed it, so the query may not have any of its present entries.
-        return Some(term.clone());
-    }
     let first_own_and_listed = own.iter().find(|own| listed.contains(own));
     match (return_at, first_own_and_listed) {
         (ReturnAt::FirstOwnTerm, Some(first)) => (term == *first).then(|| term.clone()),

@@ -80,6 +80,26 @@ async fn a_stream_has_the_connection_to_itself() {
     assert_eq!(connection.call(fold("alone")).await.unwrap().nonce, "alone");
 }
 
+#[tokio::test(start_paused = true)]
+async fn the_error_of_a_call_behind_an_unread_stream_says_what_to_do() {
+    let (near, far) = tokio::io::duplex(1000);
+    let (connection, driver) = Connection::new(near, ConnectionConfig::new().stream_buffer(4000));
+    tokio::spawn(driver);
+    tokio::spawn(async move { serve_connection(far, &EchoService(Mirror), &ServerConfig::new()).await });
+    let stream = connection.call_stream(list("x", 5000)).await.unwrap();
+
+    let error = connection.call(echo::echo("inside the loop")).await.unwrap_err();
+    assert!(error.is_timeout() && error.is_retryable() && !error.may_have_been_applied());
+    assert_eq!(
+        error.to_string(),
+        "the request was not sent: it has waited for 10s behind the unread stream of Echo.List, which has the connection \
+         to itself: finish the stream first, or use a pool"
+    );
+
+    assert_eq!(stream.all().await.unwrap().len(), 5001);
+    assert_eq!(connection.call(echo::echo("afterwards")).await.unwrap().nonce, "afterwards");
+}
+
 #[tokio::test]
 async fn a_slow_consumer_exerts_back_pressure_on_the_server() {
     let (near, far) = tokio::io::duplex(1000);

@@ -39,6 +39,13 @@ pub enum NotSent {
         /// The time limit.
         after: Duration,
     },
+    /// The call has timed out while it was queued behind a stream whose responses are not being read.
+    UnreadStream {
+        /// The name of the stream's operation.
+        operation: &'static str,
+        /// The time limit.
+        after: Duration,
+    },
     /// It is not known yet whether the node belongs to the cluster, so it gets no calls.
     Unconfirmed {
         /// How long the call has waited to learn it.
@@ -99,6 +106,11 @@ impl fmt::Display for NotSent {
                 "no connection was free for a stream or long call within {after:?}, because earlier ones have not \
                  ended: set a deadline for them if a node of the cluster does not respond; otherwise make fewer at \
                  once, or raise max_streams"
+            ),
+            Self::UnreadStream { operation, after } => write!(
+                f,
+                "it has waited for {after:?} behind the unread stream of {operation}, which has the connection to \
+                 itself: finish the stream first, or use a pool"
             ),
             Self::Unconfirmed { after } => write!(
                 f,

@@ -36,13 +36,10 @@ mod serde;
 // Re-exported at the root of the crate.
 #[doc(hidden)]
 pub mod calendar;
-#[doc(hidden)]
+// Also re-exported at the root, but not hidden here, because rustdoc would then drop links to them from other crates.
 pub mod debug;
-#[doc(hidden)]
 pub mod forms;
-#[doc(hidden)]
 pub mod operation;
-#[doc(hidden)]
 pub mod well_known;
 
 use crate::error::DecodeError;

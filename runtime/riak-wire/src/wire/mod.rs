@@ -53,8 +53,7 @@ mod reader;
 mod reference;
 mod scalar;
 mod unknown;
-// Re-exported at the root of the crate.
-#[doc(hidden)]
+// Also re-exported at the root, but not hidden here, because rustdoc would then drop links to it from other crates.
 pub mod varint;
 mod writer;
 

@@ -2,10 +2,11 @@
 
 use std::time::Duration;
 
-use riak_client::{Node as NodeAddress, Riak};
+use riak_client::{CallError, ConnectError, Node as NodeAddress, Riak};
 use riak_testkit::{Network, Node};
 use tokio::time::{Instant, sleep};
 
+use crate::in_memory::config_with_login;
 use crate::{in_network, put};
 
 #[tokio::test(start_paused = true)]
@@ -101,6 +102,48 @@ async fn connecting_to_frozen_or_slow_nodes_ends_with_the_timeout() {
         Riak::connect(in_network(&network, cluster.addrs(), "timeout=100ms")).await.unwrap();
         assert!(started.elapsed() <= Duration::from_millis(102), "{:?}", started.elapsed());
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn connecting_to_nodes_that_are_all_frozen_takes_a_second_or_half_of_the_timeout() {
+    let network = Network::new();
+    let cluster = Node::builder().network(&network).nodes(4).start().await.unwrap();
+    for (options, max_millis) in [("", 1010), ("timeout=2s", 1010), ("timeout=5s", 2510)] {
+        cluster.iter().for_each(Node::freeze);
+        let started = Instant::now();
+        let riak = Riak::connect(in_network(&network, cluster.addrs(), options)).await.unwrap();
+        assert!(started.elapsed() <= Duration::from_millis(max_millis), "{:?}", started.elapsed());
+        cluster.iter().for_each(Node::thaw);
+        riak.kv().put(put("k", "v")).await.unwrap();
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_error_of_connecting_tells_the_time_of_the_whole_call() {
+    let network = Network::new();
+    let cluster = Node::builder().network(&network).nodes(2).start().await.unwrap();
+    cluster.iter().for_each(Node::stop);
+    for listed in [1, 2] {
+        let started = Instant::now();
+        let error = Riak::connect(in_network(&network, cluster.addrs()[..listed].to_vec(), "timeout=5s")).await;
+        let Err(ConnectError::Call(CallError::Tried(tried))) = error else { panic!("{error:?}") };
+        assert_eq!(
+            Vec::from_iter(tried.attempts().iter().map(|attempt| attempt.after)),
+            vec![started.elapsed(); listed]
+        );
+        assert!(tried.to_string().contains("after 5.0s") && tried.to_string().contains("refused"), "{tried}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn discovery_finds_all_nodes_soon_although_a_login_takes_longer_than_the_timeout() {
+    let network = Network::new();
+    let cluster = Node::builder().network(&network).nodes(4).start().await.unwrap();
+    let url = format!("{}?discover=membership&timeout=1s", cluster[0].url());
+    let riak = Riak::lazy(config_with_login(network, &url, Duration::from_millis(1200))).unwrap();
+    assert!(riak.server().ping().await.unwrap_err().is_timeout());
+    sleep(Duration::from_secs(3)).await;
+    assert_eq!(riak.carrier().nodes().len(), 4);
 }
 
 #[tokio::test(start_paused = true)]

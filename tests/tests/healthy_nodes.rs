@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use riak_client::riak_dt::DtFetchReq;
 use riak_client::riak_kv::rpb_index_req::IndexQueryType;
-use riak_client::riak_kv::{RpbIndexReq, RpbPutReq};
+use riak_client::riak_kv::{RpbGetReq, RpbIndexReq, RpbPutReq};
 use riak_client::{BreakerState, Fetched, Location, Quorum, Riak};
 use riak_testkit::{Cluster, Faults, Network, Node, Proxy};
 use tokio::task::JoinSet;
@@ -79,6 +79,17 @@ async fn a_deadline_during_the_ping_of_a_new_connection_opens_no_breaker() {
     node.set_delay(Duration::from_millis(100));
     assert!(!riak.kv().put(put("k", "v")).await.unwrap_err().may_have_been_applied());
     assert_all_stay_up(&riak, 1).await;
+}
+
+/// After three latencies, too little time is left for a retry.
+#[tokio::test(start_paused = true)]
+async fn an_attempt_does_not_end_early_if_no_retry_can_follow() {
+    let network = Network::new();
+    let cluster = Node::builder().network(&network).nodes(3).start().await.unwrap();
+    cluster.iter().for_each(|node| node.set_delay(Duration::from_millis(200)));
+    let riak = Riak::connect(in_network(&network, cluster.addrs(), "timeout=900ms")).await.unwrap();
+    cluster.iter().for_each(|node| node.set_delay(Duration::from_millis(700)));
+    riak.kv().get(RpbGetReq::new("b", "k")).await.unwrap();
 }
 
 #[tokio::test(start_paused = true)]

@@ -7,12 +7,13 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use riak_client::client::{Call, Dns, Outgoing, Placement, Pool};
-use riak_client::riak_kv::RpbGetReq;
+use riak_client::riak_kv::{RpbGetReq, RpbListKeysReq};
 use riak_client::server::{Failure, Outbox, Service};
 use riak_client::{
     BreakerState, CallError, ClientConfig, Frame, Membership, MessageCode, Node as Address, NotSent, Riak,
 };
 use riak_testkit::{Cluster, Faults, Network, Node, NodeBuilder, Proxy};
+use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::{in_network, put};
@@ -77,6 +78,40 @@ fn deny_preflists(node: &Node) {
     node.fail_at_random(MessageCode::RpbGetBucketKeyPreflistReq, text, ALWAYS);
 }
 
+/// Makes a node respond as one whose storage has not started yet.
+fn make_starting(node: &Node) {
+    use MessageCode::{RpbGetBucketKeyPreflistReq, RpbGetReq, RpbMembershipReq, RpbPutReq, RpbReplGetClusterIdReq};
+    for code in [RpbReplGetClusterIdReq, RpbGetReq, RpbPutReq, RpbGetBucketKeyPreflistReq, RpbMembershipReq] {
+        refuse(node, code);
+    }
+}
+
+/// Makes a node respond to a user without the permission `riak_kv.get_preflist` as Riak 2.9 does.
+fn hide_peers(node: &Node) {
+    deny_preflists(node);
+    refuse(node, MessageCode::RpbMembershipReq);
+}
+
+/// Makes writes for six seconds, which all have to succeed.
+async fn write_for_a_while(riak: &Riak) {
+    for number in 0..40 {
+        riak.kv().put(put(number.to_string(), "v")).await.unwrap();
+        sleep(Duration::from_millis(150)).await;
+    }
+}
+
+fn calls_of_nodes(riak: &Riak) -> Vec<u64> {
+    riak.stats().nodes.iter().map(|node| node.calls).collect()
+}
+
+/// Makes writes for some seconds, of which each node has to get a share.
+async fn assert_all_nodes_get_writes(riak: &Riak) {
+    write_for_a_while(riak).await;
+    let before = calls_of_nodes(riak);
+    write_for_a_while(riak).await;
+    assert!(calls_of_nodes(riak).iter().zip(before).all(|(now, before)| *now > before), "{:#?}", riak.stats());
+}
+
 fn get() -> RpbGetReq {
     RpbGetReq::new("b", "k")
 }
@@ -95,9 +130,9 @@ async fn a_client_of_any_constructor_writes_to_no_empty_node() {
 /// Riak 3.0.7 reports no members, and few users may ask for the nodes of an object.
 #[tokio::test(start_paused = true)]
 async fn of_two_nodes_the_one_with_peers_is_the_member() {
-    for hide_peers in [deny_preflists, |node: &Node| refuse(node, MessageCode::RpbMembershipReq)] {
+    for restrict in [deny_preflists, |node: &Node| refuse(node, MessageCode::RpbMembershipReq), hide_peers] {
         let nodes = Nodes::start(3).await;
-        hide_peers(&nodes.members[0]);
+        restrict(&nodes.members[0]);
         let (member, empty) = (nodes.members[0].addr(), nodes.empty.addr());
         for listed in [[member, empty], [empty, member]] {
             nodes.assert_members_get_all_writes(&Riak::connect(nodes.config(listed, "")).await.unwrap()).await;
@@ -172,6 +207,22 @@ async fn a_node_without_its_data_does_not_replace_a_member_that_is_down() {
     sleep(Duration::from_secs(6)).await;
     riak.kv().put(put("k", "v")).await.unwrap_err();
     assert!(empty.store().is_empty());
+}
+
+/// The second address stands for a host name, which the client calls again while no discovered node works.
+#[tokio::test(start_paused = true)]
+async fn an_empty_node_with_two_addresses_does_not_replace_a_member_that_is_down() {
+    let nodes = Nodes::start(3).await;
+    let host_name = Proxy::in_network(&nodes.network, nodes.empty.addr(), 7).unwrap();
+    let riak = Riak::lazy(nodes.config([host_name.addr()], "timeout=1s")).unwrap();
+    let dns = Dns::new(nodes.all()[..2].iter().copied().map(Address::from));
+    riak.carrier().keep_discovering(Arc::new(dns), Duration::from_secs(60));
+    write_for_a_while(&riak).await;
+    nodes.members[0].stop();
+    for _ in 0..10 {
+        riak.kv().put(put("k", "v")).await.unwrap_err();
+    }
+    assert!(riak.carrier().nodes().contains(&host_name.addr().into()) && nodes.empty.store().is_empty());
 }
 
 #[tokio::test(start_paused = true)]
@@ -252,6 +303,138 @@ async fn an_empty_node_that_starts_with_most_members_gets_no_writes() {
         refuse(node, MessageCode::RpbReplGetClusterIdReq);
     }
     nodes.assert_members_get_all_writes(&Riak::connect(nodes.config(nodes.all(), "")).await.unwrap()).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn calls_succeed_during_a_rolling_upgrade_to_a_build_without_ids() {
+    for restrict in [|_: &Node| (), deny_preflists] {
+        for listed in [2, 4] {
+            let nodes = Nodes::start(4).await;
+            nodes.members.iter().for_each(restrict);
+            let config = nodes.config(nodes.members.addrs()[..listed].to_vec(), "timeout=1s");
+            let riak = Riak::connect(config).await.unwrap();
+            for node in nodes.members.iter() {
+                node.stop();
+                // A write on a connection that is just closing has an unknown outcome.
+                sleep(Duration::from_millis(1)).await;
+                write_for_a_while(&riak).await;
+                refuse(node, MessageCode::RpbReplGetClusterIdReq);
+                node.restart().await.unwrap();
+                assert_all_nodes_get_writes(&riak).await;
+            }
+        }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_single_node_with_two_addresses_gets_calls_after_an_upgrade_to_a_build_without_ids() {
+    let nodes = Nodes::start(1).await;
+    let link = nodes.links(0).remove(0);
+    let riak = Riak::connect(nodes.config([nodes.members[0].addr(), link.addr()], "timeout=1s")).await.unwrap();
+    refuse(&nodes.members[0], MessageCode::RpbReplGetClusterIdReq);
+    assert_all_nodes_get_writes(&riak).await;
+}
+
+/// A node that starts serves objects a little earlier than its id, and an empty one is the first to do so.
+#[tokio::test(start_paused = true)]
+async fn an_empty_node_gets_no_writes_while_all_nodes_restart() {
+    for restrict in [|_: &Node| (), deny_preflists, hide_peers] {
+        let mut nodes = Nodes::start(4).await;
+        let riak = Riak::connect(nodes.config(nodes.members.addrs(), "timeout=1s")).await.unwrap();
+        nodes.members.iter().for_each(Node::stop);
+        sleep(Duration::from_secs(6)).await;
+        nodes.empty = Node::builder().network(&nodes.network).bind(nodes.members[0].addr()).start().await.unwrap();
+        refuse(&nodes.empty, MessageCode::RpbReplGetClusterIdReq);
+        restrict(&nodes.empty);
+        for node in &nodes.members[1..] {
+            make_starting(node);
+            node.restart().await.unwrap();
+        }
+        for _ in 0..10 {
+            assert!(!riak.kv().put(put("k", "v")).await.unwrap_err().may_have_been_applied());
+        }
+        for node in nodes.members.iter() {
+            node.stop_failing();
+        }
+        nodes.assert_members_get_all_writes(&riak).await;
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_empty_node_gets_no_writes_while_no_restarted_node_names_its_cluster() {
+    let mut nodes = Nodes::start(4).await;
+    let riak = Riak::connect(nodes.config(nodes.members.addrs(), "timeout=1s")).await.unwrap();
+    nodes.members.iter().for_each(Node::stop);
+    sleep(Duration::from_secs(6)).await;
+    nodes.empty = Node::builder().network(&nodes.network).bind(nodes.members[0].addr()).start().await.unwrap();
+    for node in nodes.members[1..].iter().chain([&nodes.empty]) {
+        refuse(node, MessageCode::RpbReplGetClusterIdReq);
+        node.restart().await.unwrap();
+    }
+    nodes.assert_members_get_all_writes(&riak).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_member_that_cannot_show_its_peers_gets_calls_while_the_other_one_is_starting() {
+    let nodes = Nodes::start_with(3, || Node::builder().version("2.9.10")).await;
+    hide_peers(&nodes.members[0]);
+    make_starting(&nodes.members[1]);
+    write_for_a_while(&Riak::lazy(nodes.config(nodes.members.addrs()[..2].to_vec(), "timeout=1s")).unwrap()).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_node_that_joins_gets_calls() {
+    let mut nodes = Nodes::start(4).await;
+    nodes.members[0].stop();
+    nodes.empty = Node::builder().network(&nodes.network).bind(nodes.members[0].addr()).start().await.unwrap();
+    let riak = Riak::connect(nodes.config(nodes.members.addrs(), "")).await.unwrap();
+    nodes.assert_members_get_all_writes(&riak).await;
+    assert!(riak.stats().nodes[0].is_outside);
+    nodes.empty.stop();
+    nodes.members[0].restart().await.unwrap();
+    assert_all_nodes_get_writes(&riak).await;
+}
+
+/// The empty node is the only one that has responded when half of the read's time is over.
+#[tokio::test(start_paused = true)]
+async fn an_early_read_does_not_return_the_result_of_an_empty_node() {
+    let nodes = Nodes::start(3).await;
+    nodes.members[0].store().put(&put("k", "v")).unwrap();
+    nodes.empty.set_delay(Duration::from_millis(2600));
+    nodes.members.iter().for_each(|node| node.set_delay(Duration::from_millis(3000)));
+    let riak = Riak::lazy(nodes.config(nodes.all(), "timeout=10s")).unwrap();
+    let found = riak.kv().get(get()).await;
+    assert_eq!(calls_of_nodes(&riak)[0], 1, "the empty node has got the read");
+    assert!(found.is_err() || !found.unwrap().content.is_empty());
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_breakers_of_an_idle_client_close_after_a_rolling_restart() {
+    let nodes = Nodes::start(4).await;
+    let riak = Riak::connect(nodes.config(nodes.members.addrs(), "")).await.unwrap();
+    for (number, node) in nodes.members.iter().enumerate() {
+        node.stop();
+        sleep(Duration::from_secs(10)).await;
+        assert_eq!(riak.stats().nodes[number].breaker, BreakerState::Open);
+        node.restart().await.unwrap();
+        sleep(Duration::from_secs(10)).await;
+        assert!(riak.stats().nodes.iter().all(|node| node.breaker == BreakerState::Closed), "{:#?}", riak.stats());
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn without_the_membership_check_no_node_is_asked_and_each_gets_calls() {
+    let (network, count) = (Network::new(), RequestCount::default());
+    let builder = || Node::builder().network(&network).with_service(count.clone());
+    let (members, empty) = (builder().nodes(2).start().await.unwrap(), builder().start().await.unwrap());
+    let config = in_network(&network, [members.addrs(), vec![empty.addr()]].concat(), "membership_check=off");
+    for riak in [Riak::connect(&config).await.unwrap(), Riak::lazy(&config).unwrap()] {
+        assert!(riak.stats().nodes.iter().all(|node| !node.is_unconfirmed));
+        assert_all_nodes_get_writes(&riak).await;
+        count.take();
+        sleep(Duration::from_secs(60)).await;
+        assert_eq!(count.take(), 0);
+    }
 }
 
 #[tokio::test(start_paused = true)]
@@ -363,6 +546,53 @@ async fn a_short_program_and_an_idle_client_make_few_requests() {
     assert_eq!(count.take() / counts_per_request, 4 * 12, "each node is asked for its cluster every five seconds");
 }
 
+#[tokio::test(start_paused = true)]
+async fn the_work_for_calls_at_the_gate_does_not_grow_with_their_number() {
+    let mut requests = Vec::new();
+    for pause in [100, 2] {
+        let (network, count) = (Network::new(), RequestCount::default());
+        let cluster = Node::builder().network(&network).with_service(count.clone()).nodes(4).start().await.unwrap();
+        let riak = Riak::connect(in_network(&network, cluster.addrs(), "timeout=2s")).await.unwrap();
+        cluster.iter().for_each(Node::stop);
+        sleep(Duration::from_secs(6)).await;
+        for node in cluster.iter() {
+            make_starting(node);
+            node.restart().await.unwrap();
+        }
+        cluster[0].freeze();
+        let mut calls = JoinSet::new();
+        for _ in 0..3000 / pause {
+            calls.spawn(count_polls(riak.clone()));
+            sleep(Duration::from_millis(pause)).await;
+        }
+        let most_polls = calls.join_all().await.into_iter().max().unwrap();
+        assert!(most_polls <= 10, "a call was woken {most_polls} times");
+        requests.push(count.take());
+    }
+    assert!(requests[1] <= 2 * requests[0], "{requests:?}");
+}
+
+/// Makes a write that has to fail, and returns how often its future was polled.
+async fn count_polls(riak: Riak) -> usize {
+    let (kv, mut polls) = (riak.kv(), 0);
+    let mut write = std::pin::pin!(kv.put(put("k", "v")));
+    let counted = std::future::poll_fn(|context| {
+        polls += 1;
+        write.as_mut().poll(context)
+    });
+    counted.await.unwrap_err();
+    polls
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_call_without_a_deadline_waits_at_the_gate_for_wait_timeout() {
+    let nodes = Nodes::start(3).await;
+    nodes.members.iter().for_each(Node::freeze);
+    let riak = Riak::lazy(nodes.config(nodes.members.addrs(), "wait_timeout=1s&attempts=2")).unwrap();
+    let listing = timeout(Duration::from_millis(2100), riak.kv().list_keys(RpbListKeysReq::new("b"))).await;
+    assert!(listing.expect("it ends").is_err_and(|error| error.is_timeout()));
+}
+
 /// Places all objects on the same nodes.
 #[derive(Debug)]
 struct FixedPlacement(Arc<[Address]>);
@@ -422,6 +652,16 @@ async fn a_node_that_a_placement_excludes_gets_no_writes_while_the_others_are_do
     assert!(nodes.empty.store().is_empty());
 }
 
+#[tokio::test(start_paused = true)]
+async fn a_listing_fails_in_time_if_a_placement_excludes_the_only_node_that_is_up() {
+    let nodes = Nodes::start(3).await;
+    let riak = Riak::connect(nodes.config(nodes.members.addrs(), "timeout=1s")).await.unwrap();
+    riak.carrier().keep_placing(Arc::new(Excluding(nodes.members[0].addr().into())));
+    nodes.members[1..].iter().for_each(Node::stop);
+    let listing = timeout(Duration::from_secs(2), riak.kv().list_keys(RpbListKeysReq::new("b"))).await;
+    assert!(listing.expect("it ends").is_err());
+}
+
 /// As for a client in a static, which is created without a runtime, and then used by several.
 #[test]
 fn a_client_outlives_the_runtime_of_a_cancelled_first_call() {
@@ -473,6 +713,7 @@ async fn the_error_of_a_call_that_has_waited_at_the_gate_says_so() {
     let error = riak.kv().put(put("k", "v")).await.unwrap_err();
     assert!(matches!(error.cause(), CallError::NotSent(NotSent::Unconfirmed { .. })), "{error:#?}");
     assert!(error.to_string().contains("waited to learn which nodes belong to the cluster"), "{error}");
+    assert!(error.to_string().contains("membership_check=off"), "{error}");
 }
 
 #[tokio::test(start_paused = true)]
@@ -484,6 +725,7 @@ async fn the_error_names_the_node_on_which_the_cluster_has_been_rebuilt() {
     sleep(Duration::from_secs(10)).await;
     let error = riak.kv().put(put("k", "v")).await.unwrap_err().to_string();
     assert!(error.contains(&rebuilt.addr().to_string()) && error.contains("belongs to another cluster"), "{error}");
+    assert!(error.contains("membership_check=off"), "{error}");
     assert!(rebuilt.store().is_empty());
 }
 

@@ -69,7 +69,8 @@ pub struct Riak<C = Cluster> {
 impl Riak {
     /// Connects to all nodes of a cluster at once, and returns as soon as one node is connected, and it is known which
     /// nodes belong to the cluster. That needs responses from most of the listed nodes. If half of them or more are frozen,
-    /// it takes about a second.
+    /// it takes about a second. If all are, it takes a second or half of the `timeout`, whichever is longer, but ten
+    /// seconds at most; the first call then goes on waiting for them.
     ///
     /// Starts [discovery](crate::Discovery) if that is configured.
     ///
@@ -259,16 +260,16 @@ impl<C: Call> Riak<C> {
         RiakKv::new(Checked::new(&self.call))
     }
 
-    /// Returns the client for data types: counters, sets, maps, `HyperLogLog`s, grow-only sets.
+    /// Returns the client for the raw requests about data types, for which [`Riak::convergent`] is the safer way.
     ///
-    /// [`Riak::convergent`] is the safer way to use them.
+    /// The data types are counters, sets, maps, `HyperLogLog`s and grow-only sets.
     ///
     /// Requests that Riak is known to crash on are refused: see [`Checked`].
     pub const fn data_types(&self) -> RiakDt<Checked<&C>> {
         RiakDt::new(Checked::new(&self.call))
     }
 
-    /// Returns the client for map/reduce jobs.
+    /// Returns the client for raw map/reduce requests, whose jobs `Riak::map_reduce_over` (feature `derive`) builds for you.
     pub const fn map_reduce(&self) -> RiakMapReduce<&C> {
         RiakMapReduce::new(&self.call)
     }

@@ -228,8 +228,9 @@ impl ClientConfig {
 
     /// Creates a cluster with these settings.
     ///
-    /// Like the client of [`Riak::connect`](crate::Riak::connect), it sends no calls to nodes outside of the cluster.
-    /// Nothing is connected yet, and discovery is not started.
+    /// Like the client of [`Riak::connect`](crate::Riak::connect), it leaves out nodes that name another cluster, unless
+    /// [`membership_check`](ClusterConfig#structfield.membership_check) is off. Nothing is connected yet, and discovery is
+    /// not started.
     ///
     /// # Errors
     ///

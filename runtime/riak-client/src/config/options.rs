@@ -32,6 +32,7 @@ pub struct Parameter {
 const COUNT: &str = "count";
 const TIME: &str = "time";
 const TIME_OR_OFF: &str = "time or off";
+pub(super) const ON_OR_OFF: &str = "on or off";
 
 /// Builds an entry of the table. Its value is parsed by a function, or set by a closure.
 macro_rules! option {
@@ -106,6 +107,8 @@ pub const PARAMETERS: &[Parameter] = &[
         "the age at which a connection is replaced, so that load spreads again behind a load balancer"),
     option!("discover_every", TIME, "1m", time => discovery.every,
         "the interval of discovery"),
+    option!("membership_check", ON_OR_OFF, "on", on_or_off => cluster.membership_check,
+        "whether to leave out nodes that name another cluster than most; with off, no node is asked, and each listed node counts as a member"),
     option!("max_frame", "bytes", "67108864", above_zero => connection.max_frame,
         "the longest accepted response; Riak refuses objects over 50 MB"),
     option!("decode_memory", "bytes or auto", "auto", bytes_or_auto => connection.decode_limits.memory,
@@ -290,6 +293,14 @@ fn depth(value: &str) -> Result<u32, String> {
 
 fn count_u32(value: &str) -> Result<u32, String> {
     parse_whole_number(value).ok_or_else(|| format!("is `{value}`: it must be a whole number up to {}", u32::MAX))
+}
+
+fn on_or_off(value: &str) -> Result<bool, String> {
+    match value {
+        "on" | "true" => Ok(true),
+        "off" | "false" => Ok(false),
+        _ => Err(format!("is `{value}`: it must be on or off")),
+    }
 }
 
 fn discovery_source(value: &str) -> Result<DiscoverySource, String> {

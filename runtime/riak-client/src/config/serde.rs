@@ -13,7 +13,7 @@ use serde::de::{
     Deserialize, DeserializeSeed, Deserializer, Error, IgnoredAny, MapAccess, SeqAccess, Unexpected, Visitor,
 };
 
-use super::options::{find_option, known_option, unknown_option};
+use super::options::{ON_OR_OFF, find_option, known_option, unknown_option};
 use super::url::SeenOptions;
 use super::{ClientConfig, InvalidConfig};
 
@@ -215,8 +215,11 @@ impl<'de> Visitor<'de> for ValueSeed<'_> {
 
     // YAML 1.1 reads `off` as `false`.
     fn visit_bool<E: Error>(self, value: bool) -> Result<(), E> {
-        let may_be_off = find_option(self.name).is_some_and(|option| option.unit.contains("off"));
-        if may_be_off && !value { self.set("off") } else { self.refuse(Unexpected::Bool(value)) }
+        match find_option(self.name).map(|option| option.unit) {
+            Some(ON_OR_OFF) if value => self.set("on"),
+            Some(unit) if !value && unit.contains("off") => self.set("off"),
+            _ => self.refuse(Unexpected::Bool(value)),
+        }
     }
 
     fn visit_seq<A: SeqAccess<'de>>(self, mut list: A) -> Result<(), A::Error> {
@@ -292,6 +295,14 @@ mod tests {
         assert_eq!(toml("nodes = 'a'\nmax_frame = 6.7108864e+07\npool_max = 32.0").unwrap(), expected);
         let error = toml("nodes = 'a'\npool_max = 32.5").unwrap_err();
         assert!(error.contains("`pool_max` is `32.5`: it must be a whole number"), "{error}");
+    }
+
+    #[test]
+    fn a_switch_may_be_written_as_a_boolean() {
+        for (value, is_on) in [("true", true), ("false", false), ("'on'", true), ("'off'", false), ("'false'", false)] {
+            let config = toml(&format!("nodes = 'a'\nmembership_check = {value}")).unwrap();
+            assert_eq!(config.cluster.membership_check, is_on, "{value}");
+        }
     }
 
     /// Returns the line of the table that the parser's error quotes, and the last line of the error.

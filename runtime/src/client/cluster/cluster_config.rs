@@ -57,6 +57,12 @@ settings! {
         /// Default `None`: the ping is the probe. Without a ping either, such a call is itself the probe, and is made at
         /// another node if it fails. A client that `riak-client` configures reads an object that does not exist.
         pub probe: Option<Probe> = None,
+        /// Whether a client that `riak-client` configures asks each node for the id of its cluster, and leaves out the
+        /// nodes of other clusters. Default `true`.
+        ///
+        /// With `false`, no call waits for ids, and each listed node counts as a member. A node that has not joined the
+        /// cluster then acknowledges writes that are lost.
+        pub membership_check: bool = true,
     }
 }
 

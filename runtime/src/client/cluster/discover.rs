@@ -27,7 +27,7 @@ pub type Discovering<'a> = Pin<Box<dyn Future<Output = Result<Vec<Node>, Discove
 /// The minimum time between two queries, so that they do not overload the source.
 const MIN_INTERVAL: Duration = Duration::from_millis(10);
 
-/// The initial backoff of DNS queries. Each failed query doubles it before the pause, so the first pause is twice as long.
+/// The initial backoff until a source's first result. Each failed query doubles it before the pause, so the first pause is twice as long.
 const FIRST_PAUSE: Duration = Duration::from_millis(50);
 
 /// How long calls wait for further nodes of a source to refuse connections, once one node has accepted.
@@ -217,7 +217,7 @@ impl Cluster {
     /// Takes the list of nodes from `source` from now on.
     ///
     /// The source is queried at once, and then again whenever `every` (at least 10 ms) has passed since its last
-    /// result. It replaces any earlier source.
+    /// result. Until a query has succeeded, the pauses begin at 100 ms, and double. It replaces any earlier source.
     ///
     /// The queries run in a task of the current tokio runtime. Once another runtime makes calls, they move to the thread
     /// that then drives the connections (see [`Pool`](crate::client::Pool)). A source that fails or panics changes nothing,
@@ -255,8 +255,8 @@ impl Cluster {
 }
 
 async fn run_discovery(cluster: Weak<ClusterInner>, generation: u64, (source, every): ScheduledSource) {
-    // Until the names are resolved, they may lead to a node outside of the cluster, so their first queries follow sooner.
-    let mut pause = if source.resolves_listed_names() { FIRST_PAUSE } else { every };
+    // Until the first result, all calls go to the few nodes that are configured, so queries follow each other sooner.
+    let mut pause = FIRST_PAUSE;
     while let Some(inner) = cluster.upgrade().filter(|inner| !inner.is_list_final()) {
         // The query runs in a separate task, so that a panic of the source does not end the discovery task.
         let (mut query, source) = (JoinSet::new(), Arc::clone(&source));

@@ -46,13 +46,14 @@ pub enum NotSent {
         /// The time limit.
         after: Duration,
     },
-    /// It is not known yet whether the node belongs to the cluster, so it gets no calls.
+    /// It is not known yet whether the node belongs to the cluster, so it gets no calls. The option `membership_check`
+    /// turns this off.
     Unconfirmed {
         /// How long the call has waited to learn it.
         after: Duration,
     },
     /// The node gets no calls, because it belongs to another cluster than most of the listed nodes did when they last
-    /// responded.
+    /// responded. The option `membership_check` turns this off.
     OutsideOfCluster,
     /// The cluster has no nodes.
     NoNodes,
@@ -115,11 +116,12 @@ impl fmt::Display for NotSent {
             Self::Unconfirmed { after } => write!(
                 f,
                 "the call has waited to learn which nodes belong to the cluster, and too few have named their cluster \
-                 within {after:?}: allow more time, or remove nodes that do not respond from the list"
+                 within {after:?}: allow more time, remove nodes that do not respond from the list, or set \
+                 membership_check=off"
             ),
             Self::OutsideOfCluster => f.write_str(
                 "the node is left out, because it belongs to another cluster than the other nodes: if it is the right \
-                 one, remove the others from the list",
+                 one, remove the others from the list; if all are members, set membership_check=off",
             ),
             Self::Refused { reason } => f.write_str(reason),
             Self::NoNodes => f.write_str("the cluster has no nodes: name at least one"),

@@ -150,12 +150,6 @@ impl CallLimits {
     pub(super) fn allows_wait(&self, start: Instant) -> bool {
         self.wait_deadline.is_none_or(|end| start < end)
     }
-
-    /// Reports whether an attempt from `start` on has the `expected` time. With less, it would only leave the outcome of a
-    /// write unknown.
-    pub(super) fn allows_retry(&self, start: Instant, expected: Duration) -> bool {
-        self.call_deadline.is_none_or(|deadline| saturating_add(start, expected) < deadline)
-    }
 }
 
 fn halfway(start: Instant, end: Instant) -> Instant {

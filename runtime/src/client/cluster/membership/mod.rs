@@ -9,8 +9,8 @@
 //! | `election` | decides from all reports which cluster is used, and the standing of each node |
 //! | `gate` | calls wait there while no node is inside |
 //!
-//! Standings follow from the reports and the list of nodes, so [`ClusterInner::update_standings`] is called after each change
-//! to either. It locks the chosen cluster, and then one report at a time.
+//! Standings follow from the reports and the list of nodes, so [`ClusterInner::hold_election`] is called after each change to
+//! either. It locks the chosen cluster, and then one report at a time.
 //!
 //! Invariant: a write is sent only to a node that is inside, and only such a node's response reaches the caller.
 
@@ -20,7 +20,7 @@ mod inquiry;
 
 use std::future::Future;
 use std::pin::Pin;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use tokio::sync::Notify;
@@ -57,7 +57,9 @@ pub enum Identity {
 pub enum Peers {
     /// The node names no other node, as an empty node does.
     Absent,
-    /// The node does not say in time, as happens while a peer is frozen.
+    /// The node has served no request for its peers: it is starting, or its release has none that the user may make.
+    Unanswered,
+    /// The node serves the request, but does not say, as happens while a peer is frozen.
     Unknown,
     /// The cluster has other nodes.
     Present,
@@ -96,8 +98,10 @@ pub(super) struct Membership {
     identify: OnceLock<fn(Pool) -> Box<dyn Identify>>,
     /// The id of the cluster that gets the calls. It stays locked while standings are updated.
     chosen: Mutex<Option<Blob>>,
-    /// Notified after each update of the standings.
+    /// Wakes the calls that wait at the gate.
     updated: Notify,
+    /// The number of inquiries that have ended, at all nodes.
+    inquiries: AtomicU64,
     /// The number of calls that wait at the gate.
     calls_at_gate: AtomicUsize,
 }
@@ -113,14 +117,12 @@ pub(super) struct NodeMembership {
     task: SoleTask,
 }
 
-impl NodeMembership {
+impl Member {
     /// Starts the next inquiry now, unless one is running.
     pub(super) fn ask_again(&self) {
-        self.wakeup.notify_waiters();
+        self.membership.wakeup.notify_waiters();
     }
-}
 
-impl Member {
     #[inline(always)]
     pub(super) fn standing(&self) -> Standing {
         self.membership.standing.load()
@@ -146,12 +148,17 @@ fn reports_of(members: &[Arc<Member>]) -> Vec<Report> {
     members.iter().map(|member| member.report().clone()).collect()
 }
 
+fn is_any_inside(members: &[Arc<Member>]) -> bool {
+    members.iter().any(|member| member.standing() == Standing::Inside)
+}
+
 impl Cluster {
     /// Sends calls only to the nodes that belong to the same cluster as most others. `identify` is called with the pool
-    /// of each node. The nodes are asked from the first call on, so no runtime is needed yet.
+    /// of each node. The nodes are asked from the first call on, so no runtime is needed yet. Does nothing if the setting
+    /// `membership_check` is off.
     #[doc(hidden)]
     pub fn enable_membership_check(&self, identify: fn(Pool) -> Box<dyn Identify>) {
-        if self.inner.membership.identify.set(identify).is_ok() {
+        if self.inner.config.membership_check && self.inner.membership.identify.set(identify).is_ok() {
             self.inner.unconfirm_unasked_nodes();
         }
     }
@@ -175,8 +182,30 @@ impl ClusterInner {
         self.update_standings();
     }
 
-    /// Gives each node the standing that follows from the present reports.
+    /// Updates the standings after a change to the list of nodes, and wakes the calls at the gate.
     pub(super) fn update_standings(&self) {
+        self.hold_election();
+        self.membership.updated.notify_waiters();
+    }
+
+    /// Changes the report of a node, and updates the standings. Thousands of calls may wait at the gate, so they are woken
+    /// only if that can end their wait.
+    fn update_report(&self, member: &Member, change: impl FnOnce(&mut Report)) {
+        let oldest_inquiry = self.oldest_inquiry();
+        change(&mut member.report());
+        self.hold_election();
+        if is_any_inside(&self.members()) || self.oldest_inquiry() != oldest_inquiry {
+            self.membership.updated.notify_waiters();
+        }
+    }
+
+    /// Returns the number of the oldest inquiry that is still the last one of its node; `None` if there are no nodes.
+    fn oldest_inquiry(&self) -> Option<u64> {
+        self.members().iter().map(|member| member.report().last_inquiry).min()
+    }
+
+    /// Gives each node the standing that follows from the present reports.
+    fn hold_election(&self) {
         let mut chosen = lock(&self.membership.chosen);
         let members = self.members();
         // The first choice waits for the list from DNS.
@@ -192,6 +221,5 @@ impl ClusterInner {
                 member.set_standing(election::standing(member.standing(), report, &reports, chosen.as_ref()));
             }
         }
-        self.membership.updated.notify_waiters();
     }
 }

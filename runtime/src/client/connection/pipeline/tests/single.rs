@@ -35,6 +35,24 @@ fn a_call_that_waits_for_half_of_its_time_is_not_sent() {
 }
 
 #[test]
+fn the_timer_is_set_to_the_earliest_of_the_remaining_deadlines() {
+    for deadlines in [[1, 2, 60], [60, 2, 1]] {
+        let mut system = System::new(config().max_in_flight(3).max_owed(3).call_timeout(None));
+        let start = system.now;
+        let at = |seconds| start + Duration::from_secs(seconds);
+        for (nonce, seconds) in (0..).zip(deadlines) {
+            let request_body = body(nonce, false);
+            let request = Outgoing::raw_unary(&GET, &request_body).with_deadline(at(seconds));
+            system.tickets.push(Some(system.pipeline.call(&request, start, Waker::noop()).unwrap()));
+        }
+        system.write();
+        system.pipeline.sync_driver(system.bytes_written);
+        assert_eq!([0, 1, 2].map(|seconds| system.expire(at(seconds))), [1, 2, 60].map(|seconds| Some(at(seconds))));
+        assert_eq!(system.observe(1, Kind::Unary), [Outcome::Timeout(true)]);
+    }
+}
+
+#[test]
 fn alternatives_without_an_end_field_apply_to_unary_calls_only() {
     let mut system = System::with_sent_requests(&[Kind::Unary, Kind::Stream]);
     system.receive(42, body(5, true));

@@ -1,6 +1,6 @@
 //! [`Conditions`]: the faults of nodes and links at one moment, and [`Timeline`], those of a whole run.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::time::Duration;
 
@@ -13,7 +13,11 @@ pub(crate) type Period = Range<Duration>;
 pub(crate) const SILENT: [Fault; 2] = [Fault::Frozen, Fault::Isolated];
 
 /// The faults for which the other nodes use fallbacks.
-pub(crate) const ABSENT: [Fault; 3] = [Fault::Stopped, Fault::Starting, Fault::CutOff];
+pub(crate) const ABSENT: [Fault; 5] =
+    [Fault::Stopped, Fault::Starting, Fault::CutOff, Fault::Empty, Fault::EmptyAlmostStarted];
+
+/// The faults with which a node outside of the cluster has the address of a member.
+pub(crate) const EMPTY: [Fault; 2] = [Fault::Empty, Fault::EmptyAlmostStarted];
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Conditions {
@@ -21,6 +25,8 @@ pub(crate) struct Conditions {
     pub(crate) faults: BTreeMap<usize, Fault>,
     /// The limit of each link in bytes per second.
     pub(crate) link_limit: Option<u64>,
+    /// The nodes that have been [upgraded](Change::Upgrade), which is no fault.
+    pub(crate) upgraded: BTreeSet<usize>,
 }
 
 impl Conditions {
@@ -29,10 +35,19 @@ impl Conditions {
         match change {
             Change::Fail(node, fault) => drop(next.faults.insert(node, fault)),
             Change::Recover(node) => drop(next.faults.remove(&node)),
+            Change::Upgrade(node) => drop(next.upgraded.insert(node)),
             Change::LimitLinks(limit) => next.link_limit = Some(limit),
             Change::RestoreLinks => next.link_limit = None,
         }
         next
+    }
+
+    pub(crate) fn without_faults(&self) -> Self {
+        Self { upgraded: self.upgraded.clone(), ..Self::default() }
+    }
+
+    pub(crate) fn is_faultless(&self) -> bool {
+        self.faults.is_empty() && self.link_limit.is_none()
     }
 
     pub(crate) fn fault(&self, node: usize) -> Option<Fault> {
@@ -44,9 +59,12 @@ impl Conditions {
         self.faults.values().filter(|fault| faults.contains(fault)).count()
     }
 
-    /// Reports whether a node is running, and so may handle requests of clients.
+    /// Reports whether a member is running, and so may handle requests of clients.
     pub(crate) fn is_running(&self, node: usize) -> bool {
-        !matches!(self.fault(node), Some(Fault::Stopped | Fault::Frozen | Fault::Starting))
+        !matches!(
+            self.fault(node),
+            Some(Fault::Stopped | Fault::Frozen | Fault::Starting | Fault::Empty | Fault::EmptyAlmostStarted)
+        )
     }
 
     /// Reports whether the replicas at one member respond to the requests that another member handles.
@@ -105,14 +123,19 @@ impl Timeline {
         self.faults_of(node, period).next().is_none()
     }
 
-    /// Reports whether nothing has a fault in a period.
-    pub(crate) fn is_faultless(&self, period: &Period) -> bool {
-        self.during(period).all(|conditions| *conditions == Conditions::default())
+    /// Reports whether a node has one of these faults in a period.
+    pub(crate) fn has_fault(&self, node: usize, faults: &[Fault], period: &Period) -> bool {
+        self.faults_of(node, period).any(|fault| faults.contains(&fault))
     }
 
-    /// Reports whether any node has one of these faults in a period.
-    pub(crate) fn has_any(&self, faults: &[Fault], period: &Period) -> bool {
-        self.during(period).any(|conditions| conditions.count(faults) > 0)
+    /// Returns the times from which a client can no longer notice one of the conditions.
+    pub(crate) fn phase_ends(&self) -> impl Iterator<Item = Duration> {
+        self.changes.iter().skip(1).map(|(since, _)| *since + self.transit_time + Duration::from_millis(1))
+    }
+
+    /// Reports whether nothing has a fault in a period.
+    pub(crate) fn is_faultless(&self, period: &Period) -> bool {
+        self.during(period).all(Conditions::is_faultless)
     }
 
     /// Reports whether a node was frozen or isolated and has ceased to be, up to this time.

@@ -9,7 +9,7 @@ use riak_client::client::NotSent;
 use riak_client::{CallError, Quorum, ServerErrorKind};
 
 use crate::calls::Answer;
-use crate::conditions::{ABSENT, Conditions, Period, SILENT};
+use crate::conditions::{ABSENT, Conditions, EMPTY, Period, SILENT};
 use crate::history::{History, Outcome, Suspicion};
 use crate::method::{Effect, Keys, Method};
 use crate::rules::Untruth;
@@ -21,7 +21,7 @@ use crate::world::MAX_QUEUED_BYTES;
 const CALLS_PER_RETRY: u64 = 10;
 
 /// The default of the option `wait_timeout`.
-const WAIT_TIMEOUT: Duration = Duration::from_secs(10);
+pub(crate) const WAIT_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// How long a client takes at most to notice a change of the cluster.
 const TIME_TO_NOTICE: Duration = Duration::from_secs(6);
@@ -49,7 +49,7 @@ pub(crate) fn excuse_untruth(history: &History<'_>, outcome: &Outcome, untruth: 
         | Untruth::Miscount
         | Untruth::LostSibling => return false,
     };
-    is_excused || may_use_outsider(history, outcome.client_created_at)
+    is_excused || may_use_outsider(history, outcome.client_created_at, &outcome.period)
 }
 
 pub(crate) fn excuse_failure(history: &History<'_>, outcome: &Outcome) -> bool {
@@ -68,7 +68,7 @@ pub(crate) fn excuse_failure(history: &History<'_>, outcome: &Outcome) -> bool {
 }
 
 pub(crate) fn excuse_blame(history: &History<'_>, suspicion: &Suspicion) -> bool {
-    may_use_outsider(history, suspicion.client_created_at)
+    may_use_outsider(history, suspicion.client_created_at, &suspicion.period)
         || may_lack_majority(history, suspicion)
         || is_link_congested(history, &suspicion.period, None)
 }
@@ -79,7 +79,8 @@ pub(crate) fn excuse_misjudgement(history: &History<'_>, survey: &Survey, node: 
     has_fault(Fault::Unreliable)
         // Without ids, a node that refuses a request may be of another release, which is no reason to avoid it.
         || has_fault(Fault::Starting) && !history.scenario.cluster.has_cluster_ids
-        || may_use_outsider(history, survey.client_created_at)
+        || may_use_outsider(history, survey.client_created_at, &(survey.period.end..survey.period.end))
+        || is_taken_for_starting(history, node, survey.client_created_at, &survey.period)
 }
 
 /// A node whose probe waits for a majority of its replicas in vain cannot be told from one that reaches no peer.
@@ -103,11 +104,21 @@ fn is_concurrent_without_siblings(history: &History<'_>, outcome: &Outcome) -> b
 /// Without a second read, replicas that lack an object can outvote those that have it. There is none in `bulk()`, in a
 /// blind delete, and if the program has set read quorums.
 fn is_single_read_outvoted(history: &History<'_>, outcome: &Outcome) -> bool {
-    let quorums = history.scenario.client.quorums;
+    let (quorums, job) = (history.scenario.client.quorums, &outcome.job);
     let is_single_read = quorums.r.or(quorums.pr).is_some()
-        || matches!(outcome.job.method, Method::BulkGet | Method::BulkDelete | Method::ObjectsDeleteBlindly);
-    let has_fallbacks = history.timeline.has_any(&ABSENT, &outcome.period);
-    is_single_read && (has_fallbacks || outcome.job.before == KeyState::OnOneReplica)
+        || matches!(job.method, Method::BulkGet | Method::BulkDelete | Method::ObjectsDeleteBlindly);
+    let (n_val, members) = (job.n_val as usize, history.scenario.cluster.members);
+    let quorum = if quorums.r == Some(Quorum::ONE) { 1 } else { n_val / 2 + 1 };
+    let are_fallbacks_a_quorum = |conditions: &Conditions| {
+        // A node that is cut off has fallbacks for all others, and each node may have several replicas.
+        conditions.count(&[Fault::CutOff]) > 0 || conditions.count(&ABSENT) * n_val.div_ceil(members) >= quorum
+    };
+    // With `pr`, primaries have to respond.
+    let is_outvoted_by_fallbacks =
+        quorums.pr.is_none() && history.timeline.during(&outcome.period).any(are_fallbacks_a_quorum);
+    // This state lasts from an outage of two nodes until their handoff. No quorum but `all` helps in it.
+    let is_outvoted_by_primaries = job.before == KeyState::OnOneReplica && quorums.r != Some(Quorum::ALL);
+    is_single_read && (is_outvoted_by_fallbacks || is_outvoted_by_primaries)
 }
 
 /// A query or listing asks one replica of each object.
@@ -115,13 +126,45 @@ fn is_index_incomplete(outcome: &Outcome) -> bool {
     outcome.job.method.effect().lists() && outcome.job.before == KeyState::OnOneReplica
 }
 
-/// A new client recognises the outsider by the members that respond. One is enough if it can show that it has peers, and the
-/// outsider has none.
-fn may_use_outsider(history: &History<'_>, client_created_at: Duration) -> bool {
-    let (cluster, period) = (&history.scenario.cluster, client_created_at..client_created_at + COMPARISON_TIME);
-    let needed = if cluster.outsider == Outsider::Empty && cluster.permits_preflists { 1 } else { 2 };
-    history.scenario.listed_nodes().any(|node| node == cluster.outsider_node())
-        && history.healthy_members(&period).count() < needed
+/// A client recognises a node outside by the members that have named their cluster. One is enough if it can show that it has
+/// peers, and the node has none. It takes some seconds to notice that a member has become empty.
+fn may_use_outsider(history: &History<'_>, client_created_at: Duration, period: &Period) -> bool {
+    let (cluster, timeline) = (&history.scenario.cluster, &history.timeline);
+    let lately = period.start.saturating_sub(TIME_TO_NOTICE)..period.end;
+    let empty_nodes =
+        Vec::from_iter(history.listed_members().filter(|node| timeline.has_fault(*node, &EMPTY, &lately)));
+    let is_unnoticed = |node: &usize| {
+        let since_creation = lately.start.max(client_created_at)..lately.end;
+        timeline.has_fault(*node, &EMPTY, period)
+            && timeline.during(&since_creation).any(|conditions| conditions.is_running(*node))
+    };
+    let lists_outsider = history.scenario.listed_nodes().any(|node| node == cluster.outsider_node());
+    let is_foreign = lists_outsider && cluster.outsider == Outsider::Foreign;
+    let needed = if cluster.permits_preflists && !is_foreign { 1 } else { 2 };
+    let voters =
+        history.listed_members().filter(|member| has_named_cluster(history, *member, client_created_at, period));
+    empty_nodes.iter().any(is_unnoticed) || (lists_outsider || !empty_nodes.is_empty()) && voters.count() < needed
+}
+
+/// Reports whether a member has certainly named its cluster to a client before a period, and no other cluster since.
+fn has_named_cluster(history: &History<'_>, member: usize, client_created_at: Duration, period: &Period) -> bool {
+    let timeline = &history.timeline;
+    let later_inquiries = timeline.phase_ends().map(|start| start..start + TIME_TO_NOTICE);
+    let in_time = later_inquiries.filter(|inquiry| client_created_at <= inquiry.start && inquiry.end <= period.start);
+    in_time.chain(std::iter::once(client_created_at..client_created_at + COMPARISON_TIME)).any(|inquiry| {
+        timeline.is_healthy(member, &inquiry)
+            && !timeline.at(inquiry.end).upgraded.contains(&member)
+            && !timeline.has_fault(member, &EMPTY, &(inquiry.start..period.end))
+    })
+}
+
+/// In a cluster of mixed builds, a member that has never named its cluster to the client cannot be told from a node of
+/// another cluster that is starting.
+fn is_taken_for_starting(history: &History<'_>, member: usize, client_created_at: Duration, period: &Period) -> bool {
+    let lately = history.timeline.at(period.start.saturating_sub(TIME_TO_NOTICE).max(client_created_at));
+    history.timeline.at(period.end).upgraded.contains(&member)
+        && history.listed_members().any(|other| !lately.upgraded.contains(&other))
+        && !has_named_cluster(history, member, client_created_at, period)
 }
 
 /// A closed client begins no further call or attempt. Only the first attempt of a method with a single call has begun for
@@ -147,6 +190,27 @@ fn cannot_be_repeated(history: &History<'_>, outcome: &Outcome) -> bool {
     let was_sent = !matches!(error.cause(), CallError::NotSent(_));
     (is_running_listing || was_sent && error.may_have_been_applied())
         && nodes.iter().any(|node| !history.timeline.is_healthy(*node, &outcome.period))
+        && !nodes.iter().all(|node| should_have_left(history, *node, outcome))
+}
+
+/// Reports whether the client has had the time to find out that a node does not run. Its inquiries show a node that is
+/// stopped, starting or empty, but only a call shows one that is frozen. A node with another fault passes some probes, and
+/// then gets calls again.
+fn should_have_left(history: &History<'_>, node: usize, outcome: &Outcome) -> bool {
+    let has_failed_since = |since: Duration, faults: &[Fault]| {
+        let is_failing = |conditions: &Conditions| conditions.fault(node).is_some_and(|fault| faults.contains(&fault));
+        history.timeline.during(&(since..outcome.period.end)).all(is_failing)
+    };
+    let has_shown_freeze = |earlier: &Outcome| {
+        earlier.client_created_at == outcome.client_created_at
+            && earlier.attempted_nodes.contains(&node)
+            && earlier.period.end + 2 * TIME_TO_COUNT_AS_DOWN < outcome.period.start
+            && has_failed_since(earlier.period.start, &[Fault::Frozen])
+    };
+    has_failed_since(
+        outcome.period.start.saturating_sub(TIME_TO_NOTICE),
+        &[Fault::Stopped, Fault::Starting, Fault::Empty],
+    ) || history.log.outcomes.iter().any(has_shown_freeze)
 }
 
 /// A call has a limited number of attempts, and a client a retry budget, so that retries do not add to an overload. Each
@@ -217,7 +281,7 @@ fn has_conflicts(job: &Job) -> bool {
     job.callers > 1 && job.method.effect() == Effect::ReadAndWrite
 }
 
-/// A member gets no calls while it has not named its cluster since its last fault, or while the client cannot tell it from an
+/// A member gets no calls while it has not answered an inquiry since its last fault, or while the client cannot tell it from an
 /// outsider because several other nodes are failing or outside.
 fn are_healthy_members_unconfirmed(history: &History<'_>, outcome: &Outcome) -> bool {
     let (timeline, period) = (&history.timeline, &outcome.period);
@@ -227,10 +291,13 @@ fn are_healthy_members_unconfirmed(history: &History<'_>, outcome: &Outcome) -> 
     let are_several_failing = timeline.during(&lately).any(|conditions| conditions.faults.len() + outsiders > 1);
     let is_election_open =
         period.start < outcome.client_created_at + COMPARISON_TIME || !history.scenario.cluster.permits_preflists;
+    let is_unconfirmed = |member| {
+        !timeline.is_healthy(member, &lately)
+            || is_taken_for_starting(history, member, outcome.client_created_at, period)
+    };
     history.scenario.client.nodes.len() > 1
-        && (history.healthy_members(period).all(|member| !timeline.is_healthy(member, &lately))
-            || are_several_failing && is_election_open)
-        || may_use_outsider(history, outcome.client_created_at)
+        && (history.healthy_members(period).all(is_unconfirmed) || are_several_failing && is_election_open)
+        || may_use_outsider(history, outcome.client_created_at, period)
 }
 
 /// A client pauses between its attempts to connect to a node that is down, so it notices a restart a little later.

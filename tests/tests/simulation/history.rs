@@ -99,9 +99,14 @@ impl History<'_> {
         self.scenario.jobs().filter(move |job| ids.contains(&job.id))
     }
 
-    /// Returns the members that the client lists from its start.
+    /// Returns the members that the client lists from its start, and may call.
     pub(crate) fn listed_members(&self) -> impl Iterator<Item = usize> {
-        self.scenario.client.nodes.iter().copied().filter(|node| *node != self.scenario.cluster.outsider_node())
+        let Scenario { cluster, client, .. } = self.scenario;
+        client
+            .nodes
+            .iter()
+            .copied()
+            .filter(|node| *node != cluster.outsider_node() && Some(*node) != client.excluded_node)
     }
 
     /// Returns those of the listed members that have no fault in a period.

@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use crate::calls::Answer;
 use crate::history::{History, Outcome};
-use crate::rules::unexcused_untruth;
+use crate::rules::{is_late, unexcused_untruth};
 use crate::scenario::Job;
 
 pub(crate) fn to_json(history: &History<'_>) -> Value {
@@ -33,7 +33,8 @@ fn job_to_json(history: &History<'_>, job: &Job) -> Value {
     json!({
         "job": format!("{:?} of {} keys ({:?}, {} bytes, n_val {})", job.method, job.keys, job.before, job.size, job.n_val),
         "calls": job.keys * job.callers,
-        "failed": calls(&|outcome| matches!(outcome.answer, Answer::Failed(_))),
+        // A call that goes on past its limit has not succeeded, even if it ends well after the faults have.
+        "failed": calls(&|outcome| matches!(outcome.answer, Answer::Failed(_)) || is_late(history, outcome)),
         "untrue": calls(&|outcome| unexcused_untruth(history, outcome).is_some()),
         "error": first_error,
         // A job that never ends has no outcome.

@@ -16,7 +16,7 @@ use tokio::time::{Instant, timeout_at};
 use crate::conditions::Conditions;
 use crate::data::{Mark, WriteRequest, delete_request, index_request, location, store_original};
 use crate::method::{Effect, Keys};
-use crate::scenario::{Job, Scenario};
+use crate::scenario::{ClusterSetup, Job, Scenario};
 use crate::world::{World, simulate};
 
 /// A job for the plain client.
@@ -30,6 +30,8 @@ pub(crate) struct Comparison<'a> {
     pub(crate) node: usize,
     /// Whether the job includes the start of a client with several nodes, which the rule "true" makes ask for their cluster.
     pub(crate) asks_for_cluster: bool,
+    /// Whether the client under test has had the time to log in before, so that the plain client need not either.
+    pub(crate) is_logged_in: bool,
     /// The time that the requests for one key may take.
     pub(crate) limit: Duration,
 }
@@ -46,7 +48,8 @@ impl Comparison<'_> {
 
     pub(crate) fn succeeds_under(&self, conditions: &Conditions) -> bool {
         simulate(self.scenario.seed, async {
-            let world = World::start(self.scenario.cluster, self.scenario.seed).await;
+            let login_time = if self.is_logged_in { Duration::ZERO } else { self.scenario.cluster.login_time };
+            let world = World::start(ClusterSetup { login_time, ..self.scenario.cluster }, self.scenario.seed).await;
             for job in self.other_jobs.iter().chain([&self.job]) {
                 for key in self.keys_of_calls(job).into_iter().flatten() {
                     store_original(&world.members, job, key);

@@ -5,16 +5,16 @@
 //! | [true](untruth) | A write or delete that succeeds has happened, once. One that "was not applied" has not. "Not found" is never said of an object that a responding replica has. Each key has one result. A lone writer leaves no siblings, and removes none that it has not seen. |
 //! | [no worse](is_worse_than_plain_client) | Where a [plain client](crate::plain) succeeds [well within](plain_time_limit) the timeout, the method succeeds. If this rule and the first exclude each other, the first wins. |
 //! | [no blame](unjust_blame) | A node that answers each request as Riak should never counts as down, and waiting for another node is not its latency. |
-//! | [in time](is_late) | Each method ends by its deadline, and nothing is left running. |
-//! | [recovers](misjudged_node) | Some seconds after the faults end, each member counts as up and gets calls. A node that keeps failing gets few. |
+//! | [in time](is_late) | Each method ends by its deadline or, without one, in a time that the options bound. Nothing is left running. |
+//! | [recovers](misjudged_node) | Some seconds after the faults end, each member counts as up and gets calls. A node that keeps failing gets few, and one that the program excludes gets none. |
 //! | [bounded](connection_limit) | A node never holds more than a small multiple of the client's limits in connections, including those that the client has closed. |
 
 use std::time::Duration;
 
 use crate::calls::Answer;
-use crate::conditions::Conditions;
+use crate::conditions::{ABSENT, Conditions};
 use crate::data::{ORIGINAL, SIBLING};
-use crate::exceptions;
+use crate::exceptions::{self, WAIT_TIMEOUT};
 use crate::history::{Blame, History, Outcome, Suspicion};
 use crate::method::{Effect, Keys, Method};
 use crate::plain::Comparison;
@@ -23,6 +23,9 @@ use crate::survey::{COUNTED_GETS, Survey, SurveyedNode};
 
 /// What limits a call if the client has no timeout: the default `call_timeout`.
 const CALL_TIMEOUT: Duration = Duration::from_secs(70);
+
+/// The default of the option `stream_idle_timeout`, which is longer.
+const STREAM_IDLE_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// How late a method may end, because each of tokio's timers is rounded up to a millisecond.
 const TIMER_TOLERANCE: Duration = Duration::from_millis(3);
@@ -219,14 +222,22 @@ fn is_worse_than_plain_client(history: &History<'_>, outcome: &Outcome) -> bool 
         other_jobs: history.concurrent_jobs(outcome).collect(),
         node,
         asks_for_cluster: scenario.client.nodes.len() > 1
-            && scenario.client.start != Start::Connect
+            && !does_connect_wait_for_ids(scenario)
             && outcome.client_created_at == period.start,
+        is_logged_in: period.start > outcome.client_created_at + 2 * scenario.cluster.login_time
+            && history.concurrent_jobs(outcome).next().is_none(),
         limit: plain_time_limit(history, outcome),
     };
     let mut all_conditions: Vec<&Conditions> = history.timeline.during(period).collect();
     all_conditions.dedup();
     // The last conditions are the most likely to fail the plain client as well.
     all_conditions.iter().rev().all(|conditions| comparison.succeeds_under(conditions))
+}
+
+/// Without the option `timeout`, `connect` takes nodes for frozen that are silent for a second.
+fn does_connect_wait_for_ids(Scenario { cluster, client, .. }: &Scenario) -> bool {
+    client.start == Start::Connect
+        && (matches!(client.timeout, Timeout::Option(_)) || cluster.request_time < Duration::from_secs(1))
 }
 
 /// Returns how fast a plain client has to be. The client under test needs a margin for failover, and for its other calls.
@@ -250,6 +261,7 @@ fn unjust_blame(history: &History<'_>, suspicion: &Suspicion) -> Option<&'static
     let timeline = &history.timeline;
     // A node that is cut off still responds as Riak should.
     if *node == history.scenario.cluster.outsider_node()
+        || Some(*node) == history.scenario.client.excluded_node
         || timeline.faults_of(*node, period).any(|fault| fault != Fault::CutOff)
     {
         return None;
@@ -265,19 +277,33 @@ fn unjust_blame(history: &History<'_>, suspicion: &Suspicion) -> Option<&'static
 }
 
 /// The rule "in time".
-fn is_late(history: &History<'_>, outcome: &Outcome) -> bool {
-    let method = outcome.job.method;
-    let timeout = match history.scenario.client.timeout {
-        Timeout::None => return false,
-        Timeout::Option(_) if method.effect().lists() => return false,
-        Timeout::Option(timeout) | Timeout::AllCalls(timeout) => timeout + TIMER_TOLERANCE,
+pub(crate) fn is_late(history: &History<'_>, outcome: &Outcome) -> bool {
+    let (method, timeout) = (outcome.job.method, history.scenario.client.timeout);
+    let has_deadline = match timeout {
+        Timeout::None => false,
+        Timeout::Option(_) => !method.effect().lists(),
+        Timeout::AllCalls(_) => true,
     };
-    // With many keys, each key and each page has a deadline of its own, and may be repeated once.
-    let deadlines = match method.keys() {
-        Keys::One => 1,
-        Keys::Many => 2 * (u32::try_from(outcome.job.keys).unwrap() + 1),
+    let timeout = timeout.duration().unwrap_or_default() + TIMER_TOLERANCE;
+    let call_limit = if has_deadline { timeout } else { timeout + limit_without_deadline(history, outcome) };
+    let limit = match method.keys() {
+        Keys::One => call_limit,
+        // It looks up the bucket type first.
+        Keys::Many if method == Method::TypedListKeys => timeout + call_limit,
+        // Each key and each page has a limit of its own, and may be repeated once.
+        Keys::Many => 2 * (u32::try_from(outcome.job.keys).unwrap() + 1) * call_limit,
     };
-    outcome.took > deadlines * timeout
+    outcome.took > limit
+}
+
+/// Returns how long the attempts at a call without a deadline may take. Each waits for a node, for a connection, and, unless
+/// all nodes respond or refuse at once, for its response.
+fn limit_without_deadline(history: &History<'_>, outcome: &Outcome) -> Duration {
+    let is_prompt = |conditions: &Conditions| {
+        conditions.link_limit.is_none() && conditions.count(&ABSENT) == conditions.faults.len()
+    };
+    let is_prompt = history.timeline.during(&(Duration::ZERO..outcome.period.end)).all(is_prompt);
+    history.scenario.client.attempts * (2 * WAIT_TIMEOUT + if is_prompt { Duration::ZERO } else { STREAM_IDLE_TIMEOUT })
 }
 
 /// The rule "recovers". Returns what the client does wrong with a node at the end of a survey.
@@ -286,7 +312,10 @@ fn misjudged_node(history: &History<'_>, survey: &Survey, number: usize, node: S
     if number == history.scenario.cluster.outsider_node() {
         return None;
     }
-    if *conditions == Conditions::default() {
+    if Some(number) == history.scenario.client.excluded_node {
+        return (node.all_attempts > 0).then_some("an excluded node gets calls");
+    }
+    if conditions.is_faultless() {
         return match node {
             SurveyedNode { is_up: false, .. } => Some("a member stays down"),
             SurveyedNode { all_attempts: 0, .. } => Some("a member gets no calls"),
@@ -295,7 +324,9 @@ fn misjudged_node(history: &History<'_>, survey: &Survey, number: usize, node: S
     }
     let keeps_failing = matches!(
         conditions.fault(number),
-        Some(Fault::Stopped | Fault::Frozen | Fault::Starting | Fault::Isolated | Fault::Overloaded(100))
+        Some(
+            Fault::Stopped | Fault::Frozen | Fault::Starting | Fault::Empty | Fault::Isolated | Fault::Overloaded(100)
+        )
     );
     let is_only_fault = conditions.faults.len() == 1 && history.listed_members().count() > 1;
     let gets_many = node.late_attempts > COUNTED_GETS / 8;

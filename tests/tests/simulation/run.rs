@@ -18,7 +18,6 @@ use tokio::time::{sleep, timeout};
 
 use crate::calls::{Answer, Caller};
 use crate::client::Client;
-use crate::conditions::Conditions;
 use crate::data::{Mark, Original, read_stored, store_original};
 use crate::history::{History, Log, Outcome};
 use crate::method::Keys;
@@ -77,7 +76,8 @@ pub(crate) fn run(scenario: &Scenario) -> History<'_> {
         }
         let survey_requests = world.requests() - requests_before_survey;
         sleep(Duration::from_millis(1)).await;
-        world.set_conditions(Conditions::default()).await;
+        let faultless = world.timeline().current().without_faults();
+        world.set_conditions(faultless).await;
         wait_for(&mut jobs, TIME_TO_FINISH).await;
         let requests = world.requests() - survey_requests;
         if scenario.is_surveyed {

@@ -35,6 +35,8 @@ pub(crate) struct ClusterSetup {
     pub(crate) latency: Duration,
     /// The time that a healthy member takes for each request.
     pub(crate) request_time: Duration,
+    /// The time that each new connection takes beyond its round trip.
+    pub(crate) login_time: Duration,
     pub(crate) handoff_delay: Duration,
     /// The time between the check of a write's condition and the write, in which another write can pass its check.
     pub(crate) condition_gap: Duration,
@@ -42,6 +44,8 @@ pub(crate) struct ClusterSetup {
     pub(crate) has_cluster_ids: bool,
     /// Whether the client's user has the permission `riak_kv.get_preflist`.
     pub(crate) permits_preflists: bool,
+    /// Whether the nodes report the members that are up, as they do since Riak 3.0.10.
+    pub(crate) reports_members: bool,
     pub(crate) outsider: Outsider,
 }
 
@@ -74,6 +78,8 @@ pub(crate) struct ClientSetup {
     /// The numbers of the nodes in the client's list.
     pub(crate) nodes: Vec<usize>,
     pub(crate) listing: Listing,
+    /// The node that the program's own `Placement` excludes, if the program has one.
+    pub(crate) excluded_node: Option<usize>,
     pub(crate) timeout: Timeout,
     pub(crate) pool_max: usize,
     pub(crate) attempts: u32,
@@ -154,6 +160,8 @@ pub(crate) enum Change {
     /// Gives the node with this number a fault, in place of its present fault.
     Fail(usize, Fault),
     Recover(usize),
+    /// Gives the node with this number a build without ids for the rest of the run, as OpenRiak 4.0 is.
+    Upgrade(usize),
     /// Limits the link to each node to this many bytes per second.
     LimitLinks(u64),
     RestoreLinks,
@@ -167,6 +175,11 @@ pub(crate) enum Fault {
     Starting,
     /// The end of a start: the node serves all requests, except the one for the id of its cluster.
     AlmostStarted,
+    /// The member is gone, and a node without data, which is a cluster of its own, has its address. So it is after a node has
+    /// left or has lost its disk, and before it joins.
+    Empty,
+    /// Such a node at the end of its start, when it does not name its cluster yet.
+    EmptyAlmostStarted,
     /// Each request takes this long.
     Slow(Duration),
     /// This percentage of the requests gets the error `overload`.
@@ -258,6 +271,7 @@ impl Scenario {
         let ClientSetup { start, route, nodes, listing, timeout, pool_max, .. } = &self.client;
         let changes = self.steps.iter().filter_map(|step| match step.action {
             Action::Change(Change::Fail(node, fault)) => Some(format!("{node} {fault:?}")),
+            Action::Change(Change::Upgrade(node)) => Some(format!("{node} upgraded")),
             Action::Change(Change::LimitLinks(limit)) => Some(format!("{limit} B/s")),
             _ => None,
         });

@@ -1,17 +1,18 @@
 //! [`World`]: the nodes of a run, each behind a network of its own, and the faults that they have.
 
+use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use riak_client::riak::RpbBucketProps;
 use riak_client::{Connection, ConnectionConfig, ConnectionError, MessageCode, Node as Address};
-use riak_testkit::{Clock, Cluster, ConditionalPutMode, DeleteMode, Faults, Network, Node, Proxy};
+use riak_testkit::{Clock, Cluster, ConditionalPutMode, DeleteMode, Faults, Network, Node, NodeBuilder, Proxy};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::task::LocalSet;
 use tokio::time::{Instant, sleep};
 
-use crate::conditions::{Conditions, Timeline};
+use crate::conditions::{Conditions, EMPTY, Timeline};
 use crate::data::{N_VALS, type_name};
 use crate::scenario::{ClusterSetup, Fault, LARGE, Outsider};
 use crate::trace::Traced;
@@ -52,6 +53,9 @@ pub(crate) struct World {
     pub(crate) members: Cluster,
     /// The cluster whose first node is the outsider.
     other_cluster: Cluster,
+    /// The nodes that have the addresses of members with the fault [`Fault::Empty`], by the numbers of these.
+    empty_nodes: Mutex<BTreeMap<usize, Node>>,
+    builder: NodeBuilder,
     network: Network,
     /// For each node, the network between the client and the node.
     proxies: Vec<Proxy>,
@@ -80,7 +84,7 @@ impl World {
         let members = builder.clone().seed(seed).nodes(setup.members).handoff_delay(setup.handoff_delay);
         let members = members.start().await.unwrap();
         let others = if setup.outsider == Outsider::Empty { 1 } else { 3 };
-        let other_cluster = builder.seed(!seed).nodes(others).start().await.unwrap();
+        let other_cluster = builder.clone().seed(!seed).nodes(others).start().await.unwrap();
         let nodes = members.iter().chain(&other_cluster[..1]).zip(0..);
         let proxies = nodes.map(|(node, number)| Proxy::in_network(&network, node.addr(), seed ^ number).unwrap());
         let world = Self {
@@ -88,6 +92,8 @@ impl World {
             setup,
             members,
             other_cluster,
+            empty_nodes: Mutex::default(),
+            builder,
             network,
             started_at: Instant::now(),
             timeline: Mutex::new(Timeline::new(Duration::from_millis(50) + 2 * setup.response_time())),
@@ -95,7 +101,7 @@ impl World {
             peak_connections: AtomicUsize::new(0),
         };
         for number in 0..world.proxies.len() {
-            world.set_fault(number, None).await;
+            world.set_up_node(number, &Conditions::default()).await;
         }
         world.set_conditions(Conditions::default()).await;
         Arc::new(world)
@@ -139,9 +145,12 @@ impl World {
         self.timeline().current().fault(node) == Some(Fault::Stopped)
     }
 
-    /// Opens a connection to a node, which takes a round trip.
+    /// Opens a connection to a node, which takes a round trip and the login.
     pub(crate) async fn connect(&self, node: usize) -> Result<Connection, ConnectionError> {
         sleep(2 * self.latency(node)).await;
+        if !self.is_stopped(node) && !self.setup.login_time.is_zero() {
+            sleep(self.setup.login_time).await;
+        }
         // The proxy of a stopped node would accept the connection.
         let address = if self.is_stopped(node) { self.node(node).addr() } else { self.proxies[node].addr() };
         let stream = self.network.connect(address).map_err(|error| ConnectionError::Io(Arc::new(error)))?;
@@ -159,8 +168,9 @@ impl World {
         let previous = self.timeline().current().clone();
         self.timeline().push(self.now(), next.clone());
         for (number, proxy) in self.proxies.iter().enumerate() {
-            if previous.fault(number) != next.fault(number) {
-                self.set_fault(number, next.fault(number)).await;
+            let state = |conditions: &Conditions| (conditions.fault(number), conditions.upgraded.contains(&number));
+            if state(&previous) != state(&next) {
+                self.set_up_node(number, &next).await;
             }
             let faults = if next.fault(number) == Some(Fault::Unreliable) { unreliable() } else { Faults::new() };
             proxy.set_faults(faults.latency(self.latency(number)).bytes_per_second(next.link_limit.unwrap_or(0)));
@@ -175,9 +185,27 @@ impl World {
         }
     }
 
+    /// Puts the member or an empty node at an address, as the conditions say.
+    async fn set_up_node(&self, number: usize, conditions: &Conditions) {
+        let (member, empty) = (self.node(number), self.empty_nodes.lock().unwrap().remove(&number));
+        if !conditions.fault(number).is_some_and(|fault| EMPTY.contains(&fault)) {
+            drop(empty);
+            return self.set_fault(member, number, conditions).await;
+        }
+        member.stop();
+        // The seed decides the id of its cluster, which has to differ from all others.
+        let seed = u64::try_from(self.now().as_millis()).unwrap() << 40 | (number as u64 + 1) << 32;
+        let empty = match empty {
+            Some(empty) => empty,
+            None => self.builder.clone().seed(seed).bind(member.addr()).start().await.unwrap(),
+        };
+        self.set_fault(&empty, number, conditions).await;
+        self.empty_nodes.lock().unwrap().insert(number, empty);
+    }
+
     /// Replaces the fault that a node has by itself. The faults of the network are set elsewhere.
-    async fn set_fault(&self, number: usize, fault: Option<Fault>) {
-        let node = self.node(number);
+    async fn set_fault(&self, node: &Node, number: usize, conditions: &Conditions) {
+        let (fault, is_upgraded) = (conditions.fault(number), conditions.upgraded.contains(&number));
         node.stop_failing();
         node.set_delay(if self.is_nearby(number) { Duration::ZERO } else { self.setup.request_time });
         // A frozen node that is thawed first would respond before it stops.
@@ -198,12 +226,25 @@ impl World {
                     node.fail_at_random(code, "overload", percent * PERCENT);
                 }
             }
-            Some(Fault::AlmostStarted | Fault::CutOff | Fault::Isolated | Fault::Unreliable) | None => {}
+            Some(
+                Fault::AlmostStarted
+                | Fault::Empty
+                | Fault::EmptyAlmostStarted
+                | Fault::CutOff
+                | Fault::Isolated
+                | Fault::Unreliable,
+            )
+            | None => {}
         }
-        if !self.setup.has_cluster_ids || matches!(fault, Some(Fault::Starting | Fault::AlmostStarted)) {
+        let is_starting = matches!(fault, Some(Fault::Starting | Fault::AlmostStarted | Fault::EmptyAlmostStarted));
+        if !self.setup.has_cluster_ids || is_upgraded || is_starting {
             refuse(MessageCode::RpbReplGetClusterIdReq);
         }
-        if !self.setup.permits_preflists {
+        if !self.setup.reports_members && !is_upgraded {
+            refuse(MessageCode::RpbMembershipReq);
+        }
+        // Riak checks the permission only for a request that it knows.
+        if !self.setup.permits_preflists && fault != Some(Fault::Starting) {
             let text = "Permission denied: User 'shop' does not have 'riak_kv.get_preflist' on default/riak-client";
             node.fail_at_random(MessageCode::RpbGetBucketKeyPreflistReq, text, 100 * PERCENT);
         }

@@ -7,7 +7,7 @@ use std::time::Duration;
 use super::{BULKS, Draft, KEY_STATES, Pick};
 use crate::data::MAX_CALLERS;
 use crate::method::{Effect, Keys, Method};
-use crate::scenario::{Action, Change, Fault, Job, KeyState, LARGE, Lifetime, Listing, Route, Timeout};
+use crate::scenario::{Action, Change, Fault, Job, KeyState, LARGE, Lifetime, Listing, Route, Start, Timeout};
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) enum Kind {
@@ -39,21 +39,31 @@ pub(crate) enum Kind {
     Contention,
     /// Requests crash the connections that other calls share.
     Crashes,
+    /// Nodes join, leave, come back empty, or come back as a build without ids.
+    Life,
+    /// Each new connection takes much of the timeout, or more.
+    SlowLogins,
+    /// The program's own `Placement` excludes a node, while others fail.
+    OwnPlacement,
 }
 
 impl Kind {
-    /// Returns the kinds in turn, so that a range of seeds has all of them.
+    /// Returns the kinds in turn, so that each 480 seeds have all of them.
     pub(super) fn of_seed(seed: u64) -> Self {
         use Kind::{
             Cancellations, Contention, Crashes, Healthy, InterruptedBulk, LargeValues, Membership, MissingKeys, Mixed,
             Outage, SilentReplica, SlowCluster, SlowLinks, SteadyLoad,
         };
         #[rustfmt::skip]
-        const ALL: [Kind; 20] = [
+        const OF_CALLS: [Kind; 20] = [
             Mixed, Healthy, SlowCluster, Outage, InterruptedBulk, Mixed, MissingKeys, SilentReplica, Membership, Contention,
             Mixed, Cancellations, LargeValues, SlowLinks, SteadyLoad, Mixed, Crashes, Membership, SteadyLoad, Contention,
         ];
-        ALL[usize::try_from(seed).expect("seeds have 32 bits") % ALL.len()]
+        const OF_OPERATORS: [Kind; 5] = [Kind::Life, Kind::Life, Kind::Life, Kind::SlowLogins, Kind::OwnPlacement];
+        match usize::try_from(seed % 480).expect("it is small") {
+            number @ ..400 => OF_CALLS[number % OF_CALLS.len()],
+            number => OF_OPERATORS[number % OF_OPERATORS.len()],
+        }
     }
 }
 
@@ -80,6 +90,9 @@ impl Draft {
             Kind::SteadyLoad => self.draw_steady_load(),
             Kind::Contention => self.draw_contention(),
             Kind::Crashes => self.draw_crashes(),
+            Kind::Life => self.draw_life(),
+            Kind::SlowLogins => self.draw_slow_logins(),
+            Kind::OwnPlacement => self.draw_own_placement(),
         }
     }
 
@@ -348,6 +361,47 @@ impl Draft {
             self.start(Job { callers, ..job });
             self.pause += 2 * timeout;
         }
+    }
+
+    fn draw_slow_logins(&mut self) {
+        let timeout = self.set_timeout(&[300, 1_000]);
+        self.cluster.login_time = timeout * self.rng.pick(&[30, 120, 120, 200]) / 100;
+        if self.client.timeout == Timeout::Option(timeout) {
+            // `connect` waits beyond its timeout only for the logins of the built-in connectors.
+            self.client.start = Start::Lazy;
+        }
+        let (node, fault) = (self.listed_node(), self.rng.pick(&[None, Some(Fault::Stopped), Some(Fault::Frozen)]));
+        for stage in 0..6 {
+            match (stage, fault) {
+                (2, Some(fault)) => self.fail(node, fault),
+                (4, Some(_)) => self.recover(node),
+                _ => {}
+            }
+            self.start_some_calls();
+            self.wait_up_to(&[3_000, 8_000]);
+        }
+        self.is_surveyed = true;
+    }
+
+    fn draw_own_placement(&mut self) {
+        let excluded = self.listed_node();
+        self.client.excluded_node = Some(excluded);
+        if self.rng.bool() {
+            self.warm_up();
+        }
+        let others = self.client.nodes.iter().copied().filter(|node| *node != excluded).collect::<Vec<_>>();
+        let (fault, count) = (
+            self.rng.pick(&[Fault::Stopped, Fault::Stopped, Fault::Starting, Fault::Frozen]),
+            self.rng.pick(&[0, 1, 5, 5]),
+        );
+        for node in self.rng.choose_multiple(others, count) {
+            self.fail(node, fault);
+        }
+        for _ in 0..4 {
+            self.wait_up_to(&[100, 8_000]);
+            self.start_some_calls();
+        }
+        self.is_surveyed = true;
     }
 
     fn draw_crashes(&mut self) {

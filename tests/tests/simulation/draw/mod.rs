@@ -4,6 +4,7 @@
 //! and faults. This file has what the kinds share.
 
 mod kinds;
+mod life;
 mod mixed;
 
 use std::time::Duration;
@@ -68,10 +69,12 @@ fn ordinary_cluster(rng: &mut Rng) -> ClusterSetup {
         members: rng.pick(&[3, 4, 5, 5]),
         latency,
         request_time: Duration::ZERO,
+        login_time: Duration::ZERO,
         handoff_delay: rng.millis(&[0, 5_000]),
         condition_gap: rng.pick(&[Duration::ZERO, latency]),
         has_cluster_ids: !rng.one_in(8),
         permits_preflists: !rng.one_in(4),
+        reports_members: true,
         outsider: rng.pick(&[Outsider::Empty, Outsider::Empty, Outsider::Foreign]),
     }
 }
@@ -87,6 +90,7 @@ fn ordinary_client(rng: &mut Rng, members: usize) -> ClientSetup {
         route: Route::Direct,
         nodes,
         listing: Listing::Addresses,
+        excluded_node: None,
         timeout: rng.pick(&[Timeout::None, Timeout::Option(timeout), Timeout::AllCalls(timeout)]),
         pool_max: rng.pick(&[1, 2, 16, 16, 16]),
         attempts: rng.pick(&[2, 3, 3, 3]),
@@ -151,6 +155,14 @@ impl Draft {
         let job = self.job(&[Method::TypedGet], &[KeyState::Existing]);
         self.start(Job { keys: 4, ..job });
         self.pause += Duration::from_secs(2);
+    }
+
+    /// Starts a few writes or reads of existing objects, or a query.
+    fn start_some_calls(&mut self) {
+        use Method::{CounterUpdate, QueryKeys, TypedGet, TypedListKeys, TypedSaveBlindly};
+        let methods = [TypedSaveBlindly, TypedSaveBlindly, CounterUpdate, TypedGet, TypedListKeys, QueryKeys];
+        let (job, pause) = (self.job(&methods, &[KeyState::Existing]), self.rng.millis(&[0, 20, 300]));
+        self.start(Job { keys: 6, pause, ..job });
     }
 
     /// Returns a job with one of these methods and states: a single call, with small values and Riak's default `n_val`.

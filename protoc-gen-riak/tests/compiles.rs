@@ -361,6 +361,26 @@ fn a_service_compiles_with_default_settings_and_default_features() {
     scratch.check(&[]).unwrap_or_else(|error| panic!("{error}"));
 }
 
+#[test]
+fn a_missing_feature_is_explained_with_the_setting() {
+    let cases = [
+        ("connection", "server", "the feature `server` of riak-runtime"),
+        ("server", "client", "the feature `connection` or `client` of riak-runtime"),
+    ];
+    for (feature, setting, missing) in cases {
+        let name = format!("only-{feature}");
+        let scratch = Scratch::new(&Setup { name: &name, runtime_features: &[feature], ..Setup::PLAIN });
+        let schemas = foreign_schemas().only(&["acme/calls.proto"]);
+        scratch.write_generated("src/foreign", &by_command(&schemas, &[]));
+        scratch.write("src/lib.rs", "pub mod foreign;\n");
+        let error = scratch.check(&[]).unwrap_err();
+        let first_line = error.lines().next().unwrap();
+        assert!(first_line.contains(missing) && first_line.contains(&format!("`{setting}=false`")), "{error}");
+        scratch.write_generated("src/foreign", &by_command(&schemas, &[(setting, "false")]));
+        scratch.check(&[]).unwrap_or_else(|error| panic!("{error}"));
+    }
+}
+
 /// Tests the lines of "Types of other crates" in `docs/generating.md`.
 #[test]
 fn compiles_with_a_shared_timestamp_and_a_derived_type() {

@@ -101,6 +101,7 @@ pub mod client;
 mod frame_io;
 #[cfg(feature = "net")]
 mod keepalive;
+mod required_features;
 #[cfg(feature = "server")]
 pub mod server;
 #[cfg(any(feature = "connection", feature = "server"))]

@@ -1,4 +1,4 @@
-//! The root module: declares the other modules and checks the runtime's version.
+//! The root module: declares the other modules and checks the runtime's version and features.
 //!
 //! Invariant: module declarations mirror the directories of the modules' files. Otherwise, the compiler would not find
 //! the files when the root module is used with `include!`.
@@ -9,7 +9,7 @@ use proc_macro2::{Literal, TokenStream};
 use quote::quote;
 
 use super::docs::{code_span, docs, line};
-use super::scope::{ident, path};
+use super::scope::{gate, ident, path};
 use super::{Emitter, Items};
 use crate::model::{Docs, Field, Message, Mode, Oneof, Schema, Service, Type};
 
@@ -49,6 +49,23 @@ impl Emitter<'_> {
         items.add(quote!(
             const _: () = ::core::assert!(#runtime::GENERATED_CODE_VERSION == #version, #text);
         ));
+        items.add(self.feature_checks());
+    }
+
+    /// Emits macros that explain a feature of the runtime that clients or servers need, if it is missing.
+    fn feature_checks(&self) -> TokenStream {
+        let options = self.options;
+        let has_services = options.owned && self.schema.files.iter().any(|file| file.emit && !file.services.is_empty());
+        let checks = [
+            (options.client, &options.client_feature, "require_connection_feature"),
+            (options.server, &options.server_feature, "require_server_feature"),
+        ];
+        let checks = checks.into_iter().filter(|(is_emitted, ..)| has_services && *is_emitted);
+        let checks = checks.map(|(_, feature, check)| {
+            let (gate, runtime, check) = (gate(feature.as_deref()), path(&options.runtime), ident(check));
+            quote!(#gate #runtime::#check!();)
+        });
+        checks.collect()
     }
 
     /// Emits a macro that adds the same `#[allow(…)]` to each of its items. Its name begins with an underscore, because

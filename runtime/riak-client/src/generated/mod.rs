@@ -260,3 +260,8 @@ const _: () = ::core::assert!(
     ::riak_runtime::GENERATED_CODE_VERSION == 1,
     "this code was generated for another version of riak-runtime: use the same version of protoc-gen-riak and riak-runtime, and generate it again"
 );
+
+#[cfg(feature = "client")]
+::riak_runtime::require_connection_feature!();
+#[cfg(feature = "server")]
+::riak_runtime::require_server_feature!();

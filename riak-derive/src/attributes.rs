@@ -179,12 +179,24 @@ impl Entry {
         tokens.map_or_else(|| self.name.span(), |token| token.span())
     }
 
+    /// Parses the value as an integer literal. If it is a number in quotation marks, as prost writes it, the error shows
+    /// that number in place of the example.
+    fn integer(&self, example: &str) -> syn::Result<LitInt> {
+        match self.string("").and_then(|text| text.parse::<LitInt>()) {
+            Ok(number) => {
+                let text = format!("a number has no quotation marks: write `{} = {number}`", self.name);
+                Err(syn::Error::new_spanned(self, text))
+            }
+            Err(_) => self.value(example, LitInt::parse),
+        }
+    }
+
     /// Parses the value as a number.
     pub(crate) fn number<N: std::str::FromStr>(&self, example: &str) -> syn::Result<N>
     where
         N::Err: std::fmt::Display,
     {
-        let literal: LitInt = self.value(example, LitInt::parse)?;
+        let literal: LitInt = self.integer(example)?;
         literal.base10_parse().map_err(|error| {
             syn::Error::new_spanned(&literal, format!("{literal}: {error}; this is written `{example}`"))
         })
@@ -192,7 +204,7 @@ impl Entry {
 
     /// Parses the value as a message code. The errors suggest 232, which Riak does not use.
     pub(crate) fn code(&self) -> syn::Result<u8> {
-        let literal: LitInt = self.value("code = 232", LitInt::parse)?;
+        let literal: LitInt = self.integer("code = 232")?;
         literal.base10_parse().map_err(|_| {
             syn::Error::new_spanned(
                 &literal,
@@ -244,6 +256,19 @@ impl Entry {
     /// Parses the value as a type, plain or quoted.
     pub(crate) fn ty(&self, example: &str) -> syn::Result<syn::Type> {
         self.unquoted(example, syn::Type::parse)
+    }
+
+    /// Parses the value as one type after `=`, or as several in parentheses.
+    pub(crate) fn types(&self, example: &str) -> syn::Result<Vec<syn::Type>> {
+        if let Value::Assigned(_) = self.value {
+            return Ok(vec![self.ty(example)?]);
+        }
+        Ok(self.list(example, |input| input.parse_terminated(syn::Type::parse, Token![,]))?.into_iter().collect())
+    }
+
+    /// Reports whether the value is `""`.
+    pub(crate) fn is_empty_string(&self) -> bool {
+        self.string("").is_ok_and(|text| text.value().is_empty())
     }
 
     /// Parses the value as an identifier, plain or quoted.

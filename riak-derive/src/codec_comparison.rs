@@ -19,6 +19,9 @@ fn collect_codecs(items: &[syn::Item], codecs: &mut BTreeMap<String, String>) {
                     // Constants differ, because a derive cannot see whether a required message is boxed, and has no
                     // list of all types.
                     item.items.retain(|item| !matches!(item, syn::ImplItem::Const(it) if it.ident != "NAME"));
+                    // A derive cannot see whether `Default` is derived, so it has methods for absent fields.
+                    let is_for_default = |it: &syn::ImplItemFn| it.sig.ident.to_string().ends_with("_wire_fields");
+                    item.items.retain(|item| !matches!(item, syn::ImplItem::Fn(it) if is_for_default(it)));
                     // The derive writes a full path instead of each name that the declaration uses.
                     let text = item.to_token_stream().to_string().replace(":: riak_runtime :: wire ::", "wire ::");
                     let text = prettyplease::unparse(&syn::parse_str(&text).unwrap());
@@ -40,7 +43,7 @@ fn collect_codecs(items: &[syn::Item], codecs: &mut BTreeMap<String, String>) {
     }
 }
 
-/// Derived and generated codecs are the same code, so they cannot differ in speed.
+/// Derived and generated codecs read and write fields with the same code, so they cannot differ in speed.
 #[test]
 fn derived_codecs_equal_generated_codecs() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");

@@ -80,6 +80,8 @@ impl Context<'_> {
         // Errors in the attribute are reported by the code that uses its value.
         let response = self.attributes.get("response").and_then(|entry| entry.ty("").ok());
         all_names(response.to_token_stream(), &mut names);
+        let alternatives = self.attributes.get("alternative").and_then(|entry| entry.types("").ok());
+        alternatives.iter().flatten().for_each(|ty| all_names(ty.to_token_stream(), &mut names));
         Declared {
             lifetime,
             parameters: without_brackets(parameters.to_token_stream()),

@@ -15,9 +15,9 @@ use syn::{DataEnum, Expr, Fields, LitInt, Variant};
 use crate::attributes::Attributes;
 use crate::context::Context;
 use crate::errors::Errors;
-use crate::field;
-use crate::schema;
 use crate::targets::Target;
+use crate::warning::are_allowed;
+use crate::{conditional_numbers, field, schema};
 
 /// Emits the impls of an enum.
 pub(crate) fn derive(context: &Context<'_>, data: &DataEnum, errors: &mut Errors) -> TokenStream {
@@ -46,7 +46,9 @@ pub(crate) fn derive(context: &Context<'_>, data: &DataEnum, errors: &mut Errors
     let description = context.with_description.then(|| schema::enumeration(context, &item, &aliases));
     item.values.extend(aliases);
     let impls = derive_enumeration(&item, other.as_deref(), &context.options());
-    quote!(#impls #description)
+    let warnings =
+        (!are_allowed(&context.input.attrs)).then(|| conditional_numbers::variant_warnings(data.variants.iter()));
+    quote!(#impls #description #warnings)
 }
 
 /// Adds the variants to the enum, and their aliases to `aliases`. Returns the name of the variant that holds unknown

@@ -85,7 +85,7 @@ impl Member<'_> {
         numbers.claim_name(&name, self.tokens(), errors);
         let number = self.number(&name, numbers, errors);
         let with = self.attributes.get("with").and_then(|with| errors.handle(with.path("with = \"module\"")));
-        let shape = errors.handle(Shape::of(self.ty, with.is_some()))?;
+        let shape = errors.handle(self.shape(with.is_some()))?;
         let ty = self.value_type(&shape.value, with.is_some(), errors)?;
         let presence = self.presence(&shape, ty, errors)?;
         let kind = self.kind(&shape, ty, presence, errors);
@@ -114,6 +114,16 @@ impl Member<'_> {
             requirements.add_enum(&shape.value);
         }
         Some(field)
+    }
+
+    /// Splits the type into container and value. A module that converts to bytes or text gets a `Vec<u8>` as a whole. A
+    /// module that converts to numbers gets each byte.
+    fn shape(&self, foreign: bool) -> syn::Result<Shape<'_>> {
+        let is_delimited = ["bytes", "string"].iter().any(|name| self.attributes.get(name).is_some());
+        if foreign && is_delimited && types::is_byte_list(self.ty) {
+            return Ok(Shape { container: Container::None, value: types::value(self.ty, foreign)? });
+        }
+        Shape::of(self.ty, foreign)
     }
 
     /// Returns the wire type of a single value. Records an error if it does not fit the Rust type.
@@ -180,7 +190,9 @@ impl Member<'_> {
                 "bytes: the name of a bucket type",
             ),
         ];
-        let inferred = if shape.value.rust == RustType::Quorum { Kind::Quorum } else { Kind::Plain };
+        // Schemas allow this kind only for singular fields.
+        let is_quorum = shape.value.rust == RustType::Quorum && presence.is_singular();
+        let inferred = if is_quorum { Kind::Quorum } else { Kind::Plain };
         let mut chosen = inferred;
         for (name, kind, fits, needs) in kinds {
             if !self.attributes.flag(name, errors) {

@@ -69,6 +69,13 @@ pub(crate) fn wire_type(
                 #from_wire
                 value.ok_or_else(|| ctx.refuse(input, #field_name))
             }
+
+            #[inline]
+            fn zero() -> ::core::option::Option<#ty> {
+                let value = <#wire::#codec as #wire::Reads<'wire, #read_type>>::zero()?;
+                #from_wire
+                value
+            }
         }
     };
     (name, items)

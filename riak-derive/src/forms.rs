@@ -3,17 +3,21 @@
 //!
 //! Invariant: the descriptions of two members of the same name are equal if, and only
 //! if, the members are the same on the wire.
+//!
+//! A difference on the wire is an error. Forms that differ in a [`Mark`] can still be converted, so that is a warning.
 
 use proc_macro2::{Span, TokenStream};
 use quote::{quote, quote_spanned};
 use riak_codegen::emit::Pairing;
-use riak_codegen::model::{Field, Literal, Presence, Schema, Type};
+use riak_codegen::model::{Field, Kind, Literal, Message, Mode, Presence, Schema, Type};
 
 use crate::context::Context;
-use crate::message::DerivedMessage;
+use crate::message::{DerivedMessage, UNIQUE_KINDS};
 use crate::names::with_span;
+use crate::operation::DerivedRequest;
 use crate::placeholders::THIS_MESSAGE;
 use crate::types::type_name;
+use crate::warning::{are_allowed, warning_unless};
 
 /// A member that is encoded.
 struct WireMember {
@@ -24,17 +28,54 @@ struct WireMember {
     span: Span,
 }
 
+/// An attribute that gives fields a meaning, and does not change the wire format.
+struct Mark {
+    attribute: &'static str,
+    /// The Rust names of the fields with this meaning, in alphabetical order and in backticks.
+    fields: String,
+}
+
+impl Mark {
+    fn new<'f>(attribute: &'static str, fields: impl Iterator<Item = &'f Field>) -> Self {
+        let mut names: Vec<String> = fields.map(|field| format!("`{}`", field.rust_name)).collect();
+        names.sort_unstable();
+        Self { attribute, fields: names.join(", ") }
+    }
+
+    fn of_kind(attribute: &'static str, kind: Kind, message: &Message) -> Self {
+        Self::new(attribute, message.fields.iter().filter(|field| field.kind == kind))
+    }
+}
+
+/// Returns the marks of a message or oneof. Those of requests have no effect in a form without `response`.
+fn marks(message: &Message, request: Option<&DerivedRequest>) -> Vec<Mark> {
+    let mut marks = vec![Mark::of_kind("secret", Kind::Secret, message)];
+    let Some(request) = request else { return marks };
+    marks.extend(UNIQUE_KINDS.map(|(attribute, kind)| Mark::of_kind(attribute, kind, message)));
+    let stream_if = match request.operation.mode {
+        Mode::Conditional { stream_if, .. } => Some(&message.fields[stream_if]),
+        Mode::Unary | Mode::Stream { .. } => None,
+    };
+    marks.push(Mark::new("stream_if", stream_if.into_iter()));
+    marks
+}
+
 /// Emits the comparison of a message with its other form. The borrowed form lists its members, and the owned form
 /// asserts that it has the same members.
-pub(crate) fn message(context: &Context<'_>, derived: &DerivedMessage) -> TokenStream {
+pub(crate) fn message(
+    context: &Context<'_>,
+    derived: &DerivedMessage,
+    request: Option<&DerivedRequest>,
+) -> TokenStream {
     let runtime = context.runtime();
+    let marks = marks(derived.schema.message(THIS_MESSAGE), request);
     let ident = context.ident();
     let span = |name| context.attributes.span(name).unwrap_or_else(Span::call_site);
     match &derived.declared.pairing {
         Pairing::Alone => TokenStream::new(),
         Pairing::Owned(owned) => {
             let span = span("owned");
-            let members = member_list(&members(derived, span));
+            let constants = constants(context, &members(derived, span), &marks);
             let (generics, arguments, bounds) = context.input.generics.split_for_impl();
             // Use the span of the attribute, so that the compiler reports there that the owned form has no
             // `borrowed = …`.
@@ -42,15 +83,14 @@ pub(crate) fn message(context: &Context<'_>, derived: &DerivedMessage) -> TokenS
             let form_trait = quote_spanned!(span=> #spanned_runtime::forms::BorrowedForm<#owned>);
             quote! {
                 impl #generics #form_trait for #ident #arguments #bounds {
-                    const MEMBERS: #runtime::forms::Members = #members;
+                    #constants
                 }
             }
         }
         Pairing::Borrowed(view) => {
             let span = span("borrowed");
-            let borrowed_members =
-                quote_spanned!(span=> <#view<'static> as #runtime::forms::BorrowedForm<#ident>>::MEMBERS);
-            let assertions = assertions(context, &members(derived, span), &borrowed_members, span);
+            let other = quote_spanned!(span=> <#view<'static> as #runtime::forms::BorrowedForm<#ident>>::DECLARATION);
+            let assertions = assertions(context, &members(derived, span), &marks, &other, span);
             quote! {
                 impl<'a> #runtime::forms::OwnedForm<#view<'a>> for #ident {}
                 #assertions
@@ -75,6 +115,9 @@ fn members(derived: &DerivedMessage, span: Span) -> Vec<WireMember> {
     if message.bodyless {
         frame.push_str(", bodyless");
     }
+    if derived.is_raw() {
+        frame.push_str(", raw");
+    }
     members.push(WireMember { name: String::new(), description: frame, span });
     members
 }
@@ -88,35 +131,48 @@ pub(crate) fn oneof(context: &Context<'_>, schema: &Schema, spans: &[Span], pair
         .zip(spans)
         .map(|((index, variant), span)| wire_member(schema, &message.fields[*index], variant, *span))
         .collect();
-    let runtime = context.runtime();
+    let (runtime, marks) = (context.runtime(), marks(message, None));
     if let Pairing::Owned(owned) = pairing {
         let span = context.attributes.span("owned").unwrap_or_else(Span::call_site);
-        let owned_members = quote_spanned!(span=> <#owned as #runtime::forms::OwnedOneof>::MEMBERS);
-        return assertions(context, &members, &owned_members, span);
+        let other = quote_spanned!(span=> <#owned as #runtime::forms::OwnedOneof>::DECLARATION);
+        return assertions(context, &members, &marks, &other, span);
     }
     // A type that borrows cannot be the owned form of another type.
     if context.input.generics.lifetimes().next().is_some() {
         return TokenStream::new();
     }
     let ident = context.ident();
-    let members = member_list(&members);
+    let constants = constants(context, &members, &marks);
     let (generics, arguments, bounds) = context.input.generics.split_for_impl();
     quote! {
         impl #generics #runtime::forms::OwnedOneof for #ident #arguments #bounds {
-            const MEMBERS: #runtime::forms::Members = #members;
+            #constants
         }
     }
 }
 
-/// Emits the list of members.
-fn member_list(members: &[WireMember]) -> TokenStream {
+/// Emits the constants by which a form describes itself to the other form.
+fn constants(context: &Context<'_>, members: &[WireMember], marks: &[Mark]) -> TokenStream {
+    let runtime = context.runtime();
     let members = members.iter().map(|WireMember { name, description, .. }| quote!((#name, #description)));
-    quote!(&[#(#members),*])
+    // `#[allow]` at either form turns the warnings off.
+    let marks = marks.iter().filter(|_| !are_allowed(&context.input.attrs));
+    let marks = marks.map(|Mark { attribute, fields }| quote!((#attribute, #fields)));
+    quote! {
+        const MEMBERS: #runtime::forms::Members = &[#(#members),*];
+        const MARKS: #runtime::forms::Members = &[#(#marks),*];
+    }
 }
 
-/// Emits assertions that the other form has these members and no others. `other_members` is the expression for the
-/// members of the other form.
-fn assertions(context: &Context<'_>, members: &[WireMember], other_members: &TokenStream, span: Span) -> TokenStream {
+/// Emits assertions that the other form has these members and no others. Emits warnings for the marks that
+/// differ. `other` is the expression for the members and the marks of the other form.
+fn assertions(
+    context: &Context<'_>,
+    members: &[WireMember],
+    marks: &[Mark],
+    other: &TokenStream,
+    span: Span,
+) -> TokenStream {
     let runtime = context.runtime();
     let member_assertions = members.iter().map(|WireMember { name, description, span }| {
         let text = if name.is_empty() {
@@ -128,15 +184,25 @@ fn assertions(context: &Context<'_>, members: &[WireMember], other_members: &Tok
             )
         };
         quote_spanned! {*span=>
-            const _: () = ::core::assert!(#runtime::forms::has_member(OTHER_MEMBERS, #name, #description), #text);
+            const _: () = ::core::assert!(#runtime::forms::has_member(OTHER_FORM.0, #name, #description), #text);
         }
     });
     let count = members.len();
     let text = "the other form has fields that this one lacks: declare them in both, or `skip` them in both";
-    let count_assertion = quote_spanned!(span=> const _: () = ::core::assert!(OTHER_MEMBERS.len() <= #count, #text););
+    let count_assertion = quote_spanned!(span=> const _: () = ::core::assert!(OTHER_FORM.0.len() <= #count, #text););
+    let warnings = marks.iter().filter(|_| !are_allowed(&context.input.attrs)).map(|Mark { attribute, fields }| {
+        let here = if fields.is_empty() { "no field" } else { fields };
+        let text = format!(
+            "`{attribute}` applies to {here} here, but not so in the other form, which therefore behaves differently: \
+             write the same `{attribute}` in both forms"
+        );
+        let is_same = quote!(!#runtime::forms::mark_differs(OTHER_FORM.1, #attribute, #fields));
+        warning_unless(&runtime, &is_same, span, &text)
+    });
     quote! {
         const _: () = {
-            const OTHER_MEMBERS: #runtime::forms::Members = #other_members;
+            const OTHER_FORM: (#runtime::forms::Members, #runtime::forms::Members) = #other;
+            #(#warnings)*
             #(#member_assertions)*
             #count_assertion
         };

@@ -32,6 +32,7 @@
 mod attributes;
 #[cfg(test)]
 mod codec_comparison;
+mod conditional_numbers;
 mod context;
 mod enumeration;
 mod errors;
@@ -39,6 +40,7 @@ mod field;
 mod foreign;
 mod forms;
 mod frames;
+mod ignored_end_flag;
 mod map;
 mod message;
 mod names;
@@ -47,6 +49,7 @@ mod object;
 mod oneof;
 mod operation;
 mod placeholders;
+mod raw;
 mod requirements;
 mod schema;
 mod table;

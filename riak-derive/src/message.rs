@@ -19,10 +19,11 @@ use crate::placeholders::{THIS_MESSAGE, empty_message, placeholder_message};
 use crate::requirements::Requirements;
 use crate::targets::Target;
 use crate::types::{Container, Shape};
-use crate::{forms, operation, schema, table};
+use crate::warning::are_allowed;
+use crate::{conditional_numbers, forms, operation, raw, schema, table};
 
 /// The kinds that at most one field of a message may have, with their attributes.
-const UNIQUE_KINDS: [(&str, Kind); 3] =
+pub(crate) const UNIQUE_KINDS: [(&str, Kind); 3] =
     [("timeout", Kind::Millis), ("context", Kind::Context), ("bucket_type", Kind::BucketType)];
 
 /// A struct as a message of the model.
@@ -34,6 +35,13 @@ pub(crate) struct DerivedMessage {
     /// The members on the wire, in declaration order, with the Rust types of their values.
     pub(crate) members: Vec<(MemberIndex, TokenStream)>,
     pub(crate) reserved: Reservations,
+}
+
+impl DerivedMessage {
+    /// Reports whether the body is not protobuf.
+    pub(crate) fn is_raw(&self) -> bool {
+        self.schema.frames.iter().any(|frame| frame.raw)
+    }
 }
 
 /// The position of a member in the model's message.
@@ -62,7 +70,9 @@ pub(crate) fn derive(context: &Context<'_>, fields: &Fields, errors: &mut Errors
 fn impls(context: &Context<'_>, fields: &Fields, errors: &mut Errors) -> TokenStream {
     let attributes = context.attributes;
     attributes.check(Target::of_struct(attributes), errors);
-    let mut derived = convert(context, fields, errors);
+    let raw_frame = attributes.flag("raw", errors).then(|| raw::frame(context, fields, errors));
+    let mut derived = convert(context, if raw_frame.is_some() { &Fields::Unit } else { fields }, errors);
+    derived.schema.frames.extend(raw_frame);
     let code = attributes.get("code").and_then(|code| errors.handle(code.code()));
     derived.schema.messages[THIS_MESSAGE.0].code = code;
     derived.schema.messages[THIS_MESSAGE.0].bodyless = attributes.flag("bodyless", errors);
@@ -71,7 +81,10 @@ fn impls(context: &Context<'_>, fields: &Fields, errors: &mut Errors) -> TokenSt
     if errors.tokens().is_some() {
         return TokenStream::new();
     }
-    derived.items.extend(forms::message(context, &derived));
+    derived.items.extend(forms::message(context, &derived, derived_request.as_ref()));
+    if attributes.get("auto_tags").is_some() && !are_allowed(&context.input.attrs) {
+        derived.items.extend(conditional_numbers::field_warnings(fields));
+    }
     let table = context.with_table.then(|| table::message(context, &derived));
     let (schema, declared, options) = (&derived.schema, &derived.declared, context.options());
     let impls = derive_message_with_table(schema, THIS_MESSAGE, declared, table.as_ref(), &derived.items, &options);
@@ -231,6 +244,9 @@ fn separate_oneof(
         errors.add_at_span(member.span(), text);
         return None;
     };
+    // prost writes `tags = "4, 5"`.
+    let own_numbers = tags.string("").ok().map(|numbers| format!("oneof, tags({})", numbers.value()));
+    let example = own_numbers.as_deref().unwrap_or(example);
     let list =
         tags.list(example, |input| input.parse_terminated(<syn::LitInt as syn::parse::Parse>::parse, syn::Token![,]));
     let mut listed = Vec::new();

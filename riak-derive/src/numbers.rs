@@ -131,7 +131,7 @@ impl FieldNumbers {
         } else if self.is_reserved(number) {
             Some(format!("{number} is reserved"))
         } else {
-            other.map(|(_, other)| format!("{number} is the number of `{other}`"))
+            other.map(|(_, other)| format!("the number {number} is already taken by `{other}`"))
         };
         if let Some(error) = error {
             errors.add(tokens, format!("{error}: write `tag = {}`", self.suggestion()));

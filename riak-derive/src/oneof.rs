@@ -5,7 +5,7 @@
 use proc_macro2::TokenStream;
 use quote::quote;
 use riak_codegen::emit::derive_oneof_with_table;
-use riak_codegen::model::{Field, Oneof, Presence, Schema};
+use riak_codegen::model::{Field, Kind, Oneof, Presence, Schema};
 use syn::ext::IdentExt;
 use syn::spanned::Spanned;
 use syn::{DataEnum, Fields, Type, Variant};
@@ -141,5 +141,9 @@ fn field(
         errors.add(ty, "a field of a oneof is a single value: nest a message that has the list or map");
     }
     field.presence = Presence::Oneof(0);
+    // Schemas allow this kind only outside of oneofs.
+    if field.kind == Kind::Quorum {
+        field.kind = Kind::Plain;
+    }
     Some(field)
 }

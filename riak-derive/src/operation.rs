@@ -4,8 +4,8 @@
 //! the response. The emitted code refers to them, because the derive does not see the declaration of the response.
 
 use proc_macro2::{Literal, Span, TokenStream};
-use quote::{ToTokens, quote_spanned};
-use riak_codegen::emit::{Asked, derive_request_with_error};
+use quote::{ToTokens, quote, quote_spanned};
+use riak_codegen::emit::{Asked, derive_request_with_alternatives};
 use riak_codegen::model::{Absent, Cost, Kind, Message, Mode, Operation, Retry};
 use riak_codegen::suggest::did_you_mean;
 use syn::ext::IdentExt;
@@ -14,14 +14,16 @@ use syn::spanned::Spanned;
 use crate::attributes::{Attributes, Entry};
 use crate::context::Context;
 use crate::errors::Errors;
+use crate::ignored_end_flag;
 use crate::message::DerivedMessage;
 use crate::names::{depends_on_parameter, with_span};
 use crate::placeholders::{PLACEHOLDER_MESSAGE, THIS_MESSAGE};
 
-/// The operation of a request, and the type of its response.
+/// The operation of a request, and the types of its responses.
 pub(crate) struct DerivedRequest {
     pub(crate) operation: Operation,
     pub(crate) response: syn::Type,
+    pub(crate) alternatives: Vec<syn::Type>,
 }
 
 /// Emits the `Request` impl of a message that is a request.
@@ -61,18 +63,72 @@ pub(crate) fn derive(
     }
     let operation = operation(attributes, derived, code, errors);
     let end = stream_end(context, attributes, &response, errors);
+    let alternatives = alternatives(context, &response, errors);
+    let alternatives_expr = alternatives_expr(context, &operation, &response, end.as_ref(), &alternatives);
     let depends = depends_on_parameter(&response, &context.input.generics);
     let asked = Asked { response: response.to_token_stream(), depends, place: response.span(), end };
     let error = attributes.get("error").and_then(|entry| errors.handle(entry.path("error = ERROR")));
-    let request = derive_request_with_error(
+    let request = derive_request_with_alternatives(
         &derived.schema,
         &operation,
         &derived.declared,
         &asked,
         error.map(ToTokens::into_token_stream).as_ref(),
+        alternatives_expr.as_ref(),
         &context.options(),
     );
-    (request, Some(DerivedRequest { operation, response }))
+    let warning = ignored_end_flag::warning(context, derived.schema.message(THIS_MESSAGE), &operation, &response);
+    (quote!(#request #warning), Some(DerivedRequest { operation, response, alternatives }))
+}
+
+/// Returns the types of the responses that may come instead of the regular response.
+fn alternatives(context: &Context<'_>, response: &syn::Type, errors: &mut Errors) -> Vec<syn::Type> {
+    let entry = context.attributes.get("alternative");
+    let types = entry.and_then(|entry| errors.handle(entry.types("alternative(FooResp, BarResp)"))).unwrap_or_default();
+    let mut names = vec![response.to_token_stream().to_string()];
+    for ty in &types {
+        let name = ty.to_token_stream().to_string();
+        if names.contains(&name) {
+            errors.add(ty, format!("`{name}` is already a response of this request: name each response once"));
+        } else if depends_on_parameter(ty, &context.input.generics) {
+            errors.add(ty, "an alternative response depends on no parameter: write the type that is meant");
+        }
+        names.push(name);
+    }
+    types
+}
+
+/// Emits the `&[Alternative]` of a request that has alternative responses. `end` is the `StreamEnd` for `done`.
+fn alternatives_expr(
+    context: &Context<'_>,
+    operation: &Operation,
+    response: &syn::Type,
+    end: Option<&TokenStream>,
+    alternatives: &[syn::Type],
+) -> Option<TokenStream> {
+    let runtime = context.runtime();
+    let entries = alternatives.iter().map(|ty| {
+        let end = match end {
+            _ if operation.mode == Mode::Unary => quote!(::core::option::Option::None),
+            None => quote!(::core::option::Option::Some(#runtime::operation::StreamEnd::NO_FLAG)),
+            Some(end) => {
+                let flags = flags_of(context, ty);
+                quote!(#end.in_alternative(<#response as #runtime::operation::Flags>::FLAGS, #flags))
+            }
+        };
+        let code = quote_spanned!(ty.span()=> <#ty as #runtime::Coded>::CODE);
+        quote!(#runtime::operation::Alternative { code: #code, end: #end })
+    });
+    (!alternatives.is_empty()).then(|| quote!(&[#(#entries),*]))
+}
+
+/// Emits the list of a message's bool fields, which may be empty. The type must not depend on a parameter.
+pub(crate) fn flags_of(context: &Context<'_>, ty: &syn::Type) -> TokenStream {
+    let runtime = context.runtime();
+    quote!({
+        use #runtime::operation::NoFlags as _;
+        #runtime::operation::FlagsOf::<#ty>::FLAGS
+    })
 }
 
 /// The values of `retry`.
@@ -121,7 +177,7 @@ fn mode(attributes: &Attributes, message: &Message, errors: &mut Errors) -> Mode
         None if streams => Mode::Stream { done: 0 },
         None => Mode::Unary,
     };
-    if let Some(done) = attributes.get("done").filter(|_| mode == Mode::Unary) {
+    if let Some(done) = attributes.get("done").filter(|done| mode == Mode::Unary && !done.is_empty_string()) {
         errors.add(done, "`done` is for streams: add `stream`, or remove it");
     }
     mode
@@ -146,11 +202,20 @@ fn operation(attributes: &Attributes, derived: &DerivedMessage, code: u8, errors
         absent: keyword(attributes.get("absent"), "absent = \"not_found\"", &ABSENT_VALUES, errors),
         cost: keyword(attributes.get("cost"), "cost = \"long\"", &COST_VALUES, errors),
         retry: keyword(attributes.get("retry"), "retry = \"safe\"", &RETRY_VALUES, errors),
+        since: text(attributes.get("since"), "since = \"3.2\"", errors),
+        served_by: text(attributes.get("served_by"), "served_by = \"kv\"", errors),
+        handshake: attributes.flag("handshake", errors),
+        raw: derived.is_raw(),
         bodyless: message.bodyless,
         timeout,
         docs: message.docs.clone(),
         ..Operation::default()
     }
+}
+
+/// Returns the value of an attribute that is any string.
+fn text(entry: Option<&Entry>, example: &str, errors: &mut Errors) -> Option<String> {
+    errors.handle(entry?.string(example)).map(|text| text.value())
 }
 
 /// Returns the value of an attribute that is one of several keywords.
@@ -167,7 +232,7 @@ fn keyword<T: Copy + Default>(entry: Option<&Entry>, example: &str, keywords: &[
     keyword.map(|(_, value)| *value).unwrap_or_default()
 }
 
-/// Emits the `StreamEnd` for `done`, if the request has that attribute. The compiler looks up the response's field by
+/// Emits the `StreamEnd` for `done`, if the request names a field there. The compiler looks up the response's field by
 /// name or number, because the default of the field decides whether a response without it ends the stream.
 fn stream_end(
     context: &Context<'_>,
@@ -175,7 +240,7 @@ fn stream_end(
     response: &syn::Type,
     errors: &mut Errors,
 ) -> Option<TokenStream> {
-    let entry = attributes.get("done")?;
+    let entry = attributes.get("done").filter(|entry| !entry.is_empty_string())?;
     // The runtime's path gets the span of the value, so that the compiler reports there if the response has no such
     // field.
     let lookup = |function: &str, key: TokenStream, span: Span| {

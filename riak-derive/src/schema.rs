@@ -8,6 +8,7 @@ use quote::{ToTokens, quote};
 use riak_codegen::emit::Declared;
 use riak_codegen::ident::screaming_snake_case;
 use riak_codegen::model::{Docs, Enum, EnumValue, Field, Mode, Presence, Schema, Type};
+use syn::ext::IdentExt;
 
 use crate::context::Context;
 use crate::forms::default_text;
@@ -43,10 +44,14 @@ pub(crate) fn message(
     });
     let names = &derived.reserved.names;
     let error = request.and_then(|_| context.attributes.get("error")?.path("").ok());
-    let error = error.map(|error| quote!(add(#name, #error);));
+    let error = error.map(|error| emitter.error_frames(&quote!(add(#name, #error);)));
+    let alternatives = request.filter(|request| !request.alternatives.is_empty()).map(|request| {
+        let lookups = request.alternatives.iter().map(|ty| emitter.lookup(&ty.to_token_stream()));
+        emitter.alternative_responses(&quote!(#(add(#name, #lookups);)*))
+    });
     let request = option_tokens(request.map(|request| emitter.request(context, derived, request)));
     emitter.describe(
-        error.as_ref(),
+        Some(&quote!(#error #alternatives)),
         &quote! {
             Message(&#schema::MessageDescription {
                 name: #name,
@@ -93,8 +98,10 @@ pub(crate) fn frames(context: &Context<'_>, types: &[TokenStream]) -> TokenStrea
     let emitter = DescriptionEmitter::new(context, &Declared::default());
     let messages = types.iter().map(|ty| emitter.lookup(ty));
     let schema = &emitter.schema;
-    let errors = quote!(#((&#schema::Probe::<#types>::new()).error_frames(add);)*);
-    emitter.describe(Some(&errors), &quote!(Frames(&[#(#messages),*])))
+    let errors = emitter.error_frames(&quote!(#((&#schema::Probe::<#types>::new()).error_frames(add);)*));
+    let alternatives =
+        emitter.alternative_responses(&quote!(#((&#schema::Probe::<#types>::new()).alternative_responses(add);)*));
+    emitter.describe(Some(&quote!(#errors #alternatives)), &quote!(Frames(&[#(#messages),*])))
 }
 
 /// Emits the description of one type.
@@ -113,31 +120,43 @@ impl<'c> DescriptionEmitter<'c> {
         Self { context, schema: quote!(#runtime::schema), bounded: bounded.collect() }
     }
 
-    /// Emits a description. `errors` are statements that call `add` with the error frames of requests.
-    fn describe(&self, errors: Option<&TokenStream>, description: &TokenStream) -> TokenStream {
+    /// Emits a description. `methods` are the methods of `Described` that the type overrides.
+    fn describe(&self, methods: Option<&TokenStream>, description: &TokenStream) -> TokenStream {
         let (ident, schema) = (self.context.ident(), &self.schema);
         let (generics, arguments, _) = self.context.input.generics.split_for_impl();
         let predicates = self.context.input.generics.where_clause.iter().flat_map(|clause| &clause.predicates);
         let bounds = self.bounded.iter().map(|ty| quote!(#ty: #schema::Described));
-        let errors = errors.map(|errors| {
-            let runtime = self.context.runtime();
-            quote! {
-                fn error_frames(
-                    add: &mut dyn ::core::ops::FnMut(&'static ::core::primitive::str, #runtime::operation::ErrorFrame),
-                ) {
-                    #errors
-                }
-            }
-        });
         quote! {
             const _: () = {
                 use #schema::{Named as _, Unnamed as _};
 
                 impl #generics #schema::Described for #ident #arguments where #(#predicates,)* #(#bounds,)* {
                     const DESCRIPTION: #schema::Description = #schema::Description::#description;
-                    #errors
+                    #methods
                 }
             };
+        }
+    }
+
+    /// Emits `Described::error_frames`, whose `body` calls `add`.
+    fn error_frames(&self, body: &TokenStream) -> TokenStream {
+        let runtime = self.context.runtime();
+        quote! {
+            fn error_frames(
+                add: &mut dyn ::core::ops::FnMut(&'static ::core::primitive::str, #runtime::operation::ErrorFrame),
+            ) {
+                #body
+            }
+        }
+    }
+
+    /// Emits `Described::alternative_responses`, whose `body` calls `add`.
+    fn alternative_responses(&self, body: &TokenStream) -> TokenStream {
+        let schema = &self.schema;
+        quote! {
+            fn alternative_responses(add: &mut dyn ::core::ops::FnMut(&'static ::core::primitive::str, #schema::Refer)) {
+                #body
+            }
         }
     }
 
@@ -221,13 +240,17 @@ impl<'c> DescriptionEmitter<'c> {
                 let number = Literal::u32_unsuffixed(number);
                 return Some(quote!(#schema::Done::Number(#number)));
             }
-            let name = syn::ext::IdentExt::unraw(&entry.word("").ok()?).to_string();
+            let name = if entry.is_empty_string() { String::new() } else { entry.word("").ok()?.unraw().to_string() };
             Some(quote!(#schema::Done::Name(#name)))
         }));
         let options = [
             option_value_name(operation.absent).map(|absent| format!("absent: {absent}")),
             option_value_name(operation.cost).map(|cost| format!("cost: {cost}")),
             option_value_name(operation.retry).map(|retry| format!("retry: {retry}")),
+            operation.since.as_deref().map(|since| format!("since: {}", quoted(since))),
+            operation.served_by.as_deref().map(|part| format!("served_by: {}", quoted(part))),
+            operation.handshake.then(|| "handshake: true".to_owned()),
+            operation.raw.then(|| "raw: true".to_owned()),
             operation.bodyless.then(|| "bodyless: true".to_owned()),
         ];
         let (options, timeout) = (options.into_iter().flatten().collect::<Vec<_>>().join(" "), name(operation.timeout));
@@ -247,6 +270,11 @@ impl<'c> DescriptionEmitter<'c> {
 /// Returns the name that a value of the model has in `riak_options.proto`, or `None` for the default value.
 fn option_value_name<T: Copy + Default + PartialEq + std::fmt::Debug>(value: T) -> Option<String> {
     (value != T::default()).then(|| screaming_snake_case(&format!("{value:?}")))
+}
+
+/// Returns a string in the syntax of schemas.
+fn quoted(text: &str) -> String {
+    format!("\"{}\"", text.as_bytes().escape_ascii())
 }
 
 fn bytes_tokens(value: &[u8]) -> TokenStream {

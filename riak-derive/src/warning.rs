@@ -19,6 +19,18 @@ pub(crate) fn warning(span: Span, text: &str) -> TokenStream {
     }
 }
 
+/// Emits a warning at a span, unless `condition` is true. It is a constant expression without generic parameters.
+pub(crate) fn warning_unless(runtime: &TokenStream, condition: &TokenStream, span: Span, text: &str) -> TokenStream {
+    // The expected lint occurs if the argument is no enum. It is denied by default, so that no crate has a reason to forbid
+    // it, and `forbid(warnings)` does not include it.
+    quote_spanned! {span=>
+        #[expect(enum_intrinsics_non_enums, reason = #text)]
+        const _: () = {
+            _ = ::core::mem::discriminant(&#runtime::wire::Condition::<{ #condition }>::ENUM_IF_FALSE);
+        };
+    }
+}
+
 /// Reports whether the attributes of a type, a member or a variant allow these warnings. The compiler would not apply
 /// such an `#[allow]`, because a warning is an item beside the type.
 pub(crate) fn are_allowed(attributes: &[Attribute]) -> bool {

@@ -53,6 +53,10 @@ fn main() -> Result<(), Box<dyn Error>> {
         .compile(&["shop.proto", "open.proto"], &[ATTRIBUTES])?;
     Config::new().out_dir(out.join("jobs")).compile(&["jobs.proto"], &["."])?;
     Config::new()
+        .extern_path(".reports.Limits", "crate::reports::Limits")?
+        .out_dir(out.join("reports"))
+        .compile(&["reports.proto"], &["."])?;
+    Config::new()
         .owned(false)
         .client(false)
         .server(false)

@@ -53,13 +53,14 @@ fn main() -> Result<(), Box<dyn Error>> {
 fn generate_from_printed(out: &Path) -> Result<(), Box<dyn Error>> {
     println!("cargo::rerun-if-changed=printed");
     println!("cargo::rerun-if-changed=../../proto");
-    let files = ["classic", "modern", "mixed"].map(|name| format!("printed/{name}.proto"));
+    let files = ["classic", "modern", "mixed", "preset"].map(|name| format!("printed/{name}.proto"));
     // Unlike `compile`, this does not print the warnings about these unusual schemas in every run of the tests.
     let modules = protoc_gen_riak::Config::new()
         .protoc(protoc_bin_vendored::protoc_bin_path()?)
         .riak_client("::riak_client")?
         .unknown_fields("classic", false)
         .unknown_fields("mixed", false)
+        .unknown_fields("preset", false)
         .generate(&files, &["printed", "../../proto"])?;
     let dir = out.join("generated");
     fs::create_dir_all(&dir)?;

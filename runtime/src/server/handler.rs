@@ -15,7 +15,7 @@ use super::failure::Failure;
 use super::outbox::{Outbox, Replies};
 use super::service::Service;
 use crate::operation::ErrorFrame;
-use crate::{Coded, Frame, Owned, Request};
+use crate::{Coded, DecodeError, Frame, Owned, Request};
 
 /// Responds to each request of one type with one message.
 ///
@@ -247,8 +247,10 @@ impl<R: Request + Owned, H: Handler<R>> Service for OperationService<R, H, Unary
     }
 
     async fn call(&self, request: Frame, outbox: &mut Outbox) -> Result<(), Failure> {
-        let response = self.handler.handle(outbox.decode::<R>(&request)?).await?;
-        if !R::OPERATION.is_streamed(&request.body)? {
+        let message = outbox.decode::<R>(&request)?;
+        let is_streamed = is_streamed(&message, &request)?;
+        let response = self.handler.handle(message).await?;
+        if !is_streamed {
             return outbox.answer(&response);
         }
         // The request asks for a stream, so the client waits for the end of the stream.
@@ -274,8 +276,16 @@ impl<R: Request + Owned, H: StreamHandler<R>> Service for OperationService<R, H,
     async fn call(&self, request: Frame, outbox: &mut Outbox) -> Result<(), Failure> {
         let message = outbox.decode::<R>(&request)?;
         let mut replies =
-            if R::OPERATION.is_streamed(&request.body)? { outbox.replies::<R>() } else { outbox.single_reply::<R>() };
+            if is_streamed(&message, &request)? { outbox.replies::<R>() } else { outbox.single_reply::<R>() };
         self.handler.handle(message, &mut replies).await?;
         replies.finish().await
     }
+}
+
+/// Reports whether the response to a request is a stream.
+fn is_streamed<R: Request>(message: &R, request: &Frame) -> Result<bool, DecodeError> {
+    if R::STREAMS_BY_DEFAULT && message.asks_for_stream().is_none() {
+        return Ok(true);
+    }
+    R::OPERATION.is_streamed(&request.body)
 }

@@ -4,11 +4,14 @@ use std::fmt::Debug;
 
 use riak_runtime::{Decode, Message};
 
+mod absent_fields;
 mod calls;
 mod forbidden;
 mod generics;
+mod json;
 mod macros;
 mod objects;
+mod operations;
 mod unusual_declarations;
 
 /// Asserts that a message decodes from its own encoding.

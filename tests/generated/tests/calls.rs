@@ -61,7 +61,7 @@ impl StoreServer for Shop {
 }
 
 /// Returns a connection to a server of `service`.
-async fn connect(service: impl Service) -> Connection {
+pub(crate) async fn connect(service: impl Service) -> Connection {
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
     tokio::spawn(Server::default().serve(listener, service));

@@ -10,6 +10,7 @@ mod extensions;
 mod forms;
 mod json;
 mod presence;
+mod reports;
 #[allow(unreachable_pub, reason = "also a module of a library")]
 #[path = "../../agreement/src/round_trip.rs"]
 mod round_trip;

@@ -4,7 +4,7 @@ mod unknown_attribute {
     #[derive(Default, RiakMessage)]
     #[riak(cod = 200, flavour = "vanilla")]
     //~^ ERROR: unknown attribute `cod`: did you mean `code`?
-    //~| ERROR: unknown attribute `flavour`: a message takes `code`, `response`, `stream`, `done`, `stream_if`, `retry`, `cost`, `absent`, `error`, `bodyless`, `rename`, `auto_tags`, `reserved`, `borrowed`, `owned`, `enum`, `oneof`, `frames`, `crate`
+    //~| ERROR: unknown attribute `flavour`: a message takes `code`, `response`, `stream`, `done`, `stream_if`, `retry`, `cost`, `absent`, `error`, `bodyless`, `alternative`, `served_by`, `since`, `handshake`, `raw`, `rename`, `auto_tags`, `reserved`, `borrowed`, `owned`, `enum`, `oneof`, `frames`, `crate`
     struct Message {
         #[riak(tga = 1)]
         //~^ ERROR: unknown attribute `tga`: did you mean `tag`?

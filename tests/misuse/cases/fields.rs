@@ -6,7 +6,7 @@ mod tags {
         #[riak(tag = 1)]
         first: u32,
         #[riak(tag = 1)]
-        //~^ ERROR: 1 is the number of `first`: write `tag = 2`
+        //~^ ERROR: the number 1 is already taken by `first`: write `tag = 2`
         second: u32,
     }
 
@@ -49,7 +49,7 @@ mod tags {
         //~^ ERROR: the name `old` is reserved: write `rename = "another"`
         old: u32,
         #[riak(tag = "2")]
-        //~^ ERROR: this is written `tag = 3`
+        //~^ ERROR: a number has no quotation marks: write `tag = 2`
         text: u32,
         #[riak(tag = TAG)]
         //~^ ERROR: the value has to be a literal: write `tag = 3`

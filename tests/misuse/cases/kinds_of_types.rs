@@ -42,7 +42,7 @@ enum Choice {
     #[riak(tag = 1)]
     Number(u32),
     #[riak(tag = 1)]
-    //~^ ERROR: 1 is the number of `number`: write `tag = 4`
+    //~^ ERROR: the number 1 is already taken by `number`: write `tag = 4`
     Text(String),
     #[riak(tag = 3)]
     Many(Vec<u32>),
@@ -64,7 +64,7 @@ struct Message {
     //~^ ERROR: a oneof may be absent: write `Option<…>` around its type
     //~| E0277
     #[riak(oneof, tags(5))]
-    //~^ ERROR: 5 is the number of `bare`: write `tag = 6`
+    //~^ ERROR: the number 5 is already taken by `bare`: write `tag = 6`
     again: Option<Choice>,
 }
 

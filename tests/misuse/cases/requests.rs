@@ -146,4 +146,42 @@ mod facts {
     }
 }
 
+mod mistakes {
+    use riak_runtime::RiakMessage;
+    use riak_runtime::client::{CallExt, Connection};
+
+    #[derive(Default, RiakMessage)]
+    #[riak(code = 9)]
+    struct WithoutResponse;
+
+    fn call(connection: &Connection) {
+        let _ = connection.call(WithoutResponse);
+        //~^ ERROR: `WithoutResponse` is not a request
+        //~| NOTE: a derived message is a request if it names its response: `#[riak(code = …, response = FooResp)]`
+    }
+
+    #[derive(Default, RiakMessage)]
+    #[riak(code = "9")]
+    //~^ ERROR: a number has no quotation marks: write `code = 9`
+    struct LikeProst {
+        #[riak(tag = "1")]
+        //~^ ERROR: a number has no quotation marks: write `tag = 1`
+        bucket: String,
+        #[riak(oneof, tags = "2, 7")]
+        //~^ ERROR: this is written `oneof, tags(2, 7)`
+        choice: Option<u32>,
+    }
+
+    #[derive(Default, RiakMessage)]
+    #[riak(code = 1, response = WithoutResponse, alternative(WithoutResponse))]
+    //~^ ERROR: `WithoutResponse` is already a response of this request: name each response once
+    struct SameResponse;
+
+    #[derive(Default, RiakMessage)]
+    #[riak(raw)]
+    //~^ ERROR: a `raw` message has one member without attributes: write `body: Blob`, or `body: &'a [u8]`
+    //~| ERROR: only the body of a frame can be `raw`: add `code = 232`
+    struct Raw(Vec<u8>);
+}
+
 fn main() {}

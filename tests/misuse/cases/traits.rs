@@ -17,6 +17,7 @@ struct Message {
     //~| NOTE: derive `RiakMessage` for it; if it is an enum, say so in the field: `#[riak(tag = …, enum)]`, or `#[riak(oneof, tags(…))]` for a oneof; if it is a type of another crate, name a module that converts it: `#[riak(tag = …, with = "module")]`; if an alias has an `Option`, a `Vec` or a map in it, write that at the field
     //~| ERROR: `Color` is no message that can be decoded
     //~| NOTE: derive `RiakMessage` for it; if it is an enum, say so in the field: `#[riak(tag = …, enum)]`, or `#[riak(oneof, tags(…))]` for a oneof; if it is a type of another crate, name a module that converts it: `#[riak(tag = …, with = "module")]`
+    //~| ERROR: `Color` is no message that can be decoded
 }
 
 #[derive(Default, RiakMessage)]

@@ -1,4 +1,4 @@
-//! Types as applications declare them, in three sets, each of which needs a schema with another syntax. Tests print
+//! Types as applications declare them, in sets that need schemas of different syntaxes. Tests print
 //! each set as a schema. The build script generates code from these schemas, so that tests can compare it with the
 //! declared types.
 
@@ -356,5 +356,153 @@ pub mod mixed {
         One,
         #[riak(other)]
         Number(i32),
+    }
+}
+
+/// Types whose `Default` sets a field of each kind, and requests with the remaining options of operations.
+pub mod preset {
+    use std::collections::BTreeMap;
+
+    use riak_runtime::schema::Schema;
+    use riak_runtime::{Blob, Quorum, RiakMessage};
+
+    /// Returns the schema of all types.
+    #[must_use]
+    pub fn schema() -> Schema {
+        Schema::new().with::<Preset>().with::<Requests>().package("preset").service("Presets")
+    }
+
+    /// Has scalars.
+    #[derive(Clone, PartialEq, RiakMessage)]
+    #[riak(auto_tags)]
+    pub struct Settings {
+        pub id: u32,
+        #[riak(implicit)]
+        pub enabled: bool,
+        #[riak(implicit, sint64)]
+        pub delta: i64,
+        #[riak(implicit)]
+        pub ratio: f32,
+        #[riak(implicit)]
+        pub name: String,
+        #[riak(implicit)]
+        pub data: Blob,
+        #[riak(implicit, enum)]
+        pub priority: Priority,
+        #[riak(secret, default = 3)]
+        pub pin: Option<u32>,
+        pub roles: Vec<String>,
+        #[riak(packed)]
+        pub quorums: Vec<Quorum>,
+    }
+
+    impl Default for Settings {
+        fn default() -> Self {
+            Self {
+                id: 1,
+                enabled: true,
+                delta: -1,
+                ratio: 0.5,
+                name: "name".into(),
+                data: "data".into(),
+                priority: Priority::Normal,
+                pin: Some(10),
+                roles: vec!["reader".into()],
+                quorums: vec![Quorum::ALL],
+            }
+        }
+    }
+
+    /// Has messages, maps and a oneof.
+    #[derive(Clone, PartialEq, RiakMessage)]
+    #[riak(auto_tags)]
+    pub struct Preset {
+        pub required: Box<Settings>,
+        #[riak(secret)]
+        pub optional: Option<Settings>,
+        pub list: Vec<Settings>,
+        #[riak(group)]
+        pub group: Option<Settings>,
+        #[riak(secret)]
+        pub by_name: BTreeMap<String, Settings>,
+        #[riak(enum)]
+        pub priorities: BTreeMap<u32, Priority>,
+        pub quorums: BTreeMap<u32, Quorum>,
+        #[riak(implicit)]
+        pub count: u64,
+        #[riak(oneof, tags(20, 21))]
+        pub choice: Option<Choice>,
+    }
+
+    impl Default for Preset {
+        fn default() -> Self {
+            Self {
+                required: Box::default(),
+                optional: Some(Settings::default()),
+                list: vec![Settings::default()],
+                group: Some(Settings::default()),
+                by_name: BTreeMap::from([("a".into(), Settings::default())]),
+                priorities: BTreeMap::from([(1, Priority::Normal)]),
+                quorums: BTreeMap::from([(1, Quorum::ONE)]),
+                count: 7,
+                choice: Some(Choice::Settings(Box::default())),
+            }
+        }
+    }
+
+    #[derive(Clone, Debug, PartialEq, RiakMessage)]
+    #[riak(oneof)]
+    pub enum Choice {
+        #[riak(tag = 20)]
+        Settings(Box<Settings>),
+        #[riak(tag = 21)]
+        Quorum(Quorum),
+    }
+
+    #[derive(Clone, Copy, Debug, Default, PartialEq, RiakMessage)]
+    #[riak(enum)]
+    #[repr(i32)]
+    pub enum Priority {
+        Low,
+        #[default]
+        Normal,
+        #[riak(other)]
+        Other(i32),
+    }
+
+    #[derive(Clone, Debug, PartialEq, RiakMessage)]
+    #[riak(frames)]
+    pub enum Requests {
+        Scan(ScanReq),
+        Login(LoginReq),
+        Term(Term),
+    }
+
+    #[derive(Clone, Debug, Default, PartialEq, RiakMessage)]
+    #[riak(code = 1, response = Page, alternative(Summary), stream_if = "stream", done = "done")]
+    #[riak(served_by = "kv", since = "3.2 \"ß\"")]
+    pub struct ScanReq {
+        #[riak(tag = 1, default = true)]
+        pub stream: Option<bool>,
+        #[riak(tag = 2, sint32, timeout)]
+        pub timeout: Option<i32>,
+    }
+
+    #[derive(Clone, Debug, Default, PartialEq, RiakMessage)]
+    #[riak(code = 2)]
+    pub struct Page(#[riak(tag = 1, rename = "done")] pub Option<bool>);
+
+    #[derive(Clone, Debug, Default, PartialEq, RiakMessage)]
+    #[riak(code = 3)]
+    pub struct Summary(#[riak(tag = 5, rename = "done")] pub Option<bool>);
+
+    #[derive(Clone, Debug, Default, PartialEq, RiakMessage)]
+    #[riak(code = 4, response = Page, handshake, done = "")]
+    pub struct LoginReq;
+
+    #[derive(Clone, Debug, Default, PartialEq, RiakMessage)]
+    #[riak(code = 5, response = Term, raw)]
+    pub struct Term {
+        pub body: Blob,
     }
 }

@@ -7,7 +7,7 @@ use std::{fs, thread};
 use riak_codegen::model::Schema;
 use riak_runtime::schema::SchemaError;
 use riak_runtime::{Coded, Request, RiakMessage};
-use riak_type_pairs::own::{classic, mixed, modern};
+use riak_type_pairs::own::{classic, mixed, modern, preset};
 use riak_type_pairs::{TypePair, derived, generated, type_pair};
 
 use crate::random;
@@ -49,7 +49,12 @@ fn riaks_messages_are_printed_as_in_their_schemas() {
 /// The build script generates code from these files. `UPDATE_GENERATED=1` writes them.
 #[test]
 fn printed_schemas_match_the_files() {
-    for (name, schema) in [("classic", classic::schema()), ("modern", modern::schema()), ("mixed", mixed::schema())] {
+    for (name, schema) in [
+        ("classic", classic::schema()),
+        ("modern", modern::schema()),
+        ("mixed", mixed::schema()),
+        ("preset", preset::schema()),
+    ] {
         let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("printed/{name}.proto"));
         let text = schema.print().unwrap();
         if std::env::var_os("UPDATE_GENERATED").is_some() {
@@ -64,7 +69,7 @@ fn printed_schemas_match_the_files() {
 #[test]
 fn code_generated_from_printed_types_encodes_the_same() {
     use generated::{classic as classic_again, mixed as mixed_again, modern as modern_again};
-    let sets: [(&str, String, &[TypePair]); 3] = [
+    let sets: [(&str, String, &[TypePair]); 4] = [
         (
             "classic.proto",
             classic::schema().print().unwrap(),
@@ -90,6 +95,14 @@ fn code_generated_from_printed_types_encodes_the_same() {
                 type_pair::<mixed::Part, mixed_again::Part>("mixed.Part", None),
             ],
         ),
+        (
+            "preset.proto",
+            preset::schema().print().unwrap(),
+            &[
+                type_pair::<preset::Settings, generated::preset::Settings>("preset.Settings", None),
+                type_pair::<preset::Preset, generated::preset::Preset>("preset.Preset", None),
+            ],
+        ),
     ];
     for (name, text, type_pairs) in sets {
         let descriptors = descriptors(name, &text);
@@ -109,11 +122,15 @@ fn operations_are_printed() {
         // The generated operation has the name of its method.
         let name = one.name;
         assert_eq!(riak_runtime::Operation { name, ..one.clone() }, riak_runtime::Operation { name, ..other.clone() });
+        assert_eq!((D::TIMEOUT_ENCODING, D::STREAMS_BY_DEFAULT), (G::TIMEOUT_ENCODING, G::STREAMS_BY_DEFAULT));
     }
     use generated::classic as again;
     compare::<classic::OrderReq, again::OrderReq>();
     compare::<classic::WatchReq, again::WatchReq>();
     compare::<classic::CountReq, again::CountReq>();
+    compare::<preset::ScanReq, generated::preset::ScanReq>();
+    compare::<preset::LoginReq, generated::preset::LoginReq>();
+    compare::<preset::Term, generated::preset::Term>();
     assert_eq!(<modern::Sample as Coded>::CODE, <generated::modern::Sample as Coded>::CODE);
 }
 

@@ -177,8 +177,7 @@ impl Emitter<'_> {
         let generics = if declares_lifetime { quote!(<#parameters>) } else { quote!(<#lifetime, #parameters>) };
         let name = if declared.is_generic() { quote!(#name<#arguments>) } else { quote!(#name) };
         let mut extra = self.enum_bounds(declared);
-        // Decoding a message starts from its `Default`. A oneof needs no `Default`, because decoding starts with a
-        // variant.
+        // `Decode` requires `Default`. A oneof needs none, because decoding starts with a variant.
         if declared.of_types && message.oneofs.is_empty() {
             extra.push(quote!(Self: ::core::default::Default));
         }

@@ -27,6 +27,7 @@ impl Emitter<'_> {
         let [reader, context] = ["Reader", "Context"].map(|name| scope.wire(name));
         let result = scope.prelude("Result");
         let body = if self.is_raw(message) { raw_body(scope, form) } else { self.merge_body(scope, message, form) };
+        let absent_fields = self.absent_field_methods(scope, message, &lifetime);
         quote! {
             impl #generics #decode<#lifetime> for #name #bounds {
                 #[inline]
@@ -37,6 +38,8 @@ impl Emitter<'_> {
                 ) -> #result<(), #error> {
                     #body
                 }
+
+                #absent_fields
             }
         }
     }

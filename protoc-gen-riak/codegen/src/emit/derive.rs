@@ -97,12 +97,18 @@ impl Emitter<'_> {
             quote!(#member: self.#member.as_ref().map(#view::owned))
         }));
         members.extend(unknown_fields_member(message).map(|member| quote!(#member: self.#member.owned())));
+        members.extend(self.is_raw(message).then(|| quote!(body: self.body.into())));
+        // Skipped members get the values that decoding the owned form gives them.
+        let default = (!declared.skipped.is_empty()).then(|| {
+            let default = scope.prelude("Default");
+            quote!(let mut default = <#owned as #default>::default();)
+        });
         members.extend(declared.skipped.iter().map(|skipped| {
-            let (member, default) = (member_token(skipped), scope.prelude("Default"));
-            quote!(#member: #default::default())
+            let member = member_token(skipped);
+            quote!(#member: ::core::mem::take(&mut default.#member))
         }));
         let header = self.encoding_header(message, Form::Borrowed, &view);
-        view_impl(scope, &header, owned, &quote!(#owned { #(#members),* }))
+        view_impl(scope, &header, owned, &quote!(#default #owned { #(#members),* }))
     }
 
     /// Emits the `Request` impl of a hand-written message.
@@ -113,6 +119,7 @@ impl Emitter<'_> {
         declared: &Declared,
         asked: &Asked,
         error: Option<&TokenStream>,
+        alternatives: Option<&TokenStream>,
     ) -> TokenStream {
         let message = self.schema.message(operation.request);
         let [request, coded, operation_type] = ["Request", "Coded", "Operation"].map(|name| scope.runtime(name));
@@ -129,11 +136,17 @@ impl Emitter<'_> {
         let response = &asked.response;
         // Use the span of the response's type in the attribute, so that the compiler reports errors in the type there.
         let response_span = Span::call_site().located_at(asked.place);
-        // An error frame of the program's own has no field for flags.
-        let error_flags = error.is_none().then(|| error_flags_constant(scope, &default_error_flags(scope)));
-        let (owned, operation_value, as_owned) = if let Pairing::Owned(owned) = &declared.pairing {
-            (owned.clone(), quote!(<#owned as #request>::OPERATION), None)
+        let (owned, operation_value, items) = if let Pairing::Owned(owned) = &declared.pairing {
+            let (option, encoding) = (scope.prelude("Option"), scope.item("operation", "IntegerEncoding"));
+            let items = quote! {
+                const ERROR_FLAGS: #option<u32> = <#owned as #request>::ERROR_FLAGS;
+                const TIMEOUT_ENCODING: #encoding = <#owned as #request>::TIMEOUT_ENCODING;
+                const STREAMS_BY_DEFAULT: bool = <#owned as #request>::STREAMS_BY_DEFAULT;
+            };
+            (owned.clone(), quote!(<#owned as #request>::OPERATION), items)
         } else {
+            // An error frame of the program's own has no field for flags.
+            let error_flags = error.is_none().then(|| error_flags_constant(scope, &default_error_flags(scope)));
             let end = asked.end.clone().unwrap_or_else(|| stream_end(scope, None));
             let error = error.cloned().unwrap_or_else(|| {
                 let frame = scope.item("operation", "ErrorFrame");
@@ -141,12 +154,13 @@ impl Emitter<'_> {
             });
             let responses = ResponseExprs {
                 response: respan(quote!(<#response as #coded>::CODE), response_span),
-                alternatives: None,
+                alternatives: alternatives.cloned(),
                 error: Some(error),
                 mode: self.mode_with(scope, operation, |_| end.clone()),
             };
             let value = self.operation(scope, &operation.name, operation, &responses);
-            (quote!(Self), quote!(&#value), Some(as_owned(scope)))
+            let (constants, as_owned) = (self.request_constants(scope, operation), as_owned(scope));
+            (quote!(Self), quote!(&#value), quote!(#error_flags #constants #as_owned))
         };
         let methods = self.request_methods(scope, operation);
         let response = respan(quote!(#response), response_span);
@@ -155,8 +169,7 @@ impl Emitter<'_> {
                 type Owned = #owned;
                 type Response = #response;
                 const OPERATION: &'static #operation_type = #operation_value;
-                #error_flags
-                #as_owned
+                #items
                 #methods
             }
         }
@@ -399,7 +412,22 @@ pub fn derive_request_with_error(
     error: Option<&TokenStream>,
     options: &Options,
 ) -> TokenStream {
+    derive_request_with_alternatives(schema, operation, declared, asked, error, None, options)
+}
+
+/// Like [`derive_request_with_error`]. `alternatives` is an expression of type `&[Alternative]`, for the responses that may
+/// come instead of the regular response.
+#[must_use]
+pub fn derive_request_with_alternatives(
+    schema: &Schema,
+    operation: &Operation,
+    declared: &Declared,
+    asked: &Asked,
+    error: Option<&TokenStream>,
+    alternatives: Option<&TokenStream>,
+    options: &Options,
+) -> TokenStream {
     declared_block(schema, declared, None, options, |emitter, scope| {
-        emitter.declared_request(scope, operation, declared, asked, error)
+        emitter.declared_request(scope, operation, declared, asked, error, alternatives)
     })
 }

@@ -26,14 +26,26 @@ impl Emitter<'_> {
         let mut field_writes = self.field_writes(scope, message, form);
         if self.is_raw(message) {
             field_writes.push(quote!(out.raw(&self.body)));
-        } else if message.bodyless {
-            field_writes.clear();
         } else if let Some(unknown) = unknown_fields_member(message) {
             field_writes.push(quote!(self.#unknown.put(out)));
         }
         let (heap_size, at_least) = (self.heap_size_constant(scope, message), at_least(scope, message));
-        let last = field_writes.pop().unwrap_or_else(|| quote!(out));
         let (lifetime, table) = (self.writers_lifetime(), self.table(scope, message, form));
+        let method = |name: &str, field_writes: &[TokenStream]| {
+            let (name, out) = (ident(name), quote!(out));
+            let (last, others) = field_writes.split_last().unwrap_or((&out, &[]));
+            quote! {
+                #[inline]
+                fn #name<#lifetime>(&self, out: #writer<#lifetime>) -> #writer<#lifetime> {
+                    #(let out = #others;)*
+                    #last
+                }
+            }
+        };
+        let omits_fields = message.bodyless && !self.is_raw(message);
+        let encode = method("encode", if omits_fields { &[] } else { &field_writes });
+        let has_fields = !(message.fields.is_empty() && message.separate_oneofs.is_empty());
+        let encode_fields = (omits_fields && has_fields).then(|| method("encode_even_if_bodyless", &field_writes));
         quote! {
             impl #generics #message_trait for #name #bounds {
                 const NAME: &'static str = #full_name;
@@ -42,11 +54,9 @@ impl Emitter<'_> {
 
                 #at_least
 
-                #[inline]
-                fn encode<#lifetime>(&self, out: #writer<#lifetime>) -> #writer<#lifetime> {
-                    #(let out = #field_writes;)*
-                    #last
-                }
+                #encode
+
+                #encode_fields
             }
         }
     }

@@ -11,6 +11,7 @@
 
 #![cfg_attr(not(feature = "files"), allow(dead_code, reason = "parts that only whole files have"))]
 
+mod absent;
 pub mod accessors;
 #[cfg(feature = "files")]
 mod any_message;
@@ -58,7 +59,7 @@ mod well_known;
 pub use declared::{Declared, Pairing};
 pub use derive::{
     Asked, derive_enumeration, derive_message, derive_message_with_table, derive_oneof, derive_oneof_with_table,
-    derive_request, derive_request_with_error,
+    derive_request, derive_request_with_alternatives, derive_request_with_error,
 };
 #[cfg(feature = "files")]
 pub use extension::{Extension, Extensions};

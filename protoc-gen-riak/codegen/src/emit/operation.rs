@@ -33,6 +33,7 @@ impl Emitter<'_> {
         let constant = self.operation_constant(scope, service, operation);
         let operation_type = scope.runtime("Operation");
         let (as_owned, methods) = (as_owned(scope), self.request_methods(scope, operation));
+        let constants = self.request_constants(scope, operation);
         let error_flags = self.error_flags(scope, service).map(|field| error_flags_constant(scope, &field));
         let borrowed = self.options.borrowed.then(|| {
             let message = self.schema.message(operation.request);
@@ -43,6 +44,7 @@ impl Emitter<'_> {
                     type Response = #response;
                     const OPERATION: &'static #operation_type = #owned::OPERATION;
                     #error_flags
+                    #constants
                     #methods
                 }
             }
@@ -56,6 +58,7 @@ impl Emitter<'_> {
                 type Response = #response;
                 const OPERATION: &'static #operation_type = &#constant;
                 #error_flags
+                #constants
                 #as_owned
                 #methods
             }
@@ -80,6 +83,33 @@ impl Emitter<'_> {
         Some(quote!(
             const _: () = ::core::assert!(<#ty as #coded>::CODE == #code, #text);
         ))
+    }
+
+    /// Emits the constants of `Request` that depend on the request's fields, unless they have their defaults.
+    pub(super) fn request_constants(&self, scope: &Scope<'_>, operation: &Operation) -> TokenStream {
+        let fields = &self.schema.message(operation.request).fields;
+        let encoding = operation.timeout.and_then(|index| match fields[index].ty {
+            Type::Sint32 | Type::Sint64 => Some(quote!(Zigzag)),
+            Type::Fixed32 | Type::Sfixed32 => Some(quote!(Fixed32)),
+            Type::Fixed64 | Type::Sfixed64 => Some(quote!(Fixed64)),
+            _ => None,
+        });
+        let encoding = encoding.map(|variant| {
+            let ty = scope.item("operation", "IntegerEncoding");
+            quote!(const TIMEOUT_ENCODING: #ty = #ty::#variant;)
+        });
+        let streams = self.streams_by_default(operation).then(|| {
+            quote!(
+                const STREAMS_BY_DEFAULT: bool = true;
+            )
+        });
+        quote!(#encoding #streams)
+    }
+
+    /// Reports whether a request asks for a stream if its field for that is absent.
+    pub(super) fn streams_by_default(&self, operation: &Operation) -> bool {
+        let Mode::Conditional { stream_if, .. } = operation.mode else { return false };
+        is_true_by_default(&self.schema.message(operation.request).fields[stream_if])
     }
 
     /// Emits the methods of `Request` that depend on the request's fields.
@@ -272,8 +302,12 @@ pub(super) fn stream_end(scope: &Scope<'_>, flag: Option<&Field>) -> TokenStream
     let end = scope.item("operation", "StreamEnd");
     let Some(field) = flag else { return quote!(#end::NO_FLAG) };
     let number = Literal::u32_unsuffixed(field.number);
-    let when_absent = matches!(field.default, Some(crate::model::Literal::Bool(true)));
+    let when_absent = is_true_by_default(field);
     quote!(#end { field: #number, when_absent: #when_absent })
+}
+
+fn is_true_by_default(field: &Field) -> bool {
+    matches!(field.default, Some(crate::model::Literal::Bool(true)))
 }
 
 /// Emits `Request::as_owned` of an owned form.

@@ -13,7 +13,7 @@ use super::docs::{deprecated, docs_or, line, wrapped_lines};
 use super::form::Form;
 use super::operation;
 use super::scope::{Scope, gate, ident};
-use crate::model::{Mode, Operation, Service};
+use crate::model::{Mode, Operation, Retry, Service};
 
 /// The documentation of a streaming method, after the comment in the schema.
 const STREAM_DOCS: &str = "The client's call returns once the first response arrives, so send one without delay.";
@@ -140,12 +140,19 @@ impl Emitter<'_> {
             return quote!(async move { replies.send(&#response).await });
         };
         let (responses, code) = (ident(&operation.answer_name), Literal::u8_unsuffixed(operation.request_code));
-        let unserved = scope.item("server", "unserved");
+        let failure = if operation.retry == Retry::ReadOnly {
+            let unserved = scope.item("server", "unserved");
+            quote!(#unserved(#code).await)
+        } else {
+            // The handler has run, and clients conclude from "Unknown message code" that nothing was applied.
+            let (err, reply) = (scope.prelude("Err"), scope.item("server", "ErrorReply"));
+            quote!(#err(#reply::new("the server cannot send its alternative response in a stream").into()))
+        };
         quote! {
             async move {
                 match #response {
                     #responses::#regular(response) => replies.send(&response).await,
-                    _ => #unserved(#code).await,
+                    _ => #failure,
                 }
             }
         }
@@ -246,8 +253,10 @@ impl Emitter<'_> {
                 let stream = stream(&with_suffix(&operation.rust_name, "_stream"));
                 let some = scope.prelude("Some");
                 let request_trait = scope.runtime("Request");
+                let is_stream =
+                    if self.streams_by_default(operation) { quote!(!= #some(false)) } else { quote!(== #some(true)) };
                 quote! {
-                    if #request_trait::asks_for_stream(&request) == #some(true) { #stream } else { #unary }
+                    if #request_trait::asks_for_stream(&request) #is_stream { #stream } else { #unary }
                 }
             }
         };

@@ -80,7 +80,7 @@ fn unmet_requirement(kind: Kind, field: &Field) -> Option<&'static str> {
         }
         Kind::Millis | Kind::UnixSeconds => (field.ty.is_integer() && !is_map, "an integer field"),
         Kind::VClock | Kind::Context | Kind::CoverContext => (is_bytes && !is_map, "a bytes field"),
-        Kind::Key | Kind::Text | Kind::Continuation | Kind::Secret | Kind::Bucket | Kind::BucketType => {
+        Kind::Key | Kind::Text | Kind::Continuation | Kind::Bucket | Kind::BucketType => {
             (is_text && !is_map, "a bytes or string field")
         }
         _ => (true, ""),

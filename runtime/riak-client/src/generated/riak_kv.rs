@@ -7049,6 +7049,12 @@ impl Message for RpbMembershipReq {
     fn encode<'w>(&self, out: wire::Writer<'w>) -> wire::Writer<'w> {
         out
     }
+
+    #[inline]
+    fn encode_even_if_bodyless<'w>(&self, out: wire::Writer<'w>) -> wire::Writer<'w> {
+        let out = wire::Bytes::put_optional(0x0a, &self.queuename, out);
+        self.unknown_fields.put(out)
+    }
 }
 
 impl<'a> Decode<'a> for RpbMembershipReq {
@@ -7104,6 +7110,12 @@ impl Message for RpbMembershipReqRef<'_> {
     #[inline]
     fn encode<'w>(&self, out: wire::Writer<'w>) -> wire::Writer<'w> {
         out
+    }
+
+    #[inline]
+    fn encode_even_if_bodyless<'w>(&self, out: wire::Writer<'w>) -> wire::Writer<'w> {
+        let out = wire::Bytes::put_optional(0x0a, &self.queuename, out);
+        self.unknown_fields.put(out)
     }
 }
 

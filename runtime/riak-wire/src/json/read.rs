@@ -40,6 +40,17 @@ fn null_error<E: Error>(builder: &BinaryBuilder<'_>) -> E {
     E::invalid_type(Unexpected::Unit, &&*format!("a value for {builder}"))
 }
 
+/// Returns a value as an error describes it.
+fn quoted<'v>(builder: &BinaryBuilder<'_>, value: Unexpected<'v>) -> Unexpected<'v> {
+    match value {
+        _ if !builder.is_in_secret => value,
+        Unexpected::Str(_) => Unexpected::Other("a secret string"),
+        Unexpected::Bool(_) => Unexpected::Other("a secret boolean"),
+        Unexpected::Signed(_) | Unexpected::Unsigned(_) | Unexpected::Float(_) => Unexpected::Other("a secret number"),
+        _ => value,
+    }
+}
+
 /// Reads the fields of a message.
 struct MessageSeed<'t, 'o> {
     table: &'static Table,
@@ -108,14 +119,16 @@ impl<'de> Visitor<'de> for MessageSeed<'_, '_> {
             Some(SpecialJson::FieldMask) => {
                 for path in value.split(',').filter(|_| !value.is_empty()) {
                     let path = paths::from_json(path);
-                    let path = path.ok_or_else(|| E::invalid_value(Unexpected::Str(value), &self))?;
+                    let path =
+                        path.ok_or_else(|| E::invalid_value(quoted(self.builder, Unexpected::Str(value)), &self))?;
                     put(1, Raw::Delimited(path.as_bytes()), &mut self.builder.bytes);
                 }
                 return Ok(());
             }
             _ => return self.value(3, value.into_deserializer(), Unexpected::Str(value)),
         };
-        let (seconds, nanos) = time.ok_or_else(|| E::invalid_value(Unexpected::Str(value), &self))?;
+        let (seconds, nanos) =
+            time.ok_or_else(|| E::invalid_value(quoted(self.builder, Unexpected::Str(value)), &self))?;
         put(1, Raw::Varint(seconds.cast_unsigned()), &mut self.builder.bytes);
         put(2, Raw::Varint(i64::from(nanos).cast_unsigned()), &mut self.builder.bytes);
         Ok(())
@@ -153,13 +166,14 @@ impl MessageSeed<'_, '_> {
             Some((_, field)) if self.table.special == Some(SpecialJson::Value) => {
                 FieldSeed { field, builder: self.builder }.deserialize(deserializer)
             }
-            _ => Err(D::Error::invalid_type(unexpected, &self)),
+            _ => Err(D::Error::invalid_type(quoted(self.builder, unexpected), &self)),
         }
     }
 
     fn object<'de, A: MapAccess<'de>>(self, mut map: A) -> Result<(), A::Error> {
         let Self { table, builder } = self;
         let (mut seen, mut next, mut found, outer) = (SlotSet::default(), 0, None, builder.current);
+        let is_message_secret = builder.is_in_secret;
         while let Some(()) = map.next_key_seed(NameSeed(|name: &str| {
             found = builder.registry.by_json_name(table, name, next);
             if found.is_some() || builder.options.skips_unknown {
@@ -174,6 +188,7 @@ impl MessageSeed<'_, '_> {
             };
             next = slot + 1;
             builder.current = (table, Some(field));
+            builder.is_in_secret = is_message_secret || field.secret;
             if table.has_slot(slot) {
                 map.next_value_seed(FieldSeed { field, builder })?;
             } else {
@@ -183,7 +198,7 @@ impl MessageSeed<'_, '_> {
                 return Err(A::Error::custom(table.set_twice_error(slot, field)));
             }
         }
-        builder.current = outer;
+        (builder.current, builder.is_in_secret) = (outer, is_message_secret);
         Ok(())
     }
 
@@ -283,7 +298,7 @@ impl FieldSeed<'_, '_> {
     fn number<E: Error>(self, read: impl Fn(Type) -> Option<Raw<'static>>, found: Unexpected<'_>) -> Result<(), E> {
         match read(self.field.ty) {
             Some(raw) if !self.field.is_repeated() => self.write(raw),
-            _ => Err(E::invalid_value(found, &self)),
+            _ => Err(E::invalid_value(quoted(self.builder, found), &self)),
         }
     }
 
@@ -295,7 +310,7 @@ impl FieldSeed<'_, '_> {
             self.builder.outcome = ValueOutcome::Skipped;
             return Ok(());
         }
-        Err(E::invalid_value(Unexpected::Str(name), &self))
+        Err(E::invalid_value(quoted(self.builder, Unexpected::Str(name)), &self))
     }
 
     fn entries<'de, A: MapAccess<'de>>(self, key: Type, mut map: A) -> Result<(), A::Error> {
@@ -382,7 +397,7 @@ impl<'de> Visitor<'de> for FieldSeed<'_, '_> {
     #[inline]
     fn visit_str<E: Error>(self, value: &str) -> Result<(), E> {
         match self.field.ty {
-            _ if self.field.is_repeated() => Err(E::invalid_type(Unexpected::Str(value), &self)),
+            _ if self.field.is_repeated() => Err(E::invalid_type(quoted(self.builder, Unexpected::Str(value)), &self)),
             Type::String => self.write(Raw::Delimited(value.as_bytes())),
             Type::Bytes => {
                 let bytes = &mut self.builder.bytes;
@@ -390,7 +405,7 @@ impl<'de> Visitor<'de> for FieldSeed<'_, '_> {
                 // Four characters encode three bytes, so the length is known before the text is decoded.
                 let padding = value.bytes().rev().take_while(|letter| *letter == b'=').count();
                 put_varint((value.len() - padding) as u64 * 3 / 4, bytes);
-                base64(value, bytes).map_err(|_| E::invalid_value(Unexpected::Str(value), &self))
+                base64(value, bytes).map_err(|_| E::invalid_value(quoted(self.builder, Unexpected::Str(value)), &self))
             }
             Type::Enum(table) => self.name(table, value),
             _ => self.number(|ty| number::parse(ty, value), Unexpected::Str(value)),
@@ -433,6 +448,9 @@ fn check_keys<E: Error>(ty: Type, builder: &BinaryBuilder<'_>, first: usize) -> 
     }
     keys.sort_unstable();
     let Some(pair) = keys.windows(2).find(|pair| pair[0] == pair[1]) else { return Ok(()) };
+    if builder.is_in_secret {
+        return Err(E::custom(builder.error_text("a secret key comes twice")));
+    }
     let mut buffer = itoa::Buffer::new();
     let key = key_text::<ValueError>(&ty, pair[0], &mut buffer).map_err(E::custom)?;
     Err(E::custom(builder.error_text(&format!("the key {key:?} comes twice"))))

@@ -25,7 +25,7 @@ impl<M: Message> Serialize for MessageWriter<'_, M> {
         let (options, registry) = (self.options, self.options.registry::<M>());
         // Extensions are stored in the unknown fields, whose bytes may not be in canonical form.
         let context = &WriteContext { options, registry, is_canonical: !registry.has_extensions() };
-        let bytes = &self.message.encode_to_vec();
+        let bytes = &self.binary();
         JsonMessage::new(context, M::TABLE, bytes, 0).serialize(serializer)
     }
 }

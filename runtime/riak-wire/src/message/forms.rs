@@ -19,6 +19,10 @@ pub type Members = &'static [(&'static str, &'static str)];
 pub trait BorrowedForm<Owned: OwnedForm<Self>>: Sized {
     /// The members and their wire format.
     const MEMBERS: Members;
+    /// The attributes that do not change the wire format, such as `secret`, each with the fields that have it.
+    const MARKS: Members = &[];
+    /// Both lists. Derived code names the trait only once, so that a missing impl is a single error.
+    const DECLARATION: (Members, Members) = (Self::MEMBERS, Self::MARKS);
 }
 
 /// Implemented by the owned form of the message `Borrowed`. Derived.
@@ -39,6 +43,10 @@ pub trait OwnedForm<Borrowed> {}
 pub trait OwnedOneof {
     /// The members and their wire format.
     const MEMBERS: Members;
+    /// The attributes that do not change the wire format, such as `secret`, each with the fields that have it.
+    const MARKS: Members = &[];
+    /// Both lists. Derived code names the trait only once, so that a missing impl is a single error.
+    const DECLARATION: (Members, Members) = (Self::MEMBERS, Self::MARKS);
 }
 
 /// Reports whether `members` has a member with this name and this wire format.
@@ -48,6 +56,19 @@ pub const fn has_member(members: Members, name: &str, wire_format: &str) -> bool
     while index < members.len() {
         if const_eq(members[index].0, name) {
             return const_eq(members[index].1, wire_format);
+        }
+        index += 1;
+    }
+    false
+}
+
+/// Reports whether `marks` has this attribute, with other fields.
+#[must_use]
+pub const fn mark_differs(marks: Members, attribute: &str, fields: &str) -> bool {
+    let mut index = 0;
+    while index < marks.len() {
+        if const_eq(marks[index].0, attribute) {
+            return !const_eq(marks[index].1, fields);
         }
         index += 1;
     }

@@ -26,7 +26,8 @@
 //! # Ok::<(), riak_runtime::DecodeError>(())
 //! ```
 //!
-//! Invariant: a message's `encode` writes only whole fields.
+//! Invariants: a message's `encode` writes only whole fields, and what is encoded decodes to an equal value, whatever
+//! `Default` returns.
 
 pub(crate) mod extension;
 pub(crate) mod quorum;
@@ -88,6 +89,14 @@ pub trait Message {
     ///
     /// Writes the message's fields to `out`, and returns the writer at its new position.
     fn encode<'w>(&self, out: Writer<'w>) -> Writer<'w>;
+
+    /// Like [`encode`](Message::encode), but also writes the fields of a request that is sent without a body. JSON and
+    /// the text format are converted from these bytes.
+    #[doc(hidden)]
+    #[inline]
+    fn encode_even_if_bodyless<'w>(&self, out: Writer<'w>) -> Writer<'w> {
+        self.encode(out)
+    }
 
     /// Returns the encoded length in bytes, without tag and length prefix. Encodes the message to find out.
     fn encoded_len(&self) -> usize {
@@ -156,6 +165,25 @@ pub trait Decode<'a>: Message + Default {
     ///
     /// If a field is malformed, a required field is missing, or a limit is exceeded.
     fn merge(&mut self, input: Reader<'a>, ctx: &mut Context<'a>) -> Result<(), DecodeError>;
+
+    /// Returns the message that decoding begins with: each field that may be absent is zero, `None` or empty. Members
+    /// that are not encoded are as in [`Default`].
+    ///
+    /// Derived types override this, because their `Default` may set fields. A hand-written impl for such a type overrides
+    /// [`clear_wire_fields`](Decode::clear_wire_fields) as well.
+    #[inline]
+    #[must_use]
+    fn without_wire_fields() -> Self {
+        Self::default()
+    }
+
+    /// Sets the encoded fields to their values in [`without_wire_fields`](Decode::without_wire_fields). Called for a
+    /// required message, which the `Default` of the enclosing message has created.
+    #[inline]
+    fn clear_wire_fields(&mut self) {
+        // The old value is moved out, so that the enclosing message can still be created in place.
+        drop(std::mem::replace(self, Self::without_wire_fields()));
+    }
 
     /// Decodes a message, within [`DecodeLimits::DEFAULT`].
     ///
@@ -285,12 +313,28 @@ impl<M: Message> Message for Box<M> {
     fn encode<'w>(&self, out: Writer<'w>) -> Writer<'w> {
         M::encode(self, out)
     }
+
+    #[inline]
+    fn encode_even_if_bodyless<'w>(&self, out: Writer<'w>) -> Writer<'w> {
+        M::encode_even_if_bodyless(self, out)
+    }
 }
 
 impl<'a, M: Decode<'a>> Decode<'a> for Box<M> {
     #[inline]
     fn merge(&mut self, input: Reader<'a>, ctx: &mut Context<'a>) -> Result<(), DecodeError> {
         M::merge(self, input, ctx)
+    }
+
+    #[inline]
+    fn without_wire_fields() -> Self {
+        // Allocates first, so that the message is created in place.
+        Box::write(Box::new_uninit(), M::without_wire_fields())
+    }
+
+    #[inline]
+    fn clear_wire_fields(&mut self) {
+        M::clear_wire_fields(self);
     }
 }
 
@@ -307,6 +351,11 @@ impl<M: Message> Message for &M {
     #[inline]
     fn encode<'w>(&self, out: Writer<'w>) -> Writer<'w> {
         M::encode(self, out)
+    }
+
+    #[inline]
+    fn encode_even_if_bodyless<'w>(&self, out: Writer<'w>) -> Writer<'w> {
+        M::encode_even_if_bodyless(self, out)
     }
 }
 

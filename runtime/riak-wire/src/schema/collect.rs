@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::print::File;
 use crate::operation::ErrorFrame;
 
-use super::{Described, Description, EnumDescription, Member, MessageDescription, Refer, SchemaError, Type};
+use super::{Described, Description, EnumDescription, Member, MessageDescription, Refer, Reference, SchemaError, Type};
 
 /// Derived types that are printed as one `.proto` file. See the [module](crate::schema) for an example.
 #[derive(Clone, Debug, Default)]
@@ -20,6 +20,8 @@ pub struct Schema {
     pub(super) error: Option<(&'static MessageDescription, &'static str, Option<&'static str>)>,
     /// The error frames of the requests that define their own, by the name of the request.
     pub(super) error_frames: BTreeMap<&'static str, ErrorFrame>,
+    /// The alternative responses, each with the name of its request.
+    pub(super) alternatives: Vec<(&'static str, Reference)>,
     pub(super) imports: Vec<String>,
     /// The error of the first type that could not be added.
     first_error: Option<SchemaError>,
@@ -60,6 +62,13 @@ impl Schema {
         self.add(T::DESCRIPTION, std::any::type_name::<T>());
         T::error_frames(&mut |name, frame| {
             self.error_frames.insert(name, frame);
+        });
+        T::alternative_responses(&mut |request, response| {
+            self.add_referenced(request, response);
+            let response = response();
+            if !self.alternatives.iter().any(|(name, other)| (*name, other.name) == (request, response.name)) {
+                self.alternatives.push((request, response));
+            }
         });
         self
     }

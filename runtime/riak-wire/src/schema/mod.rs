@@ -64,7 +64,8 @@
 //! it.
 //!
 //! The text is proto2 where possible, proto3 if [`implicit`] fields or open enums require it, and edition 2023 if both
-//! are required. The generator reads an edition only as `protoc`'s plugin.
+//! are required. So is `implicit` beside a required field, and any `group`. The generator reads editions, and `protoc`
+//! does since release 27. Debian's `protoc` is older, and refuses them.
 //!
 //! The other types here are the description that the derive emits and [`Schema`] reads; programs do not need them.
 //!
@@ -96,6 +97,11 @@ pub trait Described {
     fn error_frames(add: &mut dyn FnMut(&'static str, ErrorFrame)) {
         let _ = add;
     }
+
+    /// Calls `add` with the name of a request and one of its alternative responses, for the same requests.
+    fn alternative_responses(add: &mut dyn FnMut(&'static str, Refer)) {
+        let _ = add;
+    }
 }
 
 impl<T: Described> Described for Box<T> {
@@ -103,6 +109,10 @@ impl<T: Described> Described for Box<T> {
 
     fn error_frames(add: &mut dyn FnMut(&'static str, ErrorFrame)) {
         T::error_frames(add);
+    }
+
+    fn alternative_responses(add: &mut dyn FnMut(&'static str, Refer)) {
+        T::alternative_responses(add);
     }
 }
 

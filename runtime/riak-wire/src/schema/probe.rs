@@ -7,7 +7,7 @@
 
 use std::marker::PhantomData;
 
-use super::{Described, Reference};
+use super::{Described, Refer, Reference};
 use crate::Message;
 use crate::operation::ErrorFrame;
 
@@ -51,6 +51,11 @@ impl<T: Described> Probe<T> {
     pub fn error_frames(&self, add: &mut dyn FnMut(&'static str, ErrorFrame)) {
         T::error_frames(add);
     }
+
+    /// Calls `add` for each alternative response, as [`Described::alternative_responses`] does.
+    pub fn alternative_responses(&self, add: &mut dyn FnMut(&'static str, Refer)) {
+        T::alternative_responses(add);
+    }
 }
 
 /// The reference for a message that is not described.
@@ -72,6 +77,11 @@ pub trait Unnamed {
 
     /// Does nothing, because error frames are only printed for requests with a description.
     fn error_frames(&self, add: &mut dyn FnMut(&'static str, ErrorFrame)) {
+        let _ = add;
+    }
+
+    /// Does nothing, for the same reason.
+    fn alternative_responses(&self, add: &mut dyn FnMut(&'static str, Refer)) {
         let _ = add;
     }
 }

@@ -9,7 +9,8 @@ use crate::operation::ErrorFrame;
 
 use super::print::{File, Syntax};
 use super::{
-    DefaultValue, Description, Done, EnumDescription, Field, Label, Member, MessageDescription, SchemaError, Type,
+    DefaultValue, Description, Done, EnumDescription, Field, Label, Member, MessageDescription, Reference, SchemaError,
+    Type,
 };
 
 /// Writes the declarations of a file.
@@ -239,25 +240,25 @@ impl<'f> DeclarationWriter<'f> {
         let is_free = |name: &String| !name.is_empty() && !methods.contains(name);
         let method = names.find(is_free).unwrap_or_default();
         let response = (request.answer)();
-        let description = match response.description {
-            Some(Description::Message(description)) => Some(description),
-            _ => self.file.message(response.name),
-        };
+        let description = self.response(message, response);
         let done = match request.done {
-            None => "",
-            Some(Done::Name(name)) => name,
+            None => None,
+            Some(Done::Name(name)) => Some(name),
             Some(Done::Number(number)) => {
-                let field = description.and_then(|message| message.fields().find(|field| field.number == number));
-                field.ok_or(SchemaError::StreamEnd { request: message.name })?.name
+                let field =
+                    description.iter().flat_map(|message| message.fields()).find(|field| field.number == number);
+                Some(field.ok_or(SchemaError::StreamEnd { request: message.name })?.name)
             }
         };
-        if description.is_none_or(|message| message.code.is_none()) {
-            let by = message.name.to_owned();
-            return Err(SchemaError::NotDerived { by, rust: response.rust });
-        }
-        let fields = [("done", done), ("stream_if", request.stream_if), ("timeout", request.timeout)];
+        description?;
+        let fields = [("stream_if", request.stream_if), ("timeout", request.timeout)];
         let fields = fields.into_iter().filter(|(_, field)| !field.is_empty());
+        let fields = done.map(|done| ("done", done)).into_iter().chain(fields);
         let mut options: Vec<String> = fields.map(|(option, field)| format!("{option}: \"{field}\"")).collect();
+        for (_, alternative) in self.file.schema.alternatives.iter().filter(|(request, _)| *request == message.name) {
+            self.response(message, *alternative)?;
+            options.push(format!("alternative {{ type: \"{}\" }}", self.file.absolute(alternative.name)));
+        }
         options.extend((!request.facts.is_empty()).then(|| request.facts.to_owned()));
         let stream = if request.streams { "stream " } else { "" };
         // A relative name would first be looked up among the methods.
@@ -274,6 +275,20 @@ impl<'f> DeclarationWriter<'f> {
         }
         methods.push(method);
         Ok(())
+    }
+
+    /// Returns the description of a response. Fails if the file does not declare the response with its code.
+    fn response(
+        &self,
+        request: &MessageDescription,
+        response: Reference,
+    ) -> Result<&'static MessageDescription, SchemaError> {
+        let description = match response.description {
+            Some(Description::Message(description)) => Some(description),
+            _ => self.file.message(response.name),
+        };
+        let description = description.filter(|message| message.code.is_some());
+        description.ok_or_else(|| SchemaError::NotDerived { by: request.name.to_owned(), rust: response.rust })
     }
 }
 

@@ -14,6 +14,8 @@ pub(crate) struct BinaryBuilder<'o> {
     pub(crate) depth: usize,
     /// The message and the field that are being read, for errors.
     pub(crate) current: (&'static Table, Option<&'static Field>),
+    /// Whether that field, or a field around its message, is a secret, whose values errors must not quote.
+    pub(crate) is_in_secret: bool,
     pub(crate) bytes: Vec<u8>,
     /// The outcome of the last value. The caller resets it with [`take`](std::mem::take).
     pub(crate) outcome: ValueOutcome,
@@ -42,6 +44,7 @@ impl<'o> BinaryBuilder<'o> {
             registry,
             depth: 0,
             current: (M::TABLE, None),
+            is_in_secret: false,
             bytes,
             outcome: ValueOutcome::Written,
             has_visible_bytes: false,

@@ -3,6 +3,7 @@
 use std::marker::PhantomData;
 
 use super::{TypeRegistry, Types};
+use crate::wire::Writer;
 use crate::{Blob, DecodeError, Framed, Message, Owned};
 
 /// How messages are written as JSON or text, and read.
@@ -143,6 +144,13 @@ impl ProtoOptions {
 pub struct MessageWriter<'o, M> {
     pub(crate) options: &'o ProtoOptions,
     pub(crate) message: &'o M,
+}
+
+impl<M: Message> MessageWriter<'_, M> {
+    /// Returns the binary form, from which JSON and text are converted.
+    pub(crate) fn binary(&self) -> Vec<u8> {
+        Writer::collect(M::NAME, size_of::<M>(), |out| self.message.encode_even_if_bodyless(out))
+    }
 }
 
 /// Reads a message with [`ProtoOptions`].

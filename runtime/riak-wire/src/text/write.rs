@@ -15,7 +15,7 @@ use crate::table::{
 impl<M: Message> fmt::Display for MessageWriter<'_, M> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let registry = self.options.registry::<M>();
-        let bytes = self.message.encode_to_vec();
+        let bytes = self.binary();
         let bytes = canonical(M::TABLE, &registry, &bytes).map_err(|_| fmt::Error)?;
         TextWriter { options: self.options, registry, depth: 0, has_begun: false, out: f }.fields(M::TABLE, &bytes)
     }

@@ -3,6 +3,7 @@
 //! Invariant: [`Reads::read`] reads back what [`Writes::write`] writes.
 
 use super::{Context, Reader, Writer, growth, text_field};
+use crate::DecodeLimits;
 use crate::error::DecodeError;
 
 /// Encodes values of type `V` as the protobuf type `Self`.
@@ -118,6 +119,16 @@ pub trait Reads<'a, V> {
         Ok(())
     }
 
+    /// Returns the value that is encoded as zero or as no bytes, which is the value of an absent field without presence.
+    /// `None` if `V` has no such value, like an enum without the number zero.
+    #[inline]
+    #[must_use]
+    fn zero() -> Option<V> {
+        // These bytes begin with a zero of each wire type.
+        let (mut ctx, mut input) = Context::new(&[0; 8], None, &DecodeLimits::DEFAULT);
+        Self::read(&mut input, &mut ctx).ok()
+    }
+
     /// Returns the value of a map entry whose value field is absent. `entry` is the entry's reader, which is empty.
     ///
     /// # Errors
@@ -128,7 +139,7 @@ pub trait Reads<'a, V> {
     where
         V: Default,
     {
-        Ok(V::default())
+        Ok(Self::zero().unwrap_or_default())
     }
 
     /// Reads a value into `target`, which may be `None`.

@@ -43,6 +43,11 @@ impl<'a> Reads<'a, Blob> for Bytes {
         Ok(ctx.blob(bytes))
     }
 
+    #[inline]
+    fn zero() -> Option<Blob> {
+        Some(Blob::new())
+    }
+
     // The functions below override the provided functions because a `Result<Blob, _>` would be passed in memory
     // (measured on a list of keys: four times the time).
     //
@@ -147,6 +152,11 @@ macro_rules! delimited {
             #[inline]
             fn read(input: &mut Reader<'a>, ctx: &mut Context<'a>) -> Result<$value, DecodeError> {
                 $read(input, ctx).map($convert)
+            }
+
+            #[inline]
+            fn zero() -> Option<$value> {
+                Some(<$value>::default())
             }
         }
     )*};

@@ -93,6 +93,11 @@ impl<'a, E: Enumeration> Reads<'a, E> for Enum {
     }
 
     #[inline]
+    fn zero() -> Option<E> {
+        E::from_number(0)
+    }
+
+    #[inline]
     #[expect(clippy::cast_possible_truncation, reason = "protobuf takes the low bits")]
     fn read_packed(values: &mut Vec<E>, input: &mut Reader<'a>, ctx: &mut Context<'a>) -> Result<(), DecodeError> {
         let from_bits = |bits| E::from_number((bits as u32).cast_signed()).unwrap_or_default();

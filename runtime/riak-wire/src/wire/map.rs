@@ -1,7 +1,7 @@
 //! Encodes and decodes maps. On the wire, a map is a repeated entry with a key (1) and a value (2).
 //!
-//! Invariant: an entry is always written with both fields. When read, a missing field has its default, and the last
-//! entry of a key wins.
+//! Invariant: an entry is always written with both fields. When read, a missing field is zero or empty, and the
+//! last entry of a key wins.
 
 use std::collections::{BTreeMap, HashMap};
 use std::hash::{BuildHasher, Hash};
@@ -82,7 +82,7 @@ impl<'a, M: Decode<'a>> Reads<'a, M> for Nested {
 #[inline]
 fn decode_value<'a, M: Decode<'a>>(tag: u32, body: Reader<'a>, ctx: &mut Context<'a>) -> Result<M, DecodeError> {
     charge_heap::<M>(&body, ctx)?;
-    let mut message = M::default();
+    let mut message = M::without_wire_fields();
     merge(tag, &mut message, false, body, ctx)?;
     Ok(message)
 }
@@ -154,7 +154,7 @@ fn read_entry<'a, KeyType: Reads<'a, K> + Writes<K>, ValueType: Reads<'a, V>, K:
 ) -> Result<(), DecodeError> {
     ctx.charge(entry_size(map), &entry)?;
     ctx.enter_entry();
-    let (mut key, mut value) = (K::default(), None);
+    let (mut key, mut value) = (KeyType::zero().unwrap_or_default(), None);
     while let Some(tag) = entry.tag(ctx)? {
         if tag == key_tag {
             key = KeyType::read(&mut entry, ctx)?;

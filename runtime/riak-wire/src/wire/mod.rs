@@ -35,6 +35,7 @@
 
 mod codec;
 mod cold_path;
+mod condition;
 mod context;
 mod cursor;
 mod delimited;
@@ -70,6 +71,7 @@ pub(crate) use writer::too_long;
 // For generated and derived code. Each item is hidden where it is defined, because rustdoc ignores an attribute here when
 // it copies this module into `riak-runtime`. `tests/hidden_paths.rs` names the items, so that none is removed unnoticed.
 pub use {
+    condition::Condition,
     delimited::{Bytes, Text, text_field},
     enumeration::{Enum, read_closed, read_packed_closed, read_repeated_closed, read_required_closed},
     map::{Map, put_map, put_message_map, read_map, read_map_closed},

@@ -5,7 +5,7 @@
 
 use super::cold_path::cold_path;
 use super::missing_fields::ELEMENT_TAG;
-use super::reader::append_default;
+use super::reader::append_with;
 use super::{Context, END_GROUP, GROUP, Reader, Writer, growth};
 use crate::error::DecodeError;
 use crate::message::{Decode, Message};
@@ -93,7 +93,7 @@ fn merge_optional<'a, M: Decode<'a>>(
     if !seen_before {
         charge_heap::<M>(&body, ctx)?;
     }
-    merge(tag, message.get_or_insert_with(M::default), seen_before, body, ctx)
+    merge(tag, message.get_or_insert_with(M::without_wire_fields), seen_before, body, ctx)
 }
 
 /// Merges `body` into a new message, which replaces the current member of a oneof.
@@ -109,7 +109,7 @@ fn replace_member<'a, M: Decode<'a>, O>(
     ctx: &mut Context<'a>,
 ) -> Result<(), DecodeError> {
     charge_heap::<M>(&body, ctx)?;
-    let mut message = M::default();
+    let mut message = M::without_wire_fields();
     merge(tag, &mut message, false, body, ctx)?;
     *oneof = Some(member(message));
     Ok(())
@@ -258,7 +258,7 @@ fn read_elements<'a, M: Decode<'a>>(
         let body = input.nested(ctx)?;
         growth::reserve_message(tag, messages, &input, ctx)?;
         charge_heap::<M>(&body, ctx)?;
-        merge(append_default(messages), body, ctx)?;
+        merge(append_with(messages, M::without_wire_fields), body, ctx)?;
         if !input.take_tag(tag) {
             return Ok(input);
         }
@@ -362,5 +362,7 @@ pub fn read_repeated_group<'a, M: Decode<'a>>(
 ) -> Result<(), DecodeError> {
     growth::reserve_one(messages, input, ctx)?;
     charge_heap::<M>(input, ctx)?;
-    input.group(tag, ctx, |body, ctx| merge(ELEMENT_TAG, append_default(messages), false, body, ctx))
+    input.group(tag, ctx, |body, ctx| {
+        merge(ELEMENT_TAG, append_with(messages, M::without_wire_fields), false, body, ctx)
+    })
 }

@@ -61,6 +61,11 @@ macro_rules! scalars {
             }
 
             #[inline]
+            fn zero() -> Option<$value> {
+                Some(<$value>::default())
+            }
+
+            #[inline]
             #[allow(clippy::cast_possible_truncation, reason = "protobuf takes the low bits")]
             fn read_packed(
                 values: &mut Vec<$value>,
@@ -139,6 +144,11 @@ impl<'a> Reads<'a, Quorum> for Uint32 {
     #[inline]
     fn read(input: &mut Reader<'a>, ctx: &mut Context<'a>) -> Result<Quorum, DecodeError> {
         Self::read(input, ctx).map(Quorum)
+    }
+
+    #[inline]
+    fn zero() -> Option<Quorum> {
+        Some(Quorum(0))
     }
 }
 

@@ -10,7 +10,9 @@ use crate::{Blob, FrameError, Request, WriteBuffer};
 /// A request of any type: the object-safe subset of [`Request`] used here.
 pub(super) trait AnyRequest: Sync {
     fn as_any(&self) -> Option<&dyn Any>;
-    fn asks_for_stream(&self) -> bool;
+    /// Reports whether the encoded request asks for a stream; `None` if that depends on whether its reader knows the default
+    /// of an absent field, which a proxy does not.
+    fn asks_for_stream(&self) -> Option<bool>;
     fn timeout_field(&self) -> TimeoutField;
     fn has_context(&self) -> bool;
     fn bucket_type(&self) -> Option<&[u8]>;
@@ -24,8 +26,8 @@ impl<R: Request> AnyRequest for R {
         self.as_owned().map(|request| request as &dyn Any)
     }
 
-    fn asks_for_stream(&self) -> bool {
-        R::asks_for_stream(self) == Some(true)
+    fn asks_for_stream(&self) -> Option<bool> {
+        R::asks_for_stream(self).or((!R::STREAMS_BY_DEFAULT).then_some(false))
     }
 
     fn timeout_field(&self) -> TimeoutField {

@@ -7,7 +7,8 @@ use std::time::{Duration, Instant};
 
 use super::{Body, Outgoing};
 use crate::client::timing::{CallKind, TimeoutField};
-use crate::operation::Mode;
+use crate::operation::{IntegerEncoding, Mode};
+use crate::wire::{FIXED32, FIXED64, VARINT};
 use crate::{FrameError, WriteBuffer, varint};
 
 /// The longest timeout that the server is told: 24.8 days. Riak adds a margin, and crashes if the sum exceeds the maximum
@@ -22,7 +23,7 @@ impl Outgoing<'_> {
         {
             // At least 1 ms, because 0 stands for the default of the server: a minute, or no timeout.
             let millis = u32::try_from(timeout.as_millis()).unwrap_or(u32::MAX).clamp(1, MAX_SERVER_TIMEOUT_MS);
-            fields.push(field, millis.into());
+            fields.push(field, self.timeout_encoding, millis);
         }
     }
 
@@ -54,7 +55,7 @@ impl Outgoing<'_> {
         if let Mode::Conditional { stream_if, .. } = self.operation.mode
             && !self.has_right_stream_field()
         {
-            fields.push(stream_if, u64::from(self.is_stream()));
+            fields.push(stream_if, IntegerEncoding::Varint, self.is_stream().into());
         }
         push_more(&mut fields);
         match self.body {
@@ -71,7 +72,7 @@ impl Outgoing<'_> {
     /// Reports whether the body is known to ask for a stream if, and only if, the call is one.
     fn has_right_stream_field(&self) -> bool {
         matches!(self.body, Body::Queued(_))
-            || self.body.original().is_some_and(|message| message.asks_for_stream() == self.is_stream())
+            || self.body.original().is_some_and(|message| message.asks_for_stream() == Some(self.is_stream()))
     }
 }
 
@@ -101,23 +102,35 @@ impl EncodedRequest {
     }
 }
 
-/// Encoded fields that are appended to a request: at most two, each a tag of up to five bytes and a varint of
-/// up to ten.
+/// Encoded fields that are appended to a request: at most two, each a tag of up to five bytes and a value of
+/// up to eight.
 #[derive(Default)]
 struct Fields {
-    bytes: [u8; 30],
+    bytes: [u8; 26],
     len: usize,
 }
 
 impl Fields {
-    fn push(&mut self, number: u32, value: u64) {
-        self.push_varint(u64::from(number) << 3);
-        self.push_varint(value);
+    fn push(&mut self, number: u32, encoding: IntegerEncoding, value: u32) {
+        let wire_type = match encoding {
+            IntegerEncoding::Varint | IntegerEncoding::Zigzag => VARINT,
+            IntegerEncoding::Fixed32 => FIXED32,
+            IntegerEncoding::Fixed64 => FIXED64,
+        };
+        self.push_varint(u64::from(number) << 3 | u64::from(wire_type));
+        match encoding {
+            IntegerEncoding::Varint => self.push_varint(value.into()),
+            IntegerEncoding::Zigzag => self.push_varint(varint::zigzag64(value.into())),
+            IntegerEncoding::Fixed32 => self.push_bytes(&value.to_le_bytes()),
+            IntegerEncoding::Fixed64 => self.push_bytes(&u64::from(value).to_le_bytes()),
+        }
     }
 
     fn push_varint(&mut self, value: u64) {
-        let mut buffer = [0; varint::MAX_LEN];
-        let encoded = varint::encode(value, &mut buffer);
+        self.push_bytes(varint::encode(value, &mut [0; varint::MAX_LEN]));
+    }
+
+    fn push_bytes(&mut self, encoded: &[u8]) {
         self.bytes[self.len..][..encoded.len()].copy_from_slice(encoded);
         self.len += encoded.len();
     }
@@ -134,11 +147,11 @@ mod tests {
     #[test]
     fn two_fields_of_maximum_length_fit() {
         let mut fields = Fields::default();
-        fields.push(1, 1);
+        fields.push(1, IntegerEncoding::Varint, 1);
         assert_eq!(fields.bytes(), [8, 1]);
         fields.len = 0;
-        fields.push(u32::MAX >> 3, u64::MAX);
-        fields.push(u32::MAX >> 3, u64::MAX);
-        assert_eq!(fields.bytes().len(), 30);
+        fields.push(u32::MAX >> 3, IntegerEncoding::Fixed64, u32::MAX);
+        fields.push(u32::MAX >> 3, IntegerEncoding::Fixed64, u32::MAX);
+        assert_eq!(fields.bytes().len(), 26);
     }
 }

@@ -27,8 +27,8 @@ impl AnyRequest for StubRequest {
         None
     }
 
-    fn asks_for_stream(&self) -> bool {
-        false
+    fn asks_for_stream(&self) -> Option<bool> {
+        Some(false)
     }
 
     fn timeout_field(&self) -> TimeoutField {

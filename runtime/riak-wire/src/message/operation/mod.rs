@@ -5,6 +5,7 @@
 //! it. Message codes are plain `u8`s here, since the runtime knows no schema. Invariant: everything here is plain data.
 
 mod error_flags;
+mod integer_encoding;
 mod stream_end;
 
 use std::time::Duration;
@@ -15,7 +16,8 @@ use crate::wire::{Context, DELIMITED, Reader, VARINT};
 use crate::{DecodeLimits, Frame};
 
 pub use error_flags::ErrorFlags;
-pub use stream_end::{Flags, StreamEnd};
+pub use integer_encoding::IntegerEncoding;
+pub use stream_end::{Flags, FlagsOf, NoFlags, StreamEnd};
 
 /// A message to which a server responds.
 ///
@@ -24,7 +26,8 @@ pub use stream_end::{Flags, StreamEnd};
 /// [`Send`].
 #[diagnostic::on_unimplemented(
     message = "`{Self}` is not a request",
-    note = "pass the message that the method sends, such as `RpbGetReq::new(bucket, key)`, or a reference to it"
+    note = "pass the message that the method sends, such as `RpbGetReq::new(bucket, key)`, or a reference to it",
+    note = "a derived message is a request if it names its response: `#[riak(code = …, response = FooResp)]`"
 )]
 pub trait Request: Message + Coded + Send + Sync {
     /// The owned form of the request.
@@ -38,6 +41,15 @@ pub trait Request: Message + Coded + Send + Sync {
 
     /// The number of the field that holds the [`ErrorFlags`] of an error response; `None` if the schema has none.
     const ERROR_FLAGS: Option<u32> = None;
+
+    /// How the field for the server's [timeout](Operation::timeout) is encoded.
+    #[doc(hidden)]
+    const TIMEOUT_ENCODING: IntegerEncoding = IntegerEncoding::Varint;
+
+    /// Whether the field that asks for a stream has the default `true`, which applies if
+    /// [`asks_for_stream`](Request::asks_for_stream) returns `None`.
+    #[doc(hidden)]
+    const STREAMS_BY_DEFAULT: bool = false;
 
     /// Returns the request if it is in its owned form, so that code that does not know its type can access its fields.
     /// `None` if it has another form.
@@ -74,6 +86,8 @@ impl<R: Request> Request for &R {
     type Response = R::Response;
     const OPERATION: &'static Operation = R::OPERATION;
     const ERROR_FLAGS: Option<u32> = R::ERROR_FLAGS;
+    const TIMEOUT_ENCODING: IntegerEncoding = R::TIMEOUT_ENCODING;
+    const STREAMS_BY_DEFAULT: bool = R::STREAMS_BY_DEFAULT;
 
     fn as_owned(&self) -> Option<&R::Owned> {
         R::as_owned(self)
@@ -154,7 +168,8 @@ pub struct Operation {
     pub handshake: bool,
     /// The first release of the server that supports the operation, if known.
     pub since: Option<&'static str>,
-    /// The part of the server that serves the operation, such as `kv`, if known.
+    /// The part of Riak that serves the operation, such as `kv`. `None` for other protocols, in whose errors the texts of
+    /// Riak have no meaning.
     pub served_by: Option<&'static str>,
     /// The number of the request's field for the server-side timeout in milliseconds, if it has one.
     pub timeout: Option<u32>,
@@ -206,6 +221,9 @@ impl Operation {
     /// Reports whether the response to a request with this body is a stream. For proxies: a client may send its next
     /// request before it has received this response, unless the response is a stream.
     ///
+    /// An absent field does not ask for a stream, whatever its default is. The clients of this crate always send a field
+    /// whose default is true.
+    ///
     /// # Errors
     ///
     /// If that depends on the body, and the body is malformed.
@@ -217,11 +235,12 @@ impl Operation {
         }
     }
 
-    /// Returns the timeout in milliseconds that an encoded request sets; `None` if it sets none, or is malformed.
+    /// Returns the timeout in milliseconds that an encoded request sets; `None` if it sets none, or is malformed. An
+    /// operation does not know the type of the field, so the result is twice as long if that is `sint32` or `sint64`.
     #[doc(hidden)]
     #[must_use]
     pub fn timeout_in(&self, body: &[u8]) -> Option<u64> {
-        varint_field(body, self.timeout?).ok()?
+        integer_encoding::integer_field(body, self.timeout?).ok()?
     }
 }
 
@@ -383,7 +402,8 @@ impl Retry {
     }
 }
 
-/// The meaning of a response without a body.
+/// The meaning of a response without a body, for programs that handle requests of any type. Calls return such a
+/// response like any other.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Absent {

@@ -3,6 +3,8 @@
 //!
 //! Invariant: a response is only searched for one field, and not decoded.
 
+use std::marker::PhantomData;
+
 use super::{flag, is_field};
 use crate::DecodeLimits;
 use crate::error::DecodeError;
@@ -32,14 +34,43 @@ impl StreamEnd {
     /// If the response has no such bool. The panic is a compile error, since this function is only called in constants.
     #[must_use]
     pub const fn of_flag(flags: &'static [(&'static str, Self)], name: &str) -> Self {
+        let Some(end) = Self::named(flags, name) else {
+            panic!("the response has no bool field with the name in `done`: name one that is true in the last response")
+        };
+        end
+    }
+
+    /// Returns the stream end for the bool field with this name, if there is one.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn named(flags: &'static [(&'static str, Self)], name: &str) -> Option<Self> {
         let mut index = 0;
         while index < flags.len() {
             if const_eq(flags[index].0, name) {
-                return flags[index].1;
+                return Some(flags[index].1);
             }
             index += 1;
         }
-        panic!("the response has no bool field with the name in `done`: name one that is true in the last response")
+        None
+    }
+
+    /// Returns the stream end of an alternative response with these `flags`: the field with the name that this stream end
+    /// has among the flags of the `regular` response.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn in_alternative(
+        self,
+        regular: &'static [(&'static str, Self)],
+        flags: &'static [(&'static str, Self)],
+    ) -> Option<Self> {
+        let mut index = 0;
+        while index < regular.len() {
+            if regular[index].1.field == self.field {
+                return Self::named(flags, regular[index].0);
+            }
+            index += 1;
+        }
+        None
     }
 
     /// Returns the stream end for a bool field of the response, looked up by number in the response's [`Flags`]. A
@@ -98,6 +129,26 @@ pub trait Flags {
     /// The names of the singular bool fields, each with the stream end that it stands for.
     const FLAGS: &'static [(&'static str, StreamEnd)];
 }
+
+/// Looks up the [`Flags`] of a type that may have none. `FlagsOf::<M>::FLAGS` is the inherent constant if `M` has flags,
+/// and otherwise the constant of [`NoFlags`].
+#[doc(hidden)]
+#[derive(Debug)]
+pub struct FlagsOf<M>(PhantomData<M>);
+
+impl<M: Flags> FlagsOf<M> {
+    /// The flags of the message.
+    pub const FLAGS: &'static [(&'static str, StreamEnd)] = M::FLAGS;
+}
+
+/// See [`FlagsOf`].
+#[doc(hidden)]
+pub trait NoFlags {
+    /// No flags.
+    const FLAGS: &'static [(&'static str, StreamEnd)] = &[];
+}
+
+impl<M> NoFlags for FlagsOf<M> {}
 
 #[cfg(test)]
 mod tests {

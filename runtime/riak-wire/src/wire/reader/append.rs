@@ -5,22 +5,22 @@
 //!
 //! Invariant: a vector's length counts only messages that are initialised.
 
-/// Appends an empty message.
+/// Appends the message that `create` returns.
 ///
 /// # Panics
 ///
 /// If the vector has no capacity for it. The functions that reserve capacity charge it to the budget of the
 /// [`Context`](crate::wire::Context).
 #[inline]
-pub(in crate::wire) fn append_default<V: Default>(values: &mut Vec<V>) -> &mut V {
+pub(in crate::wire) fn append_with<V>(values: &mut Vec<V>, create: impl FnOnce() -> V) -> &mut V {
     let len = values.len();
     assert!(len < values.capacity(), "capacity for the message was reserved");
     // SAFETY: the assertion shows that the vector has capacity after the last message, where nothing is initialised.
-    // The length is increased only after the message has been written, so that nothing else is dropped if `default`
+    // The length is increased only after the message has been written, so that nothing else is dropped if `create`
     // panics.
     unsafe {
         let message = values.as_mut_ptr().add(len);
-        message.write(V::default());
+        message.write(create());
         values.set_len(len + 1);
         &mut *message
     }
@@ -53,6 +53,10 @@ mod tests {
             assert!(!PANIC_ON_CREATE.get(), "the test makes the creation of a value panic");
             Self { text: "empty".to_owned(), _counted: LIVE_VALUES.with(Rc::clone) }
         }
+    }
+
+    fn append_default(values: &mut Vec<Value>) -> &mut Value {
+        append_with(values, Value::default)
     }
 
     fn live_values() -> usize {

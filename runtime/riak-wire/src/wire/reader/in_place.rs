@@ -59,7 +59,7 @@ fn decode_into<'a, W, M: Decode<'a>>(
     wrap: impl FnOnce(M) -> W,
     message_in: impl Fn(&mut W) -> &mut M,
 ) {
-    let decoded = DropOnPanic(target.write(Ok(wrap(M::default()))));
+    let decoded = DropOnPanic(target.write(Ok(wrap(M::without_wire_fields()))));
     let (mut ctx, input) = Context::new(bytes, source, limits);
     while let Ok(value) = &mut *decoded.0 {
         let message = message_in(value);
@@ -70,7 +70,7 @@ fn decode_into<'a, W, M: Decode<'a>>(
         }
         match ctx.resolve(merged, limits) {
             Ok(true) => break,
-            Ok(false) => *message = M::default(),
+            Ok(false) => *message = M::without_wire_fields(),
             Err(error) => *decoded.0 = Err(error.in_message(M::NAME)),
         }
     }
@@ -141,7 +141,7 @@ mod tests {
     fn decode_reference<'a, M: Decode<'a>>(bytes: &'a [u8], source: Option<&'a Blob>) -> Result<M, DecodeError> {
         let (mut ctx, input) = Context::new(bytes, source, &DecodeLimits::DEFAULT);
         loop {
-            let mut message = M::default();
+            let mut message = M::without_wire_fields();
             let merged = message.merge(input.clone(), &mut ctx);
             if merged.is_ok() && ctx.is_first_pass() {
                 return Ok(message);

@@ -17,7 +17,7 @@ mod text;
 
 use std::marker::PhantomData;
 
-pub(super) use append::append_default;
+pub(super) use append::append_with;
 pub(crate) use in_place::{decode, decode_part};
 pub(super) use text::text;
 

@@ -1,0 +1,135 @@
+//! The methods of `Decode` that give absent fields their values: zero, `None` or empty.
+//!
+//! Decoding begins with `Default`, unless a message overrides these methods to clear what `Default` has set. A derive cannot
+//! see whether `Default` is derived, so hand-written messages override them. Generated messages do so only if their derived
+//! `Default` calls that of another crate's type.
+//!
+//! After a derived `Default`, the optimiser removes the clearing, as long as no call gets the address of the message
+//! (measured with 80 fields: twice the instructions otherwise). So old values are moved out before they are dropped, and a
+//! panic in between does not drop the message.
+//!
+//! Invariant: members that are not encoded keep their values from `Default`, also in required messages. So do required
+//! scalars, because decoding sets them or fails.
+
+use std::collections::BTreeSet;
+
+use proc_macro2::TokenStream;
+use quote::quote;
+
+use super::Emitter;
+use super::form::{field_codec, member, member_token, unknown_fields_member};
+use super::scope::Scope;
+use crate::model::{Field, Message, Presence, Type};
+
+impl Emitter<'_> {
+    /// Emits the methods that a message overrides. `lifetime` is that of the `Decode` impl.
+    pub(super) fn absent_field_methods(
+        &self,
+        scope: &Scope<'_>,
+        message: &Message,
+        lifetime: &TokenStream,
+    ) -> Option<TokenStream> {
+        match self.declared {
+            Some(declared) => self.declared_methods(scope, message, !declared.skipped.is_empty(), lifetime),
+            None => self.generated_method(scope, message, lifetime),
+        }
+    }
+
+    fn declared_methods(
+        &self,
+        scope: &Scope<'_>,
+        message: &Message,
+        has_skipped: bool,
+        lifetime: &TokenStream,
+    ) -> Option<TokenStream> {
+        let fields = message.fields.iter();
+        let fields =
+            fields.map(|field| self.with_field_span(message, field, clear(scope, field, &quote!(self), lifetime)));
+        let oneofs = message.separate_oneofs.iter().map(|oneof| {
+            let member = member_token(&oneof.rust_name);
+            clear_option(&quote!(self.#member))
+        });
+        let unknown = unknown_fields_member(message).map(|member| quote!(_ = ::core::mem::take(&mut self.#member);));
+        let clears: TokenStream = fields.chain(oneofs).chain(unknown).collect();
+        // The provided `clear_wire_fields` would reset skipped members.
+        if clears.is_empty() && !has_skipped {
+            return None;
+        }
+        let (decode, default) = (scope.runtime("Decode"), scope.prelude("Default"));
+        // Without optimisation, inlined copies of the message would take stack at each level of nesting.
+        let inline = quote!(#[cfg_attr(not(debug_assertions), inline(always))]);
+        Some(quote! {
+            #inline
+            fn without_wire_fields() -> Self {
+                let mut message = ::core::mem::ManuallyDrop::new(<Self as #default>::default());
+                <Self as #decode<#lifetime>>::clear_wire_fields(&mut message);
+                ::core::mem::ManuallyDrop::into_inner(message)
+            }
+
+            #inline
+            fn clear_wire_fields(&mut self) { #clears }
+        })
+    }
+
+    fn generated_method(&self, scope: &Scope<'_>, message: &Message, lifetime: &TokenStream) -> Option<TokenStream> {
+        let fields = message.fields.iter().filter(|field| self.has_extern_default(field));
+        let clears: TokenStream = fields.map(|field| clear(scope, field, &quote!(message), lifetime)).collect();
+        (!clears.is_empty()).then(|| {
+            let default = scope.prelude("Default");
+            quote! {
+                #[inline]
+                fn without_wire_fields() -> Self {
+                    let mut message = <Self as #default>::default();
+                    #clears
+                    message
+                }
+            }
+        })
+    }
+
+    /// Reports whether an absent field has, or contains, the `Default` of another crate's type, which may be hand-written.
+    fn has_extern_default(&self, field: &Field) -> bool {
+        let (mut seen, mut queue) = (BTreeSet::new(), vec![field]);
+        while let Some(field) = queue.pop() {
+            match (field.presence, field.ty) {
+                (Presence::Implicit, Type::Enum(id)) if self.schema.enumeration(id).path.root.is_some() => return true,
+                (Presence::Required, Type::Message(id) | Type::Group(id)) if seen.insert(id) => {
+                    let message = self.schema.message(id);
+                    if message.path.root.is_some() {
+                        return true;
+                    }
+                    queue.extend(&message.fields);
+                }
+                _ => {}
+            }
+        }
+        false
+    }
+}
+
+/// Emits the statement that makes a field of `message` absent.
+fn clear(scope: &Scope<'_>, field: &Field, message: &TokenStream, lifetime: &TokenStream) -> TokenStream {
+    let member = member(field);
+    let place = quote!(#message.#member);
+    match field.presence {
+        Presence::Required if matches!(field.ty, Type::Message(_) | Type::Group(_)) => {
+            let decode = scope.runtime("Decode");
+            quote!(#decode::<#lifetime>::clear_wire_fields(&mut #place);)
+        }
+        Presence::Required | Presence::Oneof(_) => TokenStream::new(),
+        Presence::Implicit => {
+            scope.use_trait("Reads");
+            let (some, codec) = (scope.prelude("Some"), field_codec(scope, field));
+            quote!(if let #some(zero) = #codec::zero() { _ = ::core::mem::replace(&mut #place, zero); })
+        }
+        Presence::Explicit => clear_option(&place),
+        Presence::Repeated { .. } => quote!(if !#place.is_empty() { _ = ::core::mem::take(&mut #place); }),
+        // A map keeps its hasher, which may have no `Default`.
+        Presence::Map { .. } => quote!(if !#place.is_empty() { #place.clear(); }),
+    }
+}
+
+/// Emits the statement that sets an `Option` to `None`.
+fn clear_option(place: &TokenStream) -> TokenStream {
+    quote!(if #place.is_some() { _ = #place.take(); })
+}

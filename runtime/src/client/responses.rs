@@ -17,7 +17,7 @@ use tokio::task::coop::consume_budget;
 use super::call::{Origin, decode};
 use super::clock::now;
 use super::connection::{self, Handle, Ticket};
-use super::error::{CallError, ConnectionError};
+use super::error::{CallError, ConnectionError, RequestDigest};
 use crate::operation::{Answer, Operation, StreamEnd};
 use crate::{DecodeLimits, Frame};
 
@@ -54,6 +54,8 @@ pub struct FrameStream {
     guard: Option<Box<dyn Any + Send + Sync>>,
     /// The attempt of a cluster, until its outcome is known.
     attempt: Option<Box<StreamAttempt>>,
+    /// The request, if the caller has passed it as an encoded body.
+    request: Option<RequestDigest>,
     /// Whether the last poll was pending.
     is_pending: bool,
 }
@@ -78,7 +80,13 @@ impl FrameStream {
     pub(super) fn new(handle: connection::Arc<Handle>, ticket: Ticket) -> Self {
         let decode_limits = handle.config.decode_limits;
         let call = Some((handle, ticket));
-        Self { call, first_frame: None, decode_limits, guard: None, attempt: None, is_pending: false }
+        Self { call, first_frame: None, decode_limits, guard: None, attempt: None, request: None, is_pending: false }
+    }
+
+    /// Sets the request that the stream's error records.
+    pub(super) fn with_request(mut self, request: RequestDigest) -> Self {
+        self.request = Some(request);
+        self
     }
 
     /// Sets the origin that the stream's errors name, and the observer of the stream's end.
@@ -160,7 +168,10 @@ impl FrameStream {
             self.guard = None;
         }
         Poll::Ready(result.map(|frame| {
-            frame.map_err(|error| {
+            frame.map_err(|mut error| {
+                if let Some(request) = self.request {
+                    request.record_in(&mut error);
+                }
                 // If reading was paused, the caller has polled the stream too late.
                 let is_callers_fault = is_paused && matches!(error, CallError::Timeout { .. });
                 self.with_origin(error, !is_callers_fault)

@@ -250,6 +250,8 @@ impl<IO: AsyncRead + AsyncWrite + Unpin> ServedConnection<IO> {
     /// Responds to a request. Returns whether the connection stays open.
     async fn respond<S: Service>(&mut self, service: &S, request: Frame, outbox: &mut Outbox) -> io::Result<bool> {
         let code = request.code;
+        #[cfg(feature = "connection")]
+        let served = request.clone();
         self.outbox.lock().begin();
         let result = if service.serves(code) {
             self.call(service, request, outbox).await?
@@ -265,6 +267,8 @@ impl<IO: AsyncRead + AsyncWrite + Unpin> ServedConnection<IO> {
             Err(Failure::Hangup) => return Ok(false),
             Err(Failure::Error(error)) => error,
         };
+        #[cfg(feature = "connection")]
+        let error = error.quote_unless_forwarded(&served);
         {
             let state = self.outbox.lock();
             // The error cannot be sent: the client would read a frame after the last response as the response to its

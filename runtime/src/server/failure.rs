@@ -6,7 +6,7 @@
 use std::fmt;
 
 #[cfg(feature = "connection")]
-use crate::client::CallError;
+use crate::client::RequestDigest;
 use crate::operation::{ErrorFlags, ErrorFrame};
 use crate::wire::{DELIMITED, VARINT};
 use crate::{Blob, Coded, DecodeError, Frame, FrameError, Message, WriteBuffer};
@@ -107,22 +107,6 @@ impl From<FrameError> for Failure {
     }
 }
 
-/// For proxies, and handlers that call another server. The client gets the error of that server, or the reason why the
-/// call failed, which may contain the address of the server. After the text of a crash, the connection is closed, as in
-/// Riak, because some clients send the requests behind such a text again.
-#[cfg(feature = "connection")]
-impl From<CallError> for Failure {
-    fn from(error: CallError) -> Self {
-        match error.server_error() {
-            Some(error) => {
-                let reply = ErrorReply::new(error.text.clone()).with_number(error.number);
-                ErrorReply { close: error.is_crash(), ..reply }.into()
-            }
-            None => ErrorReply::new(error.to_string()).into(),
-        }
-    }
-}
-
 /// An error that is sent to the client: a text, a number, and what the client may conclude from it.
 ///
 /// ```
@@ -154,12 +138,23 @@ pub struct ErrorReply {
     pub flags: ErrorFlags,
     /// The error message with further fields: its message code and its encoded fields.
     message: Option<Frame>,
+    /// The request that another server has responded to with this text, if that may be the request that is being served.
+    #[cfg(feature = "connection")]
+    pub(super) upstream_request: Option<RequestDigest>,
 }
 
 impl ErrorReply {
     /// Creates an error with this text and number 0, after which the connection stays open.
     pub fn new(text: impl Into<Blob>) -> Self {
-        Self { text: text.into(), number: 0, close: false, flags: ErrorFlags::default(), message: None }
+        Self {
+            text: text.into(),
+            number: 0,
+            close: false,
+            flags: ErrorFlags::default(),
+            message: None,
+            #[cfg(feature = "connection")]
+            upstream_request: None,
+        }
     }
 
     /// Sets the number.
@@ -283,18 +278,6 @@ mod tests {
         let mut out = WriteBuffer::new();
         error.push(frame, Some(3), &mut out).unwrap();
         assert!(out.to_vec().ends_with(b"253\x10\x00\x18\x01"));
-    }
-
-    #[cfg(feature = "connection")]
-    #[test]
-    fn the_error_of_another_server_is_passed_on() {
-        let error = crate::client::ServerError::new("t is not an active table.", 1019);
-        let expected = ErrorReply::new("t is not an active table.").with_number(1019);
-        assert_eq!(Failure::from(CallError::Server(error)), expected.into());
-        let crash = crate::client::ServerError::new("Error processing incoming message: badarg", 0);
-        assert_eq!(Failure::from(CallError::Server(crash)), Failure::unprocessable("badarg"));
-        let lost = CallError::Timeout { after: std::time::Duration::from_secs(1), sent: true };
-        assert_eq!(Failure::from(lost.clone()), ErrorReply::new(lost.to_string()).into());
     }
 
     #[test]

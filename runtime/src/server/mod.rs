@@ -72,6 +72,8 @@ mod service;
 #[cfg(all(test, feature = "tracing"))]
 #[path = "../../tests/subscriber.rs"]
 mod subscriber;
+#[cfg(feature = "connection")]
+mod upstream;
 
 pub use connection::{serve_connection, serve_connection_until};
 pub use failure::{ErrorReply, Failure};

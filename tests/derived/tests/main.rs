@@ -13,6 +13,7 @@ mod macros;
 mod objects;
 mod operations;
 mod unusual_declarations;
+mod upstream_errors;
 
 /// Asserts that a message decodes from its own encoding.
 fn assert_round_trips<M: Message + Debug + PartialEq + for<'a> Decode<'a>>(message: &M) {

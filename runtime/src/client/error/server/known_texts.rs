@@ -35,6 +35,8 @@ pub(super) enum Detail {
     CrashedOnLargeCounter,
     /// The text is the JSON of a failed map-reduce job, with the reason in its member `error`.
     InJobError,
+    /// The rest of the text, and the number, are those of a call that the server has made while it handled the request.
+    OfAnotherCall,
 }
 
 impl KnownText {
@@ -68,6 +70,8 @@ const fn crashed_denial(pattern: &'static str) -> KnownText {
 }
 
 const KNOWN_TEXTS: &[KnownText] = &[
+    // Sent by servers of this crate. First, because some of the patterns below match any part of a text.
+    known("a call to another server has failed: *", Kind::Other, "").with(Detail::OfAnotherCall),
     known("timeout", Kind::Timeout, ""),
     known("overload", Kind::Overload, "").with(Detail::SentByAnyService),
     // Sent for listings, folds and index queries if a partition is overloaded.

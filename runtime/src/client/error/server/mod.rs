@@ -4,10 +4,12 @@
 //! [`ServerErrorKind::Other`], and the raw text is always kept.
 
 mod known_texts;
+mod request_digest;
 
 use std::fmt;
 
 use self::known_texts::{Detail, KnownText, kind_of_number};
+pub(crate) use self::request_digest::RequestDigest;
 use super::Excerpt;
 use crate::client::node::Node;
 use crate::operation::{Answer, ErrorFlags, ErrorFrame, Operation, Retry};
@@ -26,7 +28,7 @@ use crate::{Blob, DecodeError, DecodeErrorKind, Frame};
 ///      (send less at once, such as several smaller objects)",
 /// );
 /// ```
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Eq)]
 #[non_exhaustive]
 pub struct ServerError {
     /// The server's text, unchanged. It need not be UTF-8.
@@ -38,14 +40,22 @@ pub struct ServerError {
     /// What the text of the error begins with, if the client has set it: the name of the data that the request is
     /// about, such as `accounts/users/ada`, or a possible reason for a refused login.
     pub subject: Option<Box<Blob>>,
-    /// The whole error response, if it is not Riak's.
-    response: Option<Box<Frame>>,
+    details: Option<Box<Details>>,
     /// The service that the texts and numbers belong to.
     service: Service,
     /// The retry class of the operation.
     retry: Retry,
     /// The [`ErrorFlags`] as a number, which takes a single byte.
     flags: u8,
+}
+
+/// The parts of a [`ServerError`] that few errors have. Boxed, to keep the results of calls small.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+struct Details {
+    /// The whole error response, if it is not Riak's.
+    response: Option<Frame>,
+    /// The request, if the caller has passed it as an encoded body, as a proxy does.
+    request: Option<RequestDigest>,
 }
 
 /// The beginning of an error of a put with a condition whose read has failed, on `OpenRiak` 3.4 with
@@ -247,7 +257,7 @@ impl ServerError {
             number,
             node: None,
             subject: None,
-            response: None,
+            details: None,
             service: Service::Riak,
             retry: Retry::Never,
             flags: 0,
@@ -267,7 +277,9 @@ impl ServerError {
             error.flags = ErrorFlags::read(&response.body, field)?.to_number().to_le_bytes()[0];
         }
         // Riak's error message has no other fields.
-        error.response = (error.service == Service::Other).then(|| Box::new(response.clone()));
+        if error.service == Service::Other {
+            error.details.get_or_insert_default().response = Some(response.clone());
+        }
         Ok(error)
     }
 
@@ -296,10 +308,30 @@ impl ServerError {
     /// If the response is a message of another type or malformed, if Riak sent it, or if the error was created with
     /// [`ServerError::new`].
     pub fn message<M: Answer>(&self) -> Result<M, DecodeError> {
-        match &self.response {
+        match self.response() {
             Some(response) => M::from_frame(response),
             None => Err(DecodeError::new(DecodeErrorKind::UnexpectedCode { code: 0 }, 0)),
         }
+    }
+
+    fn response(&self) -> Option<&Frame> {
+        self.details.as_ref()?.response.as_ref()
+    }
+
+    /// Returns the request, if the caller has passed it as an encoded body.
+    #[cfg(feature = "server")]
+    pub(crate) fn request(&self) -> Option<RequestDigest> {
+        self.details.as_ref()?.request
+    }
+
+    /// Reports whether the client of any operation concludes from this text and number that nothing was applied.
+    #[cfg(feature = "server")]
+    pub(crate) fn reads_as_refusal(text: &Blob, number: u32) -> bool {
+        // The clients of other services know only some of Riak's texts.
+        [Service::Riak, Service::RiakTs].into_iter().any(|service| {
+            let error = Self { service, ..Self::new(text.clone(), number) };
+            error.is_refusal() || error.kind().is_refusal()
+        })
     }
 
     /// Reports whether the request only reads; `false` if the operation is not known.
@@ -330,7 +362,7 @@ impl ServerError {
         self.retry == Retry::Once
     }
 
-    fn flags(&self) -> ErrorFlags {
+    pub(crate) fn flags(&self) -> ErrorFlags {
         ErrorFlags::from_number(self.flags.into())
     }
 
@@ -381,7 +413,8 @@ impl ServerError {
     /// The kind describes errors of Riak. Another service may use the same texts for other errors.
     #[must_use]
     pub fn kind(&self) -> ServerErrorKind {
-        let kind = if self.service == Service::RiakTs { kind_of_number(self.number) } else { Kind::Other };
+        let has_number = self.service == Service::RiakTs && self.detail() != Some(Detail::OfAnotherCall);
+        let kind = if has_number { kind_of_number(self.number) } else { Kind::Other };
         if kind == Kind::Other { KnownText::find(self.reason()).map_or(kind, |text| text.kind) } else { kind }
     }
 
@@ -412,6 +445,16 @@ impl ServerError {
         let known_text = KnownText::find(self.reason()).filter(|_| self.service != Service::Other);
         let for_text = known_text.map(|text| text.advice_for(self.reason())).filter(|advice| !advice.is_empty());
         for_text.or_else(|| self.meaning().advice().map(str::to_owned))
+    }
+}
+
+/// Ignores how the caller has passed the request.
+impl PartialEq for ServerError {
+    fn eq(&self, other: &Self) -> bool {
+        let Self { text, number, node, subject, details: _, service, retry, flags } = self;
+        (text, number, self.response()) == (&other.text, &other.number, other.response())
+            && (node, subject) == (&other.node, &other.subject)
+            && (service, retry, flags) == (&other.service, &other.retry, &other.flags)
     }
 }
 

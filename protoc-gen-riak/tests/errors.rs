@@ -117,17 +117,13 @@ fn errors_are_printed_as_text_and_as_json() {
     assert_eq!(text, "{\"level\": \"error\", \"message\": \"say where to write to: -o OUT\"}\n");
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn usage_is_printed_in_a_terminal() {
-    // `script` provides a terminal. Skips the test if it is not available.
-    let program = env!("CARGO_BIN_EXE_protoc-gen-riak");
-    let mut script = Command::new("script");
-    script.args(["-qec", program, "/dev/null"]).stdin(std::process::Stdio::null());
-    let Some(output) = script.output().ok().filter(|_| cfg!(target_os = "linux")) else {
-        eprintln!("skipped: there is no program `script` that takes a command");
-        return;
-    };
-    let text = String::from_utf8_lossy(&output.stdout);
+    // Opening this file creates a terminal.
+    let terminal = fs::File::open("/dev/ptmx").unwrap();
+    let output = Command::new(env!("CARGO_BIN_EXE_protoc-gen-riak")).stdin(terminal).output().unwrap();
+    let text = String::from_utf8_lossy(&output.stderr);
     assert!(text.contains("this is a plugin that protoc starts") && text.contains("--help"), "{text}");
     assert_eq!(output.status.code(), Some(2));
 }

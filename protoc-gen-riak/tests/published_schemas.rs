@@ -2,7 +2,7 @@
 //! table, and once with only the overlay.
 //!
 //! The schemas are not part of this repository. `RIAK_PUBLISHED_SCHEMAS` is the directory of the npm package
-//! `basho-riak-client` 2.4.0 that contains them. The tests are skipped if the variable is not set.
+//! `basho-riak-client` 2.4.0 that contains them.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -16,13 +16,8 @@ use riak_codegen::model::{Field, Message, Mode, Operation, Presence, Schema, Typ
 /// The code table that accompanies the schemas.
 const CODE_TABLE: &str = "riak_pb_messages.csv";
 
-/// Returns the published schemas, if they are available.
-fn published_schemas() -> Option<Schemas> {
-    let Some(dir) = std::env::var_os("RIAK_PUBLISHED_SCHEMAS") else {
-        eprintln!("skipped: RIAK_PUBLISHED_SCHEMAS does not say where the published schemas are");
-        return None;
-    };
-    Some(Schemas::in_dir(PathBuf::from(dir)))
+fn published_schemas() -> Schemas {
+    Schemas::in_dir(PathBuf::from(std::env::var_os("RIAK_PUBLISHED_SCHEMAS").expect("RIAK_PUBLISHED_SCHEMAS is set")))
 }
 
 /// Resolves schemas to the model, with their code table or with the overlay.
@@ -56,8 +51,9 @@ fn our_model() -> Schema {
 }
 
 #[test]
+#[ignore = "needs the schemas that .ci/published-schemas fetches"]
 fn published_schemas_compile_with_their_code_table_and_with_the_overlay() {
-    let Some(theirs) = published_schemas() else { return };
+    let theirs = published_schemas();
     let codes = theirs.dir.join(CODE_TABLE);
     let scratch = Scratch::new(&Setup { name: "published", ..Setup::PLAIN });
     let by_codes = by_command(&theirs, &[("codes", codes.to_str().unwrap())]);
@@ -147,8 +143,9 @@ const ADDED_MESSAGES: &[&str] = &[
 ];
 
 #[test]
+#[ignore = "needs the schemas that .ci/published-schemas fetches"]
 fn messages_equal_our_messages() {
-    let Some(theirs) = published_schemas() else { return };
+    let theirs = published_schemas();
     let (theirs, ours) = (model(&theirs, false), our_model());
     let (their_messages, our_messages) = (by_name(&theirs.messages), by_name(&ours.messages));
     let mut added = Vec::new();
@@ -216,8 +213,9 @@ fn describe_responses(schema: &Schema, operation: &Operation) -> String {
 }
 
 #[test]
+#[ignore = "needs the schemas that .ci/published-schemas fetches"]
 fn no_stream_becomes_unary() {
-    let Some(theirs) = published_schemas() else { return };
+    let theirs = published_schemas();
     let (by_codes, by_overlay, ours) = (model(&theirs, true), model(&theirs, false), our_model());
     let (inferred, declared, all) = (operations(&by_codes), operations(&by_overlay), operations(&ours));
     let mut streams = 0;
@@ -260,11 +258,9 @@ const GOOGLE_SCHEMAS: [&str; 9] = [
 ];
 
 #[test]
+#[ignore = "needs the schemas that .ci/published-schemas fetches"]
 fn schemas_of_google_compile() {
-    let Some(dir) = std::env::var_os("GOOGLE_PUBLISHED_SCHEMAS") else {
-        eprintln!("skipped: GOOGLE_PUBLISHED_SCHEMAS does not say where the published schemas are");
-        return;
-    };
+    let dir = std::env::var_os("GOOGLE_PUBLISHED_SCHEMAS").expect("GOOGLE_PUBLISHED_SCHEMAS is set");
     let scratch = Scratch::new(&Setup { name: "google", ..Setup::PLAIN });
     scratch.write_generated("src/google", &by_command(&Schemas::in_dir(PathBuf::from(dir)).only(&GOOGLE_SCHEMAS), &[]));
     scratch.write("src/lib.rs", "#![deny(warnings)]\npub mod google;\n");

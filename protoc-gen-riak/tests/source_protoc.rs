@@ -161,14 +161,11 @@ const SKIPPED_FILES: &[(&str, &str)] = &[
 ];
 
 /// Compares all schemas of Google's interfaces: 8,051 files in version 5.0.3 of the npm package `google-proto-files`.
-/// `GOOGLE_PUBLISHED_SCHEMAS` is the directory of the package. The test is skipped if the variable is not set.
+/// `GOOGLE_PUBLISHED_SCHEMAS` is the directory of the package.
 #[test]
-#[ignore = "reads 8,051 files, which takes minutes without optimisation: run it with --release"]
+#[ignore = "needs the schemas that .ci/published-schemas fetches"]
 fn googles_schemas_have_the_descriptors_of_protoc() {
-    let Some(include) = std::env::var_os("GOOGLE_PUBLISHED_SCHEMAS").map(PathBuf::from) else {
-        eprintln!("skipped: GOOGLE_PUBLISHED_SCHEMAS does not say where the published schemas are");
-        return;
-    };
+    let include = PathBuf::from(std::env::var_os("GOOGLE_PUBLISHED_SCHEMAS").expect("GOOGLE_PUBLISHED_SCHEMAS is set"));
     let mut files = Schemas::in_dir(&include).files;
     assert_eq!(files.len(), 8051);
     files.retain(|path| !SKIPPED_FILES.iter().any(|(name, _)| path.ends_with(name)));

@@ -135,9 +135,8 @@ fn sparse_messages_are_decoded_however_many_there_are() {
     }
 }
 
-/// Run this with `cargo test --release -- --ignored`, on a machine with at least 8 GB of memory.
 #[test]
-#[ignore = "takes 3 GB of memory"]
+#[ignore = "takes 3 GB of memory: .ci/run long_tests runs it"]
 fn a_million_sparse_messages_are_decoded() {
     let people = People::decode(&field(0x0a, &field(0x0a, b"Ann")).repeat(1_000_000)).unwrap();
     assert_eq!((people.people.len(), people.people.capacity()), (1_000_000, 1_000_000));

@@ -374,8 +374,8 @@ fn a_missing_feature_is_explained_with_the_setting() {
         scratch.write_generated("src/foreign", &by_command(&schemas, &[]));
         scratch.write("src/lib.rs", "pub mod foreign;\n");
         let error = scratch.check(&[]).unwrap_err();
-        let first_line = error.lines().next().unwrap();
-        assert!(first_line.contains(missing) && first_line.contains(&format!("`{setting}=false`")), "{error}");
+        let first_error = error.lines().find(|line| line.starts_with("error")).unwrap();
+        assert!(first_error.contains(missing) && first_error.contains(&format!("`{setting}=false`")), "{error}");
         scratch.write_generated("src/foreign", &by_command(&schemas, &[(setting, "false")]));
         scratch.check(&[]).unwrap_or_else(|error| panic!("{error}"));
     }

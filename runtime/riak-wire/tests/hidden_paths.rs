@@ -1,8 +1,9 @@
-//! The items of `wire` that the documentation hides still exist: code that an earlier generator has written uses them.
+//! The items that the documentation hides still exist: code that an earlier generator has written uses them.
 //!
 //! `cargo-semver-checks` does not notice if a hidden item is removed. This test passes if it compiles.
 #![expect(unused_imports, reason = "the imports are the test")]
 
+use riak_wire::operation::IntegerEncoding;
 use riak_wire::wire::{
     Bool, Bytes, DELIMITED, Double, END_GROUP, Enum, FIXED32, FIXED64, Fixed32, Fixed64, Float, GROUP, Ignore, Int32,
     Int64, KeepUnknown, Map, Nested, Oneof, ReadOneof, Sfixed32, Sfixed64, Sint32, Sint64, Text, Uint32, Uint64,

@@ -1,7 +1,7 @@
 //! Passes the errors of a handler's own calls on to the handler's client.
 //!
-//! From a *refusal*, such as "Unknown message code", a client concludes that nothing was applied, and may send even a
-//! request again that must not be repeated. A refusal of the upstream server says nothing about the work that the handler
+//! From a *refusal*, such as "Unknown message code", a client concludes that nothing was applied, and may repeat
+//! even a request with `Retry::Never`. A refusal of the upstream server says nothing about the work that the handler
 //! did before its call. So it is *quoted*: its text gets a prefix, after which clients conclude nothing from it.
 //!
 //! | the failed call | a refusal is |

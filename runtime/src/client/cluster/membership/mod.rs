@@ -17,6 +17,7 @@
 mod election;
 mod gate;
 mod inquiry;
+mod report;
 
 use std::future::Future;
 use std::pin::Pin;
@@ -30,7 +31,7 @@ use crate::Blob;
 use crate::client::connection::{Mutex, MutexGuard, lock};
 use crate::client::error::CallError;
 use crate::client::pool::{Pool, SoleTask};
-use election::Report;
+use report::Report;
 
 /// Asks one node about its cluster, in the protocol of the server: see [`Cluster::enable_membership_check`].
 pub trait Identify: Send {
@@ -175,7 +176,7 @@ impl ClusterInner {
     /// check or discovery by DNS is turned on.
     pub(super) fn unconfirm_unasked_nodes(&self) {
         for member in self.members().iter() {
-            if self.is_membership_checked() && member.report().identity.is_none() {
+            if self.is_membership_checked() && !member.report().has_answered() {
                 member.set_standing(Standing::Unconfirmed);
             }
         }

@@ -1,0 +1,87 @@
+//! [`Report`]: what one node has said about its cluster.
+
+use std::time::Instant;
+
+use super::{Identity, Peers};
+use crate::Blob;
+use crate::client::error::CallError;
+
+/// A node's last answer to the question for its cluster.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) enum Answer {
+    /// It has never answered, and the election waits for it.
+    #[default]
+    Awaited,
+    /// It has never answered, and has been silent for so long that the election goes on without it.
+    Overdue,
+    /// It belongs to the cluster with this id.
+    Named(Blob),
+    /// It is starting, or its build has no ids. It keeps its vote for the cluster that it has named last, if any.
+    Refused { vote: Option<Blob> },
+    /// Its release has no ids. It keeps its vote, too.
+    Unsupported { vote: Option<Blob> },
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Report {
+    pub(super) answer: Answer,
+    /// Whether its cluster has other nodes; `None` if it has not been asked since its answer last changed.
+    pub(super) peers: Option<Peers>,
+    /// Why the answer may no longer hold: the node cannot be reached, or the answer is old.
+    pub(super) doubt: Option<CallError>,
+    /// The number of its last inquiry among those of all nodes, and when that ended. The election uses neither.
+    pub(super) last_inquiry: u64,
+    pub(super) inquiry_ended_at: Option<Instant>,
+}
+
+impl Report {
+    pub(super) fn record_identity(&mut self, identity: Identity) {
+        let answer = match identity {
+            Identity::Cluster(id) => Answer::Named(id),
+            Identity::Refused => Answer::Refused { vote: self.vote().cloned() },
+            Identity::Unsupported => Answer::Unsupported { vote: self.vote().cloned() },
+        };
+        // The node may have restarted without its data. Only the same id shows that it has not.
+        if answer != self.answer || self.doubt.is_some() && self.refuses() {
+            self.peers = None;
+        }
+        (self.answer, self.doubt) = (answer, None);
+    }
+
+    /// Returns the cluster that the node has named last.
+    pub(super) fn vote(&self) -> Option<&Blob> {
+        match &self.answer {
+            Answer::Awaited | Answer::Overdue => None,
+            Answer::Named(id) => Some(id),
+            Answer::Refused { vote } | Answer::Unsupported { vote } => vote.as_ref(),
+        }
+    }
+
+    pub(super) fn has_answered(&self) -> bool {
+        !matches!(self.answer, Answer::Awaited | Answer::Overdue)
+    }
+
+    /// Reports whether the node's first answer is still expected.
+    pub(super) fn is_awaited(&self) -> bool {
+        self.answer == Answer::Awaited && self.doubt.is_none()
+    }
+
+    pub(super) fn refuses(&self) -> bool {
+        matches!(self.answer, Answer::Refused { .. })
+    }
+
+    /// Reports whether the node's last answer has named no cluster.
+    pub(super) fn abstains(&self) -> bool {
+        matches!(self.answer, Answer::Refused { .. } | Answer::Unsupported { .. })
+    }
+
+    /// Reports whether the node refuses to name a cluster, although it has named one before. It is starting, or has been
+    /// upgraded to a build without ids.
+    pub(super) fn has_lost_id(&self) -> bool {
+        matches!(self.answer, Answer::Refused { vote: Some(_) })
+    }
+
+    pub(super) fn may_have_peers(&self) -> bool {
+        matches!(self.peers, Some(Peers::Present | Peers::Unknown))
+    }
+}

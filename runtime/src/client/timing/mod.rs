@@ -145,11 +145,6 @@ impl CallLimits {
     pub(super) fn half_of_call(&self, now: Instant) -> Option<Instant> {
         self.call_deadline.map(|deadline| halfway(now, deadline))
     }
-
-    /// Reports whether a call that has found all nodes down may try again at `start`.
-    pub(super) fn allows_wait(&self, start: Instant) -> bool {
-        self.wait_deadline.is_none_or(|end| start < end)
-    }
 }
 
 fn halfway(start: Instant, end: Instant) -> Instant {

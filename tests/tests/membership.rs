@@ -653,6 +653,16 @@ async fn a_node_that_a_placement_excludes_gets_no_writes_while_the_others_are_do
 }
 
 #[tokio::test(start_paused = true)]
+async fn the_first_call_waits_for_a_slower_member_if_a_placement_excludes_the_faster_one() {
+    let nodes = Nodes::start(2).await;
+    nodes.members[1].set_delay(Duration::from_millis(200));
+    let riak = Riak::lazy(nodes.config(nodes.members.addrs(), "")).unwrap();
+    riak.carrier().keep_placing(Arc::new(Excluding(nodes.members[0].addr().into())));
+    riak.kv().put(put("k", "v")).await.unwrap();
+    assert_eq!(calls_of_nodes(&riak), [0, 1]);
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_listing_fails_in_time_if_a_placement_excludes_the_only_node_that_is_up() {
     let nodes = Nodes::start(3).await;
     let riak = Riak::connect(nodes.config(nodes.members.addrs(), "timeout=1s")).await.unwrap();

@@ -149,8 +149,8 @@ fn reports_of(members: &[Arc<Member>]) -> Vec<Report> {
     members.iter().map(|member| member.report().clone()).collect()
 }
 
-fn is_any_inside(members: &[Arc<Member>]) -> bool {
-    members.iter().any(|member| member.standing() == Standing::Inside)
+fn is_any_awaited(members: &[Arc<Member>]) -> bool {
+    members.iter().any(|member| member.report().is_awaited())
 }
 
 impl Cluster {
@@ -195,7 +195,7 @@ impl ClusterInner {
         let oldest_inquiry = self.oldest_inquiry();
         change(&mut member.report());
         self.hold_election();
-        if is_any_inside(&self.members()) || self.oldest_inquiry() != oldest_inquiry {
+        if self.is_gate_open(&self.members()) || self.oldest_inquiry() != oldest_inquiry {
             self.membership.updated.notify_waiters();
         }
     }

@@ -90,6 +90,25 @@ fn an_unchanged_copy_of_the_overlay_is_an_overlay_too() {
 }
 
 #[test]
+fn an_imported_overlay_is_an_overlay_too() {
+    let own = "syntax = \"proto2\"; import \"riak_services.proto\"; message A { optional riak.RpbPingReq ping = 1; }";
+    let files = Files::new(&[("riak.proto", RIAK), ("riak_kv.proto", RIAK_KV), ("a.proto", own)]);
+    let schemas = files.schemas().only(&["a.proto"]);
+    assert_eq!(run(command, &schemas, &[]), run(command, &schemas, OVERLAY));
+}
+
+/// `riak_dt.proto` does not import `riak.proto`, so the services lose their error frame as well as their methods.
+#[test]
+fn a_file_without_the_error_response_causes_one_warning() {
+    let files = Files::new(&[("riak_dt.proto", "syntax = \"proto2\"; message DtFetchReq {} message DtFetchResp {}")]);
+    for program in [command, protoc] {
+        let (code, warnings) = run(program, &files.schemas(), OVERLAY);
+        assert!(code["riak_services.rs"].contains("pub struct RiakDt<"));
+        assert_eq!(warnings.len(), 1, "{warnings:?}");
+    }
+}
+
+#[test]
 fn the_plugin_applies_the_overlay_to_a_fork_like_the_command() {
     let acme = "edition = \"2023\"; package acme; import \"riak_kv.proto\"; import \"riak_options.proto\";
         message CountReq { option (riak.code) = 232; RpbGetReq get = 1; map<string, int32> message = 2; }";

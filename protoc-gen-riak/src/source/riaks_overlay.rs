@@ -1,7 +1,7 @@
 //! Applies the built-in `riak_services.proto` to a user's copies of Riak's schemas, whichever program has read them.
 //!
 //! The file is written for the built-in schemas. The files that Riak publishes lack some of their messages and fields,
-//! so it has to be an [overlay](super::overlay) for them, even if the user names it as an input.
+//! so it has to be an [overlay](super::overlay) for them, even if the user names it as an input, or imports it.
 //!
 //! `protoc` cannot read an overlay that does not match its schemas. So `protoc` reads only the schemas, and the overlay
 //! is added to their descriptors afterwards.
@@ -11,14 +11,19 @@ use std::path::Path;
 
 use protobuf::descriptor::FileDescriptorProto;
 
-use super::graph::{Graph, UnitRole};
+use super::graph::{Graph, Unit, UnitRole};
 use super::{Loaded, Sources, files, overlay};
 use crate::Diagnostics;
 use crate::builtin::{self, OPTIONS_FILE, SERVICES_FILE, STANDARD_FILES, is_riak_schema};
 
-/// Returns the sources with `riak_services.proto` as an overlay instead of an input, if the copies need that.
-pub(crate) fn move_from_inputs<'a>(sources: &Sources<'a>) -> Sources<'a> {
-    let (overlays, files): (Vec<_>, _) = sources.files.iter().cloned().partition(|path| needs_pruning(sources, path));
+/// Returns the sources with `riak_services.proto` as an overlay instead of an input or an import, if the copies need that.
+pub(crate) fn move_to_overlays<'a>(sources: &Sources<'a>) -> Sources<'a> {
+    let (mut overlays, files): (Vec<_>, _) =
+        sources.files.iter().cloned().partition(|path| needs_pruning(sources, path));
+    let is_imported = |unit: &Unit| unit.is_riaks_overlay() && !unit.is_root();
+    if needs_pruning(sources, Path::new(SERVICES_FILE)) && Graph::read(sources).units.iter().any(is_imported) {
+        overlays.push(SERVICES_FILE.into());
+    }
     Sources { files, overlays: [sources.overlays.clone(), overlays].concat(), ..sources.clone() }
 }
 

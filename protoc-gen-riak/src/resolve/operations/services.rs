@@ -17,6 +17,7 @@ use super::frames::{self, Claim, CodeRegistry, Role};
 use super::message_codes::{MessageCode, message_codes};
 use super::method::DeclaredMethod;
 use super::omitted_services::OmittedService;
+use crate::builtin::SERVICES_FILE;
 use crate::lookup::join;
 use crate::path::{child, file, method, service, step};
 use crate::resolve::declarations::fields::field_named;
@@ -118,7 +119,9 @@ impl<'r, 'd> ServiceResolver<'r, 'd> {
         if !has_options(proto)
             && let Some(reason) = self.omission_reason(proto)
         {
-            if decl.emit && !self.has_replacement(proto) {
+            // The overlay's own warning lists the services that have lost all of their methods.
+            let is_reported = decl.proto.name() == SERVICES_FILE && proto.method.is_empty();
+            if decl.emit && !is_reported && !self.has_replacement(proto) {
                 let location = site.name_location();
                 self.omitted.push(OmittedService { full_name: site.full_name, location, reason });
             }

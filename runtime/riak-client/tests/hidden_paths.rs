@@ -16,3 +16,9 @@ use riak_client::{
 use riak_client::{MapChanges, MapReduce, MapReduceResults, MapValue, PhaseResults, TypedMap};
 #[cfg(feature = "tls-no-provider")]
 use riak_client::{TlsError, Verify};
+
+#[cfg(feature = "derive")]
+#[expect(dead_code, deprecated, reason = "naming the method is the test")]
+fn hidden_method<T: riak_client::RiakMap>(riak: &riak_client::Riak) -> TypedMap<'_, Cluster, T> {
+    riak.map("bucket", "key")
+}

@@ -57,6 +57,10 @@ use scenario::Scenario;
 
 const FIXED_SEEDS: Range<u64> = 0..480;
 
+/// Seeds with which random searches have found faults that the fixed ones miss: two false results while most nodes come back
+/// empty, and an attempt that has ended early without a retry.
+const FOUND_SEEDS: [u64; 3] = [2_811_853_886, 2_474_287_652, 3_444_719_599];
+
 fn variable(name: &str) -> Option<u64> {
     std::env::var(name).ok().map(|text| text.parse().unwrap_or_else(|_| panic!("{name} has to be a number")))
 }
@@ -66,7 +70,7 @@ fn seeds() -> Box<dyn Iterator<Item = u64> + Send> {
         return Box::new(std::iter::once(seed));
     }
     let Some(seconds) = variable("SIMULATION_SECONDS") else {
-        return Box::new(FIXED_SEEDS);
+        return Box::new(FIXED_SEEDS.chain(FOUND_SEEDS));
     };
     // Not `Rng::new`, which starts from the generator of the thread: each run seeds that one.
     let (start, mut rng) = (Instant::now(), fastrand::Rng::with_seed(RandomState::new().hash_one(seconds)));

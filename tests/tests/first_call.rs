@@ -128,7 +128,7 @@ async fn the_error_of_connecting_tells_the_time_of_the_whole_call() {
         let error = Riak::connect(in_network(&network, cluster.addrs()[..listed].to_vec(), "timeout=5s")).await;
         let Err(ConnectError::Call(CallError::Tried(tried))) = error else { panic!("{error:?}") };
         assert_eq!(
-            Vec::from_iter(tried.attempts().iter().map(|attempt| attempt.after)),
+            tried.attempts().iter().map(|attempt| attempt.after).collect::<Vec<_>>(),
             vec![started.elapsed(); listed]
         );
         assert!(tried.to_string().contains("after 5.0s") && tried.to_string().contains("refused"), "{tried}");

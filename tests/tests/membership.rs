@@ -401,7 +401,7 @@ async fn an_early_read_does_not_return_the_result_of_an_empty_node() {
     let nodes = Nodes::start(3).await;
     nodes.members[0].store().put(&put("k", "v")).unwrap();
     nodes.empty.set_delay(Duration::from_millis(2600));
-    nodes.members.iter().for_each(|node| node.set_delay(Duration::from_millis(3000)));
+    nodes.members.iter().for_each(|node| node.set_delay(Duration::from_secs(3)));
     let riak = Riak::lazy(nodes.config(nodes.all(), "timeout=10s")).unwrap();
     let found = riak.kv().get(get()).await;
     assert_eq!(calls_of_nodes(&riak)[0], 1, "the empty node has got the read");

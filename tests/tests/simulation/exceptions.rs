@@ -110,8 +110,11 @@ fn is_single_read_outvoted(history: &History<'_>, outcome: &Outcome) -> bool {
     let (n_val, members) = (job.n_val as usize, history.scenario.cluster.members);
     let quorum = if quorums.r == Some(Quorum::ONE) { 1 } else { n_val / 2 + 1 };
     let are_fallbacks_a_quorum = |conditions: &Conditions| {
-        // A node that is cut off has fallbacks for all others, and each node may have several replicas.
-        conditions.count(&[Fault::CutOff]) > 0 || conditions.count(&ABSENT) * n_val.div_ceil(members) >= quorum
+        // A node that is cut off has fallbacks for all others. So has one that begins to start while it handles the read.
+        let starting = |conditions: &Conditions| conditions.count(&[Fault::Starting]);
+        let is_any_cut_off = conditions.count(&[Fault::CutOff]) > 0
+            || starting(conditions) > starting(history.timeline.at(outcome.period.start));
+        is_any_cut_off || conditions.count(&ABSENT) * n_val.div_ceil(members) >= quorum
     };
     // With `pr`, primaries have to respond.
     let is_outvoted_by_fallbacks =
@@ -131,8 +134,8 @@ fn is_index_incomplete(outcome: &Outcome) -> bool {
 fn may_use_outsider(history: &History<'_>, client_created_at: Duration, period: &Period) -> bool {
     let (cluster, timeline) = (&history.scenario.cluster, &history.timeline);
     let lately = period.start.saturating_sub(TIME_TO_NOTICE)..period.end;
-    let empty_nodes =
-        Vec::from_iter(history.listed_members().filter(|node| timeline.has_fault(*node, &EMPTY, &lately)));
+    let empty_nodes: Vec<_> =
+        history.listed_members().filter(|node| timeline.has_fault(*node, &EMPTY, &lately)).collect();
     let is_unnoticed = |node: &usize| {
         let since_creation = lately.start.max(client_created_at)..lately.end;
         timeline.has_fault(*node, &EMPTY, period)

@@ -160,7 +160,7 @@ pub(crate) enum Change {
     /// Gives the node with this number a fault, in place of its present fault.
     Fail(usize, Fault),
     Recover(usize),
-    /// Gives the node with this number a build without ids for the rest of the run, as OpenRiak 4.0 is.
+    /// Gives the node with this number a build without ids for the rest of the run.
     Upgrade(usize),
     /// Limits the link to each node to this many bytes per second.
     LimitLinks(u64),

@@ -46,15 +46,20 @@ impl Draft {
         let count = self.rng.pick(&[1, 1, 2, 5, 5]);
         let nodes = self.rng.choose_multiple(self.client.nodes.clone(), count);
         if event == Join {
-            nodes.iter().for_each(|node| self.fail(*node, Fault::Empty));
+            for node in &nodes {
+                self.fail(*node, Fault::Empty);
+            }
         }
         self.warm_up();
         if self.rng.one_in(3) {
             // At once, while the other members restart, as after a power failure.
             let event_of = |node| if nodes.contains(&node) { event } else { Restart };
-            self.go_through(&Vec::from_iter((0..self.cluster.members).map(|node| event_of(node).stages(node))));
+            let stages: Vec<_> = (0..self.cluster.members).map(|node| event_of(node).stages(node)).collect();
+            self.go_through(&stages);
         } else {
-            nodes.iter().for_each(|node| self.go_through(&[event.stages(*node)]));
+            for node in nodes {
+                self.go_through(&[event.stages(node)]);
+            }
         }
         self.is_surveyed = true;
     }
@@ -62,7 +67,7 @@ impl Draft {
     /// Takes nodes through their stages together, with calls in each stage.
     fn go_through(&mut self, nodes: &[[Vec<Change>; 5]]) {
         for stage in 0..5 {
-            let changes = Vec::from_iter(nodes.iter().flat_map(|stages| stages[stage].clone()));
+            let changes: Vec<_> = nodes.iter().flat_map(|stages| stages[stage].clone()).collect();
             for change in &changes {
                 self.push(Action::Change(*change));
                 self.wait_up_to(&[0, 0, 200]);

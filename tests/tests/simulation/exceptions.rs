@@ -13,7 +13,7 @@ use crate::conditions::{ABSENT, Conditions, EMPTY, Period, SILENT};
 use crate::history::{History, Outcome, Suspicion};
 use crate::method::{Effect, Keys, Method};
 use crate::rules::Untruth;
-use crate::scenario::{Fault, Job, KeyState, LARGE, Outsider, Scenario};
+use crate::scenario::{Fault, Job, KeyState, LARGE, Listing, Outsider, Scenario};
 use crate::survey::Survey;
 use crate::world::MAX_QUEUED_BYTES;
 
@@ -146,7 +146,16 @@ fn may_use_outsider(history: &History<'_>, client_created_at: Duration, period: 
     let needed = if cluster.permits_preflists && !is_foreign { 1 } else { 2 };
     let voters =
         history.listed_members().filter(|member| has_named_cluster(history, *member, client_created_at, period));
-    empty_nodes.iter().any(is_unnoticed) || (lists_outsider || !empty_nodes.is_empty()) && voters.count() < needed
+    empty_nodes.iter().any(is_unnoticed)
+        || (lists_outsider || !empty_nodes.is_empty())
+            && (voters.count() < needed || may_call_host_name(history, &lately))
+}
+
+/// While no discovered node works, the client calls the host name again. Each connection to it may reach another node, as
+/// behind a load balancer.
+fn may_call_host_name(history: &History<'_>, period: &Period) -> bool {
+    let is_outage = |conditions: &Conditions| !history.listed_members().any(|member| conditions.is_running(member));
+    history.scenario.client.listing == Listing::HostName && history.timeline.during(period).any(is_outage)
 }
 
 /// Reports whether a member has certainly named its cluster to a client before a period, and no other cluster since.

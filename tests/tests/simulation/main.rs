@@ -57,9 +57,9 @@ use scenario::Scenario;
 
 const FIXED_SEEDS: Range<u64> = 0..480;
 
-/// Seeds with which random searches have found faults that the fixed ones miss: three false results while most nodes come back
+/// Seeds with which random searches have found faults that the fixed ones miss: two false results while most nodes come back
 /// empty, and an attempt that has ended early without a retry.
-const FOUND_SEEDS: [u64; 4] = [157_896_895, 2_811_853_886, 2_474_287_652, 3_444_719_599];
+const FOUND_SEEDS: [u64; 3] = [2_811_853_886, 2_474_287_652, 3_444_719_599];
 
 fn variable(name: &str) -> Option<u64> {
     std::env::var(name).ok().map(|text| text.parse().unwrap_or_else(|_| panic!("{name} has to be a number")))

@@ -178,7 +178,7 @@ impl<C: Call> MapReduce<'_, C> {
     ///
     /// Riak returns the value of an object as text, which is parsed as JSON only if `T` does not accept text. So a
     /// `serde_json::Value` is a string. A job does not return keys, indexes and metadata with a value, so fields with
-    /// `#[serde(skip)]` have their defaults: use a [query](crate::IndexQuery) for such types.
+    /// `#[serde(skip)]` have their defaults: use a [query](crate::typed::IndexQuery) for such types.
     ///
     /// # Errors
     ///

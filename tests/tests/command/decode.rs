@@ -58,7 +58,7 @@ fn secrets_are_hidden() {
 
 #[test]
 fn a_custom_schema_is_read_in_addition_to_riaks() {
-    let schema = concat!(env!("CARGO_MANIFEST_DIR"), "/downstream/proto/shop.proto");
+    let schema = concat!(env!("CARGO_MANIFEST_DIR"), "/../examples/custom_service/proto/shop.proto");
     let (code, text) = outcome(&["decode", "--proto", schema, "00 00 00 04 e8 12 01 78", ERROR_FRAME]);
     assert_eq!(code, 0, "{text}");
     assert!(text.contains("PriceReq (code 232, 3 bytes)\n  currency: x") && text.contains("RpbErrorResp"), "{text}");

@@ -19,7 +19,7 @@
 //!
 //! Invariant: `read_x` reads back what `put_x` writes.
 
-// Why the codec is fast. Measure changes with `cargo run --release --manifest-path tests/peers/Cargo.toml`. Comments in
+// Why the codec is fast. Measure changes with `cargo run --release --manifest-path benchmarks/Cargo.toml`. Comments in
 // the modules have further measurements.
 //
 // - Few instructions. The CPU already executes more than five of them per cycle, so the codec gets faster only by

@@ -9,10 +9,10 @@ fn main() {
     println!("cargo::rerun-if-env-changed=PROTOC_V4");
     let protoc = std::env::var_os("PROTOC_V4").unwrap_or_else(|| "protoc".into());
     for schema in RIAK_SCHEMAS {
-        println!("cargo::rerun-if-changed=../../../proto/{schema}");
+        println!("cargo::rerun-if-changed=../../proto/{schema}");
     }
     println!("cargo::rerun-if-changed=../proto/telemetry.proto");
-    let includes = [Path::new("../../../proto"), Path::new("../proto")];
+    let includes = [Path::new("../../proto"), Path::new("../proto")];
     let generated = protobuf_codegen::CodeGen::new()
         .protoc_path(protoc)
         .inputs(RIAK_SCHEMAS.iter().chain(&["telemetry.proto"]))

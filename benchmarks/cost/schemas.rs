@@ -11,7 +11,7 @@ type Outcome = Result<(), Box<dyn std::error::Error>>;
 fn run_timed(generate: impl FnOnce(&std::path::Path, &[std::path::PathBuf], &std::path::Path) -> Outcome) -> Outcome {
     use std::path::{Path, PathBuf};
     println!("cargo::rerun-if-env-changed=COST_SCHEMAS");
-    let schemas = std::env::var_os("COST_SCHEMAS").map_or_else(|| Path::new("../../../../proto").into(), PathBuf::from);
+    let schemas = std::env::var_os("COST_SCHEMAS").map_or_else(|| Path::new("../../../proto").into(), PathBuf::from);
     let mut files = Vec::new();
     for entry in std::fs::read_dir(&schemas)? {
         let path = entry?.path();

@@ -1,7 +1,7 @@
 //! Measures this project's codec side by side with other implementations, and delegates to
 //! `client/` to measure the client.
 //!
-//! `cargo run --release --manifest-path tests/peers/Cargo.toml -- --help` prints the options.
+//! `cargo run --release --manifest-path benchmarks/Cargo.toml -- --help` prints the options.
 
 mod build_cost;
 mod cases;

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::{env, fs};
 
 /// The directory of Riak's schemas, relative to this crate.
-const RIAK_SCHEMA_DIR: &str = "../../proto";
+const RIAK_SCHEMA_DIR: &str = "../proto";
 
 /// Returns Riak's schemas with messages. The other files only have options.
 fn riak_files() -> impl Iterator<Item = PathBuf> {

@@ -1,6 +1,6 @@
 //! Measures this project's client side by side with other clients of Riak.
 //!
-//! `cargo run --release --manifest-path tests/peers/Cargo.toml -- --client --help` prints the options. The same program
+//! `cargo run --release --manifest-path benchmarks/Cargo.toml -- --client --help` prints the options. The same program
 //! also runs as the servers and the clients, each in a process of its own.
 
 mod contender;

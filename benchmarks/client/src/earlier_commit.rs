@@ -70,7 +70,7 @@ pub(crate) fn measure_and_print(options: &Options, commit: &str) -> Result<(), S
 
 /// Checks out a commit next to this program, and builds the program of that commit.
 fn build(commit: &str) -> Result<PathBuf, String> {
-    let repository = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..");
+    let repository = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
     let program = std::env::current_exe().map_err(|error| error.to_string())?;
     let copy = program.parent().ok_or("the path of this program has no directory")?.join("since");
     let git = |directory: &Path, arguments: &[&str]| {
@@ -88,7 +88,9 @@ fn build(commit: &str) -> Result<PathBuf, String> {
     let target = copy.join("target");
     let mut cargo = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
     cargo.args(["build", "--quiet", "--release", "--manifest-path"]);
-    cargo.arg(copy.join("tests/peers/client/Cargo.toml")).arg("--target-dir").arg(&target);
+    // Earlier commits have the benchmarks in another folder.
+    let folder = if copy.join("benchmarks/Cargo.toml").exists() { "benchmarks" } else { "tests/peers" };
+    cargo.arg(copy.join(folder).join("client/Cargo.toml")).arg("--target-dir").arg(&target);
     run(cargo)?;
     Ok(target.join("release/riak-peers-client"))
 }

@@ -82,7 +82,7 @@ fn child_cpu_time() -> f64 {
 /// Times the builds and prints them.
 pub(crate) fn measure_and_print(turns: usize, tsv: bool) -> Result<(), String> {
     let crate_dir = Path::new(env!("CARGO_MANIFEST_DIR"));
-    let runtime = crate_dir.join("../../runtime");
+    let runtime = crate_dir.join("../runtime");
     let contenders = [
         Contender {
             name: "riak",

@@ -1,7 +1,7 @@
 //! Tests of the runtime's public interface. They are a single program, because linking several programs would take
 //! several times as long.
 //!
-//! How a cluster behaves when its nodes fail is tested in `tests/tests/failing_nodes` of the repository.
+//! How a cluster behaves when its nodes fail is tested in `tests/faults/failing_nodes` of the repository.
 
 // Servers, messages and helpers that the tests share.
 #[cfg(feature = "server")]

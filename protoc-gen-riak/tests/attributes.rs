@@ -1,4 +1,4 @@
-//! Tests the settings that add attributes to generated declarations. `tests/generated` has messages with attributes of
+//! Tests the settings that add attributes to generated declarations. `tests/codegen/generated` has messages with attributes of
 //! `serde`.
 
 use crate::generating::{Schemas, by_command, by_library, by_protoc, root};

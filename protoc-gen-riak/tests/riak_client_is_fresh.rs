@@ -18,7 +18,7 @@ fn riak_client_is_fresh() {
     assert_fresh(&texts, &root().join("../runtime/riak-client/src/generated"));
 }
 
-/// An example of generated code, so that a change of the generator shows as a diff. `tests/generated` compiles and runs
+/// An example of generated code, so that a change of the generator shows as a diff. `tests/codegen/generated` compiles and runs
 /// the same code.
 #[test]
 fn the_example_is_fresh() {

@@ -6,7 +6,7 @@ use std::{env, fs};
 
 use protoc_gen_riak::Config;
 
-const SCHEMAS: &str = "../../protoc-gen-riak/tests/fixtures/foreign";
+const SCHEMAS: &str = "../../../protoc-gen-riak/tests/fixtures/foreign";
 const FILES: [&str; 10] = [
     "acme.proto",
     "acme/calls.proto",
@@ -21,7 +21,7 @@ const FILES: [&str; 10] = [
 ];
 
 /// The directory of the schemas for the tests of attributes.
-const ATTRIBUTES: &str = "../../protoc-gen-riak/tests/fixtures/attributes";
+const ATTRIBUTES: &str = "../../../protoc-gen-riak/tests/fixtures/attributes";
 
 fn main() -> Result<(), Box<dyn Error>> {
     println!("cargo::rerun-if-changed={SCHEMAS}");

@@ -10,7 +10,7 @@ use std::{env, fs};
 const DERIVED: [&str; 3] = ["riak.proto", "riak_kv.proto", "riak_dt.proto"];
 
 fn main() -> Result<(), Box<dyn Error>> {
-    let proto = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../proto");
+    let proto = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../proto");
     let files = DERIVED.map(|file| proto.join(file));
     for file in &files {
         println!("cargo::rerun-if-changed={}", file.display());
@@ -52,7 +52,7 @@ fn main() -> Result<(), Box<dyn Error>> {
 /// stricter than the generator's own parser.
 fn generate_from_printed(out: &Path) -> Result<(), Box<dyn Error>> {
     println!("cargo::rerun-if-changed=printed");
-    println!("cargo::rerun-if-changed=../../proto");
+    println!("cargo::rerun-if-changed=../../../proto");
     let files = ["classic", "modern", "mixed", "preset"].map(|name| format!("printed/{name}.proto"));
     // Unlike `compile`, this does not print the warnings about these unusual schemas in every run of the tests.
     let modules = protoc_gen_riak::Config::new()
@@ -61,7 +61,7 @@ fn generate_from_printed(out: &Path) -> Result<(), Box<dyn Error>> {
         .unknown_fields("classic", false)
         .unknown_fields("mixed", false)
         .unknown_fields("preset", false)
-        .generate(&files, &["printed", "../../proto"])?;
+        .generate(&files, &["printed", "../../../proto"])?;
     let dir = out.join("generated");
     fs::create_dir_all(&dir)?;
     Ok(modules.into_iter().try_for_each(|module| fs::write(dir.join(module.name), module.text))?)

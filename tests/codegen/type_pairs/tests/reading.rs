@@ -16,7 +16,7 @@ use riak_codegen::model::{self, Presence, Schema};
 
 /// Returns the directory of Riak's schemas.
 pub(crate) fn proto() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../../proto")
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../proto")
 }
 
 /// Reads a schema with `protoc` and with the generator's own parser, and returns the generator's model.

@@ -12,7 +12,7 @@ mod json;
 mod presence;
 mod reports;
 #[allow(unreachable_pub, reason = "also a module of a library")]
-#[path = "../../../agreement/src/round_trip.rs"]
+#[path = "../../../interop/agreement/src/round_trip.rs"]
 mod round_trip;
 mod secrets;
 mod setters;

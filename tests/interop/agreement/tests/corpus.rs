@@ -34,7 +34,7 @@ const TARGETS: [(&str, Property); 12] = [
 
 /// Returns the directory of this crate and its neighbours.
 pub(crate) fn tests_dir() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("..")
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../..")
 }
 
 pub(crate) fn files(dir: &Path) -> Vec<PathBuf> {

@@ -11,7 +11,7 @@ use std::{env, fs};
 
 use protoc_gen_riak::{Config, builtin, resolve, source};
 
-const PROTO: &str = "../../proto";
+const PROTO: &str = "../../../proto";
 
 fn main() -> Result<(), Box<dyn Error>> {
     println!("cargo::rerun-if-changed={PROTO}");

@@ -6,7 +6,7 @@ use protoc_gen_riak::{Config, Error};
 
 /// Returns the names and texts that are generated from Riak's schemas.
 fn generated(config: &Config) -> Result<Vec<(String, String)>, Error> {
-    let proto = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../proto");
+    let proto = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../proto");
     let files = config.generate(&[proto.join("riak_services.proto")], &[proto])?;
     Ok(files.into_iter().map(|file| (file.name, file.text)).collect())
 }

@@ -4,9 +4,9 @@ use std::fmt::Write as _;
 
 use crate::choices::Choices;
 
-#[path = "../../src/command/packet.rs"]
+#[path = "../../../src/command/packet.rs"]
 mod packet;
-#[path = "../../src/command/pasted.rs"]
+#[path = "../../../src/command/pasted.rs"]
 mod pasted;
 
 /// The formats in which programs print bytes.

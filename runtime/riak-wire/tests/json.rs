@@ -1,4 +1,4 @@
-//! Tests JSON and the text format with derived messages. `tests/conformance` checks the rules of protobuf; these tests
+//! Tests JSON and the text format with derived messages. `tests/interop/conformance` checks the rules of protobuf; these tests
 //! check the choices that protobuf leaves open: options, errors and limits.
 
 use std::collections::BTreeMap;

@@ -1,7 +1,7 @@
 //! The testee of protobuf's conformance suite: it decodes and re-encodes messages with code generated from the suite's
 //! schemas.
 //!
-//! `tests/conformance/run` fetches the suite, generates that code and runs the suite with this program. This project
+//! `tests/interop/conformance/run` fetches the suite, generates that code and runs the suite with this program. This project
 //! may not publish the schemas, and without them there is nothing to test. Invariant: every request gets exactly one
 //! response.
 
@@ -64,6 +64,6 @@ fn main() -> ExitCode {
 
 #[cfg(not(generated))]
 fn main() -> ExitCode {
-    eprintln!("built without the suite's schemas: start tests/conformance/run, which fetches them");
+    eprintln!("built without the suite's schemas: start tests/interop/conformance/run, which fetches them");
     ExitCode::FAILURE
 }

@@ -1,7 +1,7 @@
 //! A generated client makes calls with the runtime's feature `connection` alone: without pools, clusters or servers.
 
 // The checked-in code for Riak's schemas, so that the generator need not be compiled once more.
-#[path = "../../runtime/riak-client/src/generated/mod.rs"]
+#[path = "../../../runtime/riak-client/src/generated/mod.rs"]
 #[rustfmt::skip]
 mod generated;
 

@@ -32,7 +32,7 @@ const TARGETS: [(&str, Property); 12] = [
     ("varints", property!(varints::check)),
 ];
 
-/// Returns the directory of this crate and its neighbours.
+/// Returns the directory `tests` of the repository.
 pub(crate) fn tests_dir() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../..")
 }

@@ -28,6 +28,7 @@ jobs:
           - pressure
           - conformance other_clients openssl_recipe
           - packages archive other_systems
+          - benchmarks
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     steps:

@@ -1,5 +1,5 @@
-//! Tests the settings that add attributes to generated declarations. `tests/codegen/generated` has messages with attributes of
-//! `serde`.
+//! Tests the settings that add attributes to generated declarations. `tests/codegen/generated` has messages with
+//! attributes of `serde`.
 
 use crate::generating::{Schemas, by_command, by_library, by_protoc, root};
 use protoc_gen_riak::Config;

@@ -16,7 +16,7 @@ use crate::{Diagnostic, Diagnostics};
 ///
 /// Returns the errors that `protoc` reports, or the reason why it cannot be started.
 pub(crate) fn load(protoc: &Path, sources: &Sources<'_>) -> Result<Loaded, Diagnostics> {
-    let Some(position) = sources.overlays.iter().position(|path| riaks_overlay::needs_pruning(sources, path)) else {
+    let Some(position) = sources.overlays.iter().position(|path| riaks_overlay::must_be_overlay(sources, path)) else {
         return run(protoc, sources);
     };
     // `protoc` would reject the overlay, so it reads only the files that the overlay imports.

@@ -3,8 +3,10 @@
 //! The file is written for the built-in schemas. The files that Riak publishes lack some of their messages and fields,
 //! so it has to be an [overlay](super::overlay) for them, even if the user names it as an input, or imports it.
 //!
-//! `protoc` cannot read an overlay that does not match its schemas. So `protoc` reads only the schemas, and the overlay
-//! is added to their descriptors afterwards.
+//! | the schemas are read by | function |
+//! |--|--|
+//! | our parser | [`move_to_overlays`], before they are read |
+//! | `protoc`, which refuses an overlay that does not match its schemas | [`add_to`], after they are read |
 
 use std::fmt::Write as _;
 use std::path::Path;
@@ -19,18 +21,18 @@ use crate::builtin::{self, OPTIONS_FILE, SERVICES_FILE, STANDARD_FILES, is_riak_
 /// Returns the sources with `riak_services.proto` as an overlay instead of an input or an import, if the copies need that.
 pub(crate) fn move_to_overlays<'a>(sources: &Sources<'a>) -> Sources<'a> {
     let (mut overlays, files): (Vec<_>, _) =
-        sources.files.iter().cloned().partition(|path| needs_pruning(sources, path));
+        sources.files.iter().cloned().partition(|path| must_be_overlay(sources, path));
     let is_imported = |unit: &Unit| unit.is_riaks_overlay() && !unit.is_root();
-    if needs_pruning(sources, Path::new(SERVICES_FILE)) && Graph::read(sources).units.iter().any(is_imported) {
+    if must_be_overlay(sources, Path::new(SERVICES_FILE)) && Graph::read(sources).units.iter().any(is_imported) {
         overlays.push(SERVICES_FILE.into());
     }
     Sources { files, overlays: [sources.overlays.clone(), overlays].concat(), ..sources.clone() }
 }
 
 /// Reports whether `path` is the built-in `riak_services.proto`, and a copy of one of Riak's schemas in the include
-/// directories lacks a declaration that it refers to. A copy that only adds declarations replaces a single built-in
-/// schema, and all others stay.
-pub(super) fn needs_pruning(sources: &Sources<'_>, path: &Path) -> bool {
+/// directories lacks a declaration that it refers to. If the copies lack nothing, the file stays an ordinary input, whose
+/// other imports are the built-in schemas.
+pub(super) fn must_be_overlay(sources: &Sources<'_>, path: &Path) -> bool {
     if !path.ends_with(SERVICES_FILE) || files::copies_of_riaks_schemas(sources).next().is_none() {
         return false;
     }

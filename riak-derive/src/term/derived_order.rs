@@ -15,7 +15,7 @@ use crate::names::type_names;
 
 /// Reports whether the type that is being expanded derives `PartialOrd`.
 pub(super) fn is_order_derived(input: &DeriveInput) -> bool {
-    // The input still has the attributes that follow the one with this derive.
+    // In `#[derive(A)] #[derive(RiakTerm)] #[derive(B)]`, the compiler removes the first two attributes.
     derives_order(&input.attrs) || removed_attributes().is_some_and(|attributes| derives_order(&attributes))
 }
 
@@ -47,7 +47,7 @@ fn attributes_around(source: &str, position: usize) -> Option<Vec<Attribute>> {
     let mut lines: Vec<&str> = code.take_while(|line| !line.ends_with([';', '{', '}'])).collect();
     lines.reverse();
     let after_previous_item = lines.join("\n");
-    // Only text that consists of attributes can be parsed. That skips an item on the same line, or a macro's variables.
+    // The text may begin with something else than attributes, such as `$(#[$doc])*` in a macro. So each `#[` is tried.
     let parse_from = |(start, _)| Attribute::parse_outer.parse_str(&after_previous_item[start..]).ok();
     after_previous_item.match_indices("#[").find_map(parse_from)
 }

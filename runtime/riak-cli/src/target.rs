@@ -19,7 +19,7 @@ pub(crate) struct Target {
     /// Store the objects in this bucket type, instead of the exported one
     #[arg(short = 't', long = "type", value_name = "TYPE", value_parser = text::parse_argument)]
     bucket_type: Option<Blob>,
-    /// For each bucket that is written, its first object in the input.
+    /// For the bucket type and name of each target bucket, the exported location of the first object that it got.
     #[arg(skip)]
     first_sources: HashMap<[Blob; 2], Location>,
 }

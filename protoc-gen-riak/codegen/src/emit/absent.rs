@@ -1,12 +1,12 @@
 //! The methods of `Decode` that give absent fields their values: zero, `None` or empty.
 //!
 //! Decoding begins with `Default`, unless a message overrides these methods to clear what `Default` has set. A derive cannot
-//! see whether `Default` is derived, so hand-written messages override them. Generated messages do so only if their derived
-//! `Default` calls that of another crate's type.
+//! see whether `Default` is derived, so all types with `#[derive(RiakMessage)]` override them. A generated message overrides
+//! them only if it contains a type of another crate, whose `Default` may be hand-written.
 //!
 //! After a derived `Default`, the optimiser removes the clearing, as long as no call gets the address of the message
-//! (measured with 80 fields: twice the instructions otherwise). So old values are moved out before they are dropped, and a
-//! panic in between does not drop the message.
+//! (measured with 80 fields: twice the instructions otherwise). A call of `drop` would get that address. So an old value is
+//! moved out of its field before it is dropped, and the message is in a `ManuallyDrop`, which unwinding does not drop.
 //!
 //! Invariant: members that are not encoded keep their values from `Default`, also in required messages. So do required
 //! scalars, because decoding sets them or fails.
@@ -35,6 +35,8 @@ impl Emitter<'_> {
         }
     }
 
+    /// Emits both methods for a derived type. For a field `limit: Option<u32>`, `clear_wire_fields` contains
+    /// `if self.limit.is_some() { _ = self.limit.take(); }`.
     fn declared_methods(
         &self,
         scope: &Scope<'_>,

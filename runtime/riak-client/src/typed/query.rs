@@ -193,7 +193,7 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
         // A query for a single term has the term in the field `key`. A query of all objects has the bucket there.
         let term = self.request.key.clone().filter(|_| self.request.index != BUCKET_INDEX);
         let objects = self.objects.clone();
-        let selection = self.selection(ReturnAt::EachOwnTerm);
+        let selection = self.selection(ReturnAt::EachMergedTerm);
         let results = objects.clone().read_all(self.entries(), selection);
         Matches::new(results.map(move |result| {
             let (entry, object) = result?;
@@ -316,7 +316,7 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
     }
 
     fn return_once_at(&self) -> ReturnAt {
-        if self.may_have_duplicates { ReturnAt::FirstEntry } else { ReturnAt::FirstOwnTerm }
+        if self.may_have_duplicates { ReturnAt::FirstEntry } else { ReturnAt::FirstMergedTerm }
     }
 
     /// Returns `None` if each entry stands for its object.

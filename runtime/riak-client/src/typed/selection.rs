@@ -23,9 +23,9 @@ pub(super) enum ReturnAt {
     /// At the first entry in the range, because the query reads the object only for that entry.
     FirstEntry,
     /// At the first entry with a term of the merged object, so that objects are in the order of their terms.
-    FirstOwnTerm,
+    FirstMergedTerm,
     /// At each entry with a term of the merged object.
-    EachOwnTerm,
+    EachMergedTerm,
 }
 
 /// The range of a query of a secondary index, to compare objects with it after they are read.
@@ -51,22 +51,22 @@ impl<I: RiakTerm> Selection<I> {
         contents: &[RpbContent],
         merged: &T,
     ) -> Result<Option<IndexEntry>, ObjectError> {
-        let listed_terms = || contents.iter().flat_map(|content| stored_terms(content, &self.index));
+        let sibling_terms = || contents.iter().flat_map(|content| stored_terms(content, &self.index));
         // The ordinary case: the object has only the entry that was read. A query of one term gets no terms from Riak.
-        if contents.len() == 1 && listed_terms().eq([entry.term.as_ref().unwrap_or(&self.ends[0])]) {
+        if contents.len() == 1 && sibling_terms().eq([entry.term.as_ref().unwrap_or(&self.ends[0])]) {
             return Ok(Some(entry));
         }
-        let own_terms = objects.terms_of_merged(&entry.key, &self.index, contents, merged)?;
-        let (own, listed) = (self.in_range(&own_terms), self.in_range(listed_terms()));
+        let merged_terms = objects.terms_of_merged(&entry.key, &self.index, contents, merged)?;
+        let (of_merged, of_siblings) = (self.in_range(&merged_terms), self.in_range(sibling_terms()));
         let Some(term) = &entry.term else {
             // The query has not asked for terms, because it reads each object once.
-            return Ok((!own.is_empty()).then_some(entry));
+            return Ok((!of_merged.is_empty()).then_some(entry));
         };
-        let returned = if listed.contains(&term) {
-            returned_term(self.return_at, term, &own, &listed)
+        let returned = if of_siblings.contains(&term) {
+            returned_term(self.return_at, term, &of_merged, &of_siblings)
         } else {
-            // The object has changed since Riak listed it, so the query may not have any of its present entries.
-            (!own.is_empty() && !self.returned_with_siblings.contains(&entry.key)).then(|| term.clone())
+            // The entry is outdated. The object's new entries may be behind the query, so it is returned here.
+            (!of_merged.is_empty() && !self.returned_with_siblings.contains(&entry.key)).then(|| term.clone())
         };
         if returned.is_some() && contents.len() > 1 {
             self.returned_with_siblings.insert(entry.key.clone());
@@ -88,24 +88,29 @@ impl<I: RiakTerm> Selection<I> {
 
 /// Returns the term with which an object is returned at the entry with `term`; `None` if it is not returned there.
 ///
-/// `own` has the terms of the merged object, and `listed` those of all siblings, among them `term`. Both have only terms
-/// in the range, in Riak's order.
-fn returned_term(return_at: ReturnAt, term: &Blob, own: &[&Blob], listed: &[&Blob]) -> Option<Blob> {
-    let first_own = *own.first()?;
-    let first_own_and_listed = own.iter().find(|own| listed.contains(own));
-    match (return_at, first_own_and_listed) {
-        (ReturnAt::FirstOwnTerm, Some(first)) => (term == *first).then(|| term.clone()),
-        (ReturnAt::EachOwnTerm, Some(_)) => own.contains(&term).then(|| term.clone()),
-        // A merge can compute a term that no sibling has.
-        (ReturnAt::FirstEntry, _) | (_, None) => (term == listed[0]).then(|| first_own.clone()),
+/// Both lists have only terms in the range, in Riak's order, and `of_siblings` contains `term`. For example, if the
+/// siblings have the terms 1, 2 and 3, the object is returned at these entries:
+///
+/// | `of_merged` | `FirstEntry` | `FirstMergedTerm` | `EachMergedTerm` |
+/// |--|--|--|--|
+/// | 2 and 3 | 1 | 2 | 2 and 3 |
+/// | 4, which the merge has computed | 1 | 1 | 1, with the term 4 |
+/// | nothing | none | none | none |
+fn returned_term(return_at: ReturnAt, term: &Blob, of_merged: &[&Blob], of_siblings: &[&Blob]) -> Option<Blob> {
+    let first_of_merged = *of_merged.first()?;
+    let first_of_both = of_merged.iter().find(|term| of_siblings.contains(term));
+    match (return_at, first_of_both) {
+        (ReturnAt::FirstMergedTerm, Some(first)) => (term == *first).then(|| term.clone()),
+        (ReturnAt::EachMergedTerm, Some(_)) => of_merged.contains(&term).then(|| term.clone()),
+        (ReturnAt::FirstEntry, _) | (_, None) => (term == of_siblings[0]).then(|| first_of_merged.clone()),
     }
 }
 
 impl<T: RiakObject, C> Typed<T, C> {
     /// Returns the terms that a merged object has in an index.
     ///
-    /// These are the stored terms of the newest sibling, unless the merge has changed the indexed member. The terms are
-    /// not always computed from the object, because another program may write them differently, or alone.
+    /// These are the stored terms of the newest sibling, unless the merge has changed the indexed member. Stored terms
+    /// are preferred, because the index may belong to another program, and the type may not even declare it.
     fn terms_of_merged(
         &self,
         key: &Blob,

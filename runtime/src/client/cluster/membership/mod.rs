@@ -7,6 +7,7 @@
 //! |--|--|
 //! | `inquiry` | a task for each node asks it, and updates its [`Report`] |
 //! | `election` | decides from all reports which cluster is used, and the standing of each node |
+//! | `without_id` | decides the standing of a node that refuses to name its cluster |
 //! | `gate` | calls wait there while no node is inside |
 //!
 //! Standings follow from the reports and the list of nodes, so [`ClusterInner::hold_election`] is called after each change to
@@ -18,6 +19,7 @@ mod election;
 mod gate;
 mod inquiry;
 mod report;
+mod without_id;
 
 use std::future::Future;
 use std::pin::Pin;

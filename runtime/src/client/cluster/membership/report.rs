@@ -16,9 +16,9 @@ pub(super) enum Answer {
     Overdue,
     /// It belongs to the cluster with this id.
     Named(Blob),
-    /// It is starting, or its build has no ids. It keeps its vote for the cluster that it has named last, if any.
+    /// It is starting, or was built without the request for the id. It keeps its vote for the cluster that it has named last, if any.
     Refused { vote: Option<Blob> },
-    /// Its release has no ids. It keeps its vote, too.
+    /// Its version shows that it is too old for ids. It keeps its vote, too.
     Unsupported { vote: Option<Blob> },
 }
 
@@ -29,7 +29,7 @@ pub(super) struct Report {
     pub(super) peers: Option<Peers>,
     /// Why the answer may no longer hold: the node cannot be reached, or the answer is old.
     pub(super) doubt: Option<CallError>,
-    /// The number of its last inquiry among those of all nodes, and when that ended. The election uses neither.
+    /// The sequence number of the node's last inquiry. All nodes share the sequence.
     pub(super) last_inquiry: u64,
     pub(super) inquiry_ended_at: Option<Instant>,
 }
@@ -42,7 +42,8 @@ impl Report {
             Identity::Unsupported => Answer::Unsupported { vote: self.vote().cloned() },
         };
         // The node may have restarted without its data. Only the same id shows that it has not.
-        if answer != self.answer || self.doubt.is_some() && self.refuses() {
+        let may_have_restarted = answer != self.answer || (self.doubt.is_some() && self.refuses());
+        if may_have_restarted {
             self.peers = None;
         }
         (self.answer, self.doubt) = (answer, None);

@@ -5,6 +5,13 @@
 //!
 //! For example, in a rolling upgrade to a build without ids, each member refuses after its restart, but has peers. So it
 //! keeps getting calls. A node that has restarted without its data has no peers, and gets none.
+//!
+//! | a node | means |
+//! |--|--|
+//! | abstains | its last answer has named no cluster |
+//! | has lost its id | it refuses now, and has named a cluster before |
+//! | is awaited | its first answer is still expected |
+//! | has a `doubt` | it cannot be reached, or its answer is old |
 
 use std::cmp::Ordering;
 

@@ -14,7 +14,7 @@ use riak_runtime::{Blob, Decode, Message, Owned};
 use crate::crdt::{Crdt, CrdtKind};
 use crate::encoding::{Input, put_number};
 use crate::erlang::term::Term;
-use crate::index::IndexTerm;
+use crate::index::{IndexTerm, normalize_name};
 use crate::vclock::{Dot, Vclock};
 
 /// A stored object.
@@ -241,7 +241,8 @@ impl Stored {
         let _ = self.for_each_content(|_, content| {
             // The index entries were checked when the object was put.
             let entry = |pair: &RpbPairRef<'_>| {
-                let index = Blob::from(pair.key);
+                // A data file of an earlier version may have names in which only ASCII letters are converted.
+                let index = normalize_name(pair.key);
                 let term = IndexTerm::parse(&index, &pair.value.unwrap_or_default().into());
                 Some((index, term.ok()?))
             };

@@ -12,4 +12,4 @@ pub(crate) use continuation::Position;
 pub(crate) use query::Query;
 pub(crate) use regex::Regex;
 pub(crate) use scan::{IndexEntry, IndexTerms, search, split};
-pub(crate) use term::{IndexTerm, parse_entries};
+pub(crate) use term::{IndexTerm, normalize_name, parse_entries};

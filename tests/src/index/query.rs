@@ -8,7 +8,7 @@ use riak_client::riak_kv::RpbIndexReq;
 use riak_client::riak_kv::rpb_index_req::IndexQueryType;
 use riak_runtime::Blob;
 
-use crate::index::{IndexTerm, Position, Regex};
+use crate::index::{IndexTerm, Position, Regex, normalize_name};
 use crate::refusal::Refusal;
 
 /// The entries that a query asks for, in the order of the index.
@@ -78,7 +78,7 @@ impl Query {
 ///
 /// A continuation replaces the start of the range. As in Riak, it may lie before the range, and then the results do too.
 fn target(request: &RpbIndexReq, min: &Blob, max: &Blob) -> Result<Target, Refusal> {
-    let index = Blob::from(request.index.to_ascii_lowercase());
+    let index = normalize_name(&request.index);
     let is_bucket = *index == *b"$bucket";
     if is_bucket || *index == *b"$key" {
         let first = match request.continuation.as_ref().map(Position::from_request).transpose()? {

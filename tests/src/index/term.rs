@@ -50,6 +50,14 @@ impl IndexTerm {
     }
 }
 
+/// Converts the name of an index to lower case. Like Riak, it takes the bytes for Latin-1, which also changes many names
+/// in UTF-8.
+pub(crate) fn normalize_name(name: &[u8]) -> Blob {
+    let lower =
+        |byte: &u8| char::from(*byte).to_lowercase().find_map(|lower| u8::try_from(lower).ok()).unwrap_or(*byte);
+    name.iter().map(lower).collect::<Vec<u8>>().into()
+}
+
 /// Parses the index entries of a put. Names are converted to lower case; entries are sorted and deduplicated.
 ///
 /// # Errors
@@ -58,7 +66,7 @@ impl IndexTerm {
 pub(crate) fn parse_entries(pairs: &[RpbPair]) -> Result<Vec<(Blob, IndexTerm)>, Vec<IndexFault>> {
     let (mut entries, mut faults) = (Vec::with_capacity(pairs.len()), Vec::new());
     for pair in pairs {
-        let index = Blob::from(pair.key.to_ascii_lowercase());
+        let index = normalize_name(&pair.key);
         match IndexTerm::parse(&index, pair.value.as_ref().unwrap_or(&Blob::new())) {
             Ok(term) => entries.push((index, term)),
             Err(fault) => faults.push(fault),

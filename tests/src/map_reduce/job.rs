@@ -8,7 +8,7 @@ use riak_runtime::server::ErrorReply;
 use super::fault;
 use crate::bucket::{Bucket, DEFAULT_TYPE};
 use crate::erlang::term::Term;
-use crate::index::IndexTerm;
+use crate::index::{IndexTerm, normalize_name};
 use crate::refusal::IndexFault;
 
 /// The default timeout of a job, in milliseconds.
@@ -103,7 +103,7 @@ impl IndexRange {
         let Term::Binary(index) = index else {
             return Err(fault::no_clause("riak_index", "normalize_index_field", index));
         };
-        let index = Blob::from(index.to_ascii_lowercase());
+        let index = normalize_name(index);
         let (mut terms, mut faults) = (Vec::new(), Vec::new());
         for end in ends {
             let text = match end {

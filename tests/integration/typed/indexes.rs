@@ -169,6 +169,68 @@ async fn an_object_that_gets_another_term_during_a_query_is_returned() {
     assert_eq!(found.all().await.unwrap().len(), 99);
 }
 
+/// Riak has listed all entries before the first object is returned, so the entries of the new siblings are not listed.
+#[tokio::test]
+async fn an_object_that_gets_a_sibling_in_the_range_during_a_query_is_returned() {
+    let riak = connect().await;
+    let users = riak.typed::<User>();
+    for new_age in [0, 1000] {
+        let users = users.in_bucket(format!("users-{new_age}"));
+        for age in 1..=300 {
+            users.save_blindly(&user(&format!("u{age}"), age)).await.unwrap();
+        }
+        let (mut objects, mut with_terms) = (users.by_age(..).stream(), users.by_age(..).with_terms());
+        objects.next().await.unwrap().unwrap();
+        with_terms.next().await.unwrap().unwrap();
+        for age in 201..=300 {
+            users.save_blindly(&user(&format!("u{age}"), new_age)).await.unwrap();
+        }
+        assert_eq!(objects.all().await.unwrap().len(), 299);
+        let with_terms = with_terms.all().await.unwrap();
+        assert_eq!(with_terms.len(), 299);
+        assert!(with_terms.iter().all(|(term, user)| *term == user.age));
+    }
+}
+
+/// An older version of the program writes the newest sibling, without terms.
+#[tokio::test]
+async fn the_type_decides_if_the_newest_sibling_has_no_terms() {
+    let riak = connect().await;
+    let users = riak.typed::<User>();
+    let floor = RpbPair { value: Some("3".into()), ..RpbPair::new("floor_int") };
+    for (name, newest_age) in [("ada", 36), ("bob", 37)] {
+        let content = |age| RpbContent::new(serde_json::to_vec(&user(name, age)).unwrap());
+        let with_floor = RpbContent { indexes: vec![floor.clone()], ..content(36) };
+        riak.objects().store_blindly(&users.location(name), with_floor).await.unwrap();
+        users.save_blindly(&User { emails: vec!["old@example.com".into()], ..user(name, 36) }).await.unwrap();
+        riak.objects().store_blindly(&users.location(name), content(newest_age)).await.unwrap();
+    }
+    assert_eq!(users.by_age(36).await.unwrap(), [user("ada", 36)]);
+    assert_eq!(users.by_age(30..40).page(5).await.unwrap().objects, [user("ada", 36), user("bob", 37)]);
+    // The newest sibling has no addresses.
+    assert_eq!(users.by_email("old@example.com").await.unwrap(), []);
+    // The type does not declare this index.
+    assert_eq!(users.index::<u8>("floor", 3).await.unwrap().len(), 2);
+}
+
+/// Riak converts the name to lower case as if it were Latin-1.
+#[tokio::test]
+async fn an_index_may_have_a_name_that_is_not_ascii() {
+    let riak = connect().await;
+    let users = riak.typed::<User>();
+    let store = async |size: &'static str| {
+        let indexes = vec![RpbPair { value: Some(size.into()), ..RpbPair::new("größe_int") }];
+        let content = RpbContent { indexes, ..RpbContent::new(serde_json::to_vec(&user("ada", 36)).unwrap()) };
+        riak.objects().store_blindly(&users.location("ada"), content).await.unwrap();
+    };
+    store("42").await;
+    let stored = riak.kv().get(users.location("ada").get()).await.unwrap().content;
+    assert_eq!(stored[0].indexes[0].key.as_slice(), b"gr\xE3\xB6\xE3\x9Fe_int");
+    assert_eq!(users.index::<u32>("größe", 42).await.unwrap(), [user("ada", 36)]);
+    store("43").await;
+    assert_eq!(users.index::<u32>("größe", 42).await.unwrap(), []);
+}
+
 /// Another program may store an index that the type does not declare, with any number of terms.
 #[tokio::test]
 async fn the_stored_terms_of_the_newest_sibling_decide_in_an_index_of_another_program() {

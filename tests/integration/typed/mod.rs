@@ -3,6 +3,7 @@
 mod encodings;
 mod indexes;
 mod model;
+mod pages;
 mod ranges;
 mod removed_fields;
 mod rename_rules;

@@ -5,8 +5,10 @@ use std::error::Error;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use chrono::{DateTime, NaiveDate, NaiveDateTime, TimeDelta, Utc};
-use riak_client::typed::check_round_trip;
-use riak_client::{Counter, Inputs, Location, MapReduceError, MapUpdate, RiakMap, RiakObject, RiakTerm, starting_with};
+use riak_client::typed::{ValueFault, check_round_trip};
+use riak_client::{
+    Blob, Counter, Inputs, Location, MapReduceError, MapUpdate, RiakMap, RiakObject, RiakTerm, starting_with,
+};
 use rust_decimal::Decimal;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
@@ -129,6 +131,33 @@ async fn times_without_a_zone_are_terms() {
     }
     let error = NaiveDateTime::from_term(&"2026-01-31T12:00:00+02:00".into()).unwrap_err();
     assert!(error.reason.ends_with("the type has no zone"), "{error}");
+}
+
+#[test]
+fn check_round_trip_accepts_a_term_that_is_only_searched_for() {
+    #[derive(Debug, PartialEq, PartialOrd, Serialize, Deserialize)]
+    struct Hashed(String);
+
+    impl RiakTerm for Hashed {
+        fn to_term(&self) -> Blob {
+            format!("{:x}", self.0.bytes().map(u64::from).sum::<u64>()).into()
+        }
+
+        fn from_term(_: &Blob) -> Result<Self, ValueFault> {
+            Err(ValueFault::new("a hash cannot be reversed"))
+        }
+    }
+
+    #[derive(Debug, PartialEq, Serialize, Deserialize, RiakObject)]
+    #[riak(bucket = "accounts")]
+    struct Account {
+        #[riak(key)]
+        login: Hashed,
+        #[riak(index, meta)]
+        email: Hashed,
+    }
+
+    check_round_trip([Account { login: Hashed("ada".into()), email: Hashed("ada@example.com".into()) }]).unwrap();
 }
 
 /// `NaiveDateTime` writes a space between the day and the hours, and reads only a `T`.

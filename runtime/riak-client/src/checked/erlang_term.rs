@@ -26,15 +26,15 @@ pub(super) enum IndexTerm<'t> {
 }
 
 /// The first byte of an encoded Erlang term.
-const VERSION: u8 = 131;
+pub(super) const VERSION: u8 = 131;
 
 /// The byte before a value, which says its type.
 const SMALL_INTEGER: u8 = 97;
 const INTEGER: u8 = 98;
-const SMALL_TUPLE: u8 = 104;
-const BINARY: u8 = 109;
+pub(super) const SMALL_TUPLE: u8 = 104;
+pub(super) const BINARY: u8 = 109;
 const SMALL_BIG_INTEGER: u8 = 110;
-const LARGE_BIG_INTEGER: u8 = 111;
+pub(super) const LARGE_BIG_INTEGER: u8 = 111;
 
 impl<'t> Position<'t> {
     /// Decodes an Erlang term; `None` if it is neither a key nor a pair of an index term and a key.

@@ -75,7 +75,7 @@ impl Inputs {
         let terms = query
             .range_in_riak()
             .and_then(|[first, last]| index_bounds(&index, [to_json_text(&first)?, last_term_to_json::<I>(&last)?]));
-        Self { source: Source::Index { bucket: bucket.clone(), index, terms }, bucket_type: r#type.clone() }
+        Self { source: Source::Index { bucket, index, terms }, bucket_type: r#type }
     }
 
     /// Selects the objects with a term in this range, for numbers and for text as it is stored in the index. `index` is

@@ -118,11 +118,23 @@ impl ObjectWriter<'_> {
 /// `X-Riak-Meta-Source` for `source`.
 fn is_same_name(left: &Blob, right: &Blob) -> bool {
     const HEADER_PREFIX: &[u8] = b"x-riak-meta-";
+    if left == right {
+        return true;
+    }
     let [left, right] = [left, right].map(|name| match name.split_at_checked(HEADER_PREFIX.len()) {
         Some((prefix, rest)) if prefix.eq_ignore_ascii_case(HEADER_PREFIX) => rest,
         _ => name.as_slice(),
     });
-    left.eq_ignore_ascii_case(right)
+    left.len() == right.len() && left.iter().zip(right).all(|(l, r)| to_latin1_lowercase(*l) == to_latin1_lowercase(*r))
+}
+
+/// Converts a byte of an index name as Riak does, which takes the name for Latin-1. That also changes names in UTF-8:
+/// `größe_int` comes back as `gr\xE3\xB6\xE3\x9Fe_int`.
+fn to_latin1_lowercase(byte: u8) -> u8 {
+    match byte {
+        b'A'..=b'Z' | 0xC0..=0xD6 | 0xD8..=0xDE => byte + 0x20,
+        _ => byte,
+    }
 }
 
 /// Replaces the pairs with a name. If other programs spell the name differently, their spelling is kept.
@@ -219,7 +231,7 @@ impl ObjectReader<'_> {
 
 /// Returns the terms that a content has in the index with this full name.
 pub(super) fn stored_terms<'c>(content: &'c RpbContent, index: &Blob) -> impl Iterator<Item = &'c Blob> {
-    content.indexes.iter().filter(|pair| pair.key.eq_ignore_ascii_case(index)).filter_map(|pair| pair.value.as_ref())
+    content.indexes.iter().filter(|pair| is_same_name(&pair.key, index)).filter_map(|pair| pair.value.as_ref())
 }
 
 /// Returns the values of all pairs with a name.

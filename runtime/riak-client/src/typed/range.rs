@@ -1,14 +1,10 @@
 //! [`TermRange`]: the terms that an index query selects: a single term or a range.
-//!
-//! Invariant: a range selects the values between its bounds, even if Riak sorts their terms differently.
 
-use std::cmp::Ordering;
 use std::ops::{Range, RangeFrom, RangeFull, RangeInclusive, RangeTo, RangeToInclusive};
 
 use riak_runtime::Blob;
 
-use super::ValueFault;
-use super::term::{IntoTerm, Order, RiakTerm, TermKind};
+use super::term::{IntoTerm, RiakTerm, TermKind};
 
 /// The terms of the type `T` that a query of an index selects: a single term, such as `36`, a range, such as `18..=99`
 /// or `18..`, or all terms that [start with](starting_with) a text.
@@ -29,52 +25,6 @@ pub trait TermRange<T> {
     /// [prefix](starting_with).
     fn are_bounds(&self) -> [bool; 2] {
         [false; 2]
-    }
-}
-
-/// A filter for the entries in a range of values. It is needed if Riak does not sort the terms like the values.
-pub(super) struct RangeFilter<T> {
-    order: Order<T>,
-    /// The terms of the first and of the last value; `None` where the range is open.
-    bounds: [Option<Blob>; 2],
-}
-
-impl<T> Clone for RangeFilter<T> {
-    fn clone(&self) -> Self {
-        Self { order: self.order, bounds: self.bounds.clone() }
-    }
-}
-
-impl<T: RiakTerm> RangeFilter<T> {
-    /// Returns a filter for the entries, and the bounds of the query that Riak gets. There is no filter if Riak sorts
-    /// the terms like the values.
-    pub(super) fn of(range: impl TermRange<T>, kind: TermKind) -> (Option<Self>, [Blob; 2]) {
-        let are_bounds = range.are_bounds();
-        let [first, last] = range.ends();
-        let is_of_terms = are_bounds == [false; 2] && T::KIND == kind;
-        let order = match kind {
-            _ if is_of_terms || first == last => None,
-            TermKind::Integer => T::order_in_integer_index(),
-            TermKind::Bytes => T::order(),
-        };
-        let Some(order) = order else { return (None, [first, last]) };
-        let bounds = [are_bounds[0].then_some(first), are_bounds[1].then_some(last)];
-        (Some(Self { order, bounds }), [kind.least(), kind.greatest()])
-    }
-
-    /// Reports whether the filter can reject a valid term.
-    pub(super) fn has_bounds(&self) -> bool {
-        self.bounds.iter().any(Option::is_some)
-    }
-
-    /// Reports whether the value of a term is in the range.
-    pub(super) fn contains(&self, term: &Blob) -> Result<bool, ValueFault> {
-        let value = T::from_term(term)?;
-        let [first, last] = self.bounds.each_ref().map(|bound| match bound {
-            Some(bound) => (self.order)(&value, &T::from_term(bound).ok()?),
-            None => Some(Ordering::Equal),
-        });
-        Ok(first.is_some_and(Ordering::is_ge) && last.is_some_and(Ordering::is_le))
     }
 }
 

@@ -63,8 +63,20 @@ impl TermKind {
     /// Compares two terms as Riak does.
     pub(super) fn compare(self, one: &Blob, other: &Blob) -> Ordering {
         match self {
-            Self::Integer => parse_integer(one).cmp(&parse_integer(other)),
+            Self::Integer => match (parse_integer(one), parse_integer(other)) {
+                // `parse_integer` returns this for all greater numbers too, which are half of the values of a `u128`.
+                (Some(i128::MAX), Some(i128::MAX)) => (one.len(), one).cmp(&(other.len(), other)),
+                (one, other) => one.cmp(&other),
+            },
             Self::Bytes => one.cmp(other),
+        }
+    }
+
+    /// Returns the order of the values of `T`, if an index of this kind sorts their terms differently.
+    pub(super) fn order<T: RiakTerm>(self) -> Option<Order<T>> {
+        match self {
+            Self::Integer => T::order_in_integer_index(),
+            Self::Bytes => T::order(),
         }
     }
 
@@ -280,7 +292,13 @@ pub(super) fn read_key<K: RiakTerm>(key: &Blob) -> Result<K, ValueFault> {
 }
 
 /// Checks that the term of a value can be read back, as a value with the same term.
+///
+/// Only a type with an [order](RiakTerm::order) of its own has to read its terms, because its range queries compare
+/// their values. The term of another type may be a hash, which is only searched for.
 pub(super) fn check_term<T: RiakTerm>(value: &T) -> Result<(), ValueFault> {
+    if T::KIND.order::<T>().is_none() {
+        return Ok(());
+    }
     let term = value.to_term();
     let unreadable = |fault: ValueFault| ValueFault::new(format!("its type cannot read its own term: {fault}"));
     let read = T::from_term(&term).map_err(unreadable)?.to_term();

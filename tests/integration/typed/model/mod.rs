@@ -3,6 +3,7 @@
 //! The seeds are fixed. `MODEL_SECONDS` runs random seeds for this long instead, and `MODEL_SEED` repeats one. With
 //! `RIAK_ADDR`, the tests run on a real node.
 
+mod during_queries;
 mod maps;
 mod objects;
 mod order;

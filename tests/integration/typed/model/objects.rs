@@ -9,6 +9,7 @@ use std::time::Duration;
 use fastrand::Rng;
 use futures_util::future::join_all;
 use riak_client::riak::RpbBucketProps;
+use riak_client::riak_kv::RpbContent;
 use riak_client::{Fetched, ObjectError, Riak, Typed};
 use riak_testkit::{Clock, ConditionalPutMode, Network, Node};
 
@@ -26,6 +27,8 @@ pub(super) const KEYS: [u32; 6] = [1, 2, 9, 10, 11, 100];
 pub(super) struct Expected {
     /// The newest first.
     pub(super) siblings: Vec<Order>,
+    /// The siblings that were stored with their terms.
+    pub(super) with_terms: Vec<Order>,
     pub(super) merged: Order,
 }
 
@@ -39,6 +42,8 @@ enum Method {
     Save,
     SaveWithClock,
     SaveBlindly,
+    /// A blind save by an older program, which knows neither indexes nor metadata.
+    SaveWithoutTerms,
     Create,
     Delete,
 }
@@ -70,10 +75,16 @@ impl Write {
             Save,
             SaveWithClock,
             SaveBlindly,
+            Method::SaveWithoutTerms,
             Create,
             Delete,
         ];
-        Self { method: random.choice(methods).unwrap(), order: Order::random(id, number, random) }
+        let (method, mut order) = (random.choice(methods).unwrap(), Order::random(id, number, random));
+        if method == Method::SaveWithoutTerms {
+            // These members are not in the value.
+            (order.shelves, order.source) = Default::default();
+        }
+        Self { method, order }
     }
 
     /// Replaces all members of an order, and continues its history.
@@ -82,7 +93,7 @@ impl Write {
         *order = Order { history, clock: order.clock.take(), ..self.order.clone() };
     }
 
-    async fn run<const MERGES: bool>(&self, orders: &Typed<Stored<MERGES>>) -> Outcome {
+    async fn run<const MERGES: bool>(&self, orders: &Typed<Stored<MERGES>>, riak: &Riak) -> Outcome {
         let (id, new) = (self.order.id, Stored(self.order.clone()));
         let change = |stored: &mut Stored<MERGES>| self.change(&mut stored.0);
         let result = match self.method {
@@ -102,6 +113,10 @@ impl Write {
                 orders.save(&read).await
             }
             Method::SaveBlindly => orders.save_blindly(&new).await,
+            Method::SaveWithoutTerms => {
+                let content = RpbContent::new(serde_json::to_vec(&self.order).unwrap());
+                riak.objects().store_blindly(&orders.location(id), content).await.map(drop).map_err(ObjectError::from)
+            }
             Method::Create => orders.create(&new).await,
             Method::Delete => return orders.delete(id).await.map(|()| Outcome::Deleted).unwrap(),
         };
@@ -135,7 +150,8 @@ impl<const MERGES: bool> Run<MERGES> {
             self.writes.push(Write::random(id, number as u64, random));
         }
         let round = &self.writes[first..];
-        let outcomes = join_all(round.iter().zip(&self.writers).map(|(write, orders)| write.run(orders))).await;
+        let outcomes =
+            join_all(round.iter().zip(&self.writers).map(|(write, orders)| write.run(orders, &self.riak))).await;
         for id in round.iter().map(|write| write.order.id).collect::<BTreeSet<_>>() {
             let calls: Vec<_> = round.iter().zip(&outcomes).filter(|(write, _)| write.order.id == id).collect();
             let (before, after) = (self.model.remove(&id), self.read_siblings(id).await);
@@ -144,13 +160,16 @@ impl<const MERGES: bool> Run<MERGES> {
                 _ => self.check_concurrent_writes(&calls, before.as_ref(), after.as_ref()),
             }
             let is_conditional = |order: &&Order| {
-                let method = self.writes[usize::try_from(order.write).unwrap()].method;
-                !matches!(method, Method::SaveWithClock | Method::SaveBlindly)
+                !matches!(self.method_of(order), Method::SaveWithClock | Method::SaveBlindly | Method::SaveWithoutTerms)
             };
             self.races +=
                 usize::from(after.iter().flat_map(|after| &after.siblings).filter(is_conditional).count() > 1);
             self.model.extend(after.map(|after| (id, after)));
         }
+    }
+
+    fn method_of(&self, sibling: &Order) -> Method {
+        self.writes[usize::try_from(sibling.write).unwrap()].method
     }
 
     /// Reads an object without the typed client, and checks that each sibling is the value of a write.
@@ -177,7 +196,8 @@ impl<const MERGES: bool> Run<MERGES> {
                 merged.absorb(sibling);
             }
         }
-        Some(Expected { siblings, merged })
+        let with_terms = siblings.iter().filter(|sibling| self.method_of(sibling) != Method::SaveWithoutTerms);
+        Some(Expected { with_terms: with_terms.cloned().collect(), siblings, merged })
     }
 
     /// Checks the only write of an object in a round, which has only one correct result.
@@ -188,14 +208,16 @@ impl<const MERGES: bool> Run<MERGES> {
             (Method::Delete, _) => (&Outcome::Deleted, Vec::new()),
             (Method::Update | Method::TryUpdate | Method::SaveWithClock, None) => (&Outcome::NotFound, Vec::new()),
             (Method::Create, Some(_)) => (&Outcome::Exists, siblings_before),
-            (Method::SaveBlindly, _) if self.keeps_siblings => {
+            (Method::SaveBlindly | Method::SaveWithoutTerms, _) if self.keeps_siblings => {
                 (&Outcome::Stored, [vec![new], siblings_before].concat())
             }
             (Method::Save, Some(before)) if MERGES => {
                 new.absorb(&before.merged);
                 (&Outcome::Stored, vec![new])
             }
-            (Method::Save | Method::SaveBlindly, _) | (_, None) => (&Outcome::Stored, vec![new]),
+            (Method::Save | Method::SaveBlindly | Method::SaveWithoutTerms, _) | (_, None) => {
+                (&Outcome::Stored, vec![new])
+            }
             (Method::Update | Method::TryUpdate | Method::UpdateOrCreate | Method::SaveWithClock, Some(before)) => {
                 new.history.extend(&before.merged.history);
                 (&Outcome::Stored, vec![new])

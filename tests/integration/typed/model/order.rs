@@ -160,6 +160,8 @@ impl<const MERGES: bool> RiakObject for Stored<MERGES> {
     }
 
     fn write_to(&self, object: &mut ObjectWriter<'_>) -> Result<(), ValueFault> {
+        // Riak changes the bytes of this name, so the derive does not allow it.
+        object.index("größe", &self.0.cents);
         self.0.write_to(object)
     }
 

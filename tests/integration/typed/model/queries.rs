@@ -25,7 +25,7 @@ pub(super) async fn check_some<const MERGES: bool>(
     for _ in 0..QUERIES {
         let queries = Queries { riak, orders, model, page_size: random.u32(1..4) };
         let random = &mut random.fork();
-        match random.u8(..19) {
+        match random.u8(..20) {
             0 => queries.of_random_range("cents", |order| &order.cents, random),
             1 => queries.of_random_range("customer", |order| &order.customer, random),
             2 => queries.of_random_range("token", |order| &order.token, random),
@@ -47,6 +47,7 @@ pub(super) async fn check_some<const MERGES: bool>(
                 let query = || orders.index::<BTreeSet<String>>("tags", starting_with("a"));
                 queries.check(Case::new("tags", |order| &order.tags, query, |tag: &String| tag.starts_with('a')))
             }
+            18 => queries.of_random_range("größe", |order| &order.cents, random),
             _ => queries.check(Case::new("$bucket", |order| &order.id, || orders.all(), |_| true)),
         }
         .await;
@@ -162,12 +163,13 @@ impl<'a, const MERGES: bool> Queries<'a, MERGES> {
             let listed = self.model.values().map(|object| Listed {
                 merged: &object.merged,
                 of_merged: case.terms_in_range([&object.merged]),
-                of_siblings: case.terms_in_range(&object.siblings),
+                of_siblings: case.terms_in_range(if case.is_of_keys() { &object.siblings } else { &object.with_terms }),
             });
             let listed: Vec<_> = listed.filter(|object| !object.of_siblings.is_empty()).collect();
             self.check_keys(&case, &listed).await;
+            let entries = listed.iter().map(|object| object.of_siblings.len()).sum();
             let selected: Vec<_> = listed.into_iter().filter(|object| !object.of_merged.is_empty()).collect();
-            self.check_objects(&case, &selected).await;
+            self.check_objects(&case, &selected, entries).await;
             Self::check_terms(&case, &selected).await;
         })
     }
@@ -193,11 +195,8 @@ impl<'a, const MERGES: bool> Queries<'a, MERGES> {
         }
     }
 
-    async fn check_objects<I: Terms>(self, case: &Case<'a, MERGES, I>, selected: &[Listed<'_>]) {
-        let position = |object: &Listed<'_>| {
-            let own = object.of_merged.intersection(&object.of_siblings).next().filter(|_| !I::SEVERAL);
-            (own.or(object.of_siblings.first()).cloned(), object.merged.id.to_string())
-        };
+    async fn check_objects<I: Terms>(self, case: &Case<'a, MERGES, I>, selected: &[Listed<'_>], entries: usize) {
+        let position = |object: &Listed<'_>| (object.of_siblings.first().cloned(), object.merged.id.to_string());
         let mut in_order: Vec<_> = selected.iter().collect();
         in_order.sort_by_key(|object| position(object));
         let expected: Vec<Order> = in_order.iter().map(|object| object.merged.clone()).collect();
@@ -211,7 +210,10 @@ impl<'a, const MERGES: bool> Queries<'a, MERGES> {
         let (mut on_pages, mut next) = (Vec::new(), None);
         loop {
             let page = (case.query)().after(next).page(self.page_size).await.unwrap();
-            assert!(page.objects.len() <= self.page_size as usize);
+            // Riak lists at most one deleted object for each key, and one entry for each term of each sibling.
+            let may_be_short = page.next.is_none() || entries + KEYS.len() >= 20 * self.page_size as usize;
+            let size = u32::try_from(page.objects.len()).unwrap();
+            assert!(size == self.page_size || (size < self.page_size && may_be_short), "a page of {size}");
             on_pages.extend(page.objects);
             next = page.next;
             if next.is_none() {
@@ -223,8 +225,8 @@ impl<'a, const MERGES: bool> Queries<'a, MERGES> {
     async fn check_terms<I: Terms>(case: &Case<'a, MERGES, I>, selected: &[Listed<'_>]) {
         let mut expected = Vec::new();
         for Listed { merged, of_merged, of_siblings } in selected {
-            let mut terms: Vec<_> = of_merged.intersection(of_siblings).collect();
-            if terms.is_empty() {
+            let mut terms: BTreeSet<_> = of_merged.intersection(of_siblings).collect();
+            if !of_merged.contains(of_siblings.first().unwrap()) {
                 terms.extend(of_merged.first());
             }
             expected.extend(terms.into_iter().map(|term| (merged.id, term.clone())));

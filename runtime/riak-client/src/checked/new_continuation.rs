@@ -1,0 +1,54 @@
+//! [`continuation_after`]: creates the continuation for an entry in the middle of a response.
+//!
+//! Riak sends a continuation only for the last entry of a response. A page of objects can end at an earlier entry. Asking
+//! again for fewer entries would not help, because the index may have changed meanwhile. [`erlang_term`](super::erlang_term)
+//! describes the format.
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use riak_runtime::Blob;
+
+use super::erlang_term::{BINARY, LARGE_BIG_INTEGER, SMALL_TUPLE, VERSION};
+use crate::index::IndexEntry;
+use crate::typed::TermKind;
+
+/// Returns the continuation with which a query goes on after `entry`. In a query for a range of terms, the entry has to
+/// have its term.
+pub(crate) fn continuation_after(entry: &IndexEntry, kind: TermKind) -> Blob {
+    let mut encoded = vec![VERSION];
+    if let Some(term) = &entry.term {
+        encoded.extend([SMALL_TUPLE, 2]);
+        encoded.extend(match kind {
+            TermKind::Integer => encode_integer(term),
+            TermKind::Bytes => encode_bytes(term),
+        });
+    }
+    encoded.extend(encode_bytes(&entry.key));
+    STANDARD.encode(encoded).into()
+}
+
+fn encode_bytes(bytes: &[u8]) -> Vec<u8> {
+    [&[BINARY], &encode_length(bytes)[..], bytes].concat()
+}
+
+/// Encodes an integer that is given as decimal text. It uses the encoding that has room for integers of any size, which
+/// Erlang also accepts for small ones.
+fn encode_integer(text: &[u8]) -> Vec<u8> {
+    // The absolute value, in little-endian order.
+    let mut bytes = vec![0];
+    for digit in text.iter().filter(|byte| byte.is_ascii_digit()) {
+        let mut carry = digit - b'0';
+        for byte in &mut bytes {
+            [*byte, carry] = (u16::from(*byte) * 10 + u16::from(carry)).to_le_bytes();
+        }
+        if carry > 0 {
+            bytes.push(carry);
+        }
+    }
+    let sign = u8::from(text.starts_with(b"-"));
+    [&[LARGE_BIG_INTEGER], &encode_length(&bytes)[..], &[sign], &bytes].concat()
+}
+
+fn encode_length(bytes: &[u8]) -> [u8; 4] {
+    u32::try_from(bytes.len()).expect("a key or term is part of a frame, whose length has 32 bits").to_be_bytes()
+}

@@ -1,0 +1,145 @@
+//! [`IndexRange`]: the part of an index that a query selects, and the request for it.
+//!
+//! Invariant: a range selects the values between its bounds, even if Riak sorts their terms differently.
+
+use std::cmp::Ordering;
+
+use riak_runtime::Blob;
+
+use super::ValueFault;
+use super::range::TermRange;
+use super::term::{Order, RiakTerm, TermKind};
+use crate::index::IndexEntry;
+use crate::riak_kv::RpbIndexReq;
+use crate::riak_kv::rpb_index_req::IndexQueryType;
+
+/// Riak's index of the keys of a bucket.
+pub(super) const KEY_INDEX: &str = "$key";
+
+/// Riak's index that lists all objects of a bucket under the bucket's name.
+pub(super) const BUCKET_INDEX: &str = "$bucket";
+
+/// An index, and a range of its terms, whose values have the type `I`.
+pub(super) struct IndexRange<I> {
+    /// The full name of the index, such as `age_int`.
+    pub(super) index: Blob,
+    /// How Riak sorts the index.
+    pub(super) kind: TermKind,
+    /// The first term that Riak is asked for.
+    pub(super) first: Blob,
+    /// The last term that Riak is asked for.
+    pub(super) last: Blob,
+    /// If Riak does not sort the terms like their values, it is asked for the whole index, and this selects the range.
+    filter: Option<ValueFilter<I>>,
+}
+
+/// A range of values, in the order of their type.
+struct ValueFilter<I> {
+    order: Order<I>,
+    /// The terms of the first and of the last value; `None` where the range is open.
+    bounds: [Option<Blob>; 2],
+}
+
+impl<I: RiakTerm> IndexRange<I> {
+    /// Selects a range in the index with this name, which is given without `_int` or `_bin`.
+    pub(super) fn of_terms(name: &str, range: impl TermRange<I>) -> Self {
+        Self::new(I::KIND.index(name), I::KIND, range)
+    }
+
+    /// Selects a range of keys. Riak sorts keys as bytes, whatever their type.
+    pub(super) fn of_keys(range: impl TermRange<I>) -> Self {
+        Self::new(KEY_INDEX.into(), TermKind::Bytes, range)
+    }
+
+    /// Selects all objects of a bucket.
+    pub(super) fn of_bucket(bucket: &Blob) -> Self {
+        let (first, last) = (bucket.clone(), bucket.clone());
+        Self { index: BUCKET_INDEX.into(), kind: TermKind::Bytes, first, last, filter: None }
+    }
+
+    fn new(index: Blob, kind: TermKind, range: impl TermRange<I>) -> Self {
+        let are_bounds = range.are_bounds();
+        let [first, last] = range.ends();
+        // A prefix, for example, is defined by terms and not by values, so the order of the values does not matter.
+        let is_of_terms = are_bounds == [false; 2] && I::KIND == kind;
+        let order = if is_of_terms || first == last { None } else { kind.order::<I>() };
+        let Some(order) = order else { return Self { index, kind, first, last, filter: None } };
+        let bounds = [are_bounds[0].then_some(first), are_bounds[1].then_some(last)];
+        Self { index, kind, first: kind.least(), last: kind.greatest(), filter: Some(ValueFilter { order, bounds }) }
+    }
+
+    /// Returns the request for the entries. It asks for their terms only if the filter needs them.
+    pub(super) fn request(&self, bucket: &Blob) -> RpbIndexReq {
+        let request = |query_type| RpbIndexReq::new(bucket.clone(), self.index.clone(), query_type);
+        if self.first == self.last {
+            return RpbIndexReq { key: Some(self.first.clone()), ..request(IndexQueryType::Eq) };
+        }
+        RpbIndexReq {
+            range_min: Some(self.first.clone()),
+            range_max: Some(self.last.clone()),
+            return_terms: self.has_filter().then_some(true),
+            ..request(IndexQueryType::Range)
+        }
+    }
+
+    /// Reports whether the range ends before it begins. Riak would swap the ends, so it must not get such a range.
+    pub(super) fn is_empty(&self) -> bool {
+        self.kind.compare(&self.first, &self.last).is_gt()
+    }
+
+    /// Reports whether the index is `$key` or `$bucket`, in which each object has one entry that never changes.
+    pub(super) fn is_of_keys(&self) -> bool {
+        self.index == KEY_INDEX || self.index == BUCKET_INDEX
+    }
+
+    /// Reports whether Riak can list an object more than once, under different terms.
+    pub(super) fn can_repeat_objects(&self) -> bool {
+        !self.is_of_keys() && self.first != self.last
+    }
+
+    /// Reports whether the client reads the whole index, and checks the term of each entry.
+    pub(super) fn has_filter(&self) -> bool {
+        self.filter.is_some()
+    }
+
+    /// Reports whether Riak may list entries with valid terms that are outside of the range.
+    pub(super) fn is_narrower_than_request(&self) -> bool {
+        self.filter.as_ref().is_some_and(|filter| filter.bounds.iter().any(Option::is_some))
+    }
+
+    /// Returns the term of an entry. Riak sends none for its indexes of keys, nor for a query of a single term.
+    pub(super) fn term_of<'e>(&'e self, entry: &'e IndexEntry) -> &'e Blob {
+        if self.is_of_keys() { &entry.key } else { entry.term.as_ref().unwrap_or(&self.first) }
+    }
+
+    /// Reports whether an entry that Riak has listed is in the range. Fails if its term is not valid for `I`.
+    pub(super) fn includes_entry(&self, entry: &IndexEntry) -> Result<bool, ValueFault> {
+        self.filter.as_ref().map_or(Ok(true), |filter| filter.contains(self.term_of(entry)))
+    }
+
+    /// Reports whether any term is in the range. An invalid term is not, because it is an error only at its own entry.
+    pub(super) fn contains(&self, term: &Blob) -> bool {
+        let is_requested = self.kind.compare(&self.first, term).is_le() && self.kind.compare(term, &self.last).is_le();
+        is_requested && self.filter.as_ref().is_none_or(|filter| filter.contains(term) == Ok(true))
+    }
+}
+
+impl<I: RiakTerm> ValueFilter<I> {
+    fn contains(&self, term: &Blob) -> Result<bool, ValueFault> {
+        let value = I::from_term(term)?;
+        let [first, last] = self.bounds.each_ref().map(|bound| match bound {
+            Some(bound) => (self.order)(&value, &I::from_term(bound).ok()?),
+            None => Some(Ordering::Equal),
+        });
+        Ok(first.is_some_and(Ordering::is_ge) && last.is_some_and(Ordering::is_le))
+    }
+}
+
+// A derived `Clone` would require `I: Clone`.
+impl<I> Clone for IndexRange<I> {
+    fn clone(&self) -> Self {
+        let filter =
+            self.filter.as_ref().map(|filter| ValueFilter { order: filter.order, bounds: filter.bounds.clone() });
+        Self { index: self.index.clone(), kind: self.kind, first: self.first.clone(), last: self.last.clone(), filter }
+    }
+}

@@ -60,6 +60,9 @@
 //! - A node that is alone holds all replicas: every quorum that `n_val` allows is met, each replica counts as a
 //!   separate node for `node_confirms`, and a write whose `n_val` differs from the bucket's is visible to all reads and
 //!   listings.
+//! - After a bucket's `n_val` is raised, a node that is alone still lists all objects. In Riak, even with one node,
+//!   listings and index queries then miss objects without an error, because they ask new replicas, which do not have the
+//!   objects yet. To test that, use a [`Cluster`] of `n_val` nodes.
 //! - In a cluster, the replicas of a key are at different nodes if there are enough nodes. In Riak, this is not true
 //!   for a few keys. The other nodes consider a frozen node up until it is thawed; in Riak, for about a minute. Each
 //!   listing and query needs all nodes that are up. Bucket types and properties are the same at all nodes, even at nodes

@@ -4,7 +4,7 @@ use std::fmt::Write;
 use std::time::Duration;
 
 use riak_client::riak::{RpbBucketProps, RpbGetBucketReq, RpbSetBucketReq};
-use riak_client::{Riak, ServerErrorKind};
+use riak_client::{CallError, Riak, ServerErrorKind};
 use riak_dynamic::bucket_props;
 use tokio::time::{Instant, sleep};
 
@@ -19,7 +19,7 @@ use crate::output::print;
 #[command(after_help = "\
 Examples:
   riak-cli props users
-  riak-cli props users allow_mult=true n_val=5")]
+  riak-cli props users allow_mult=true notfound_ok=false")]
 pub(crate) struct PropsArgs {
     #[command(flatten)]
     bucket: BucketArgs,
@@ -49,13 +49,41 @@ pub(crate) async fn run(cluster: &ClusterArgs, args: PropsArgs) -> Result<(), Fa
         let props = bucket_props::parse(&args.assignments).map_err(Failure::Usage)?;
         let set = RpbSetBucketReq { r#type: bucket_type.name, ..RpbSetBucketReq::new(bucket, props.clone()) };
         let riak = cluster.connect().await?;
+        let warning = n_val_warning(&riak, &get, &props).await?;
         riak.buckets().set_props(set).await?;
+        if let Some(warning) = warning {
+            print_message(&warning);
+        }
         return wait_until_set(&riak, &get, &props).await;
     }
     let response = cluster.connect().await?.buckets().get_props(get).await?;
     let lines =
         props_by_name(&response.props).iter().map(|(name, value)| assignment(name, value) + "\n").collect::<String>();
     print(lines.as_bytes())
+}
+
+/// Returns a warning if setting `props` raises the bucket's `n_val`. Call this before the properties are set.
+///
+/// Riak does not copy existing objects to the additional replicas, but asks these replicas when it lists keys.
+async fn n_val_warning(
+    riak: &Riak,
+    get: &RpbGetBucketReq,
+    props: &RpbBucketProps,
+) -> Result<Option<String>, CallError> {
+    let Some(new) = props.n_val else { return Ok(None) };
+    let old = match riak.buckets().get_props(get).await {
+        Err(error) if error.is(ServerErrorKind::PermissionDenied) => None,
+        response => response?.props.n_val,
+    };
+    let change = match old {
+        Some(old) if old >= new => return Ok(None),
+        Some(old) => format!("n_val was raised from {old} to {new}"),
+        None => "n_val may have been raised".to_owned(),
+    };
+    Ok(Some(format!(
+        "riak-cli: {change}: until each existing object has been read or written again, `ls`, `export` and index queries \
+         can miss objects without an error; to list all of them, set the old n_val again"
+    )))
 }
 
 /// Reads the properties of a bucket until they have the new values. Riak ignores some properties without an error.

@@ -116,6 +116,46 @@ async fn printed_properties_are_valid_arguments() {
     riak(&node, &["props", "users", "n_val=many"]).assert_fails(2, "number");
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn a_raised_n_val_gets_a_warning() {
+    let node = node().await;
+    let messages = |assignment| {
+        let set = riak(&node, &["props", "users", assignment]);
+        assert_eq!(set.text(), "");
+        set.stderr
+    };
+    let warning = messages("n_val=5");
+    assert!(warning.contains("n_val was raised from 3 to 5") && warning.contains("`export`"), "{warning}");
+    for assignment in ["n_val=5", "n_val=3", "allow_mult=true"] {
+        assert_eq!(messages(assignment), "");
+    }
+    let refusal = "Permission denied: User 'ada' does not have 'riak_core.get_bucket' on default/users";
+    node.fail_next(MessageCode::RpbGetBucketReq, refusal, usize::MAX);
+    let warning = messages("n_val=5");
+    assert!(warning.contains("n_val may have been raised"), "{warning}");
+}
+
+/// Follows the warning's advice. A cluster is needed, because an in-memory node that is alone has all replicas.
+#[tokio::test(flavor = "multi_thread")]
+async fn listings_are_complete_with_the_old_n_val_or_after_reads() {
+    let cluster = Node::builder().nodes(5).start().await.unwrap();
+    let (node, keys) = (&cluster[0], (0..30).map(|key| key.to_string()).collect::<Vec<_>>());
+    for key in &keys {
+        riak(node, &["put", "users", key, "x"]).text();
+    }
+    let count_with = |n_val| {
+        riak(node, &["props", "users", n_val]).text();
+        riak(node, &["ls", "users"]).text().lines().count()
+    };
+    assert!(count_with("n_val=5") < keys.len());
+    assert_eq!(count_with("n_val=3"), keys.len());
+    assert!(count_with("n_val=5") < keys.len());
+    for key in &keys {
+        riak(node, &["get", "users", key]).text();
+    }
+    assert_eq!(count_with("n_val=5"), keys.len());
+}
+
 /// Ignores new properties, as a real node ignores `node_confirms`.
 struct FixedProps;
 

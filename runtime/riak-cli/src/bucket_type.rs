@@ -1,8 +1,8 @@
-//! The properties of a bucket type: as an export records them, and in the command that creates the same type in another
-//! cluster.
+//! The properties of a bucket type: whether it is for data types, what an export records, and the command that creates
+//! the same type in another cluster.
 
 use riak_client::riak::{RpbBucketProps, RpbGetBucketTypeReq};
-use riak_client::{Blob, Riak, ServerErrorKind};
+use riak_client::{Blob, CallError, Location, Riak, ServerErrorKind};
 use riak_dynamic::json::{self, Binary};
 use riak_dynamic::protocol;
 use serde_json::{Map, Value as Json, json};
@@ -30,6 +30,21 @@ const RECORDED_PROPS: [(&str, &str); 15] = [
     ("w", "quorum"),
     ("write_once", "false"),
 ];
+
+/// Reports whether the bucket type of a location has the property `datatype`.
+pub(crate) async fn is_for_data_types(riak: &Riak, location: &Location) -> Result<bool, CallError> {
+    // The default bucket type is for plain values, although the fetch below would succeed in it: it can also have the
+    // counters of Riak 1.4.
+    if location.bucket_type().is_none_or(|name| **name == *b"default") {
+        return Ok(false);
+    }
+    // Reading the type's properties needs a permission that the user may lack. This fetch needs only the permission to
+    // read objects, and Riak refuses it in a type without `datatype`.
+    match riak.convergent().fetch(location).await {
+        Err(error) if error.is(ServerErrorKind::WrongDataType) => Ok(false),
+        fetched => fetched.map(|_| true),
+    }
+}
 
 /// Returns the properties that an export records. There are none if the user may not read them.
 pub(crate) async fn recorded_props(riak: &Riak, name: &Blob) -> Result<Map<String, Json>, Failure> {

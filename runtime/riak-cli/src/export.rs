@@ -17,7 +17,7 @@ use crate::cluster::{ClusterArgs, MAX_IN_FLIGHT, are_all_nodes_down};
 use crate::failure::{Failure, error_text, print_message, with_subject};
 use crate::keys::{NameStream, ScanArg, all_keys};
 use crate::location::{BucketArgs, object_name};
-use crate::object;
+use crate::object::{self, ExportedObject};
 use crate::outage::repeat_read;
 use crate::output::json_line;
 use crate::progress::Progress;
@@ -120,12 +120,16 @@ async fn write_objects(
             line => line,
         };
         match line {
-            Ok(Some(line)) => {
+            Ok(ObjectLine::Json(line)) => {
                 out.write_all(&line)?;
                 progress.count_done();
             }
-            // The object was deleted. Its key is listed until its tombstone is reaped.
-            Ok(None) => {}
+            Ok(ObjectLine::Deleted) => {}
+            Ok(ObjectLine::Mixed) => progress.report_failure(&format!(
+                "{}: the object has a data type and a plain value as siblings, which `import` cannot write: `riak-cli \
+                 get --json` shows both",
+                object_name(&read.location)
+            ))?,
             Err(error) if are_all_nodes_down(riak, &error).await => {
                 let (objects, _) = progress.end();
                 let text = format!("objects exported: {objects}; then no node responded, so export again: {error}");
@@ -138,21 +142,39 @@ async fn write_objects(
     listing_failure.map_or(Ok(()), Err)
 }
 
+/// The line of a listed key, or why it has none.
+enum ObjectLine {
+    Json(Vec<u8>),
+    /// The object was deleted. Its key is listed until its tombstone is reaped.
+    Deleted,
+    /// The object has a data type and a plain value as siblings.
+    Mixed,
+}
+
+impl ObjectLine {
+    fn of(object: Option<ExportedObject>) -> Self {
+        match object {
+            None => Self::Deleted,
+            Some(object) if object.is_mixed() => Self::Mixed,
+            Some(object) => Self::Json(json_line(&object)),
+        }
+    }
+}
+
 struct ObjectRead {
     riak: Riak,
     location: Location,
 }
 
 impl Job for ObjectRead {
-    /// The object's line; `None` if there is no such object.
-    type Output = Option<Vec<u8>>;
+    type Output = ObjectLine;
 
     const IS_READ: bool = true;
 
     async fn run(&self) -> Result<Self::Output, CallError> {
         let (riak, location) = (self.riak.clone(), self.location.clone());
         // Spawned as a task, so that the read makes progress while this thread is blocked by standard output.
-        let task = tokio::spawn(async move { Ok(object::read(&riak, &location).await?.as_ref().map(json_line)) });
+        let task = tokio::spawn(async move { object::read(&riak, &location).await.map(ObjectLine::of) });
         task.await.expect("a read does not panic")
     }
 
@@ -161,6 +183,9 @@ impl Job for ObjectRead {
     }
 
     fn response_len(line: &Self::Output) -> usize {
-        line.as_ref().map_or(0, Vec::len)
+        match line {
+            ObjectLine::Json(line) => line.len(),
+            ObjectLine::Deleted | ObjectLine::Mixed => 0,
+        }
     }
 }

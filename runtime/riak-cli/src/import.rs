@@ -1,7 +1,8 @@
 //! `riak-cli import`: stores exported objects.
 //!
-//! Invariant: a bucket type is known to exist before any object is written to it, and a key is never written by two
-//! calls at the same time, which would create siblings.
+//! Invariant: a bucket type is known to exist before any object is written to it, and to be meant for plain values
+//! before such a value is moved into it. A key is never written by two calls at the same time, which would create
+//! siblings.
 
 use std::collections::{HashMap, HashSet};
 use std::future;
@@ -14,7 +15,7 @@ use serde_json::{Map, Value as Json};
 use tokio::sync::mpsc::Receiver;
 use tokio::time::sleep;
 
-use crate::bucket_type::how_to_create;
+use crate::bucket_type::{how_to_create, is_for_data_types};
 use crate::cluster::{ClusterArgs, are_all_nodes_down};
 use crate::data_type::DataTypeValue;
 use crate::export::ExportMark;
@@ -73,6 +74,7 @@ pub(crate) async fn run(cluster: &ClusterArgs, args: ImportArgs) -> Result<(), F
         start,
         target: args.target,
         existing_types: HashSet::new(),
+        plain_types: HashSet::new(),
         type_props: HashMap::new(),
         unchanged_count: 0,
         is_incomplete: false,
@@ -112,6 +114,8 @@ struct Import<'s> {
     writes: WriteQueue,
     /// The bucket types that are known to exist.
     existing_types: HashSet<Blob>,
+    /// The bucket types that are known to be for plain values, not for data types.
+    plain_types: HashSet<Blob>,
     /// For each bucket type that is written, the properties of the exported type.
     type_props: HashMap<Blob, Map<String, Json>>,
     /// The number of objects that existed, and were not changed.
@@ -228,6 +232,10 @@ impl Import<'_> {
             self.check_type(bucket_type, &object).await?;
             self.existing_types.insert(bucket_type.clone());
         }
+        if let Some(bucket_type) = location.bucket_type().filter(|name| self.needs_plain_type_check(name, &object)) {
+            self.check_plain_type(bucket_type, &location).await?;
+            self.plain_types.insert(bucket_type.clone());
+        }
         while !self.writes.has_room_for(&location) {
             self.finish_write().await?;
         }
@@ -333,6 +341,28 @@ impl Import<'_> {
             }
             response => Ok(response.map(drop)?),
         }
+    }
+
+    /// Reports whether [`Self::check_plain_type`] has to pass before an object is written to this bucket type.
+    fn needs_plain_type_check(&self, name: &Blob, object: &ExportedObject) -> bool {
+        // Riak lets applications store plain values in a type for data types. If the exported type was such a type, its
+        // plain values are copied like its other objects.
+        let was_for_data_types = || self.type_props.get(name).is_some_and(|props| props.contains_key("datatype"));
+        object.data.is_none() && !object.values.is_empty() && !self.plain_types.contains(name) && !was_for_data_types()
+    }
+
+    /// Checks that the bucket type `name` is not for data types, because Riak would replace a data type at `location`
+    /// by a plain value without an error.
+    async fn check_plain_type(&self, name: &Blob, location: &Location) -> Result<(), Failure> {
+        if repeat_read(&self.riak, || is_for_data_types(&self.riak, location)).await? {
+            return Err(Failure::Failed(format!(
+                "the import ends before {}, because it is a plain value, and the bucket type {} is for data types: \
+                 select another type with -t",
+                object_name(location),
+                text::to_line(name)
+            )));
+        }
+        Ok(())
     }
 
     /// Removes the progress line. Returns a summary, and whether all objects of the exports were imported.

@@ -14,6 +14,15 @@ use crate::index::stored_name;
 use crate::location::location;
 use crate::text::Text;
 
+/// The content types that Riak gives to stored data types.
+const DATA_TYPE_CONTENT_TYPES: [&[u8]; 5] = [
+    b"application/riak_counter",
+    b"application/riak_set",
+    b"application/riak_map",
+    b"application/riak_gset",
+    b"application/riak_hll",
+];
+
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, expecting = "an object: {\"bucket\":\"…\",\"key\":\"…\",\"values\":[…]}")]
 pub(crate) struct ExportedObject {
@@ -69,8 +78,10 @@ pub(crate) async fn read<C: Call>(riak: &Riak<C>, location: &Location) -> Result
         data: None,
     };
     if object.values.iter().any(Sibling::is_data_type) {
-        let data = fetch_data_type(riak, location).await?.and_then(DataTypeValue::of);
-        object = ExportedObject { values: Vec::new(), data, vclock: None, ..object };
+        // A data type can have plain values as siblings, which its fetch does not return.
+        object.values.retain(|sibling| !sibling.is_data_type() && !sibling.deleted);
+        object.data = fetch_data_type(riak, location).await?.and_then(DataTypeValue::of);
+        object.vclock = None;
     }
     Ok(Some(object).filter(|object| !object.values.is_empty() || object.data.is_some()))
 }
@@ -103,6 +114,11 @@ impl ExportedObject {
         self.data.as_ref().is_some_and(DataTypeValue::has_counter)
     }
 
+    /// Reports whether the object has both a data type and plain values, which `import` does not write.
+    pub(crate) fn is_mixed(&self) -> bool {
+        self.data.is_some() && !self.values.is_empty()
+    }
+
     pub(crate) fn location(&self) -> Location {
         let bucket_type = self.bucket_type.as_ref().map(|Text(name)| name);
         location(bucket_type, &self.bucket.0, self.key.0.clone())
@@ -118,7 +134,7 @@ impl ExportedObject {
 impl Sibling {
     /// Reports whether this is a data type, which Riak stores as an object with its own content type.
     pub(crate) fn is_data_type(&self) -> bool {
-        self.content_type.as_ref().is_some_and(|Text(name)| name.starts_with(b"application/riak_"))
+        self.content_type.as_ref().is_some_and(|Text(name)| DATA_TYPE_CONTENT_TYPES.contains(&name.as_slice()))
     }
 
     /// Returns the parts that a put can set, as Riak stores them, and in an order that does not depend on the node.

@@ -4,8 +4,9 @@ use std::io::{self, IsTerminal, Read};
 
 use riak_client::riak::RpbPair;
 use riak_client::riak_kv::RpbContent;
-use riak_client::{Blob, CallError, Location, Newest, NotSent, Riak, ServerErrorKind};
+use riak_client::{Blob, CallError, Newest, NotSent};
 
+use crate::bucket_type::is_for_data_types;
 use crate::cluster::ClusterArgs;
 use crate::failure::{Failure, print_message};
 use crate::index::{IndexType, stored_name};
@@ -67,8 +68,7 @@ pub(crate) async fn run(cluster: &ClusterArgs, args: PutArgs) -> Result<(), Fail
             object_name(&location)
         ))
     };
-    // The default bucket type can have counters of Riak 1.4 beside its objects.
-    if location.bucket_type().is_some_and(|name| **name != *b"default") && is_data_type(&riak, &location).await? {
+    if is_for_data_types(&riak, &location).await? {
         return Err(data_type_error());
     }
     let mut dropped_encoding = None;
@@ -112,15 +112,6 @@ pub(crate) async fn run(cluster: &ClusterArgs, args: PutArgs) -> Result<(), Fail
         ));
     }
     Ok(())
-}
-
-/// Reports whether the objects of a bucket type are data types.
-async fn is_data_type(riak: &Riak, location: &Location) -> Result<bool, Failure> {
-    // A read needs no permission that the update does not need as well. Reading the type's properties does.
-    match riak.convergent().fetch(location).await {
-        Err(error) if error.is_retryable() || error.is(ServerErrorKind::NoSuchBucketType) => Err(error.into()),
-        fetched => Ok(fetched.is_ok()),
-    }
 }
 
 fn read_input() -> Result<Vec<u8>, Failure> {

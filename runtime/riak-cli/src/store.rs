@@ -10,7 +10,7 @@
 //!    attempt waits as well, unless writing the object twice does no harm.
 //!
 //! Invariant: without `replace`, existing objects are not changed, except that the siblings that an interrupted import
-//! has left out are added.
+//! has left out are added. [`siblings_to_add`] says how such an object is recognised.
 
 use std::time::Duration;
 
@@ -64,6 +64,10 @@ enum AttemptFailure {
 
 impl AttemptFailure {
     fn of(error: &CallError) -> Self {
+        // A strongly consistent write has conflicted with another write, and only a read shows which one has won.
+        if error.is(ServerErrorKind::Conflict) {
+            return Self::Unconfirmed;
+        }
         match (error.is_retryable(), error.may_have_been_applied()) {
             (false, _) => Self::Final,
             (true, true) => Self::Unconfirmed,
@@ -220,9 +224,7 @@ impl ObjectWriter {
             ..RpbPutReq::new(location.bucket().clone(), value.into())
         };
         match self.riak.kv().put(put).await {
-            Err(error) if error.is(ServerErrorKind::ConditionFailed) || error.is(ServerErrorKind::Conflict) => {
-                Ok(ImportOutcome::Unchanged)
-            }
+            Err(error) if error.is(ServerErrorKind::ConditionFailed) => Ok(ImportOutcome::Unchanged),
             written => Ok(written.map(|_| ImportOutcome::Written)?),
         }
     }
@@ -256,18 +258,18 @@ impl SiblingPlan {
     /// # Errors
     ///
     /// If no request can write one of the values.
-    fn new(imported: Vec<Sibling>, existing: &[Sibling]) -> Result<Self, StoreError> {
+    fn new(mut imported: Vec<Sibling>, existing: &[Sibling]) -> Result<Self, StoreError> {
         if imported.len() == 1 && !existing.is_empty() {
             return Ok(Self::Unchanged);
         }
+        // The last value that is written becomes the newest sibling. A tombstone is written after all values, because
+        // it deletes the object if it is the only sibling.
+        imported.sort_by_key(|sibling| (sibling.deleted, sibling.last_modified));
         let mut siblings = siblings_to_add(imported, existing);
         if siblings.iter().any(Sibling::is_data_type) {
             let text = "the value is a data type in the form that Riak stores it in, which no request can write";
             return Err(StoreError::Invalid(text.to_owned()));
         }
-        // The last value that is written becomes the newest sibling. A tombstone is written after all values, because
-        // it deletes the object if it is the only sibling.
-        siblings.sort_by_key(|sibling| (sibling.deleted, sibling.last_modified));
         Ok(match siblings.len() {
             0 => Self::Unchanged,
             _ if existing.is_empty() => Self::Create { first: siblings.remove(0), siblings },
@@ -276,17 +278,20 @@ impl SiblingPlan {
     }
 }
 
-/// Returns the imported siblings that an existing object lacks. If the object also has siblings that are not imported,
-/// somebody else has written it, so nothing is added.
+/// Returns the siblings that an interrupted import has not written yet. `imported` is in the order in which an import
+/// writes.
+///
+/// An interrupted import leaves an object with the first values of `imported`. If the `existing` values are any others,
+/// an application has written the object, for example to resolve its siblings, so nothing is added.
 fn siblings_to_add(mut imported: Vec<Sibling>, existing: &[Sibling]) -> Vec<Sibling> {
     let contains = |siblings: &[Sibling], wanted: &Sibling| {
         siblings.iter().any(|sibling| sibling.normalized() == wanted.normalized())
     };
-    if existing.iter().any(|sibling| !contains(&imported, sibling)) {
+    let written_count = imported.iter().take_while(|sibling| contains(existing, sibling)).count();
+    if existing.iter().any(|sibling| !contains(&imported[..written_count], sibling)) {
         return Vec::new();
     }
-    imported.retain(|sibling| !contains(existing, sibling));
-    imported
+    imported.split_off(written_count)
 }
 
 impl From<CallError> for StoreError {

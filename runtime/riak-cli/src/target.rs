@@ -6,10 +6,11 @@
 use std::collections::HashMap;
 
 use riak_client::{Blob, Location};
+use serde_json::json;
 
 use crate::failure::Failure;
 use crate::location::{location, object_name};
-use crate::text;
+use crate::text::{self, Text, shell_word};
 
 #[derive(clap::Args)]
 pub(crate) struct Target {
@@ -38,13 +39,23 @@ impl Target {
         if type_and_bucket(first_source) != type_and_bucket(source) {
             return Err(Failure::Usage(format!(
                 "the import ends before {}, because it would be stored in the same bucket as {}: import one bucket at a \
-                 time",
+                 time, as in: grep -F {} FILE | riak-cli import --bucket NAME",
                 object_name(source),
-                object_name(first_source)
+                object_name(first_source),
+                shell_word(&start_of_object_lines(source))
             )));
         }
         Ok(target)
     }
+}
+
+/// Returns the text with which an export begins the line of each object in the bucket of `location`.
+///
+/// The text ends with `"key"`, so that it does not select the first line of the export, which names the bucket as well.
+/// With this line and without the last one, the selected lines would count as an export that was cut off.
+fn start_of_object_lines(location: &Location) -> String {
+    let bucket_type = location.bucket_type().map(|name| format!("\"type\":{},", json!(Text(name.clone()))));
+    format!("{{{}\"bucket\":{},\"key\"", bucket_type.unwrap_or_default(), json!(Text(location.bucket().clone())))
 }
 
 fn type_and_bucket(location: &Location) -> [Blob; 2] {

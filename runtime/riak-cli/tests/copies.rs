@@ -116,6 +116,25 @@ async fn two_buckets_are_not_imported_into_one() {
     assert_eq!(riak(&node, &["get", "-t", "accounts", "b", "k"]).text(), "of b");
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn the_advice_for_two_buckets_selects_one_of_them() {
+    let node = node().await;
+    let buckets = [&["a"][..], &["-t", "accounts", "a"], &["b"]];
+    let exports = buckets.map(|bucket| {
+        riak(&node, &[&["put"], bucket, &["k", &bucket.join("/").replace("-t/", "")]].concat()).text();
+        riak(&node, &[&["export"], bucket].concat()).text().to_owned()
+    });
+    for (order, second_bucket) in [([0, 1, 2], "accounts/a"), ([1, 0, 2], "a"), ([0, 2, 1], "b")] {
+        let (file, copy) = (order.map(|number| &*exports[number]).concat(), crate::node().await);
+        let refused = riak_with_input(&copy, &["import", "-t", "default", "--bucket", "c"], file.as_bytes());
+        refused.assert_fails(2, "grep -F '");
+        let pattern = refused.stderr.split('\'').nth(1).unwrap();
+        let selected = file.lines().filter(|line| line.contains(pattern)).collect::<Vec<_>>().join("\n");
+        riak_with_input(&copy, &["import", "-t", "default", "--bucket", "d"], selected.as_bytes()).text();
+        assert_eq!(riak(&copy, &["get", "d", "k"]).text(), second_bucket);
+    }
+}
+
 /// Scripts change the bucket type in an export with `sed`, which relies on the order of the JSON members.
 #[tokio::test(flavor = "multi_thread")]
 async fn an_export_can_be_imported_into_another_bucket_type() {
@@ -144,8 +163,9 @@ async fn siblings_that_an_interrupted_import_has_left_out_are_added() {
     let exported = riak(&node, &EXPORT_ARGS);
     let client = Riak::connect(copy.addr()).await.unwrap();
     let location = Location::new("users", "siblings").of_type("accounts");
-    let mut sibling = RpbContent::new("other");
-    sibling.usermeta = vec![RpbPair { value: Some("other".into()), ..RpbPair::new("of") }];
+    // An import writes the oldest sibling first.
+    let mut sibling = RpbContent::new("one");
+    sibling.usermeta = vec![RpbPair { value: Some("one".into()), ..RpbPair::new("of") }];
     client.objects().store_blindly(&location, sibling).await.unwrap();
     assert_eq!(riak_with_input(&copy, &["import"], &exported.stdout).code, 0);
     assert_eq!(objects_by_key(riak(&copy, &EXPORT_ARGS).text()), objects_by_key(exported.text()));

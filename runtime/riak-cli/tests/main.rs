@@ -1,9 +1,11 @@
 //! Tests of `riak-cli`, which run the program as its users do, against the in-memory node.
 
 mod copies;
+mod existing_objects;
 mod gate;
 mod interruptions;
 mod listings;
+mod mixed_values;
 mod objects;
 mod outages;
 mod outside_nodes;

@@ -2,6 +2,7 @@
 
 mod concurrent;
 mod edits;
+mod keyed;
 mod once;
 mod unreadable;
 mod updates;

@@ -62,6 +62,7 @@ async fn read(riak: &Riak) {
     let _ = riak.typed_map::<Plain>("pages", "1").get().await;
     //~^ ERROR: `Plain` is not a Riak map
     //~| NOTE: write `#[derive(Default, riak_client::RiakMap)]` before the struct
+    //~| NOTE: if the names of the fields are data, use a `BTreeMap` or a `HashMap`
     //~| E0599
 }
 

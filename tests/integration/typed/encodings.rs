@@ -1,4 +1,4 @@
-//! Formats that read and write a content encoding.
+//! Values with a content encoding or a charset.
 
 use std::io::{Read, Write};
 
@@ -98,4 +98,31 @@ async fn each_write_labels_the_value_with_its_own_encoding() {
     assert_eq!(stored().await, (r#""welcome""#.into(), None));
     pages.update("/", |page| page.text.clone_from(&long_text)).await.unwrap();
     assert_eq!(stored().await, compressed);
+}
+
+#[tokio::test]
+async fn the_error_for_text_in_another_charset_names_the_charset() {
+    let riak = connect().await;
+    let pages = riak.typed::<Page>();
+    let error = async |value: &[u8], content_type: &'static str, charset: Option<&'static str>| {
+        let (content_type, charset) = (Some(content_type.into()), charset.map(Blob::from));
+        let content = RpbContent { content_type, charset, ..RpbContent::new(value.to_vec()) };
+        riak.objects().store_blindly(&pages.location("/"), content).await.unwrap();
+        pages.get("/").await.unwrap_err().to_string()
+    };
+    // Without a byte order mark, these bytes are valid UTF-8 as well.
+    for utf_16 in [&b"\xff\xfe\"\0a\0\"\0"[..], b"\"\0a\0\"\0", b"\0\"\0a\0\""] {
+        for (content_type, charset) in
+            [("application/json", Some("UTF-16")), ("application/json; Charset=\"UTF-16\"", None)]
+        {
+            let error = error(utf_16, content_type, charset).await;
+            let advice = "but has the charset UTF-16: read it with a `Format` whose `decode` converts it";
+            assert!(error.contains("not in UTF-8") && error.ends_with(advice), "{error}");
+        }
+    }
+    // The charset does not explain these errors.
+    for (value, charset) in [(&b"5"[..], "ISO-8859-1"), (b"\"\xe4\"", "utf-8")] {
+        let error = error(value, "application/json", Some(charset)).await;
+        assert!(!error.contains("charset"), "{error}");
+    }
 }

@@ -15,11 +15,14 @@ const DATA_TYPE_CONTENT_TYPES: [&[u8]; 5] = [
     b"application/riak_hll",
 ];
 
+/// Reports whether Riak gives this content type to a stored data type.
+pub(crate) fn is_data_type(content_type: &[u8]) -> bool {
+    DATA_TYPE_CONTENT_TYPES.contains(&content_type)
+}
+
 /// Fails if any of the contents, which are to be written or changed, is a data type.
 pub(super) fn check_contents(contents: &[RpbContent]) -> Result<(), NotSent> {
-    let is_internal = |content: &RpbContent| {
-        content.content_type.as_ref().is_some_and(|name| DATA_TYPE_CONTENT_TYPES.contains(&name.as_slice()))
-    };
+    let is_internal = |content: &RpbContent| content.content_type.as_ref().is_some_and(|name| is_data_type(name));
     if contents.iter().any(is_internal) {
         let reason = "this object is a data type in the form that Riak stores it in, and writing that would \
                       damage it: read and update it with convergent()";

@@ -10,6 +10,7 @@ use serde::de::DeserializeOwned;
 use serde::ser::Serialize;
 
 use super::ValueFault;
+use crate::object::is_data_type;
 use crate::riak_kv::RpbContent;
 
 /// A format of objects' values: [`Json`], [`Protobuf`], `Cbor` (feature `cbor`), `MessagePack` (feature `msgpack`), or
@@ -179,8 +180,8 @@ pub trait Format<T> {
     }
 }
 
-fn is_one_of(media_type: &str, known: &[&str]) -> bool {
-    known.iter().any(|known| media_type.eq_ignore_ascii_case(known))
+fn is_one_of(name: &str, known: &[&str]) -> bool {
+    known.iter().any(|known| name.eq_ignore_ascii_case(known))
 }
 
 /// Advice for a field that a stored value lacks. A default is not always right: it would discard a field that was
@@ -193,6 +194,9 @@ pub(super) const MISSING_FIELD_ADVICE: &str = " (write `#[serde(skip)]` before i
 /// fields with `flatten`, writes both names.
 const DUPLICATE_FIELD_ADVICE: &str = " (a map with `#[serde(flatten)]` must not have it as a key as well; if the value \
      has both the field's name and its `alias`, read them as two fields)";
+
+/// The reason why JSON in another charset cannot be decoded.
+const NOT_UTF_8: &str = "the value is not in UTF-8, as JSON has to be";
 
 /// Returns the fault together with the path of the invalid field. `result` is from encoding or decoding the invalid
 /// value a second time: tracking the path every time would slow down valid values, too.
@@ -246,8 +250,10 @@ impl<T: Serialize + DeserializeOwned> Format<T> for Json {
             if text.is_empty() {
                 return ValueFault::new("the value is empty, and no JSON: read it with objects()");
             }
-            if std::str::from_utf8(text).is_err() {
-                return ValueFault::new("the value is not in UTF-8, as JSON has to be");
+            // UTF-16 without a byte order mark can be valid UTF-8. But JSON begins with an ASCII character, one of whose
+            // two bytes in UTF-16 is zero.
+            if std::str::from_utf8(text).is_err() || matches!(text, [0, _, ..] | [_, 0, ..]) {
+                return ValueFault::new(NOT_UTF_8);
             }
             let mut deserializer = serde_json::Deserializer::from_slice(text);
             let mut fault = explain(locate(serde_path_to_error::deserialize::<_, T>(&mut deserializer)), error);
@@ -415,12 +421,37 @@ impl<T: Owned> Format<T> for ProtoJson {
 /// Decodes a stored value, if its content type and its content encoding are those of the format.
 pub(super) fn read<F: Format<T>, T>(content: &RpbContent) -> Result<T, ValueFault> {
     check_content_type::<F, T>(content.content_type.as_ref())?;
-    let Some(encoding) = &content.content_encoding else { return F::decode(&content.value) };
+    let decode = |bytes: &Blob| F::decode(bytes).map_err(|fault| with_charset(fault, content));
+    let Some(encoding) = &content.content_encoding else { return decode(&content.value) };
     match encoding.to_string_lossy().trim().to_ascii_lowercase().as_str() {
         // Some clients store the character set as the encoding.
-        "" | "identity" | "utf-8" | "utf8" => F::decode(&content.value),
-        encoding => F::decode(&F::remove_content_encoding(&content.value, encoding)?),
+        "" | "identity" | "utf-8" | "utf8" => decode(&content.value),
+        encoding => decode(&F::remove_content_encoding(&content.value, encoding)?),
     }
+}
+
+/// Adds the charset of a value to the fault that the value is not in UTF-8. [`Format::decode`] cannot name the charset,
+/// because it gets only the bytes.
+fn with_charset(mut fault: ValueFault, content: &RpbContent) -> ValueFault {
+    if fault.reason == NOT_UTF_8
+        && let Some(charset) = charset_of(content).filter(|charset| !is_one_of(charset, &["", "utf-8", "utf8"]))
+    {
+        fault.reason = format!(
+            "{NOT_UTF_8}, but has the charset {}: read it with a `Format` whose `decode` converts it",
+            Excerpt(charset)
+        );
+    }
+    fault
+}
+
+/// Returns the charset of a value, which clients store in a field of its own or as a parameter of the content type.
+fn charset_of(content: &RpbContent) -> Option<&str> {
+    if let Some(charset) = &content.charset {
+        return charset.to_str().ok();
+    }
+    let parameters = content.content_type.as_ref()?.to_str().ok()?.split(';');
+    let mut parameters = parameters.filter_map(|parameter| parameter.trim().split_once('='));
+    parameters.find(|(name, _)| name.eq_ignore_ascii_case("charset")).map(|(_, charset)| charset.trim_matches('"'))
 }
 
 /// Fails if a value with this content type is not in the format.
@@ -434,11 +465,12 @@ fn check_content_type<F: Format<T>, T>(content_type: Option<&Blob>) -> Result<()
     if media_type.is_empty() || F::reads(media_type) {
         return Ok(());
     }
-    if media_type.starts_with("application/riak_") {
+    if is_data_type(media_type.as_bytes()) {
         return Err(ValueFault::new("this is one of Riak's data types: read it with convergent()"));
     }
     Err(ValueFault::new(format!(
-        "another program has written this, and not as {}: read it with objects()",
+        "another program has written this, and not as {}: read it with objects(), or with a format that accepts its \
+         content type in `Format::reads`",
         F::CONTENT_TYPE
     )))
 }

@@ -37,6 +37,7 @@ mod replay_codes;
 mod second_reads;
 mod secured;
 mod server_timeouts;
+mod shared_data;
 mod slow_links;
 mod typed;
 mod typed_maps;

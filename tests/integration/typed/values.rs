@@ -97,7 +97,7 @@ async fn an_error_names_the_object_the_field_and_the_content_type() {
         (
             content_of_type("text/plain", "ada"),
             "siblings/users/ada (text/plain): another program has written this, and not as application/json: read it \
-             with objects()",
+             with objects(), or with a format that accepts its content type in `Format::reads`",
         ),
         (
             RpbContent { content_encoding: Some("gzip".into()), ..content_of_type("application/json", "?") },

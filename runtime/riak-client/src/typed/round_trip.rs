@@ -110,7 +110,7 @@ fn check_same_terms(stored: &[RpbPair], read: &[RpbPair]) -> Result<(), ValueFau
 ///
 /// let settings = |value| Settings { enabled: BTreeMap::from([("mail".to_owned(), value)]) };
 /// check_map_round_trip([settings(true)])?;
-/// // Riak has no flag that was never enabled.
+/// // An edit does not create a disabled flag.
 /// assert!(check_map_round_trip([settings(false)]).is_err());
 /// # Ok::<(), riak_client::typed::ValueFault>(())
 /// ```

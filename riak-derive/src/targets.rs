@@ -98,6 +98,7 @@ const ATTRIBUTES: &[(&str, &[Target])] = &[
     ("last_modified", &[ObjectMember]),
     ("vtag", &[ObjectMember]),
     ("text", &[Term]),
+    ("sorts_like_member", &[Term]),
     ("crate", &[Message, Request, Enum, Oneof, Frames, Object, Term, Map]),
 ];
 

@@ -49,7 +49,11 @@ fn attributes_around(source: &str, position: usize) -> Option<Vec<Attribute>> {
     let after_previous_item = lines.join("\n");
     // The text may begin with something else than attributes, such as `$(#[$doc])*` in a macro. So each `#[` is tried.
     let parse_from = |(start, _)| Attribute::parse_outer.parse_str(&after_previous_item[start..]).ok();
-    after_previous_item.match_indices("#[").find_map(parse_from)
+    // An attribute after `//` is in a comment, such as one at the end of the previous item's line.
+    let is_code = |&(start, _): &(usize, &str)| {
+        after_previous_item[..start].rsplit('\n').next().is_none_or(|start_of_line| !start_of_line.contains("//"))
+    };
+    after_previous_item.match_indices("#[").filter(is_code).find_map(parse_from)
 }
 
 #[cfg(test)]
@@ -82,6 +86,7 @@ mod tests {
             "#[derive(/* PartialOrd, */ RiakTerm)] struct A(u8);",
             "#[derive(Eq, // PartialOrd,\nRiakTerm)] struct A(u8);",
             "// #[derive(PartialOrd)]\n#[derive(RiakTerm)] struct A(u8);",
+            "struct B(u8); // was #[derive(PartialOrd)]\n#[derive(RiakTerm)] struct A(u8);",
             "/* #[derive(PartialOrd)] */ #[derive(RiakTerm)] struct A(u8);",
             "#[cfg_attr(test, derive(PartialOrd))] #[derive(RiakTerm)] struct A(u8);",
         ] {

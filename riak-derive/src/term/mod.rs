@@ -30,6 +30,7 @@ pub(crate) fn derive(input: &DeriveInput) -> TokenStream {
 
     let mut generics = input.generics.clone();
     let is_text = attributes.flag("text", &mut errors);
+    let sorts_like_member = attributes.flag("sorts_like_member", &mut errors);
     let rule = attributes.get("rename_all").and_then(|entry| errors.handle(RenameRule::read(entry)));
     let mut warnings = TokenStream::new();
     let functions = match &input.data {
@@ -37,13 +38,18 @@ pub(crate) fn derive(input: &DeriveInput) -> TokenStream {
             if rule.is_some() {
                 errors.add(&attributes.get("rename_all"), "`rename_all` renames the variants of an enum: remove it");
             }
-            newtype_functions(input, data, is_text, &mut generics, &client)
+            let has_order_of_member = sorts_like_member || is_order_derived(input);
+            newtype_functions(data, is_text, has_order_of_member, &mut generics, &client)
         }
         Data::Enum(data) => {
             if is_text {
                 let text = "the terms of an enum are the names of its variants: remove `text`, or `impl \
                             riak_client::RiakTerm` instead of the derive";
                 errors.add(&attributes.get("text"), text);
+            }
+            if sorts_like_member {
+                let text = "`sorts_like_member` is for a struct with one member: remove it";
+                errors.add(&attributes.get("sorts_like_member"), text);
             }
             warnings = warnings::serde_warnings(&input.attrs, data, rule);
             Some(enum_functions(data, rule.unwrap_or(RenameRule::UNCHANGED), &client, &mut errors))
@@ -84,9 +90,9 @@ fn placeholder_functions(client: &TokenStream) -> TokenStream {
 /// Emits the functions of a newtype. Returns `None` if the struct does not have exactly one value. If `is_text` is set,
 /// the term is the text of that value. Otherwise, it is the value's own term.
 fn newtype_functions(
-    input: &DeriveInput,
     data: &DataStruct,
     is_text: bool,
+    has_order_of_member: bool,
     generics: &mut Generics,
     client: &TokenStream,
 ) -> Option<TokenStream> {
@@ -125,7 +131,7 @@ fn newtype_functions(
             quote!(<#ty as #client::RiakTerm>::from_term(term)?),
         )
     };
-    let order = newtype_order(input, member, ty, is_text, client);
+    let order = newtype_order(member, ty, is_text, has_order_of_member, client);
     Some(quote! {
         #constants
 
@@ -145,10 +151,16 @@ fn newtype_functions(
 }
 
 /// Emits the functions that return the order of a newtype: a hand-written `PartialOrd` if the type has one, and otherwise
-/// the order of its member.
-fn newtype_order(input: &DeriveInput, member: &Member, ty: &Type, is_text: bool, client: &TokenStream) -> TokenStream {
+/// the order of its member. With `has_order_of_member`, the type's `PartialOrd` is known to be that of the member.
+fn newtype_order(
+    member: &Member,
+    ty: &Type,
+    is_text: bool,
+    has_order_of_member: bool,
+    client: &TokenStream,
+) -> TokenStream {
     let value_order = quote!(#client::typed::value_order);
-    let own_order = (!is_order_derived(input)).then(|| quote!(#value_order::ValueOrder::<Self>::ORDER));
+    let own_order = (!has_order_of_member).then(|| quote!(#value_order::ValueOrder::<Self>::ORDER));
     let function = |name: TokenStream, member_order: TokenStream| {
         let own_order = own_order.iter();
         quote! {

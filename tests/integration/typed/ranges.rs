@@ -302,6 +302,23 @@ fn a_derived_order_is_that_of_the_member_and_costs_nothing() {
     assert!(Name::order().is_none() && ShopId::order().is_none() && Age::order_in_integer_index().is_none());
 }
 
+#[test]
+fn an_attribute_says_that_a_struct_sorts_like_its_member() {
+    #[derive(PartialEq, RiakTerm)]
+    #[cfg_attr(test, derive(PartialOrd))]
+    #[riak(sorts_like_member)]
+    struct Age(u8);
+
+    #[derive(PartialEq, RiakTerm)]
+    #[cfg_attr(test, derive(PartialOrd))]
+    #[riak(sorts_like_member)]
+    struct Urgency(Priority);
+
+    assert!(Age::order_in_integer_index().is_none());
+    // Keys are still sorted as text, and a member keeps an order of its own.
+    assert!(Age::order().is_some() && Urgency::order().is_some());
+}
+
 /// With these types, the client reads only the terms in the range.
 #[test]
 fn terms_that_ascend_with_their_values_need_no_order() {

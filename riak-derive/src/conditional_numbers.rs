@@ -32,7 +32,11 @@ pub(crate) fn variant_warnings<'v>(variants: impl Iterator<Item = &'v Variant>) 
 }
 
 /// Warns about each field that `auto_tags` numbers after a member whose number, or lack of one, depends on a `cfg_attr`.
-pub(crate) fn field_warnings(fields: &Fields) -> TokenStream {
+pub(crate) fn field_warnings(type_attributes: &[Attribute], fields: &Fields) -> TokenStream {
+    // If `auto_tags` has a condition too, the type may be a message only in the builds in which all conditions are true.
+    if type_attributes.iter().any(|attribute| is_conditional(attribute, &["auto_tags"])) {
+        return TokenStream::new();
+    }
     let (mut warnings, mut follows_condition) = (TokenStream::new(), false);
     for field in fields {
         let attributes = Attributes::of("riak", &field.attrs);
@@ -59,9 +63,14 @@ fn conditions(attributes: &[Attribute]) -> Vec<String> {
 
 /// Reports whether an attribute comes from a `cfg_attr`, and decides about the number of its member.
 fn numbers_conditionally(attribute: &Attribute) -> bool {
+    is_conditional(attribute, &["skip", "unknown", "tag", "tags"])
+}
+
+/// Reports whether an attribute comes from a `cfg_attr`, and has one of these entries.
+fn is_conditional(attribute: &Attribute, names: &[&str]) -> bool {
     // Only the source shows a `cfg_attr`: the attribute that replaces it keeps its brackets.
     let source = attribute.bracket_token.span.join().source_text().unwrap_or_default();
-    let is_conditional = source.trim_start_matches('[').trim_start().starts_with("cfg_attr");
+    let is_from_cfg_attr = source.trim_start_matches('[').trim_start().starts_with("cfg_attr");
     let entries = Attributes::of("riak", std::slice::from_ref(attribute));
-    is_conditional && ["skip", "unknown", "tag", "tags"].iter().any(|name| entries.get(name).is_some())
+    is_from_cfg_attr && names.iter().any(|name| entries.get(name).is_some())
 }

@@ -83,7 +83,7 @@ fn impls(context: &Context<'_>, fields: &Fields, errors: &mut Errors) -> TokenSt
     }
     derived.items.extend(forms::message(context, &derived, derived_request.as_ref()));
     if attributes.get("auto_tags").is_some() && !are_allowed(&context.input.attrs) {
-        derived.items.extend(conditional_numbers::field_warnings(fields));
+        derived.items.extend(conditional_numbers::field_warnings(&context.input.attrs, fields));
     }
     let table = context.with_table.then(|| table::message(context, &derived));
     let (schema, declared, options) = (&derived.schema, &derived.declared, context.options());

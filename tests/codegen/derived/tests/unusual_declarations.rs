@@ -237,6 +237,15 @@ struct Configured {
     explicit: u32,
 }
 
+/// The numbers cannot differ between builds, so the derive does not warn.
+#[derive(Debug, Default, PartialEq)]
+#[cfg_attr(all(), derive(RiakMessage), riak(auto_tags))]
+struct OptionallyDerived {
+    #[cfg_attr(all(), riak(skip))]
+    cached: u32,
+    value: u32,
+}
+
 #[deprecated]
 #[derive(Clone, Debug, Default, PartialEq, RiakMessage)]
 #[riak(code = 241, response = Configured2, retry = "safe")]
@@ -262,6 +271,7 @@ enum AnyFrame {
 fn attributes_of_other_macros_are_ignored() {
     assert_round_trips(&FromMacro { many: vec![FromMacro::default()], bytes: Some(vec![1]), one: None });
     assert_eq!(FromMacro::default().one(), -5);
+    assert_eq!(OptionallyDerived { cached: 1, value: 2 }.encode_to_vec(), [8, 2]);
     assert_round_trips(&Configured { present: 1, explicit: 2 });
     assert_eq!(AnyFrame::Configured2(Configured2).code(), 242);
 

@@ -74,7 +74,8 @@ pub(crate) fn wire_type(
             fn zero() -> ::core::option::Option<#ty> {
                 let value = <#wire::#codec as #wire::Reads<'wire, #read_type>>::zero()?;
                 #from_wire
-                value
+                // A lenient module converts zero to a fallback such as `Unknown`, which the encoder does not leave out.
+                ::core::option::Option::filter(value, <Self as #wire::Writes<#ty>>::is_zero)
             }
         }
     };

@@ -82,7 +82,7 @@ impl<E: Enumeration> Writes<E> for Enum {
 
     #[inline]
     fn is_zero(value: &E) -> bool {
-        value.number() == 0
+        value.number() == 0 && has_zero::<E>()
     }
 }
 
@@ -94,7 +94,7 @@ impl<'a, E: Enumeration> Reads<'a, E> for Enum {
 
     #[inline]
     fn zero() -> Option<E> {
-        E::from_number(0)
+        if has_zero::<E>() { E::from_number(0) } else { None }
     }
 
     #[inline]
@@ -103,6 +103,17 @@ impl<'a, E: Enumeration> Reads<'a, E> for Enum {
         let from_bits = |bits| E::from_number((bits as u32).cast_signed()).unwrap_or_default();
         input.packed_varints(values, from_bits, ctx)
     }
+}
+
+/// Reports whether an absent field without presence stands for the number zero of an enum.
+///
+/// An open enum can hold any number. But if its values begin with `Free = 1`, an absent field means its default, and not
+/// `Other(0)`. So `Other(0)` is written like any other unknown number.
+#[inline]
+fn has_zero<E: Enumeration>() -> bool {
+    // A hand-written impl may not list its values.
+    let values = E::DECLARED_VALUES;
+    E::default().number() == 0 || values.is_empty() || values.iter().any(|value| value.number() == 0)
 }
 
 #[inline]

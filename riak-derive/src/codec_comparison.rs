@@ -24,7 +24,7 @@ fn collect_codecs(items: &[syn::Item], codecs: &mut BTreeMap<String, String>) {
                     item.items.retain(|item| !matches!(item, syn::ImplItem::Fn(it) if is_for_default(it)));
                     // The derive writes a full path instead of each name that the declaration uses.
                     let text = item.to_token_stream().to_string().replace(":: riak_runtime :: wire ::", "wire ::");
-                    let text = prettyplease::unparse(&syn::parse_str(&text).unwrap());
+                    let text = prettyplease::unparse(&syn::parse_str(&with_short_calls(&text)).unwrap());
                     codecs.insert(format!("{name} for {}", item.self_ty.to_token_stream()), text);
                 }
             }
@@ -41,6 +41,18 @@ fn collect_codecs(items: &[syn::Item], codecs: &mut BTreeMap<String, String>) {
             _ => {}
         }
     }
+}
+
+/// Writes calls as the generator does. A derive borrows receivers and names traits, because of other traits in scope.
+fn with_short_calls(text: &str) -> String {
+    let mut text = text.replace("(& mut input) .", "input .");
+    for suffix in [" as wire :: Reads < _ > >", " as wire :: Writes < _ > >"] {
+        while let Some((before, after)) = text.split_once(suffix) {
+            let (before, codec) = before.rsplit_once('<').unwrap();
+            text = [before, codec, after].concat();
+        }
+    }
+    text
 }
 
 /// Derived and generated codecs read and write fields with the same code, so they cannot differ in speed.

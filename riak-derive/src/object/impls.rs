@@ -5,12 +5,19 @@ use quote::{quote, quote_spanned};
 use syn::{Generics, parse_quote};
 
 use super::{Member, Object, ObjectPart, objects_name, unused_name};
+use crate::local_names::{OF_OBJECT, with_local_names};
 use crate::names::with_span;
 
 impl Object<'_> {
     pub(super) fn impls(self) -> TokenStream {
-        let (object, objects, queries) = (self.riak_object(), self.objects_type(), self.index_queries());
-        quote!(#objects #object #queries)
+        let (object, queries) = (self.riak_object(), self.index_queries());
+        let (objects_type, objects_impls) = self.objects_type();
+        // A function of the user that merges a member must stay visible.
+        let merges = self.members.iter().filter_map(|member| Some(member.merge.as_ref()?.to_string()));
+        let merges: Vec<String> = merges.collect();
+        let names = OF_OBJECT.split(' ').filter(|name| !merges.iter().any(|merge| merge == name));
+        let impls = with_local_names(names, &quote!(#objects_impls #object #queries));
+        quote!(#objects_type #impls)
     }
 
     /// Returns the type that the format encodes: the type of the member that is the value, or the whole type.
@@ -187,8 +194,8 @@ impl Object<'_> {
         })
     }
 
-    /// Emits the type that `Riak::typed` returns.
-    fn objects_type(&self) -> TokenStream {
+    /// Emits the type that `Riak::typed` returns, and its impls.
+    fn objects_type(&self) -> (TokenStream, TokenStream) {
         let (client, ident, vis) = (&self.client, &self.input.ident, &self.input.vis);
         let (_, arguments, _) = self.input.generics.split_for_impl();
         let (name, call_param) = (objects_name(self.input), &self.call_param);
@@ -200,10 +207,11 @@ impl Object<'_> {
         let (_, _, clone_predicates) = clone_generics.split_for_impl();
         let text = name.to_string();
         let doc = format!(" Objects of the type [`{ident}`]: the methods of `Typed`, and a query for each index.");
-        quote! {
+        let declaration = quote! {
             #[doc = #doc]
             #vis struct #name #generics (#typed) #predicates;
-
+        };
+        let impls = quote! {
             // Not derived, because a derive would add the bound to the type's parameters.
             #[automatically_derived]
             impl #parameters ::std::clone::Clone for #name #with_call_param #clone_predicates {
@@ -215,7 +223,7 @@ impl Object<'_> {
             #[automatically_derived]
             impl #parameters ::std::fmt::Debug for #name #with_call_param #predicates {
                 fn fmt(&self, f: &mut ::std::fmt::Formatter<'_>) -> ::std::fmt::Result {
-                    f.debug_tuple(#text).field(&self.0).finish()
+                    (&mut f.debug_tuple(#text)).field(&self.0).finish()
                 }
             }
 
@@ -234,7 +242,8 @@ impl Object<'_> {
                     &self.0
                 }
             }
-        }
+        };
+        (declaration, impls)
     }
 
     /// Emits the methods that query the indexes.

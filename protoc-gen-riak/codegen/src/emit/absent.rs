@@ -8,20 +8,47 @@
 //! (measured with 80 fields: twice the instructions otherwise). A call of `drop` would get that address. So an old value is
 //! moved out of its field before it is dropped, and the message is in a `ManuallyDrop`, which unwinding does not drop.
 //!
+//! A field that a user's module converts is the exception. Its `from_wire` may panic for zero, which the program itself never
+//! writes. So such a field is set to zero after the message is read, and only if it was absent: see [`is_zeroed_late`].
+//!
 //! Invariant: members that are not encoded keep their values from `Default`, also in required messages. So do required
 //! scalars, because decoding sets them or fails.
 
 use std::collections::BTreeSet;
 
 use proc_macro2::TokenStream;
-use quote::quote;
+use quote::{format_ident, quote};
 
 use super::Emitter;
+use super::field::tag;
 use super::form::{field_codec, member, member_token, unknown_fields_member};
 use super::scope::Scope;
 use crate::model::{Field, Message, Presence, Type};
 
+/// The parts of `merge_wire_occurrence` that set the fields with [`is_zeroed_late`] to zero if the input lacks them.
+#[derive(Default)]
+pub(super) struct LateZeros {
+    /// Declares a flag for each field, such as `is_absent_3` for the field number 3.
+    pub(super) before_loop: TokenStream,
+    /// Clears the flag of the field whose tag has been read.
+    pub(super) for_each_tag: TokenStream,
+    /// Sets each field whose flag is still set.
+    pub(super) after_loop: TokenStream,
+}
+
 impl Emitter<'_> {
+    pub(super) fn late_zeros(&self, scope: &Scope<'_>, message: &Message) -> LateZeros {
+        let mut parts = LateZeros::default();
+        for field in message.fields.iter().filter(|field| is_zeroed_late(field)) {
+            let (is_absent, tag, member) = (format_ident!("is_absent_{}", field.number), tag(field), member(field));
+            let set = self.with_field_span(message, field, set_to_zero(scope, field, &quote!(self.#member)));
+            parts.before_loop.extend(quote!(let mut #is_absent = is_first;));
+            parts.for_each_tag.extend(quote!(#is_absent &= tag != #tag;));
+            parts.after_loop.extend(quote!(if #is_absent { #set }));
+        }
+        parts
+    }
+
     /// Emits the methods that a message overrides. `lifetime` is that of the `Decode` impl.
     pub(super) fn absent_field_methods(
         &self,
@@ -36,7 +63,8 @@ impl Emitter<'_> {
     }
 
     /// Emits both methods for a derived type. For a field `limit: Option<u32>`, `clear_wire_fields` contains
-    /// `if self.limit.is_some() { _ = self.limit.take(); }`.
+    /// `if (&self.limit).is_some() { _ = (&mut self.limit).take(); }`.
+    /// [`Emitter::mut_receiver`] says why the receivers are borrowed explicitly.
     fn declared_methods(
         &self,
         scope: &Scope<'_>,
@@ -53,8 +81,8 @@ impl Emitter<'_> {
         });
         let unknown = unknown_fields_member(message).map(|member| quote!(_ = ::core::mem::take(&mut self.#member);));
         let clears: TokenStream = fields.chain(oneofs).chain(unknown).collect();
-        // The provided `clear_wire_fields` would reset skipped members.
-        if clears.is_empty() && !has_skipped {
+        // The provided `clear_wire_fields` would reset the members that keep their values from the enclosing `Default`.
+        if clears.is_empty() && !has_skipped && !message.fields.iter().any(is_zeroed_late) {
             return None;
         }
         let (decode, default) = (scope.runtime("Decode"), scope.prelude("Default"));
@@ -119,19 +147,27 @@ fn clear(scope: &Scope<'_>, field: &Field, message: &TokenStream, lifetime: &Tok
             quote!(#decode::<#lifetime>::clear_wire_fields(&mut #place);)
         }
         Presence::Required | Presence::Oneof(_) => TokenStream::new(),
-        Presence::Implicit => {
-            scope.use_trait("Reads");
-            let (some, codec) = (scope.prelude("Some"), field_codec(scope, field));
-            quote!(if let #some(zero) = #codec::zero() { _ = ::core::mem::replace(&mut #place, zero); })
-        }
+        Presence::Implicit if is_zeroed_late(field) => TokenStream::new(),
+        Presence::Implicit => set_to_zero(scope, field, &place),
         Presence::Explicit => clear_option(&place),
-        Presence::Repeated { .. } => quote!(if !#place.is_empty() { _ = ::core::mem::take(&mut #place); }),
+        Presence::Repeated { .. } => quote!(if !(&#place).is_empty() { _ = ::core::mem::take(&mut #place); }),
         // A map keeps its hasher, which may have no `Default`.
-        Presence::Map { .. } => quote!(if !#place.is_empty() { #place.clear(); }),
+        Presence::Map { .. } => quote!(if !(&#place).is_empty() { (&mut #place).clear(); }),
     }
 }
 
 /// Emits the statement that sets an `Option` to `None`.
 fn clear_option(place: &TokenStream) -> TokenStream {
-    quote!(if #place.is_some() { _ = #place.take(); })
+    quote!(if (&#place).is_some() { _ = (&mut #place).take(); })
+}
+
+/// Reports whether a field is set to zero after the message is read without it, instead of before the message is read.
+pub(super) fn is_zeroed_late(field: &Field) -> bool {
+    field.presence == Presence::Implicit && field.with.is_some()
+}
+
+/// Emits the statement that sets a field without presence to zero, if its type has such a value.
+fn set_to_zero(scope: &Scope<'_>, field: &Field, place: &TokenStream) -> TokenStream {
+    let (some, codec) = (scope.prelude("Some"), scope.as_trait(field_codec(scope, field), "Reads"));
+    quote!(if let #some(zero) = #codec::zero() { _ = ::core::mem::replace(&mut #place, zero); })
 }

@@ -146,7 +146,8 @@ impl Emitter<'_> {
         });
         let (title, fmt) = (form.name(message).to_string(), scope.std("::core", "fmt"));
         let header = self.encoding_header(message, form, &quote!(#fmt::Debug));
-        impl_with_body(scope, &header, &quote!(f.debug_struct(#title) #(#fields)* .finish()))
+        let builder = self.mut_receiver(quote!(f.debug_struct(#title)));
+        impl_with_body(scope, &header, &quote!(#builder #(#fields)* .finish()))
     }
 
     /// Emits the `Debug` impl of a oneof's enum, unless it is derived.
@@ -166,7 +167,8 @@ impl Emitter<'_> {
             let (variant, name) = (ident(variant), strip_raw(variant));
             let binding = if style == Style::Secret { quote!(_) } else { quote!(value) };
             let argument = style.argument(scope, &quote!(value));
-            quote!(Self::#variant(#binding) => f.debug_tuple(#name).field(#argument).finish(),)
+            let builder = self.mut_receiver(quote!(f.debug_tuple(#name)));
+            quote!(Self::#variant(#binding) => #builder.field(#argument).finish(),)
         });
         impl_with_body(scope, header, &quote!(match self { #(#arms)* }))
     }

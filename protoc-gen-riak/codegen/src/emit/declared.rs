@@ -185,6 +185,14 @@ impl Emitter<'_> {
         (ImplHeader { generics, name, bounds }, lifetime)
     }
 
+    /// Emits `value` as the receiver of a method that takes `&mut self`.
+    ///
+    /// A derive borrows the receiver explicitly, because only then does the inherent method always win. Otherwise, a trait
+    /// in the user's scope could take the call: `yansi::Paint`, for example, gives all types a method `clear(&self)`.
+    pub(super) fn mut_receiver(&self, value: TokenStream) -> TokenStream {
+        if self.declared.is_some() { quote!((&mut #value)) } else { value }
+    }
+
     /// Gives tokens the span of a field's declaration, so that the compiler reports errors in the field's type there.
     pub(super) fn with_field_span(&self, message: &Message, field: &Field, tokens: TokenStream) -> TokenStream {
         let Some(declared) = self.declared else { return tokens };

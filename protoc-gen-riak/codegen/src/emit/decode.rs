@@ -7,6 +7,7 @@ use proc_macro2::{Literal, TokenStream};
 use quote::{format_ident, quote};
 
 use super::Emitter;
+use super::absent::{LateZeros, is_zeroed_late};
 use super::declared::ImplHeader;
 use super::field::{self, by_number, packable};
 use super::form::{Form, member_token};
@@ -26,18 +27,37 @@ impl Emitter<'_> {
         let (ImplHeader { generics, name, bounds }, lifetime) = self.decoding_header(message, form, &decode);
         let [reader, context] = ["Reader", "Context"].map(|name| scope.wire(name));
         let result = scope.prelude("Result");
-        let body = if self.is_raw(message) { raw_body(scope, form) } else { self.merge_body(scope, message, form) };
+        let body = if self.is_raw(message) {
+            raw_body(scope, form, &self.mut_receiver(quote!(input)))
+        } else {
+            self.merge_body(scope, message, form)
+        };
+        let signature = |name: &str, first_parameter: Option<TokenStream>| {
+            let name = ident(name);
+            quote! {
+                #[inline]
+                fn #name(
+                    &mut self,
+                    #first_parameter
+                    mut input: #reader<#lifetime>,
+                    ctx: &mut #context<#lifetime>,
+                ) -> #result<(), #error>
+            }
+        };
+        let merge = signature("merge", None);
+        let merge = if message.fields.iter().any(is_zeroed_late) {
+            let occurrence = signature("merge_wire_occurrence", Some(quote!(is_first: ::core::primitive::bool,)));
+            quote! {
+                #merge { <Self as #decode<#lifetime>>::merge_wire_occurrence(self, false, input, ctx) }
+                #occurrence { #body }
+            }
+        } else {
+            quote!(#merge { #body })
+        };
         let absent_fields = self.absent_field_methods(scope, message, &lifetime);
         quote! {
             impl #generics #decode<#lifetime> for #name #bounds {
-                #[inline]
-                fn merge(
-                    &mut self,
-                    mut input: #reader<#lifetime>,
-                    ctx: &mut #context<#lifetime>,
-                ) -> #result<(), #error> {
-                    #body
-                }
+                #merge
 
                 #absent_fields
             }
@@ -94,10 +114,14 @@ impl Emitter<'_> {
                 _ => #read_unknown(tag, #unknown, &mut input, ctx)?,
             })
         };
+        let LateZeros { before_loop, for_each_tag, after_loop } = self.late_zeros(scope, message);
+        let input = self.mut_receiver(quote!(input));
         quote! {
             #(#inits)*
-            while let #some(tag) = input.tag(ctx)? { #read }
+            #before_loop
+            while let #some(tag) = #input.tag(ctx)? { #for_each_tag #read }
             #(#checks)*
+            #after_loop
             #ok(())
         }
     }
@@ -159,12 +183,12 @@ impl Emitter<'_> {
     }
 }
 
-/// Emits the `merge` body of a message in another encoding than protobuf, which stores all bytes.
-fn raw_body(scope: &Scope<'_>, form: Form) -> TokenStream {
+/// Emits the `merge` body of a message in another encoding than protobuf, which stores all bytes. `input` is the reader.
+fn raw_body(scope: &Scope<'_>, form: Form, input: &TokenStream) -> TokenStream {
     let ok = scope.prelude("Ok");
     match form {
-        Form::Owned => quote! { self.body = ctx.blob(input.rest()); #ok(()) },
-        Form::Borrowed => quote! { let _ = ctx; self.body = input.rest(); #ok(()) },
+        Form::Owned => quote! { self.body = ctx.blob(#input.rest()); #ok(()) },
+        Form::Borrowed => quote! { let _ = ctx; self.body = #input.rest(); #ok(()) },
     }
 }
 

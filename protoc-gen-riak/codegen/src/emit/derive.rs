@@ -253,7 +253,7 @@ fn declared_member_to_owned(scope: &Scope<'_>, field: &Field, member: &TokenStre
         Presence::Explicit if !borrows_data => quote!(self.#member),
         Presence::Repeated { .. } if !borrows_data => quote!(self.#member.clone()),
         Presence::Explicit => quote!(self.#member.as_ref().map(|value| #value)),
-        Presence::Repeated { .. } => quote!(self.#member.iter().map(|value| #value).collect()),
+        Presence::Repeated { .. } => quote!(<[_]>::iter(&self.#member).map(|value| #value).collect()),
         Presence::Map { key } => {
             let key = if key == Type::String { quote!((&**key).into()) } else { quote!(*key) };
             quote!(self.#member.iter().map(|(key, value)| (#key, #value)).collect())

@@ -149,9 +149,8 @@ fn at_least(scope: &Scope<'_>, message: &Message) -> Option<TokenStream> {
     }
     let values = || message.fields.iter().filter(|field| matches!(field.ty, Type::Bytes | Type::String));
     values().find(|field| matches!(field.presence, Presence::Required | Presence::Implicit))?;
-    scope.use_trait("Writes");
     let mut lengths = values().filter_map(|field| {
-        let (codec, member) = (field_codec(scope, field), member(field));
+        let (codec, member) = (scope.as_trait(field_codec(scope, field), "Writes"), member(field));
         match field.presence {
             Presence::Required | Presence::Implicit => Some(quote!(#codec::at_least(&self.#member))),
             Presence::Explicit => Some(quote!(#codec::optional_at_least(&self.#member))),
@@ -207,8 +206,7 @@ pub(super) fn put(scope: &Scope<'_>, field: &Field, value: &TokenStream) -> Toke
         return put_map(scope, field, key, value);
     }
     if shape == Shape::Scalar {
-        scope.use_trait("Writes");
-        let codec = field_codec(scope, field);
+        let codec = scope.as_trait(field_codec(scope, field), "Writes");
         let (kind, tag) = match field.presence {
             Presence::Required | Presence::Oneof(_) => ("", tag),
             Presence::Explicit => ("optional", tag),

@@ -53,8 +53,7 @@ impl Emitter<'_> {
                 }
             }
             Shape::Scalar => {
-                scope.use_trait("Reads");
-                let codec = field_codec(scope, field);
+                let codec = scope.as_trait(field_codec(scope, field), "Reads");
                 if field.ty == Type::Bytes && form == Form::Owned {
                     let set = ident(if is_optional { "set_optional" } else { "set" });
                     let call = quote!(#codec::#set(&mut self.#member, &mut input, ctx)?);
@@ -94,8 +93,7 @@ impl Emitter<'_> {
                 quote!(#function(#tag, &mut self.#member, #unknown, &mut input, ctx))
             }
             Shape::Scalar => {
-                scope.use_trait("Reads");
-                let codec = field_codec(scope, field);
+                let codec = scope.as_trait(field_codec(scope, field), "Reads");
                 if packed {
                     quote!(#codec::read_packed(&mut self.#member, &mut input, ctx))
                 } else {
@@ -159,8 +157,7 @@ impl Emitter<'_> {
                 quote!(if let #some(value) = #read? { #place = #some(#path::#variant(value)); #forget },)
             }
             Shape::Scalar => {
-                scope.use_trait("Reads");
-                let codec = field_codec(scope, field);
+                let codec = scope.as_trait(field_codec(scope, field), "Reads");
                 let read = value_read(&codec, message, field);
                 let set = quote!(#place = #some(#path::#variant(#read?)));
                 if forget.is_some() { quote!({ #set; #forget },) } else { quote!(#set,) }

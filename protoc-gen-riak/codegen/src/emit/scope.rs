@@ -131,6 +131,17 @@ impl<'s> Scope<'s> {
         self.traits.borrow_mut().insert(name);
     }
 
+    /// Returns the path for calling a function of `Reads` or `Writes` on a codec, such as `wire::Text`. Inside user code,
+    /// the path names the trait, because another trait in scope may have a function such as `put` or `read` too.
+    pub(super) fn as_trait(&self, codec: TokenStream, name: &'static str) -> TokenStream {
+        if self.may_be_shadowed {
+            let name = self.wire(name);
+            return quote!(<#codec as #name<_>>);
+        }
+        self.use_trait(name);
+        codec
+    }
+
     /// Returns the path of a type, relative to this module.
     pub(super) fn type_path(&self, target: &RustPath) -> TokenStream {
         self.sibling_path(target, &target.name)

@@ -211,6 +211,108 @@ fn an_absent_value_is_converted_from_zero_if_its_type_has_one() {
     assert_eq!(Converted::decode(&[]), Ok(Converted(Duration::ZERO, Floor(0), NonZeroU32::MAX, Color::Green)));
 }
 
+#[test]
+fn an_open_enum_that_declares_no_zero_has_its_default_if_it_is_absent() {
+    #[derive(Clone, Copy, Debug, Default, PartialEq, RiakMessage)]
+    #[riak(enum)]
+    #[repr(i32)]
+    enum Plan {
+        #[default]
+        Free = 1,
+        Pro = 2,
+        #[riak(other)]
+        Other(i32),
+    }
+
+    #[derive(Debug, Default, PartialEq, RiakMessage)]
+    struct Account(#[riak(tag = 1, enum, implicit)] Plan, #[riak(tag = 2, enum)] BTreeMap<u32, Plan>);
+
+    assert_eq!(Account::decode(b"\x12\x00"), Ok(Account(Plan::Free, [(0, Plan::Free)].into())));
+    for plan in [Plan::Free, Plan::Pro, Plan::Other(0), Plan::Other(3)] {
+        assert_round_trips(&Account(plan, BTreeMap::new()));
+    }
+}
+
+#[derive(Debug, Default, PartialEq)]
+enum Role {
+    #[default]
+    Member,
+    Unknown,
+}
+
+mod lenient {
+    use super::Role;
+
+    pub(super) fn to_wire(role: &Role) -> &'static str {
+        if *role == Role::Member { "member" } else { "unknown" }
+    }
+
+    #[expect(clippy::unnecessary_wraps, reason = "the derive requires it")]
+    pub(super) fn from_wire(text: &str) -> Option<Role> {
+        Some(if text == "member" { Role::Member } else { Role::Unknown })
+    }
+}
+
+#[test]
+fn an_absent_field_does_not_get_the_fallback_of_a_lenient_module() {
+    #[derive(Debug, Default, PartialEq, RiakMessage)]
+    struct User(#[riak(tag = 1, implicit, string, with = "lenient")] Role);
+
+    assert_eq!(User::decode(&[]), Ok(User(Role::Member)));
+    assert_round_trips(&User(Role::Unknown));
+}
+
+/// Panics for zero, which it never writes.
+mod from_one {
+    #[expect(clippy::trivially_copy_pass_by_ref, reason = "the derive requires it")]
+    pub(super) fn to_wire(index: &u32) -> u32 {
+        index + 1
+    }
+
+    #[expect(clippy::unnecessary_wraps, reason = "the derive requires it")]
+    pub(super) fn from_wire(number: u32) -> Option<u32> {
+        Some(number.checked_sub(1).expect("numbers begin with 1"))
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, RiakMessage)]
+struct Step {
+    #[riak(tag = 1, implicit, uint32, with = "from_one")]
+    index: u32,
+    #[riak(tag = 2, implicit, uint64, with = "millis")]
+    pause: Duration,
+}
+
+impl Default for Step {
+    fn default() -> Self {
+        Self { index: 0, pause: Duration::from_secs(1) }
+    }
+}
+
+#[test]
+fn a_module_converts_zero_only_if_the_field_is_absent() {
+    for pause in [Duration::ZERO, Duration::from_secs(2)] {
+        let step = Step { index: 0, pause };
+        assert_round_trips(&step);
+        assert_round_trips(&Box::new(step.clone()));
+        assert_round_trips(&Nested::new(step, RpbPair::new(""), None));
+    }
+}
+
+#[test]
+fn a_converted_field_keeps_its_value_if_a_later_part_of_the_message_lacks_it() {
+    #[derive(Debug, Default, PartialEq, RiakMessage)]
+    struct Steps(#[riak(tag = 1)] Step, #[riak(tag = 2)] Option<Box<Step>>);
+
+    #[derive(Debug, Default, PartialEq, RiakMessage)]
+    struct Plan(#[riak(tag = 1)] Steps);
+
+    let plan = |step: Step| Plan(Steps(step.clone(), Some(Box::new(step))));
+    let pause = Duration::from_secs(2);
+    let parts = [plan(Step { index: 1, pause }), plan(Step { index: 2, pause: Duration::ZERO })];
+    assert_eq!(Plan::decode(&parts.map(|part| part.encode_to_vec()).concat()), Ok(plan(Step { index: 2, pause })));
+}
+
 /// A hasher without `Default`.
 #[derive(Debug)]
 struct Seeded;

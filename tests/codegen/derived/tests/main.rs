@@ -6,6 +6,7 @@ use riak_runtime::{Decode, Message};
 
 mod absent_fields;
 mod calls;
+mod captured_names;
 mod forbidden;
 mod generics;
 mod json;

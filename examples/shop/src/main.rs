@@ -10,6 +10,8 @@
 //! curl localhost:3000/carts/ada/nuts --json '{"count": 2}' # prints the cart, and the number of the next order
 //! curl -X PUT localhost:3000/orders/ada/1
 //! ```
+//!
+//! `SHOP_ADDR=127.0.0.1:4000` makes the shop listen at another address.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -146,7 +148,8 @@ impl Cart {
 async fn main() -> Result<(), Box<dyn std::error::Error>> {
     let url = std::env::var("RIAK_URL").unwrap_or("riak://127.0.0.1:8087?timeout=3s".into());
     let riak = Riak::connect(url).await?;
-    let listener = tokio::net::TcpListener::bind("127.0.0.1:3000").await?;
+    let address = std::env::var("SHOP_ADDR").unwrap_or("127.0.0.1:3000".into());
+    let listener = tokio::net::TcpListener::bind(address).await?;
     axum::serve(listener, shop(&riak)).await?;
     Ok(())
 }

@@ -1,5 +1,5 @@
-# The steps of `.ci/run` in parallel, except for `real_riak`, which needs an installed release. And checks that need another
-# system or another toolchain.
+# Runs the steps of `.ci/run` in parallel, except for `real_riak`, which needs an installed release of Riak. Also runs
+# the checks that need another operating system or another toolchain.
 name: CI
 
 on:
@@ -56,7 +56,7 @@ jobs:
     runs-on: ${{ matrix.os }}
     timeout-minutes: 60
     steps:
-      # As Git for Windows is installed by default; GitHub's image has symbolic links.
+      # Git for Windows creates no symbolic links by default, but GitHub's image enables them.
       - if: runner.os == 'Windows'
         run: git config --global core.symlinks false
       - uses: actions/checkout@v7
@@ -69,8 +69,8 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # The `rust-version` of these packages, which are all that are published. Features of a package are only checked
-        # if the package is named.
+        # Checks all published packages with the `rust-version` that they declare. Each package is named, because cargo
+        # enables features only for named packages.
         include:
           - rust: "1.88"
             packages: >-

@@ -1,4 +1,5 @@
-# Reports dependencies with known vulnerabilities: each week, because reports also appear without a change here.
+# Reports dependencies with known vulnerabilities. It runs each week, because new advisories appear even if this
+# repository does not change.
 name: Dependencies
 
 on:

@@ -1,4 +1,4 @@
-# On a tag such as v0.1.0: archives with riak-cli and riak-node, for people who have no Rust.
+# For a tag such as v0.1.0, builds archives with riak-cli and riak-node, for people who have no Rust.
 name: Release
 
 on:
@@ -13,7 +13,8 @@ jobs:
     strategy:
       matrix:
         include:
-          # Programs for Linux need a C library as old as that of the image: of 2018, as in RHEL 8 and Debian 10.
+          # A program needs a C library at least as new as the one that it was built with. That of this image is from
+          # 2018, as in RHEL 8 and Debian 10.
           - { runner: ubuntu-24.04, container: "quay.io/pypa/manylinux_2_28_x86_64" }
           - { runner: ubuntu-24.04-arm, container: "quay.io/pypa/manylinux_2_28_aarch64" }
           - { runner: macos-15 }

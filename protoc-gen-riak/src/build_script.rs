@@ -6,7 +6,10 @@
 //! | watched | to notice | except |
 //! |--|--|--|
 //! | the files that were read | an edit | those in `OUT_DIR`, which the script writes |
-//! | their directories, and the include directories | a new schema | those in `OUT_DIR`, and those with other files than schemas, which the script or a build may write |
+//! | their directories, and the include directories | a new schema | those in `OUT_DIR`, and those with files that the script or a build may write |
+//!
+//! A script or a build is assumed to write any file except for schemas, the files that were read, and those that
+//! people keep beside schemas, such as a README.
 //!
 //! Generated files are not watched, because the script may move, format or delete them.
 
@@ -54,11 +57,13 @@ impl BuildScript {
         self.watch(read);
     }
 
-    /// Watches those of `dirs` that hold nothing but schemas and files that were `read`, such as a table of codes.
+    /// Watches those of `dirs` that hold nothing but schemas, files that were `read`, such as a table of codes, and
+    /// files that [people keep](is_kept_by_people) beside schemas.
     pub(crate) fn watch_directories(&self, dirs: BTreeSet<PathBuf>, read: &[PathBuf]) {
         let is_schema = |path: &Path| path.extension().is_some_and(|extension| extension == "proto");
         let is_input = |path: &Path| is_schema(path) || read.iter().any(|file| same_file(file, path));
-        self.watch(&dirs.into_iter().filter(|dir| holds_only(dir, is_input)).collect::<Vec<_>>());
+        let is_accepted = |path: &Path| is_kept_by_people(path) || is_input(path);
+        self.watch(&dirs.into_iter().filter(|dir| holds_only(dir, is_accepted)).collect::<Vec<_>>());
     }
 
     /// Makes cargo run the script at the next build, because a script may continue after an error.
@@ -70,6 +75,18 @@ impl BuildScript {
 /// Makes cargo show a warning.
 pub(crate) fn warn(warning: &Diagnostic) {
     instruct_cargo("warning", &warning.to_string());
+}
+
+/// Reports whether a file is one that people or their editors write, and builds do not.
+fn is_kept_by_people(path: &Path) -> bool {
+    let name = path.file_name().unwrap_or_default().to_string_lossy().to_lowercase();
+    let extension = name.rsplit('.').next().unwrap_or_default();
+    // Such as `.gitignore`, Vim's `.a.proto.swp`, and Emacs's `#a.proto#` and `a.proto~`.
+    let is_hidden_or_of_editor = name.starts_with(['.', '#']) || name.ends_with('~');
+    let is_documentation = name.starts_with("readme") || matches!(extension, "md" | "markdown");
+    // Such as `buf.yaml`, `buf.gen.yaml` and `buf.lock`.
+    let is_of_buf = name.starts_with("buf.") && matches!(extension, "yaml" | "yml" | "lock");
+    is_hidden_or_of_editor || is_documentation || is_of_buf
 }
 
 /// Reports whether `is_accepted` accepts all files below a directory. Follows symbolic links, as cargo does, and skips

@@ -158,6 +158,18 @@ fn a_table_of_codes_may_be_beside_a_new_schema() {
 }
 
 #[test]
+fn files_that_people_keep_may_be_beside_a_new_schema() {
+    let package = Package::new("proto", "proto/a.proto");
+    let notes = ["README", "README.txt", "shop/Changes.MD", "buf.yaml", "buf.gen.go.yaml", "buf.lock"];
+    for name in notes.into_iter().chain([".gitignore", ".a.proto.swp", "a.proto~", "#a.proto#"]) {
+        package.write(&format!("proto/{name}"), "");
+    }
+    package.assert_generator_runs_once();
+    package.edit("proto/b.proto", "message B {}");
+    assert!(package.build_runs_generator());
+}
+
+#[test]
 fn the_script_may_write_other_files_beside_the_schemas() {
     let generate = r#"generate(&["-o", out, "-I", "proto", "a.proto"]);"#;
     let write = r#"fs::write("proto/descriptor.bin", "").unwrap();"#;

@@ -12,6 +12,8 @@ use super::records::Record;
 const NAME_TITLES: [&str; 3] = ["name", "messagename", "msgname"];
 /// The titles that may mean the names.
 pub(super) const LIKELY_TITLES: [&str; 2] = ["message", "messagetype"];
+/// The titles of a column that names the response to each message.
+const RESPONSE_TITLES: [&str; 6] = ["response", "resp", "reply", "responsemessage", "responsename", "responsetype"];
 
 /// The last words of most names of messages. Alone, such a word is the kind of a message, and not its name.
 const DIRECTIONS: [&str; 5] = ["Req", "Resp", "Request", "Response", "Reply"];
@@ -31,7 +33,8 @@ struct Evidence {
     /// Most rows have a valid name, and another one than the other rows. Not all need to, so that a typing error is
     /// reported in its row.
     has_names: bool,
-    /// A name ends with one of the [`DIRECTIONS`].
+    /// A name ends with one of the [`DIRECTIONS`]. Below one of the [`RESPONSE_TITLES`], such an ending is no sign: the
+    /// row `1,PingResp,Ping` below `code,Response,Message` has the code of `Ping`.
     has_direction: bool,
     has_likely_title: bool,
 }
@@ -62,9 +65,10 @@ fn evidence(header: &Record<'_>, body: &[&Record<'_>], column: usize) -> Evidenc
     let is_direction = |cell: &str| DIRECTIONS.iter().any(|word| word.eq_ignore_ascii_case(cell));
     let cells = body.iter().map(|row| row.cell(column));
     let names: HashSet<&str> = cells.filter(|cell| is_message_name(cell) && !is_direction(cell)).collect();
+    let has_responses = titled(header, &RESPONSE_TITLES).any(|it| it == column);
     Evidence {
         has_names: names.len() * 2 > body.len(),
-        has_direction: names.iter().any(|name| DIRECTIONS.iter().any(|word| name.ends_with(word))),
+        has_direction: !has_responses && names.iter().any(|name| DIRECTIONS.iter().any(|word| name.ends_with(word))),
         // `request` does not make a column a candidate, because its cells may say `yes` or `no`.
         has_likely_title: titled(header, &LIKELY_TITLES).chain(titled(header, &["request"])).any(|it| it == column),
     }

@@ -165,6 +165,20 @@ fn the_values_decide_between_titles_that_may_mean_the_names() {
 }
 
 #[test]
+fn a_column_of_responses_does_not_displace_the_column_of_messages() {
+    let texts = [
+        "code,Response,Message\n1,PingResp,Ping\n3,GetResp,Get\n",
+        "code,Response,Message\n1,Pong,Ping\n3,Object,Get\n",
+        "Reply,code,Message\nPingReply,1,Ping\nGetReply,3,Get\n",
+        "code,Response Type,Message Type\n1,PingResponse,Ping\n3,GetResponse,Get\n",
+    ];
+    assert_rows(&texts, &["1 Ping -", "3 Get -"]);
+    assert_rows(&["code,Response,Message\n1,PingResp,PingReq\n"], &["1 PingReq -"]);
+    // No other column has names.
+    assert_rows(&["code,Response,Message\n2,PingResp,is alive\n", "code,Response\n2,PingResp\n"], &["2 PingResp -"]);
+}
+
+#[test]
 fn a_note_may_contain_anything_that_csv_allows() {
     let texts = [
         "name;note;code\nA;replaces 17,18;232\n",

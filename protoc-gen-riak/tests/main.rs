@@ -20,6 +20,7 @@ mod resolve_riak;
 mod riak_client_is_fresh;
 mod riak_releases;
 mod schema_errors;
+mod secrets;
 mod settings_page;
 mod source_load;
 mod source_overlay;

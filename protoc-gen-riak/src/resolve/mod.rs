@@ -74,6 +74,7 @@ pub fn resolve_for(
     unused::report("bytes", &options.bytes, &used_bytes_rules, kind, &mut report);
     let mut schema =
         Schema { files: model_files(&decls, &names), messages, enums, frames: Vec::new(), ..Schema::default() };
+    externs::check_bytes_rules(&schema, &emit.extensions.declared, options, &used_bytes_rules, &mut report);
     kinds::apply(&decls, &mut schema, &mut report);
     let mut registry = CodeRegistry::default();
     frames::claim_declared(&decls, &schema, &mut registry, &mut report);

@@ -187,19 +187,31 @@ impl<'a> Pruner<'a> {
         matches!(self.types.lookup_type(self.unit_index, scope, name), Lookup::Found(_))
     }
 
+    /// Looks up a type that an option names in a string, as in `path: "Login.token"`. Unlike the request of a method,
+    /// such a type may be in any file of the run, for example in an import of an import.
+    fn type_in_option(&self, scope: &str, name: &str) -> Lookup {
+        // The built-in overlay imports all files that it is about. Its options are not for a user's messages that have
+        // the same names as Riak's.
+        if self.unit.is_riaks_overlay() {
+            self.types.lookup_type(self.unit_index, scope, name)
+        } else {
+            self.types.lookup_in_all_files(scope, name)
+        }
+    }
+
     fn has_field(&self, message: usize, name: &str) -> bool {
         self.types.messages[message].field(name).is_some()
     }
 
     /// Describes the missing message, or the missing field of the message. Returns `None` if both exist.
     fn missing_field(&self, scope: &str, message: &str, field: Option<&str>) -> Option<String> {
-        match self.message(scope, message) {
-            Some(id) => {
+        match self.type_in_option(scope, message) {
+            Lookup::Found(SymbolKind::Message(id)) => {
                 let field = field.filter(|field| !self.has_field(id, field))?;
                 Some(format!("`{message}` has no field `{field}`"))
             }
-            None if self.is_type(scope, message) => None,
-            None => Some(format!("there is no message `{message}`")),
+            Lookup::Found(_) => None,
+            _ => Some(format!("there is no message `{message}`")),
         }
     }
 
@@ -254,7 +266,7 @@ impl<'a> Pruner<'a> {
             let message = format!("the error frame is left out: {reason} in the schemas");
             self.warn(span, message);
             self.blank_statement(option.span);
-        } else if let Some(id) = self.message(scope, &name) {
+        } else if let Lookup::Found(SymbolKind::Message(id)) = self.type_in_option(scope, &name) {
             self.blank_if_missing(id, &fields, error::NUMBER, "the number of the error frame");
         }
     }
@@ -318,7 +330,8 @@ impl<'a> Pruner<'a> {
         for item in items {
             let ValueKind::Message(fields) = &item.kind else { continue };
             let named = field_text(&self.value_fields(message, fields), alternative::TYPE);
-            let Some((name, span)) = named.filter(|(name, _)| !self.is_type(scope, name)) else { continue };
+            let is_missing = |name: &str| !matches!(self.type_in_option(scope, name), Lookup::Found(_));
+            let Some((name, span)) = named.filter(|(name, _)| is_missing(name)) else { continue };
             let message = format!(
                 "the alternative response `{name}` of `{method}` is left out: there is no such message in the schemas"
             );

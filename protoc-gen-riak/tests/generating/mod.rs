@@ -148,6 +148,19 @@ pub fn command(schemas: &Schemas, settings: Settings<'_>, out: &Path) -> Output 
     command.args(&schemas.files).output().unwrap()
 }
 
+/// Runs the command or `protoc`. Returns the code and the warnings.
+pub fn run(
+    program: fn(&Schemas, Settings<'_>, &Path) -> Output,
+    schemas: &Schemas,
+    settings: Settings<'_>,
+) -> (Texts, Vec<String>) {
+    let out = tempfile::tempdir().unwrap();
+    let output = program(schemas, settings, out.path());
+    let stderr = String::from_utf8(output.stderr).unwrap();
+    assert!(output.status.success(), "{stderr}");
+    (texts(out.path()), stderr.lines().map(str::to_owned).collect())
+}
+
 /// Asserts that two sets of files are equal. Reports the first difference.
 #[track_caller]
 pub fn assert_same(ours: &Texts, theirs: &Texts, hint: &str) {

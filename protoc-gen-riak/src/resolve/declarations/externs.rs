@@ -2,9 +2,12 @@
 
 use std::collections::HashSet;
 
+use riak_codegen::emit::Extension;
+use riak_codegen::model::{Message, Schema, Type};
+
 use super::Decls;
-use crate::lookup::{is_within, without_dot};
-use crate::resolve::options::{Options, is_file, is_rust_path};
+use crate::lookup::{is_within, join, without_dot};
+use crate::resolve::options::{Options, best_match, is_file, is_rust_path};
 use crate::resolve::report::{Report, SourceLocation};
 
 /// Reports targets that are not Rust paths, and rules that map nothing. Also reports a run in which all files are
@@ -38,6 +41,41 @@ pub(crate) fn check(decls: &Decls<'_>, options: &Options, report: &mut Report) {
                 file.proto.name()
             );
             report.warn(&file.locations.whole_file(), text);
+        }
+    }
+}
+
+/// Reports whether this run generates the Rust type of a message.
+pub(crate) fn is_generated(schema: &Schema, message: &Message) -> bool {
+    schema.files[message.file.0].emit && message.path.root.is_none()
+}
+
+/// Warns about each rule of the setting `bytes` that names a message of another crate, or one of its fields. `matched`
+/// has the indexes of the rules that match a field in any crate. The other rules already have a warning.
+pub(crate) fn check_bytes_rules(
+    schema: &Schema,
+    extensions: &[Extension],
+    options: &Options,
+    matched: &HashSet<usize>,
+    report: &mut Report,
+) {
+    let (generated, foreign): (Vec<_>, Vec<_>) = schema.messages.iter().partition(|it| is_generated(schema, it));
+    let fields = generated.iter().flat_map(|message| message.fields.iter().map(|field| (&*message.full_name, field)));
+    // The name of an extension is a full name already.
+    let fields = fields.chain(extensions.iter().map(|extension| ("", &extension.field)));
+    let names = fields.filter(|(_, field)| field.ty == Type::Bytes).map(|(scope, field)| join(scope, &field.name));
+    let effective: HashSet<usize> = names.filter_map(|name| Some(best_match(&options.bytes, &name)?.0)).collect();
+    for (index, (path, _)) in options.bytes.iter().enumerate() {
+        if matched.contains(&index)
+            && !effective.contains(&index)
+            && let Some(message) = foreign.iter().find(|message| is_within(without_dot(path), &message.full_name))
+        {
+            let text = format!(
+                "the rule bytes={path} has no effect, because {} is not generated here: move the rule to the crate \
+                 that generates it",
+                message.full_name
+            );
+            report.warn(&SourceLocation::option(), text);
         }
     }
 }

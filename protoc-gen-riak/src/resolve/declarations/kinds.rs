@@ -3,37 +3,92 @@
 //!
 //! Invariant: a kind fits the type of its field, and a field has at most one kind.
 
-use riak_codegen::model::{Field, Kind, Presence, Schema, Type};
+use riak_codegen::model::{Field, FileId, Kind, Message, MessageId, Presence, Schema, Type};
 
 use super::Decls;
+use super::externs::is_generated;
 use super::fields::field_named;
+use crate::lookup::last_part;
 use crate::path::{child, field, file, step};
 use crate::resolve::options::annotations::{self, FieldFact, kind_name, number};
 use crate::resolve::report::Report;
+use crate::riak_schema::RIAK_SCHEMA;
 
 /// Checks the kinds that are set at fields, and applies the kinds that are set in file options.
 pub(crate) fn apply(decls: &Decls<'_>, schema: &mut Schema, report: &mut Report) {
     check_kinds_at_fields(decls, schema, report);
-    for file in &decls.files {
+    for (file_index, file) in decls.files.iter().enumerate() {
         let facts = annotations::read_facts(file.proto.options.special_fields.unknown_fields());
         for (index, fact) in facts.into_iter().enumerate() {
-            if let Err(error) = set_kind(decls, schema, file.proto.package(), fact) {
-                let option = [file::OPTIONS, step(number::FIELD), step(index)];
-                report.error(&file.locations.find(&option), error);
+            let location = || file.locations.find(&[file::OPTIONS, step(number::FIELD), step(index)]);
+            match set_kind(decls, schema, file.proto.package(), fact) {
+                Ok(None) => {}
+                Ok(Some(changed)) => {
+                    if let Some(warning) = other_crate_warning(schema, FileId(file_index), changed) {
+                        report.warn(&location(), warning);
+                    }
+                }
+                Err(error) => report.error(&location(), error),
             }
+        }
+    }
+    hide_riaks_password(&mut schema.messages);
+}
+
+/// Makes the password in Riak's request for authentication a secret. Riak's own files have no options, and may be read
+/// without the overlay that marks the password. A fork may have moved the message to another file or package.
+fn hide_riaks_password(messages: &mut [Message]) {
+    let requests = messages.iter_mut().filter(|message| last_part(&message.full_name) == "RpbAuthReq");
+    for field in requests.flat_map(|request| &mut request.fields) {
+        if field.name == "password" && field.kind == Kind::Plain {
+            field.kind = Kind::Secret;
         }
     }
 }
 
-/// Sets the kind of the field that a file option names.
-fn set_kind(decls: &Decls<'_>, schema: &mut Schema, scope: &str, fact: FieldFact) -> Result<(), String> {
+/// A field that had no kind until a file option set it.
+#[derive(Clone, Copy)]
+struct ChangedField {
+    message: MessageId,
+    index: usize,
+}
+
+/// Returns a warning if an option in `option_file` has set the kind of a field whose Rust type another crate declares.
+/// That type does not change, so its `Debug` would still print a secret.
+fn other_crate_warning(schema: &Schema, option_file: FileId, changed: ChangedField) -> Option<String> {
+    let message = schema.message(changed.message);
+    let (message_name, Field { name, kind, .. }) = (&message.full_name, &message.fields[changed.index]);
+    // The other crate was generated from the file of the message, and from all files that are not generated here.
+    let other_crate_has_option = option_file == message.file || !schema.files[option_file.0].emit;
+    let riak_client_has_kind = || {
+        let riaks = RIAK_SCHEMA.messages.iter().filter(|riaks| riaks.full_name == *message_name);
+        riaks.flat_map(|riaks| &riaks.fields).any(|field| field.name == *name && field.kind == *kind)
+    };
+    if is_generated(schema, message) || other_crate_has_option || riak_client_has_kind() {
+        return None;
+    }
+    Some(format!(
+        "this option does not make {message_name}.{name} a {} field, because {message_name} is not generated here: set \
+         the kind where its Rust type is generated or derived",
+        kind_name(*kind)
+    ))
+}
+
+/// Sets the kind of the field that a file option names. Returns `None` if the field already has this kind.
+fn set_kind(
+    decls: &Decls<'_>,
+    schema: &mut Schema,
+    scope: &str,
+    fact: FieldFact,
+) -> Result<Option<ChangedField>, String> {
     let (Some(path), Some(kind)) = (fact.path, fact.kind) else {
         return Err("a riak.field option needs a path and a kind".into());
     };
     let Some((message, field)) = path.rsplit_once('.').filter(|(message, _)| !message.is_empty()) else {
         return Err(format!("\"{path}\" is not the path of a field: write Message.field"));
     };
-    let message = &mut schema.messages[decls.message_named(scope, message)?.0];
+    let id = decls.message_named(scope, message)?;
+    let message = &mut schema.messages[id.0];
     let index = field_named(message, field)?;
     let kind = kind.map_err(|unknown| format!("the kind of {path}: {unknown}"))?;
     let field = &mut message.fields[index];
@@ -45,8 +100,9 @@ fn set_kind(decls: &Decls<'_>, schema: &mut Schema, scope: &str, fact: FieldFact
         let (first, second) = (kind_name(field.kind), kind_name(kind));
         return Err(format!("{full_name} is {first} and cannot be {second} as well"));
     }
+    let is_changed = field.kind != kind;
     field.kind = kind;
-    Ok(())
+    Ok(is_changed.then_some(ChangedField { message: id, index }))
 }
 
 fn check_kinds_at_fields(decls: &Decls<'_>, schema: &mut Schema, report: &mut Report) {

@@ -90,6 +90,13 @@ impl Types<'_> {
         self.lookup(unit, scope, name, SymbolKind::is_type)
     }
 
+    /// Looks up the name of a type in all files of the run, whether or not the file that uses the name imports them.
+    pub(crate) fn lookup_in_all_files(&self, scope: &str, name: &str) -> Lookup {
+        let symbol = |full_name: &str| self.kind_of(full_name).filter(|kind| kind.is_type());
+        let has_members = |full_name: &str, kind: Option<_>| kind.is_some() || self.packages.contains_key(full_name);
+        look_up(scope, name, symbol, has_members, |_| true).map_or(Lookup::NotFound, Lookup::Found)
+    }
+
     /// Looks up a name of any kind as it is written in a scope. The innermost declaration is used, even if it has the
     /// wrong kind. This applies to extensions, extended messages and the types of methods.
     pub(crate) fn lookup_any(&self, unit: usize, scope: &str, name: &str) -> Lookup {

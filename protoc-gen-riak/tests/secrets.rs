@@ -1,0 +1,133 @@
+//! Tests that a field which is marked as secret is hidden, or that a warning says that it is not.
+
+use std::fs;
+
+use crate::generating::{Texts, command, protoc, riak_schemas, run};
+use crate::resolving::codes_path;
+use crate::source::Files;
+
+const AUTH: &str = "message RpbAuthReq { required bytes user = 1; required bytes password = 2; }";
+
+/// Reports whether `Debug` hides a field, in both forms of its message.
+fn hides(code: &Texts, file: &str, field: &str) -> bool {
+    code[file].matches(&format!(".field({field:?}, &Secret)")).count() == 2
+}
+
+/// Returns a schema that imports a file, and marks the field with this path as a secret.
+fn marking(import: &str, path: &str) -> String {
+    format!(
+        "syntax = \"proto2\"; import \"{import}\"; import \"riak_options.proto\";
+        option (riak.field) = {{ path: \"{path}\" kind: SECRET }};"
+    )
+}
+
+#[test]
+fn riaks_password_is_hidden_without_the_overlay() {
+    let table = codes_path();
+    let built_in = Files::new(&[("a.proto", "syntax = \"proto2\"; import \"riak.proto\";")]);
+    let copy = Files::new(&[("riak.proto", format!("syntax = \"proto2\"; {AUTH}"))]);
+    let moved = Files::new(&[("fork/auth.proto", format!("syntax = \"proto2\"; package fork; {AUTH}"))]);
+    for program in [command, protoc] {
+        for (files, settings, file) in [
+            (&built_in, &[][..], "riak.rs"),
+            (&copy, &[("codes", table.to_str().unwrap())], "riak.rs"),
+            (&moved, &[], "fork/auth.rs"),
+        ] {
+            let (code, _) = run(program, &files.schemas(), settings);
+            assert!(hides(&code, file, "password") && !hides(&code, file, "user"), "{}", code[file]);
+        }
+    }
+    let (code, _) = run(command, &copy.schemas(), &[("json", "true")]);
+    assert_eq!(code["riak.rs"].matches(".secret()").count(), 1);
+}
+
+#[test]
+fn an_overlay_names_messages_that_it_imports_indirectly() {
+    let service = "service S {
+        option (riak.error) = { code: 0 type: \"a.Failure\" text: \"text\" };
+        rpc Get(Req) returns (Resp) {
+            option (riak.operation) = { request: 1 response: 2 alternative: { code: 3 type: \"a.Login\" } };
+        }
+    }";
+    let a = "syntax = \"proto2\"; package a; message Login { optional bytes token = 1; }
+        message Failure { optional bytes text = 1; }";
+    let b = "syntax = \"proto2\"; import \"a.proto\"; message Req { optional a.Login login = 1; } message Resp {}";
+    let overlay = marking("b.proto", "a.Login.token") + service;
+    let files = Files::new(&[("a.proto", a), ("b.proto", b), ("over.proto", &overlay)]);
+    let (code, warnings) = run(command, &files.schemas().only(&["b.proto"]), &[("overlay", "over.proto")]);
+    assert_eq!(warnings, [""; 0]);
+    assert!(hides(&code, "a.rs", "token"));
+    assert_eq!(code, run(command, &files.schemas(), &[]).0, "the file has another effect as an input");
+
+    fs::write(files.dir().join("over.proto"), marking("b.proto", "a.Login.pin")).unwrap();
+    let (_, warnings) = run(command, &files.schemas().only(&["b.proto"]), &[("overlay", "over.proto")]);
+    assert!(matches!(&warnings[..], [it] if it.contains("`a.Login` has no field `pin`")), "{warnings:?}");
+}
+
+/// Returns the warnings about `own.proto`, beside `types.proto`, whose message `Login` belongs to another crate.
+fn warnings_beside_another_crate(types_options: &str, own: &str, settings: &[(&str, &str)]) -> Vec<String> {
+    let types = format!(
+        "syntax = \"proto2\"; package types; import \"riak_options.proto\"; {types_options}
+        message Login {{ optional bytes token = 1; optional string name = 2; }}"
+    );
+    let files = Files::new(&[("types.proto", types.as_str()), ("own.proto", own)]);
+    let [from_command, from_plugin] =
+        [command, protoc].map(|program| run(program, &files.schemas().only(&["own.proto"]), settings).1);
+    let from_plugin: Vec<_> = from_plugin.into_iter().filter(|line| !line.ends_with(" is unused.")).collect();
+    assert_eq!(from_command.iter().map(|line| files.without_dir(line)).collect::<Vec<_>>(), from_plugin);
+    from_plugin
+}
+
+#[test]
+fn a_secret_in_a_message_of_another_crate_causes_a_warning() {
+    let own = marking("types.proto", "types.Login.token");
+    for mapping in ["types.proto=::types", ".types=::types", ".types.Login=crate::Login"] {
+        let settings = [("extern_path", mapping)];
+        assert_eq!(
+            warnings_beside_another_crate("", &own, &settings),
+            ["own.proto:2:9: this option does not make types.Login.token a SECRET field, because types.Login is not \
+              generated here: set the kind where its Rust type is generated or derived"]
+        );
+        // The other crate has read this option, so the field is hidden.
+        let in_types = "option (riak.field) = { path: \"Login.token\" kind: SECRET };";
+        assert_eq!(warnings_beside_another_crate(in_types, &own, &settings), [""; 0]);
+    }
+    assert_eq!(warnings_beside_another_crate("", &own, &[]), [""; 0]);
+}
+
+#[test]
+fn the_kinds_that_riak_client_has_cause_no_warning() {
+    let warnings = |path| {
+        let files = Files::new(&[("own.proto", marking("riak.proto", path))]);
+        run(command, &files.schemas(), &[("riak_client", "::riak_client")]).1
+    };
+    assert_eq!(warnings("RpbAuthReq.password"), [""; 0]);
+    assert_eq!(warnings("RpbGetServerInfoResp.node").len(), 1);
+    let shared_content = [("extern_path", ".RpbContent=::riak_client::riak_kv::RpbContent")];
+    assert_eq!(run(command, &riak_schemas(), &shared_content).1, [""; 0]);
+}
+
+#[test]
+fn a_bytes_rule_for_a_message_of_another_crate_causes_a_warning() {
+    let own = "syntax = \"proto2\"; import \"types.proto\"; message A { optional types.Login login = 1; }";
+    let warnings = |rule| warnings_beside_another_crate("", own, &[("extern_path", ".types=::types"), ("bytes", rule)]);
+    for rule in [".types.Login.token=vec", "types.Login.name=vec", ".types.Login=vec"] {
+        let path = rule.trim_end_matches("=vec");
+        let expected = format!("the rule bytes={path} has no effect, because types.Login is not generated here");
+        assert!(matches!(&warnings(rule)[..], [it] if it.contains(&expected)), "{:?}", warnings(rule));
+    }
+    // Such a rule is a default, and asks nothing of a certain field.
+    assert_eq!(warnings(".=vec"), [""; 0]);
+    assert_eq!(warnings(".types.Login.none=vec").len(), 1);
+}
+
+/// Tests a sentence of "Riak's own files" in `docs/generating.md`.
+#[test]
+fn the_plugin_applies_an_edited_overlay_that_is_passed_like_a_schema() {
+    let text = fs::read_to_string(riak_schemas().dir.join("riak_services.proto")).unwrap();
+    let added = "option (riak.field) = { path: \"RpbAuthReq.user\" kind: SECRET };";
+    let files = Files::new(&[("riak_services.proto", text + added)]);
+    for settings in [&[][..], &[("overlay", "riak_services.proto")]] {
+        assert!(hides(&run(protoc, &files.schemas(), settings).0, "riak.rs", "user"));
+    }
+}

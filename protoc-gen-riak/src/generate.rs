@@ -35,6 +35,9 @@ pub(crate) fn resolve(loaded: &Loaded, settings: &Settings) -> Result<(Schema, e
             if settings.emit.codes {
                 warnings.extend(missing_codes::warning(&schema, to_generate));
             }
+            if settings.codes.is_some() && (emit.client || emit.server) {
+                warnings.extend(missing_codes::methods_warning(&schema, to_generate));
+            }
             warnings.extend(relative_path_warnings(settings));
             warnings.extend(ineffective_setting_warnings(settings, &emit));
             warnings.extend(renamed_schema_warnings(settings, &options, set));

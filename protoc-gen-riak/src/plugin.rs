@@ -77,25 +77,38 @@ fn generate(request: CodeGeneratorRequest) -> Result<GeneratorOutput, Error> {
     let settings = parameters(request.parameter())?;
     let set = FileDescriptorSet { file: request.proto_file, ..FileDescriptorSet::default() };
     let mut loaded = Loaded { set, to_generate: request.file_to_generate, ..Loaded::default() };
-    if settings.overlays.is_empty() {
-        return generate::generate(&mut loaded, &settings).map_err(with_overlay_advice);
+    let advice = overlay_advice(&loaded.set);
+    if !settings.overlays.is_empty() {
+        riaks_overlay::add_to(&mut loaded)?;
     }
-    riaks_overlay::add_to(&mut loaded)?;
-    let GeneratorOutput { files, warnings } = generate::generate(&mut loaded, &settings)?;
+    let generated = generate::generate(&mut loaded, &settings);
+    let GeneratorOutput { files, warnings } = generated.map_err(|error| with_overlay_advice(error, advice))?;
     Ok(GeneratorOutput { files, warnings: [loaded.notices, warnings].concat() })
 }
 
-/// Adds advice to errors in `riak_services.proto`, which `protoc` may have read beside the files of another release.
-fn with_overlay_advice(error: Error) -> Error {
-    match error {
-        Error::Schema(errors) if errors.iter().any(|error| error.file == SERVICES_FILE) => {
-            let text = format!(
-                "if the schemas are those of a release of Riak, pass only them to protoc, with the option \
-                 overlay={SERVICES_FILE}"
-            );
+/// Returns the advice for errors in `riak_services.proto`, if `protoc` has read that file. The file matches only the
+/// built-in schemas, and the plugin cannot remove parts from a file that `protoc` has read.
+fn overlay_advice(set: &FileDescriptorSet) -> Option<String> {
+    let is_imported = set.file.iter().flat_map(|file| &file.dependency).any(|name| name == SERVICES_FILE);
+    let steps = if is_imported {
+        format!(
+            "run protoc twice: for the release's files with the option overlay={SERVICES_FILE}, and for yours, without \
+             the release's directory, with riak_client=crate::MODULE, where MODULE has the first output"
+        )
+    } else {
+        format!("pass only them to protoc, with the option overlay={SERVICES_FILE}")
+    };
+    let is_read = set.file.iter().any(|file| file.name() == SERVICES_FILE);
+    is_read.then(|| format!("if the schemas are those of a release of Riak, {steps}"))
+}
+
+/// Appends the advice to the errors, if one of them is in `riak_services.proto`.
+fn with_overlay_advice(error: Error, advice: Option<String>) -> Error {
+    match (error, advice) {
+        (Error::Schema(errors), Some(text)) if errors.iter().any(|error| error.file == SERVICES_FILE) => {
             Diagnostics::sorted(errors.into_iter().chain([Diagnostic::new("", 0, 0, text)]).collect(), []).into()
         }
-        error => error,
+        (error, _) => error,
     }
 }
 

@@ -381,6 +381,27 @@ fn a_missing_feature_is_explained_with_the_setting() {
     }
 }
 
+/// Tests the two runs of `protoc` in "Riak's own files" of `docs/generating.md`.
+#[test]
+fn compiles_with_an_import_of_the_overlay_beside_an_older_release() {
+    let scratch = Scratch::new(&Setup { name: "two-runs", ..Setup::PLAIN });
+    let release =
+        "syntax = \"proto2\"; message RpbErrorResp { required bytes errmsg = 1; required uint32 errcode = 2; }";
+    scratch.write("release/riak.proto", release);
+    scratch.write("release/riak_kv.proto", "syntax = \"proto2\"; message RpbDelReq { required bytes key = 2; }");
+    let own = "syntax = \"proto2\"; import \"riak_services.proto\"; import \"riak_options.proto\";
+        message PurgeReq { option (riak.code) = 232; }
+        service Acme { rpc Purge(PurgeReq) returns (riak.RpbDelResp) { option (riak.operation) = { response: 14 }; } }";
+    scratch.write("own/acme.proto", own);
+    for (dir, setting) in [("release", ("overlay", "riak_services.proto")), ("own", ("riak_client", "crate::release"))]
+    {
+        let code = generating::by_protoc(&Schemas::in_dir(scratch.path(dir)), &[setting]);
+        scratch.write_generated(&format!("src/{dir}"), &code);
+    }
+    scratch.write("src/lib.rs", &format!("{DENY_WARNINGS}pub mod own; pub mod release;"));
+    scratch.check(&[]).unwrap_or_else(|error| panic!("{error}"));
+}
+
 /// Tests the lines of "Types of other crates" in `docs/generating.md`.
 #[test]
 fn compiles_with_a_shared_timestamp_and_a_derived_type() {

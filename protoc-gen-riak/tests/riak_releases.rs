@@ -2,12 +2,12 @@
 //!
 //! The release here is a small one of our own. `published_schemas.rs` compiles the code for a real one.
 
-use std::path::Path;
-use std::process::{Command, Output};
+use std::process::Command;
 
 use protoc_gen_riak::Config;
 
-use crate::generating::{Schemas, Settings, Texts, assert_same, by_library, command, protoc, riak_schemas, texts};
+use crate::generating::{Schemas, Settings, assert_same, by_library, command, protoc, riak_schemas, run};
+use crate::resolving::codes_path;
 use crate::source::Files;
 
 const OVERLAY: Settings<'_> = &[("overlay", "riak_services.proto")];
@@ -31,19 +31,6 @@ fn old_release() -> Files {
 /// Returns `riak_services.proto` as the only input, with `files` in the include directory.
 fn services_beside(files: &Files) -> Schemas {
     Schemas { dir: files.dir().to_owned(), files: vec!["riak_services.proto".into()] }
-}
-
-/// Runs the command or `protoc`. Returns the code and the warnings.
-fn run(
-    program: fn(&Schemas, Settings<'_>, &Path) -> Output,
-    schemas: &Schemas,
-    settings: Settings<'_>,
-) -> (Texts, Vec<String>) {
-    let out = tempfile::tempdir().unwrap();
-    let output = program(schemas, settings, out.path());
-    let stderr = String::from_utf8(output.stderr).unwrap();
-    assert!(output.status.success(), "{stderr}");
-    (texts(out.path()), stderr.lines().map(str::to_owned).collect())
 }
 
 #[test]
@@ -156,6 +143,82 @@ fn an_error_in_an_overlay_that_protoc_has_read_names_the_setting() {
     let output = protoc(&services_beside(&files), &[], files.dir());
     let stderr = String::from_utf8(output.stderr).unwrap();
     assert!(!output.status.success() && stderr.trim_end().ends_with("overlay=riak_services.proto"), "{stderr}");
+}
+
+/// A schema with a request whose response only `riak_services.proto` declares.
+const PURGE: &str = "syntax = \"proto2\"; import \"riak_services.proto\"; import \"riak_options.proto\";
+    message PurgeReq { option (riak.code) = 232; }
+    service Acme { rpc Purge(PurgeReq) returns (riak.RpbDelResp) { option (riak.operation) = { response: 14 }; } }";
+
+#[test]
+fn an_error_in_an_imported_overlay_names_the_way_with_two_runs() {
+    let text = std::fs::read_to_string(riak_schemas().dir.join("riak_kv.proto")).unwrap();
+    let files = Files::new(&[("riak_kv.proto", &*text.replace("node_confirms", "renamed")), ("acme.proto", PURGE)]);
+    for settings in [&[], OVERLAY] {
+        let output = protoc(&files.schemas(), settings, files.dir());
+        let stderr = String::from_utf8(output.stderr).unwrap();
+        let advice = stderr.lines().last().unwrap();
+        assert!(!output.status.success() && advice.contains("run protoc twice"), "{stderr}");
+        assert!(advice.contains("overlay=riak_services.proto") && advice.contains("riak_client="), "{advice}");
+    }
+}
+
+/// Tests a paragraph of "Riak's own files" in `docs/generating.md`. `compiles.rs` compiles such code.
+#[test]
+fn two_runs_of_protoc_let_a_schema_import_the_overlay() {
+    let (release, _) = run(protoc, &old_release().schemas(), OVERLAY);
+    assert!(release["riak_services.rs"].contains("pub struct RpbDelResp"));
+    let (own, warnings) =
+        run(protoc, &Files::new(&[("acme.proto", PURGE)]).schemas(), &[("riak_client", "crate::riak")]);
+    assert!(own["acme.rs"].contains("crate::riak::riak_services::RpbDelResp"), "{}", own["acme.rs"]);
+    assert_eq!(warnings, [""; 0]);
+}
+
+#[test]
+fn an_import_of_a_built_in_schema_is_no_older_release() {
+    let own = "syntax = \"proto2\"; import \"riak.proto\"; message A { optional RpbPair pair = 1; }";
+    let files = Files::new(&[("a.proto", own)]);
+    assert_eq!(run(protoc, &files.schemas(), OVERLAY).1, [""; 0]);
+    let with_client = [OVERLAY[0], ("riak_client", "::riak_client")];
+    assert_eq!(run(protoc, &files.schemas(), &with_client), run(command, &files.schemas(), &with_client));
+    let older = Files::new(&[("a.proto", own), ("riak.proto", RIAK)]);
+    assert_eq!(run(protoc, &older.schemas().only(&["a.proto"]), OVERLAY).1.len(), 1);
+}
+
+#[test]
+fn a_table_without_the_overlay_causes_a_warning_if_methods_are_missing() {
+    // The response to this request is `RpbSetBucketResp`, which its name does not tell.
+    let unpaired = format!("{RIAK} message RpbSetBucketTypeReq {{ required bytes type = 1; }}");
+    let files = Files::new(&[("riak.proto", unpaired.as_str()), ("riak_kv.proto", RIAK_KV)]);
+    let warnings = |program, rows: &str, more: Settings<'_>| {
+        let table = files.dir().join("codes.csv");
+        std::fs::write(&table, rows).unwrap();
+        let (_, mut found) = run(program, &files.schemas(), &[&[("codes", table.to_str().unwrap())], more].concat());
+        found.retain(|warning| !warning.contains("older release"));
+        found
+    };
+    let whole_table = std::fs::read_to_string(codes_path()).unwrap();
+    for program in [command, protoc] {
+        let found = warnings(program, &whole_table, &[]);
+        let [warning] = &found[..] else { panic!("{found:?}") };
+        assert!(warning.contains("RpbSetBucketTypeReq") && !warning.contains("RpbGetReq"), "{warning}");
+        assert!(warning.contains("add the setting overlay=riak_services.proto"), "{warning}");
+
+        assert_eq!(warnings(program, &whole_table, OVERLAY), [""; 0]);
+        assert_eq!(warnings(program, &whole_table, &[("client", "false"), ("server", "false")]), [""; 0]);
+        assert_eq!(warnings(program, "9,RpbGetReq,riak_kv\n10,RpbGetResp,riak_kv", &[]), [""; 0]);
+    }
+}
+
+/// Tests a sentence of "Message codes" in `docs/generated-code.md`.
+#[test]
+fn the_codes_of_imported_files_stay_in_riak_client() {
+    let table = codes_path();
+    let settings = [("riak_client", "::riak_client"), ("codes", table.to_str().unwrap())];
+    let files = Files::new(&[("a.proto", "syntax = \"proto2\"; import \"riak.proto\"; message A {}")]);
+    let (code, warnings) = run(command, &files.schemas(), &settings);
+    assert!(code["message_code.rs"].contains("RpbGetReq = 9") && !code["message_code.rs"].contains("RpbPingReq"));
+    assert_eq!(warnings, [""; 0]);
 }
 
 #[test]

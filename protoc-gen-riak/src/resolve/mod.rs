@@ -16,6 +16,7 @@ use riak_codegen::emit;
 use riak_codegen::model::{File, Schema};
 
 pub(crate) use declarations::attributes::parse as parse_attributes;
+pub(crate) use declarations::externs::is_generated;
 pub use options::Options;
 pub use options::codes::CodeTable;
 pub(crate) use options::is_rust_path;

@@ -56,9 +56,20 @@ pub(crate) fn add_to(loaded: &mut Loaded) -> Result<(), Diagnostics> {
     }
     let Loaded { mut set, notices, .. } = read_over(&loaded.set.file)?;
     set.file.retain(|file| !has_file(file.name()));
+    // The only warning says that the schemas are those of an older release.
+    if !notices.is_empty() && !are_like_built_in(&loaded.set.file)? {
+        loaded.notices.extend(notices);
+    }
     loaded.set.file.append(&mut set.file);
-    loaded.notices.extend(notices);
     Ok(())
+}
+
+/// Reports whether each of Riak's files among `schemas` has the same messages and fields as the built-in file. `protoc`
+/// does not say where it has found a file.
+fn are_like_built_in(schemas: &[FileDescriptorProto]) -> Result<bool, Diagnostics> {
+    let built_in = read_over(&[])?.set.file;
+    let mut riaks = schemas.iter().filter(|file| is_riak_schema(file.name()));
+    Ok(riaks.all(|file| built_in.iter().any(|it| it.name() == file.name() && outline(it) == outline(file))))
 }
 
 /// Reads `riak_services.proto` as an overlay for the [outlines](outline) of `schemas`. Reads nothing from disk.

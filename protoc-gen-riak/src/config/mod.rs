@@ -118,6 +118,9 @@ impl Config {
     /// The alias is not enough if all fields of a oneof are `Uuid`s, because the oneof's borrowed form would not use
     /// its lifetime. Then derive a type `UuidRef<'a>` that borrows, with `#[riak(owned = Uuid)]`.
     ///
+    /// JSON and text have the names that a derived type declares, not those in the schema. So give each value of a
+    /// derived enum its name from the schema: `#[riak(rename = "SIZE_LARGE")] Large`.
+    ///
     /// # Errors
     ///
     /// Returns an error if `rust` is not a Rust path.

@@ -225,6 +225,54 @@ fn options_change_what_is_written_and_accepted() {
 }
 
 #[test]
+fn a_number_that_a_closed_enum_lacks_is_refused_or_skipped() {
+    #[derive(Debug, Default, PartialEq, RiakMessage)]
+    #[riak(auto_tags)]
+    struct History {
+        #[riak(enum)]
+        last: Option<State>,
+        #[riak(enum)]
+        list: Vec<State>,
+        #[riak(enum, packed)]
+        run: Vec<State>,
+        #[riak(enum)]
+        map: BTreeMap<u32, State>,
+    }
+    let both = || vec![State::Open, State::Paid];
+    let lenient = ProtoOptions::new().ignore_unknown(true);
+    for (text, without_9) in [
+        (r#"{"last": 9}"#, History::default()),
+        (r#"{"last": 9.0, "list": [1, 2]}"#, History { list: both(), ..History::default() }),
+        (r#"{"list": [1, 9, 2]}"#, History { list: both(), ..History::default() }),
+        (r#"{"run": [1, -9, 2]}"#, History { run: both(), ..History::default() }),
+        (r#"{"map": {"1": 9, "2": 2}}"#, History { map: [(2, State::Paid)].into(), ..History::default() }),
+    ] {
+        let error = serde_json::from_str::<ProtoJson<History>>(text).unwrap_err().to_string();
+        assert!(error.contains("`, expected a value of shop.State for History."), "{text}: {error}");
+        let read: History = lenient.read().deserialize(&mut serde_json::Deserializer::from_str(text)).unwrap();
+        assert_eq!(read, without_9, "{text}");
+    }
+    // A number that no enum can have is an error in spite of the option.
+    assert!(lenient.read::<History>().deserialize(serde_json::json!({ "last": 1.5 })).is_err());
+}
+
+#[test]
+fn text_ends_with_a_comment_if_unknown_fields_are_not_protobuf() {
+    for (bytes, expected) in [
+        (&b"\xff"[..], "order_id: 1 # bytes that are not protobuf: 1"),
+        (b"\xa0\x06\x01\x00\x00", "order_id: 1 # bytes that are not protobuf: 2"),
+        (b"\x0a\x09abc", "order_id: 1 # bytes that are not protobuf: 5"),
+    ] {
+        let plain = Order { order_id: 1, ..Order::default() };
+        let mut order = plain.clone();
+        order.unknown.push(bytes);
+        assert_eq!(ProtoText(&order).to_string(), expected);
+        assert_eq!(format!("{:#}", ProtoText(&order)), expected.replace(" #", "\n#"));
+        assert_eq!(expected.parse::<ProtoText<Order>>().unwrap().0, plain);
+    }
+}
+
+#[test]
 fn unknown_fields_are_not_written() {
     // An unknown number of an enum, a string for a field of another type, and an unknown field.
     let bytes = [0x08, 1, 0x18, 9, 0x42, 0, 0x12, 2, 0x0a, 0, 0x40, 5, 0x0a, 1, b'x', 0xa0, 0x06, 1];
@@ -368,6 +416,7 @@ fn errors_of_the_text_format_name_the_line_and_the_column() {
         ("order_id: -1", "1:12: expected a whole number of 64 bits that is not negative for shop.Order.order_id"),
         ("items { name: 'a", "1:15: this string or name is not closed"),
         ("items { name: '\\z' }", "1:15: expected an escape such as `\\n`, `\\x7f` or `\\u00e9`"),
+        ("items { name: '\\377' } order_id: 1", "1:22: expected a text for shop.Item.name"),
         ("items { name: a }", "1:15: expected a text for shop.Item.name"),
         ("items { name: 'a'", "1:18: expected the name of a field"),
         ("steps: [1, 2 3]", "1:14: expected a comma, or the end of the list"),

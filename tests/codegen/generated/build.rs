@@ -4,7 +4,7 @@ use std::error::Error;
 use std::path::PathBuf;
 use std::{env, fs};
 
-use protoc_gen_riak::Config;
+use protoc_gen_riak::{BytesType, Config};
 
 const SCHEMAS: &str = "../../../protoc-gen-riak/tests/fixtures/foreign";
 const FILES: [&str; 10] = [
@@ -30,7 +30,11 @@ fn main() -> Result<(), Box<dyn Error>> {
     let out = PathBuf::from(env::var("OUT_DIR")?);
     // `compile` would print the warnings that these schemas cause.
     let foreign = Config::new().setters(true).generate(&FILES, &[SCHEMAS])?;
-    let json = Config::new().json(true).generate(&["json.proto", "google/protobuf/any.proto"], &[".", SCHEMAS])?;
+    let json = Config::new()
+        .json(true)
+        .bytes(".json.Note.body", BytesType::Vec)
+        .bytes(".json.Note.labels", BytesType::Vec)
+        .generate(&["json.proto", "google/protobuf/any.proto"], &[".", SCHEMAS])?;
     for (directory, file) in
         foreign.into_iter().map(|file| ("", file)).chain(json.into_iter().map(|file| ("json", file)))
     {

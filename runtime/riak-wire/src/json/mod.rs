@@ -35,12 +35,17 @@
 //! [`ProtoOptions`] has the choices that protobuf leaves to programs: whether unknown names are errors, which names are
 //! written, and which types an `Any` may hold.
 //!
+//! A name that an enum does not declare is an error, and so is a number that a closed enum does not declare.
+//! [`ProtoOptions::ignore_unknown`] skips both. An enum that was generated without the setting `json` is written as a
+//! number, and reading any name for it is an error.
+//!
 //! JSON is converted from and to the binary form of messages, so that messages need no generated code for JSON.
 //! Invariant: JSON that was written is read back as the same message, except for unknown fields, which JSON does not
 //! have.
 #![expect(clippy::inline_always, reason = "code for a value is short where its type is known")]
 
 mod any;
+mod nested_types;
 mod number;
 mod paths;
 mod read;
@@ -52,6 +57,10 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use crate::Message;
 use crate::table::{FromWire, ProtoOptions};
+
+/// The error for the name of a value whose enum has no table. Such an enum has a placeholder with an empty name.
+pub(crate) const MISSING_ENUM_TABLE: &str =
+    "the names of its enum are not known: generate the enum with the setting `json`, or write the value as a number";
 
 /// A message as protobuf's JSON. See the [module](crate::json).
 ///

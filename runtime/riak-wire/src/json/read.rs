@@ -14,7 +14,7 @@ use serde::de::{DeserializeSeed, Error, IgnoredAny, IntoDeserializer, MapAccess,
 
 use super::any::{Json, as_number, object};
 use super::write::key_text;
-use super::{number, paths, time};
+use super::{MISSING_ENUM_TABLE, number, paths, time};
 use crate::Message as _;
 use crate::table::{
     BinaryBuilder, Count, Cursor, EnumTable, Field, FromWire, MessageReader, Raw, SlotSet, SpecialJson, Table, Type,
@@ -63,7 +63,7 @@ impl<'de> DeserializeSeed<'de> for MessageSeed<'_, '_> {
     fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<(), D::Error> {
         let Self { table, builder } = self;
         builder.check(table).map_err(D::Error::custom)?;
-        builder.message(table, |builder| match (table.special, table.fields) {
+        builder.message_with_types(table, |builder| match (table.special, table.fields) {
             (Some(SpecialJson::Field), [field, ..]) => FieldSeed { field, builder }.deserialize(deserializer),
             _ => deserializer.deserialize_any(MessageSeed { table, builder }),
         })
@@ -297,7 +297,13 @@ impl FieldSeed<'_, '_> {
     #[inline(always)]
     fn number<E: Error>(self, read: impl Fn(Type) -> Option<Raw<'static>>, found: Unexpected<'_>) -> Result<(), E> {
         match read(self.field.ty) {
-            Some(raw) if !self.field.is_repeated() => self.write(raw),
+            Some(raw) if !self.field.is_repeated() => {
+                if self.field.ty.knows(raw) {
+                    self.write(raw)
+                } else {
+                    self.undeclared_value(found)
+                }
+            }
             _ => Err(E::invalid_value(quoted(self.builder, found), &self)),
         }
     }
@@ -306,11 +312,21 @@ impl FieldSeed<'_, '_> {
         if let Some(number) = table.number_of(name) {
             return self.write(Raw::Varint(i64::from(number).cast_unsigned()));
         }
+        // Without a table, the enum may well declare the name, so `ignore_unknown` must not skip it.
+        if table.name.is_empty() {
+            return Err(E::custom(self.builder.error_text(MISSING_ENUM_TABLE)));
+        }
+        self.undeclared_value(Unexpected::Str(name))
+    }
+
+    /// Skips or rejects a name that the field's enum does not declare, or a number that its closed enum does not.
+    #[cold]
+    fn undeclared_value<E: Error>(self, found: Unexpected<'_>) -> Result<(), E> {
         if self.builder.options.skips_unknown {
             self.builder.outcome = ValueOutcome::Skipped;
             return Ok(());
         }
-        Err(E::invalid_value(quoted(self.builder, Unexpected::Str(name)), &self))
+        Err(E::invalid_value(quoted(self.builder, found), &self))
     }
 
     fn entries<'de, A: MapAccess<'de>>(self, key: Type, mut map: A) -> Result<(), A::Error> {

@@ -46,7 +46,8 @@ struct JsonMessage<'a> {
     table: &'static Table,
     bytes: &'a [u8],
     depth: usize,
-    /// Whether the JSON is an object with the message's fields, and the bytes are in canonical form.
+    /// Whether the JSON is an object with the message's fields, the bytes are in canonical form, and `context` has the
+    /// types for these fields.
     is_plain: bool,
     /// The type URL if the message is packed in an `Any`. It is written first.
     url: Option<&'a str>,
@@ -99,18 +100,24 @@ impl Serialize for JsonMessage<'_> {
 impl<'a> JsonMessage<'a> {
     #[inline]
     fn new(context: &'a WriteContext<'a>, table: &'static Table, bytes: &'a [u8], depth: usize) -> Self {
-        let is_plain = context.is_canonical && table.special.is_none() && depth < MAX_DEPTH;
+        let is_plain = context.is_canonical
+            && table.special.is_none()
+            && depth < MAX_DEPTH
+            && !context.registry.changes_inside(table);
         Self { context, table, bytes, depth, is_plain, url: None }
     }
 
-    /// Writes a message that is not plain: it has special JSON, or its bytes may not be in canonical form.
+    /// Writes a message that is not plain: it has special JSON, its bytes may not be in canonical form, or it has other
+    /// types than the message around it.
     #[cold]
     fn canonicalize_and_serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         self.table.check(self.depth).map_err(S::Error::custom)?;
-        let WriteContext { registry, is_canonical, .. } = self.context;
-        let bytes = if *is_canonical { Ok(self.bytes.into()) } else { canonical(self.table, registry, self.bytes) };
+        let registry = self.context.registry.inside(self.table);
+        let is_canonical = self.context.is_canonical && !registry.has_extensions();
+        let context = &WriteContext { registry, is_canonical, ..*self.context };
+        let bytes = if is_canonical { Ok(self.bytes.into()) } else { canonical(self.table, &registry, self.bytes) };
         let malformed = |_| S::Error::custom(format!("the bytes of a {} are malformed", self.table.name));
-        let message = JsonMessage { bytes: &bytes.map_err(malformed)?, is_plain: true, ..*self };
+        let message = JsonMessage { context, bytes: &bytes.map_err(malformed)?, is_plain: true, ..*self };
         match self.table.special {
             Some(special) => message.special(special, serializer),
             None => message.serialize(serializer),

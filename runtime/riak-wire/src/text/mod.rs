@@ -23,7 +23,10 @@
 //! # Ok::<(), riak_runtime::text::TextError>(())
 //! ```
 //!
-//! Invariant: a written message is read back unchanged, except for its unknown fields.
+//! Bytes that are not protobuf, such as the body of a raw message, are left out. The text then ends with a comment:
+//! `# bytes that are not protobuf: 3`.
+//!
+//! Invariant: a written message is read back unchanged, except for its unknown fields and such bytes.
 
 mod read;
 mod scan;

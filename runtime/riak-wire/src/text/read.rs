@@ -9,11 +9,12 @@ use std::str::FromStr;
 
 use super::scan::{ScanResult, Scanner};
 use super::{UNKNOWN_TABLE, is_url};
+use crate::json::MISSING_ENUM_TABLE;
 use crate::table::{
     BinaryBuilder, Count, EnumTable, Field, FromWire, MessageReader, Raw, SlotSet, SpecialJson, Table, Type, put,
 };
 use crate::wire::{END_GROUP, GROUP};
-use crate::{DecodeError, Message as _};
+use crate::{DecodeError, DecodeErrorKind, Message as _};
 
 /// Why a text is not a valid message.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -28,7 +29,7 @@ pub enum TextError {
         /// What is wrong.
         fault: String,
     },
-    /// The text lacks a required field, or the message takes too much memory.
+    /// The text lacks a required field, has several strings that are not UTF-8, or the message takes too much memory.
     Message(DecodeError),
 }
 
@@ -52,11 +53,15 @@ impl<M: FromWire> MessageReader<'_, M> {
     pub fn text(self, text: &str) -> Result<M, TextError> {
         let (mut scanner, mut builder) = (Scanner::new(text), BinaryBuilder::new::<M::Message>(self.options));
         let table = M::Message::TABLE;
-        builder.fields(table, |builder| scanner.fields(None, table, builder)).map_err(|fault| {
-            let (line, column) = scanner.position();
-            TextError::Text { line, column, fault }
-        })?;
-        M::from_wire(builder.bytes).map_err(TextError::Message)
+        let read = builder.fields(table, |builder| scanner.fields(None, table, builder));
+        read.map_err(|fault| scanner.error_at(scanner.start, fault))?;
+        M::from_wire(builder.bytes).map_err(|error| match &scanner.non_utf8_errors[..] {
+            // If there are several such strings, only the codec's error tells which of them it has rejected.
+            [(offset, fault)] if *error.kind() == DecodeErrorKind::InvalidUtf8 => {
+                scanner.error_at(*offset, fault.clone())
+            }
+            _ => TextError::Message(error),
+        })
     }
 }
 
@@ -65,6 +70,11 @@ const BOOL_NAMES: &EnumTable =
     &EnumTable::closed("", &[("true", 1), ("True", 1), ("t", 1), ("false", 0), ("False", 0), ("f", 0)]);
 
 impl Scanner<'_> {
+    fn error_at(&self, offset: usize, fault: String) -> TextError {
+        let (line, column) = self.position(offset);
+        TextError::Text { line, column, fault }
+    }
+
     /// Reads fields up to `end`, or to the end of the text.
     fn fields(&mut self, end: Option<char>, table: &'static Table, builder: &mut BinaryBuilder<'_>) -> ScanResult<()> {
         let (mut seen, outer) = (SlotSet::default(), builder.current);
@@ -161,13 +171,21 @@ impl Scanner<'_> {
             }
             Type::String | Type::Bytes => {
                 text = self.quoted()?;
-                let is_wanted = |text: &&[u8]| matches!(ty, Type::Bytes) || std::str::from_utf8(text).is_ok();
-                text.as_deref().filter(is_wanted).map(Raw::Delimited)
+                // Only the codec knows whether a `string` field has to be UTF-8, because it may be stored as bytes.
+                if matches!(ty, Type::String) && text.as_deref().is_some_and(|text| std::str::from_utf8(text).is_err())
+                {
+                    self.non_utf8_errors.push((self.start, format!("expected {ty} for {builder}")));
+                }
+                text.as_deref().map(Raw::Delimited)
             }
             Type::Bool => self.scalar(Type::Enum(BOOL_NAMES)),
             _ => self.scalar(ty),
         };
-        put(number, raw.ok_or_else(|| format!("expected {ty} for {builder}"))?, &mut builder.bytes);
+        let raw = raw.ok_or_else(|| match ty {
+            Type::Enum(table) if table.name.is_empty() => builder.error_text(MISSING_ENUM_TABLE),
+            _ => format!("expected {ty} for {builder}"),
+        })?;
+        put(number, raw, &mut builder.bytes);
         Ok(())
     }
 
@@ -186,7 +204,7 @@ impl Scanner<'_> {
     fn message(&mut self, table: &'static Table, builder: &mut BinaryBuilder<'_>) -> ScanResult<()> {
         let end = self.open(builder)?;
         builder.check(table)?;
-        builder.message(table, |builder| self.fields(Some(end), table, builder))
+        builder.message_with_types(table, |builder| self.fields(Some(end), table, builder))
     }
 
     /// Reads the opening bracket of a message, and returns its closing bracket.

@@ -9,18 +9,20 @@ pub(super) type ScanResult<T> = Result<T, String>;
 pub(super) struct Scanner<'t> {
     text: &'t str,
     rest: &'t str,
-    start: usize,
+    pub(super) start: usize,
+    /// The offset and the text of an error for each `string` value that is not UTF-8. The message may accept the value.
+    pub(super) non_utf8_errors: Vec<(usize, String)>,
 }
 
 impl<'t> Scanner<'t> {
     pub(super) fn new(text: &'t str) -> Self {
         // Some editors start files with a byte order mark.
-        Self { text, rest: text.strip_prefix('\u{feff}').unwrap_or(text), start: 0 }
+        Self { text, rest: text.strip_prefix('\u{feff}').unwrap_or(text), start: 0, non_utf8_errors: Vec::new() }
     }
 
-    /// Returns the line and column of the last token, counted from 1.
-    pub(super) fn position(&self) -> (usize, usize) {
-        let preceding = &self.text[..self.start];
+    /// Returns the line and column of an offset, counted from 1.
+    pub(super) fn position(&self, offset: usize) -> (usize, usize) {
+        let preceding = &self.text[..offset];
         let line = preceding.rsplit('\n').next().unwrap_or_default();
         (preceding.matches('\n').count() + 1, line.chars().count() + 1)
     }

@@ -1,7 +1,9 @@
 //! Writes the binary form of a message as text.
 //!
-//! Invariant: bytes that are not a valid message of their type are written as bytes. Only an `Any` can contain such
-//! bytes.
+//! Invariant: writing fails only if the formatter fails, because `to_string` panics at an error. Bytes that are not
+//! protobuf can be in an `Any`, in the body of a raw message, and in unknown fields that a program has set. A nested
+//! message with such bytes is written as a string. The outermost message is written up to these bytes, and a comment
+//! gives their number.
 
 use std::borrow::Cow;
 use std::fmt::{self, Write as _};
@@ -9,16 +11,31 @@ use std::fmt::{self, Write as _};
 use super::{UNKNOWN_TABLE, is_url};
 use crate::Message;
 use crate::table::{
-    Count, MessageWriter, ProtoOptions, Raw, SpecialJson, Table, Type, TypeRegistry, canonical, entry, fields,
+    Count, Cursor, MessageWriter, ProtoOptions, Raw, SpecialJson, Table, Type, TypeRegistry, canonical, entry, fields,
 };
 
 impl<M: Message> fmt::Display for MessageWriter<'_, M> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let registry = self.options.registry::<M>();
         let bytes = self.binary();
-        let bytes = canonical(M::TABLE, &registry, &bytes).map_err(|_| fmt::Error)?;
-        TextWriter { options: self.options, registry, depth: 0, has_begun: false, out: f }.fields(M::TABLE, &bytes)
+        let (well_formed, malformed) = split_at_malformed_field(&bytes);
+        let mut writer = TextWriter { options: self.options, registry, depth: 0, has_begun: false, out: f };
+        writer.fields(M::TABLE, &canonical(M::TABLE, &registry, well_formed).unwrap_or_default())?;
+        if !malformed.is_empty() {
+            writer.begin(&format!("# bytes that are not protobuf: {}", malformed.len()))?;
+        }
+        Ok(())
     }
+}
+
+/// Splits the bytes of a message before the first field that is malformed, or has the invalid number 0. [`canonical`]
+/// accepts the first part.
+fn split_at_malformed_field(bytes: &[u8]) -> (&[u8], &[u8]) {
+    let (mut cursor, mut end) = (Cursor { rest: bytes }, 0);
+    while matches!(cursor.field(), Ok(Some((tag, _))) if tag >> 3 != 0) {
+        end = bytes.len() - cursor.rest.len();
+    }
+    bytes.split_at(end)
 }
 
 struct TextWriter<'w, 'f> {
@@ -35,7 +52,7 @@ impl TextWriter<'_, '_> {
             && let Some((url, table, bytes)) = self.packed_message(bytes)
         {
             self.begin(&format!("[{url}]"))?;
-            return self.block(|writer| writer.fields(table, &bytes));
+            return self.message(table, &bytes);
         }
         let options = self.options;
         for (number, found, raw) in fields(table, self.registry, bytes) {
@@ -91,7 +108,7 @@ impl TextWriter<'_, '_> {
         let [mut url, mut value] = entry(&Type::String, &Type::Bytes, bytes).ok()??;
         let url = std::str::from_utf8(url.delimited().ok()?).ok().filter(|url| is_url(url))?;
         let table = self.registry.packed_table(url).ok()?;
-        Some((url, table, canonical(table, &self.registry, value.delimited().ok()?).ok()?))
+        Some((url, table, canonical(table, &self.registry.inside(table), value.delimited().ok()?).ok()?))
     }
 
     /// Starts a new line, or adds a space in the one-line format, and writes `name`.
@@ -104,7 +121,16 @@ impl TextWriter<'_, '_> {
         write!(self.out, "{:indent$}{name}", "")
     }
 
-    /// Writes a message between braces.
+    /// Writes a nested message, whose bytes are in canonical form.
+    fn message(&mut self, table: &'static Table, bytes: &[u8]) -> fmt::Result {
+        let outer = self.registry;
+        self.registry = outer.inside(table);
+        self.block(|writer| writer.fields(table, bytes))?;
+        self.registry = outer;
+        Ok(())
+    }
+
+    /// Writes fields between braces.
     fn block(&mut self, fields: impl FnOnce(&mut Self) -> fmt::Result) -> fmt::Result {
         self.out.write_str(" {")?;
         self.depth += 1;
@@ -116,9 +142,9 @@ impl TextWriter<'_, '_> {
     fn value(&mut self, name: &str, ty: Type, raw: Raw<'_>) -> fmt::Result {
         self.begin(name)?;
         if let Type::Message(table) | Type::Group(table) = ty {
-            let bytes = canonical(table(), &self.registry, raw.bytes());
+            let bytes = canonical(table(), &self.registry.inside(table()), raw.bytes());
             match bytes.ok().filter(|_| table().check(self.depth).is_ok()) {
-                Some(bytes) => return self.block(|writer| writer.fields(table(), &bytes)),
+                Some(bytes) => return self.message(table(), &bytes),
                 None if self.options.omits_secrets => return self.block(|_| Ok(())),
                 None => {}
             }

@@ -2,12 +2,13 @@
 
 use account::account::Account;
 use generated::google::protobuf::any::Any;
-use generated::json::{CARD, Event, Login, RECOVERY_CODE, login};
+use generated::json::{CARD, Event, Login, Note, RECOVERY_CODE, Term, login};
 use riak_runtime::json::ProtoJson;
 use riak_runtime::table::ProtoOptions;
 use riak_runtime::text::ProtoText;
 use riak_runtime::well_known::AnyExt;
-use riak_runtime::{Framed, Message};
+use riak_runtime::{Framed, Message, RiakMessage};
+use serde::de::DeserializeSeed;
 
 #[allow(unreachable_pub, clippy::pedantic, reason = "usually the root module of a crate")]
 mod generated {
@@ -73,4 +74,104 @@ fn extensions_of_another_crate_need_its_types() {
     assert_eq!(serde_json::to_string(&ProtoJson(&account)).unwrap(), r#"{"login":{}}"#);
     let options = ProtoOptions::new().types(&generated::TYPES);
     assert_eq!(serde_json::to_string(&options.write(&account)).unwrap(), r#"{"login":{"[json.card]":"7"}}"#);
+}
+
+#[test]
+fn a_message_inside_a_derived_struct_is_written_and_read_as_it_is_alone() {
+    #[derive(Debug, Default, PartialEq, RiakMessage)]
+    #[riak(auto_tags)]
+    struct Session {
+        login: Option<Login>,
+        details: Vec<Any>,
+        account: Option<Account>,
+        previous: Vec<Session>,
+    }
+    let mut login = Login { details: Some(Any::pack(&Event::default())), ..Login::default() };
+    CARD.set(&mut login, Some(7));
+    let any = Any::pack(&login);
+    let (login_json, any_json) = (serde_json::json!(ProtoJson(&login)), serde_json::json!(ProtoJson(&any)));
+    let (login_text, any_text) = (ProtoText(&login).to_string(), ProtoText(&any).to_string());
+    // `Account` has other types than the fields around it.
+    let account = Account::default();
+    let previous = vec![Session { login: Some(login.clone()), ..Session::default() }];
+    let session = Session { login: Some(login), details: vec![any], account: Some(account), previous };
+
+    let json = serde_json::json!(ProtoJson(&session));
+    let expected = serde_json::json!({
+        "login": login_json, "details": [any_json], "account": {}, "previous": [{ "login": login_json }],
+    });
+    assert_eq!((&json, &json["login"]["[json.card]"]), (&expected, &"7".into()));
+    assert_eq!(serde_json::from_value::<ProtoJson<Session>>(json).unwrap().0, session);
+
+    let text = ProtoText(&session).to_string();
+    let login_field = format!("login {{ {login_text} }}");
+    assert_eq!(text, format!("{login_field} details {{ {any_text} }} account {{ }} previous {{ {login_field} }}"));
+    assert_eq!(text.parse::<ProtoText<Session>>().unwrap().0, session);
+
+    let for_logs = ProtoOptions::new().without_secrets(true);
+    for log in [serde_json::to_string(&for_logs.write(&session)).unwrap(), for_logs.write(&session).to_string()] {
+        assert!(log.contains("json.Event") && !log.contains("card"), "{log}");
+    }
+}
+
+#[test]
+fn a_name_of_an_enum_without_a_table_is_an_error_that_names_the_setting() {
+    #[derive(Debug, Default, PartialEq, RiakMessage)]
+    struct Paint {
+        // This enum is generated without the setting `json`.
+        #[riak(tag = 1, enum)]
+        color: Option<crate::generated::acme::Colour>,
+    }
+    for options in [ProtoOptions::new(), ProtoOptions::new().ignore_unknown(true)] {
+        let from_json = options.read::<Paint>().deserialize(serde_json::json!({ "color": "RED" }));
+        let from_text = options.read::<Paint>().text("color: RED");
+        for error in [from_json.unwrap_err().to_string(), from_text.unwrap_err().to_string()] {
+            assert!(error.contains("Paint.color: ") && error.contains("the setting `json`"), "{error}");
+        }
+    }
+    let ProtoText(paint) = "color: 2".parse::<ProtoText<Paint>>().unwrap();
+    let json = serde_json::to_string(&ProtoJson(&paint)).unwrap();
+    assert_eq!(json, r#"{"color":2}"#);
+    assert_eq!(serde_json::from_str::<ProtoJson<Paint>>(&json).unwrap().0, paint);
+}
+
+#[test]
+fn a_derived_enum_has_the_names_of_the_schema_with_rename() {
+    #[derive(Clone, Copy, Default, RiakMessage)]
+    #[riak(enum)]
+    enum Size {
+        #[default]
+        Small,
+        #[riak(rename = "SIZE_LARGE")]
+        Large,
+    }
+    #[derive(Default, RiakMessage)]
+    struct Shirts {
+        #[riak(tag = 1, enum)]
+        sizes: Vec<Size>,
+    }
+    let json = serde_json::to_string(&ProtoJson(Shirts { sizes: vec![Size::Small, Size::Large] })).unwrap();
+    assert_eq!(json, r#"{"sizes":["Small","SIZE_LARGE"]}"#);
+}
+
+#[test]
+fn the_text_of_a_raw_message_is_a_comment() {
+    let term = Term { body: b"\x83h\x02".into() };
+    assert_eq!(ProtoText(&term).to_string(), "# bytes that are not protobuf: 3");
+}
+
+#[test]
+fn a_string_that_is_stored_as_bytes_round_trips_as_text() {
+    let labels = [("a".to_owned(), b"\xfe".to_vec())].into();
+    let note = Note { body: Some(b"caf\xe9".to_vec()), labels, ..Note::default() };
+    let text = ProtoText(&note).to_string();
+    assert_eq!(text, r#"body: "caf\351" labels { key: "a" value: "\376" }"#);
+    assert_eq!(text.parse::<ProtoText<Note>>().unwrap().0, note);
+    let any = Any::pack(&note);
+    assert_eq!(ProtoText(&any).to_string().parse::<ProtoText<Any>>().unwrap().0, any);
+
+    for text in [r#"title: "\351""#, r#"body: "\351" title: "\351""#, r#"title: "\351" body: "\351""#] {
+        let error = text.parse::<ProtoText<Note>>().unwrap_err().to_string();
+        assert!(error.contains("json.Note.title"), "{text}: {error}");
+    }
 }

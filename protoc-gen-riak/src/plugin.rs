@@ -79,7 +79,7 @@ fn generate(request: CodeGeneratorRequest) -> Result<GeneratorOutput, Error> {
     let mut loaded = Loaded { set, to_generate: request.file_to_generate, ..Loaded::default() };
     let advice = overlay_advice(&loaded.set);
     if !settings.overlays.is_empty() {
-        riaks_overlay::add_to(&mut loaded)?;
+        riaks_overlay::add_services_file(&mut loaded)?;
     }
     let generated = generate::generate(&mut loaded, &settings);
     let GeneratorOutput { files, warnings } = generated.map_err(|error| with_overlay_advice(error, advice))?;

@@ -5,13 +5,12 @@ use std::sync::LazyLock;
 use riak_codegen::model::Schema;
 
 use crate::resolve::{self, Options};
-use crate::source::{Loaded, riaks_overlay};
+use crate::source::riaks_overlay;
 
 /// Riak's built-in schemas, with their message codes.
 pub(crate) static RIAK_SCHEMA: LazyLock<Schema> = LazyLock::new(|| {
-    let mut loaded = Loaded::default();
-    let resolved = riaks_overlay::add_to(&mut loaded)
-        .and_then(|()| resolve::resolve(&loaded.set, &loaded.to_generate, &Options::default()));
+    let resolved = riaks_overlay::parse_built_in_schemas()
+        .and_then(|loaded| resolve::resolve(&loaded.set, &loaded.to_generate, &Options::default()));
     resolved.expect("the built-in schemas are valid").0
 });
 

@@ -413,7 +413,7 @@ impl Config {
         if sources.files.is_empty() {
             return Err(Error::NoFiles);
         }
-        let sources = &riaks_overlay::move_to_overlays(sources);
+        let sources = &riaks_overlay::make_overlay_if_needed(sources);
         let mut loaded = match &self.settings.protoc {
             None => source::read(sources).map_err(|failed| self.add_resolve_errors(*failed))?,
             #[cfg(feature = "protoc")]

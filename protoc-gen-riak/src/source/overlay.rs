@@ -39,7 +39,7 @@ pub(crate) fn prune(graph: &mut Graph) -> Vec<Diagnostic> {
     let mut warnings = Vec::new();
     for (index, removals) in overlays.into_iter().zip(removals) {
         let unit = &graph.units[index];
-        if unit.is_riaks_overlay() {
+        if unit.is_built_in_services_file() {
             warnings.extend(lost_methods_warning(unit, &removals.lost_methods));
         } else {
             warnings.extend(removals.warnings);
@@ -192,7 +192,7 @@ impl<'a> Pruner<'a> {
     fn type_in_option(&self, scope: &str, name: &str) -> Lookup {
         // The built-in overlay imports all files that it is about. Its options are not for a user's messages that have
         // the same names as Riak's.
-        if self.unit.is_riaks_overlay() {
+        if self.unit.is_built_in_services_file() {
             self.types.lookup_type(self.unit_index, scope, name)
         } else {
             self.types.lookup_in_all_files(scope, name)

@@ -16,7 +16,9 @@ use crate::{Diagnostic, Diagnostics};
 ///
 /// Returns the errors that `protoc` reports, or the reason why it cannot be started.
 pub(crate) fn load(protoc: &Path, sources: &Sources<'_>) -> Result<Loaded, Diagnostics> {
-    let Some(position) = sources.overlays.iter().position(|path| riaks_overlay::must_be_overlay(sources, path)) else {
+    let Some(position) =
+        sources.overlays.iter().position(|path| riaks_overlay::is_services_file_to_prune(sources, path))
+    else {
         return run(protoc, sources);
     };
     // `protoc` would reject the overlay, so it reads only the files that the overlay imports.
@@ -24,7 +26,7 @@ pub(crate) fn load(protoc: &Path, sources: &Sources<'_>) -> Result<Loaded, Diagn
     schemas.overlays.remove(position);
     schemas.files.extend(files::copies_of_riaks_schemas(sources));
     let mut loaded = run(protoc, &schemas)?;
-    riaks_overlay::add_to(&mut loaded)?;
+    riaks_overlay::add_services_file(&mut loaded)?;
     Ok(loaded)
 }
 

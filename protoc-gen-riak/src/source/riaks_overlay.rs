@@ -5,9 +5,8 @@
 //!
 //! | the schemas are read by | function |
 //! |--|--|
-//! | our parser | [`move_to_overlays`], before they are read |
-//! | `protoc`, which refuses an overlay that does not match its schemas | [`add_to`], after they are read |
-
+//! | our parser | [`make_overlay_if_needed`], before they are read |
+//! | `protoc`, which refuses an overlay that does not match its schemas | [`add_services_file`], after they are read |
 use std::fmt::Write as _;
 use std::path::Path;
 
@@ -18,93 +17,148 @@ use super::{Loaded, Sources, files, overlay};
 use crate::Diagnostics;
 use crate::builtin::{self, OPTIONS_FILE, SERVICES_FILE, STANDARD_FILES, is_riak_schema};
 
-/// Returns the sources with `riak_services.proto` as an overlay instead of an input or an import, if the copies need that.
-pub(crate) fn move_to_overlays<'a>(sources: &Sources<'a>) -> Sources<'a> {
-    let (mut overlays, files): (Vec<_>, _) =
-        sources.files.iter().cloned().partition(|path| must_be_overlay(sources, path));
-    let is_imported = |unit: &Unit| unit.is_riaks_overlay() && !unit.is_root();
-    if must_be_overlay(sources, Path::new(SERVICES_FILE)) && Graph::read(sources).units.iter().any(is_imported) {
+// Before the generator's parser reads the schemas.
+
+/// Returns `sources` with the services file among the overlays, if it needs pruning and is an input or an import.
+pub(crate) fn make_overlay_if_needed<'a>(sources: &Sources<'a>) -> Sources<'a> {
+    let mut inputs = Vec::new();
+    let mut overlays = sources.overlays.clone();
+    for path in &sources.files {
+        if is_services_file_to_prune(sources, path) {
+            overlays.push(path.clone());
+        } else {
+            inputs.push(path.clone());
+        }
+    }
+    if is_services_file_to_prune(sources, Path::new(SERVICES_FILE)) && is_services_file_only_imported(sources) {
         overlays.push(SERVICES_FILE.into());
     }
-    Sources { files, overlays: [sources.overlays.clone(), overlays].concat(), ..sources.clone() }
+    Sources { files: inputs, overlays, ..sources.clone() }
 }
 
-/// Reports whether `path` is the built-in `riak_services.proto`, and a copy of one of Riak's schemas in the include
-/// directories lacks a declaration that it refers to. If the copies lack nothing, the file stays an ordinary input, whose
-/// other imports are the built-in schemas.
-pub(super) fn must_be_overlay(sources: &Sources<'_>, path: &Path) -> bool {
-    if !path.ends_with(SERVICES_FILE) || files::copies_of_riaks_schemas(sources).next().is_none() {
+/// Reports whether `path` is the unedited services file, and refers to something that the user's copies lack.
+pub(super) fn is_services_file_to_prune(sources: &Sources<'_>, path: &Path) -> bool {
+    let has_copies = || files::copies_of_riaks_schemas(sources).next().is_some();
+    if !path.ends_with(SERVICES_FILE) || !has_copies() {
         return false;
     }
-    let graph = Graph::read(&Sources { files: vec![path.to_owned()], overlays: Vec::new(), ..sources.clone() });
-    graph.units.first().is_some_and(|unit| unit.is_riaks_overlay() && !overlay::matches_schemas(&graph, 0))
+    let only_this_file = Sources { files: vec![path.to_owned()], overlays: Vec::new(), ..sources.clone() };
+    let trial = Graph::read(&only_this_file);
+    let input_index = 0;
+    let is_unedited = trial.units.get(input_index).is_some_and(Unit::is_built_in_services_file);
+    is_unedited && !overlay::matches_schemas(&trial, input_index)
 }
 
-/// Adds `riak_services.proto` and its imports to the files that `protoc` has read. If none of these files is one of
-/// Riak's schemas, the built-in schemas are added as well.
+/// Reports whether a schema imports the services file, although that file is neither an input nor an overlay.
+fn is_services_file_only_imported(sources: &Sources<'_>) -> bool {
+    let trial = Graph::read(sources);
+    trial.units.iter().any(|unit| unit.is_built_in_services_file() && unit.role == UnitRole::Import)
+}
+
+// After `protoc` has read the schemas.
+
+/// Adds the pruned services file to the descriptors that `protoc` has produced, and marks it for code generation. Also
+/// adds those of its imports that `protoc` has not read, and a warning if an older release costs it methods.
 ///
 /// # Errors
 ///
-/// Returns an error for each name that a file has in common with the added files.
-pub(crate) fn add_to(loaded: &mut Loaded) -> Result<(), Diagnostics> {
+/// Returns an error for each message that both a user's file and an added file declare.
+pub(crate) fn add_services_file(loaded: &mut Loaded) -> Result<(), Diagnostics> {
     if !loaded.to_generate.iter().any(|name| name == SERVICES_FILE) {
         loaded.to_generate.push(SERVICES_FILE.to_owned());
     }
-    let has_file = |name: &str| loaded.set.file.iter().any(|file| file.name() == name);
-    if has_file(SERVICES_FILE) {
+    let from_protoc = &loaded.set.file;
+    if find_file(from_protoc, SERVICES_FILE).is_some() {
         return Ok(());
     }
-    let Loaded { mut set, notices, .. } = read_over(&loaded.set.file)?;
-    set.file.retain(|file| !has_file(file.name()));
-    // The only warning says that the schemas are those of an older release.
-    if !notices.is_empty() && !are_like_built_in(&loaded.set.file)? {
-        loaded.notices.extend(notices);
+
+    let pruned = parse_services_file_for(from_protoc)?;
+    if !pruned.notices.is_empty() && has_other_release(from_protoc)? {
+        loaded.notices.extend(pruned.notices);
     }
-    loaded.set.file.append(&mut set.file);
+    let mut new_files = pruned.set.file;
+    new_files.retain(|file| find_file(from_protoc, file.name()).is_none());
+    loaded.set.file.append(&mut new_files);
     Ok(())
 }
 
-/// Reports whether each of Riak's files among `schemas` has the same messages and fields as the built-in file. `protoc`
-/// does not say where it has found a file.
-fn are_like_built_in(schemas: &[FileDescriptorProto]) -> Result<bool, Diagnostics> {
-    let built_in = read_over(&[])?.set.file;
-    let mut riaks = schemas.iter().filter(|file| is_riak_schema(file.name()));
-    Ok(riaks.all(|file| built_in.iter().any(|it| it.name() == file.name() && outline(it) == outline(file))))
+/// Returns the descriptors of the whole services file and of all built-in files that it imports.
+///
+/// # Errors
+///
+/// Returns an error only if a built-in file is invalid, which is a bug of the generator.
+pub(crate) fn parse_built_in_schemas() -> Result<Loaded, Diagnostics> {
+    parse_services_file(&[], builtin::FILES)
 }
 
-/// Reads `riak_services.proto` as an overlay for the [outlines](outline) of `schemas`. Reads nothing from disk.
-fn read_over(schemas: &[FileDescriptorProto]) -> Result<Loaded, Diagnostics> {
-    // An outline has no options, so the files that declare options are read from their built-in texts.
-    let has_outline = |name: &str| name != OPTIONS_FILE && files::built_in_text(STANDARD_FILES, name).is_none();
-    let described = schemas.iter().filter(|file| has_outline(file.name()));
-    let outlines: Vec<(&str, String)> = described.map(|file| (file.name(), outline(file))).collect();
+/// Returns the descriptors of the services file, pruned to fit the files that `protoc` has read, and of its imports.
+fn parse_services_file_for(from_protoc: &[FileDescriptorProto]) -> Result<Loaded, Diagnostics> {
+    let stubs: Vec<Stub<'_>> = from_protoc.iter().filter(|file| needs_stub(file.name())).map(Stub::of).collect();
 
-    // A file that the user's release lacks must not be taken from another release.
-    let has_copies = schemas.iter().any(|file| is_riak_schema(file.name()));
-    let importable = builtin::FILES.iter().copied().filter(|(name, _)| !has_copies || !is_riak_schema(name));
+    let mut importable = builtin::FILES.to_vec();
+    if from_protoc.iter().any(|file| is_riak_schema(file.name())) {
+        importable.retain(|(name, _text)| !is_riak_schema(name));
+    }
+    parse_services_file(&stubs, &importable)
+}
 
-    let inputs = outlines.iter().map(|(name, text)| (*name, text.as_str(), UnitRole::Input));
-    let roots = inputs.chain([(SERVICES_FILE, builtin::services_text(), UnitRole::Overlay)]);
-    let graph = Graph::of_texts(roots, &importable.collect::<Vec<_>>());
+/// Parses the services file as an overlay. Each of its imports is looked up among the `stubs`, and then among the
+/// `importable` files, which are pairs of a name and a text. Nothing is read from disk.
+fn parse_services_file(stubs: &[Stub<'_>], importable: &[(&str, &str)]) -> Result<Loaded, Diagnostics> {
+    let inputs = stubs.iter().map(|stub| (stub.file_name, stub.text.as_str(), UnitRole::Input));
+    let services_file = (SERVICES_FILE, builtin::services_text(), UnitRole::Overlay);
+    let graph = Graph::of_texts(inputs.chain([services_file]), importable);
     super::describe(graph, builtin::FILES).map_err(|failed| failed.errors)
 }
 
-/// Returns the text of a schema that has all that the overlay can refer to in `file`: the names of its top-level
-/// messages and of their fields.
-fn outline(file: &FileDescriptorProto) -> String {
-    let mut text = String::new();
-    if !file.package().is_empty() {
-        let _ = write!(text, "package {};", file.package());
-    }
-    for import in file.public_dependency.iter().filter_map(|&at| file.dependency.get(usize::try_from(at).ok()?)) {
-        let _ = write!(text, "import public \"{}\";", import.as_bytes().escape_ascii());
-    }
-    for message in &file.message_type {
-        let _ = write!(text, "message {} {{", message.name());
-        for field in &message.field {
-            let _ = write!(text, "optional bytes {} = {};", field.name(), field.number());
+/// Reports whether one of Riak's files that `protoc` has read declares other messages or fields than the built-in file
+/// of that name. The contents have to be compared, because `protoc` does not say where it has found a file.
+fn has_other_release(from_protoc: &[FileDescriptorProto]) -> Result<bool, Diagnostics> {
+    let built_in = parse_built_in_schemas()?.set.file;
+    let mut riaks_files = from_protoc.iter().filter(|file| is_riak_schema(file.name()));
+    Ok(riaks_files.any(|file| find_file(&built_in, file.name()).map(Stub::of) != Some(Stub::of(file))))
+}
+
+fn find_file<'d>(descriptors: &'d [FileDescriptorProto], name: &str) -> Option<&'d FileDescriptorProto> {
+    descriptors.iter().find(|file| file.name() == name)
+}
+
+/// Reports whether a file that `protoc` has read is passed to the parser as a stub. `riak_options.proto` and protobuf's
+/// standard files are parsed from their built-in texts instead, because they declare the options that the services file
+/// uses, and a stub would leave these declarations out.
+fn needs_stub(file_name: &str) -> bool {
+    let is_standard_file = STANDARD_FILES.iter().any(|(name, _text)| *name == file_name);
+    file_name != OPTIONS_FILE && !is_standard_file
+}
+
+/// A minimal `.proto` text that stands in for a file that `protoc` has read.
+#[derive(PartialEq)]
+struct Stub<'d> {
+    file_name: &'d str,
+    text: String,
+}
+
+impl<'d> Stub<'d> {
+    fn of(file: &'d FileDescriptorProto) -> Self {
+        let mut text = String::new();
+        if !file.package().is_empty() {
+            let _ = write!(text, "package {};", file.package());
         }
-        text.push('}');
+        for import in public_imports(file) {
+            let _ = write!(text, "import public \"{}\";", import.as_bytes().escape_ascii());
+        }
+        for message in &file.message_type {
+            let _ = write!(text, "message {} {{", message.name());
+            for field in &message.field {
+                let _ = write!(text, "optional bytes {} = {};", field.name(), field.number());
+            }
+            text.push('}');
+        }
+        Self { file_name: file.name(), text }
     }
-    text
+}
+
+/// Returns the names in a file's `import public` statements. A descriptor has them as indexes into all its imports.
+fn public_imports(file: &FileDescriptorProto) -> impl Iterator<Item = &String> {
+    file.public_dependency.iter().filter_map(|&index| file.dependency.get(usize::try_from(index).ok()?))
 }

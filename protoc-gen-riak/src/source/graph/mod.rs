@@ -54,7 +54,7 @@ impl Unit {
     }
 
     /// Reports whether the unit is the built-in `riak_services.proto`, or an unchanged copy of it.
-    pub(crate) fn is_riaks_overlay(&self) -> bool {
+    pub(crate) fn is_built_in_services_file(&self) -> bool {
         self.source.name == SERVICES_FILE && self.source.text() == builtin::services_text()
     }
 

@@ -30,6 +30,7 @@ mod server_opened;
 mod server_streams;
 mod server_threads;
 mod services;
+mod side_by_side;
 mod threads;
 mod unchecked_names;
 

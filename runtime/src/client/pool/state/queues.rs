@@ -5,13 +5,14 @@
 use crate::client::connection::ConnectionConfig;
 use crate::client::error::NotSent;
 use crate::client::pool::lane::Lane;
+use crate::client::pool::sharing::Sharing;
 use crate::client::queue::{Queue, QueueLimits};
 
 /// Queued calls of type `W`.
 #[derive(Debug)]
 pub(crate) struct Queues<W> {
     /// The queue of each [`Lane`]. The positions of calls are unique across all queues.
-    by_lane: [Queue<W>; Lane::ALL.len()],
+    by_lane: [Queue<(W, Sharing)>; Lane::ALL.len()],
     last_position: u64,
     unary_limits: QueueLimits,
     /// The limits of each other lane.
@@ -44,10 +45,10 @@ impl<W> Queues<W> {
     }
 
     /// Appends a call whose request has `len` bytes, and returns its position.
-    pub(crate) fn push(&mut self, lane: Lane, len: usize, call: W) -> Result<u64, NotSent> {
+    pub(crate) fn push(&mut self, lane: Lane, sharing: Sharing, len: usize, call: W) -> Result<u64, NotSent> {
         self.check_room(lane, len)?;
         self.last_position += 1;
-        self.by_lane[lane as usize].push(self.last_position, call, len);
+        self.by_lane[lane as usize].push(self.last_position, (call, sharing), len);
         Ok(self.last_position)
     }
 
@@ -59,12 +60,13 @@ impl<W> Queues<W> {
 
     /// Removes the call at this position; `None` if it is not queued any more.
     pub(crate) fn remove(&mut self, position: u64) -> Option<W> {
-        self.by_lane.iter_mut().find_map(|queue| queue.remove(position))
+        self.by_lane.iter_mut().find_map(|queue| queue.remove(position)).map(|(call, _)| call)
     }
 
     /// Removes and returns the calls that match.
     pub(crate) fn remove_matching(&mut self, matches: impl Fn(&W) -> bool) -> Vec<W> {
-        self.by_lane.iter_mut().flat_map(|queue| queue.remove_all(&matches)).collect()
+        let removed = self.by_lane.iter_mut().flat_map(|queue| queue.remove_all(|(call, _)| matches(call)));
+        removed.map(|(call, _)| call).collect()
     }
 
     /// Refuses further calls, and returns the queued calls.
@@ -77,12 +79,15 @@ impl<W> Queues<W> {
         self.is_closed
     }
 
-    /// Returns the lanes of the queued calls. The lane whose first call has waited longest comes first.
-    pub(super) fn lanes(&self) -> impl Iterator<Item = Lane> + use<W> {
-        let first = |lane: Lane| self.by_lane[lane as usize].first().map(|(position, _)| (position, lane));
+    /// Returns the lane and the sharing of the first call of each queue. The call that has waited longest comes first.
+    pub(super) fn first_calls(&self) -> impl Iterator<Item = (Lane, Sharing)> + use<W> {
+        let first = |lane: Lane| {
+            let (position, (_, sharing)) = self.by_lane[lane as usize].first()?;
+            Some((position, lane, *sharing))
+        };
         let mut firsts = Lane::ALL.map(first);
         firsts.sort_unstable();
-        firsts.into_iter().flatten().map(|(_, lane)| lane)
+        firsts.into_iter().flatten().map(|(_, lane, sharing)| (lane, sharing))
     }
 
     /// Returns the number of queued calls of a lane.

@@ -6,7 +6,7 @@
 use std::fmt;
 
 #[cfg(feature = "connection")]
-use crate::client::RequestDigest;
+use super::upstream::UpstreamCall;
 use crate::operation::{ErrorFlags, ErrorFrame};
 use crate::wire::{DELIMITED, VARINT};
 use crate::{Blob, Coded, DecodeError, Frame, FrameError, Message, WriteBuffer};
@@ -138,9 +138,9 @@ pub struct ErrorReply {
     pub flags: ErrorFlags,
     /// The error message with further fields: its message code and its encoded fields.
     message: Option<Frame>,
-    /// The request that another server has responded to with this text, if that may be the request that is being served.
+    /// The call to which another server has responded with this text, if it may have forwarded the request that is being served.
     #[cfg(feature = "connection")]
-    pub(super) upstream_request: Option<RequestDigest>,
+    pub(super) upstream_call: Option<UpstreamCall>,
 }
 
 impl ErrorReply {
@@ -153,7 +153,7 @@ impl ErrorReply {
             flags: ErrorFlags::default(),
             message: None,
             #[cfg(feature = "connection")]
-            upstream_request: None,
+            upstream_call: None,
         }
     }
 

@@ -11,6 +11,10 @@
 //! | is passed to [`Failure::forwarded`] | passed on |
 //! | any other | quoted |
 //!
+//! A text is quoted if it would be a refusal of Riak's, whichever service has sent it, because the handler's client may be a
+//! client of Riak. But whether a retry may help depends on the service: "image/bmp is not a supported type" resembles an error
+//! of a Riak node that is starting, and is permanent if an image service sends it.
+//!
 //! Invariant: a client takes an error of the upstream server for a refusal only if its own request was forwarded.
 
 use super::failure::{ErrorReply, Failure};
@@ -20,6 +24,14 @@ use crate::client::{CallError, RequestDigest, ServerError};
 /// The text in front of a quoted refusal. It is among the client's known texts.
 const QUOTE_PREFIX: &[u8] = b"a call to another server has failed: ";
 
+/// A failed call with an encoded body, which may have forwarded the request that is being served.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct UpstreamCall {
+    request: RequestDigest,
+    /// See [`is_retryable`].
+    is_retryable: bool,
+}
+
 /// For handlers that call another server, and for proxies. The client gets the error of that server, or the reason why the
 /// call failed, which may contain the address of the server. After the text of a crash, the connection is closed, as in
 /// Riak, because some clients send the requests behind such a text again.
@@ -28,15 +40,23 @@ const QUOTE_PREFIX: &[u8] = b"a call to another server has failed: ";
 /// changed nothing, although the handler may have done a part of its work. Their texts get the prefix "a call to another
 /// server has failed: ", unless [`frame`](crate::client::frame()) or [`frames`](crate::client::frames()) has forwarded the
 /// client's request unchanged. [`Failure::forwarded`] is for other ways to forward a request.
+///
+/// A proxy that sends the unchanged request to two servers must therefore not pass on the error of the second one with `?`:
+/// its client would repeat a request that the first server has applied. Such a proxy adds the prefix itself, with
+/// `.map_err(|error| ErrorReply::new(format!("a call to another server has failed: {error}")))?`.
+///
+/// The text and the number are passed on, but not the other fields of an error message of your own. To send these, create an
+/// [`ErrorReply`], and add the [message](ServerError::message) with [`with_message`](ErrorReply::with_message).
 impl From<CallError> for Failure {
     fn from(error: CallError) -> Self {
         let mut reply = ErrorReply::of_call(&error);
+        let is_retryable = is_retryable(&error);
         let request = error.server_error().and_then(ServerError::request);
         if request.is_none() || hides_applied_attempt(&error) {
-            return reply.quote_refusal().into();
+            return reply.quote_refusal(is_retryable).into();
         }
         // Only the connection knows which request it serves: see `quote_unless_forwarded`.
-        reply.upstream_request = request;
+        reply.upstream_call = request.map(|request| UpstreamCall { request, is_retryable });
         reply.into()
     }
 }
@@ -59,7 +79,7 @@ impl Failure {
     pub fn forwarded(error: CallError) -> Self {
         let mut reply = ErrorReply::of_call(&error);
         if error.server_error().is_none() || hides_applied_attempt(&error) {
-            reply = reply.quote_refusal();
+            reply = reply.quote_refusal(is_retryable(&error));
         }
         reply.flags.nothing_applied = !error.may_have_been_applied();
         reply.into()
@@ -69,6 +89,11 @@ impl Failure {
 /// Reports whether the last attempt of a call has changed nothing, but an earlier attempt may have.
 fn hides_applied_attempt(error: &CallError) -> bool {
     error.may_have_been_applied() && !error.cause().may_have_been_applied()
+}
+
+/// Reports whether the upstream server has responded with an error that, in its service, means that a retry may help.
+fn is_retryable(error: &CallError) -> bool {
+    error.server_error().is_some_and(ServerError::is_retryable)
 }
 
 impl ErrorReply {
@@ -83,22 +108,23 @@ impl ErrorReply {
 
     /// Quotes the refusal of a request other than the one that is being `served`.
     pub(super) fn quote_unless_forwarded(self, served: &Frame) -> Self {
-        match self.upstream_request {
-            Some(upstream) if upstream != RequestDigest::new(served.code, &served.body) => self.quote_refusal(),
+        match self.upstream_call {
+            Some(call) if call.request != RequestDigest::new(served.code, &served.body) => {
+                self.quote_refusal(call.is_retryable)
+            }
             _ => self,
         }
     }
 
-    /// Quotes the error if it is a refusal.
-    fn quote_refusal(mut self) -> Self {
+    /// Quotes the error if it is a refusal. `is_retryable` says whether a retry of the upstream call may help.
+    fn quote_refusal(mut self, is_retryable: bool) -> Self {
         if !ServerError::reads_as_refusal(&self.text, self.number) {
             return self;
         }
-        let refusal = ServerError::new(self.text.clone(), self.number);
         // The client no longer learns this from the text. It retries only requests that may be applied twice.
-        self.flags.retryable |= refusal.is_retryable();
+        self.flags.retryable |= is_retryable;
         // Nor does it expect the connection to close.
-        self.close &= !refusal.is_crash();
+        self.close &= !ServerError::new(self.text.clone(), self.number).is_crash();
         self.text = [QUOTE_PREFIX, &self.text].concat().into();
         self
     }

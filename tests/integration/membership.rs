@@ -20,6 +20,9 @@ use crate::{in_network, put};
 
 const ALWAYS: u32 = 1_000_000;
 
+/// No error may name the option without its condition, because an empty node then acknowledges writes.
+const ADVICE_ABOUT_OFF: &str = "membership_check=off is safe only if every listed node is a member";
+
 /// The members of a cluster, and an empty node that is a cluster of its own.
 struct Nodes {
     network: Network,
@@ -723,7 +726,25 @@ async fn the_error_of_a_call_that_has_waited_at_the_gate_says_so() {
     let error = riak.kv().put(put("k", "v")).await.unwrap_err();
     assert!(matches!(error.cause(), CallError::NotSent(NotSent::Unconfirmed { .. })), "{error:#?}");
     assert!(error.to_string().contains("waited to learn which nodes belong to the cluster"), "{error}");
-    assert!(error.to_string().contains("membership_check=off"), "{error}");
+    assert!(error.to_string().contains(ADVICE_ABOUT_OFF), "{error}");
+}
+
+/// The members restart after an upgrade to a build without ids, and an empty node is up first.
+#[tokio::test(start_paused = true)]
+async fn the_error_beside_an_empty_node_says_when_the_check_may_be_turned_off() {
+    let mut nodes = Nodes::start(4).await;
+    let riak = Riak::connect(nodes.config(nodes.members.addrs(), "timeout=1s")).await.unwrap();
+    nodes.members.iter().for_each(Node::stop);
+    sleep(Duration::from_secs(6)).await;
+    nodes.empty = Node::builder().network(&nodes.network).bind(nodes.members[0].addr()).start().await.unwrap();
+    refuse(&nodes.empty, MessageCode::RpbReplGetClusterIdReq);
+    for node in &nodes.members[1..] {
+        make_starting(node);
+        node.restart().await.unwrap();
+    }
+    let error = riak.kv().put(put("k", "v")).await.unwrap_err().to_string();
+    assert!(error.contains(ADVICE_ABOUT_OFF), "{error}");
+    assert!(nodes.empty.store().is_empty());
 }
 
 #[tokio::test(start_paused = true)]
@@ -735,7 +756,7 @@ async fn the_error_names_the_node_on_which_the_cluster_has_been_rebuilt() {
     sleep(Duration::from_secs(10)).await;
     let error = riak.kv().put(put("k", "v")).await.unwrap_err().to_string();
     assert!(error.contains(&rebuilt.addr().to_string()) && error.contains("belongs to another cluster"), "{error}");
-    assert!(error.contains("membership_check=off"), "{error}");
+    assert!(error.contains(ADVICE_ABOUT_OFF), "{error}");
     assert!(rebuilt.store().is_empty());
 }
 

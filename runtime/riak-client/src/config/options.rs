@@ -108,7 +108,7 @@ pub const PARAMETERS: &[Parameter] = &[
     option!("discover_every", TIME, "1m", time => discovery.every,
         "the interval of discovery"),
     option!("membership_check", ON_OR_OFF, "on", on_or_off => cluster.membership_check,
-        "whether to leave out nodes that name another cluster than most; with off, no node is asked, and each listed node counts as a member"),
+        "whether to leave out nodes that name another cluster than most; off asks no node, and is safe only if every listed node is a member"),
     option!("max_frame", "bytes", "67108864", above_zero => connection.max_frame,
         "the longest accepted response; Riak refuses objects over 50 MB"),
     option!("decode_memory", "bytes or auto", "auto", bytes_or_auto => connection.decode_limits.memory,

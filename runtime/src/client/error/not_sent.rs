@@ -47,13 +47,13 @@ pub enum NotSent {
         after: Duration,
     },
     /// It is not known yet whether the node belongs to the cluster, so it gets no calls. The option `membership_check`
-    /// turns this off.
+    /// turns this off, which is safe only if every listed node is a member.
     Unconfirmed {
         /// How long the call has waited to learn it.
         after: Duration,
     },
     /// The node gets no calls, because it belongs to another cluster than most of the listed nodes did when they last
-    /// responded. The option `membership_check` turns this off.
+    /// responded. The option `membership_check` turns this off, which is safe only if every listed node is a member.
     OutsideOfCluster,
     /// The cluster has no nodes.
     NoNodes,
@@ -78,6 +78,10 @@ pub enum QueueLimit {
     /// The total size of the encoded requests, in bytes. The refused request would have exceeded the limit.
     Bytes(usize),
 }
+
+/// The end of the errors of the membership check. They also occur while the check rightly keeps calls from an empty node.
+const ADVICE_ABOUT_CHECK: &str =
+    "membership_check=off is safe only if every listed node is a member, because writes to any other node are lost";
 
 impl fmt::Display for NotSent {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -116,12 +120,13 @@ impl fmt::Display for NotSent {
             Self::Unconfirmed { after } => write!(
                 f,
                 "the call has waited to learn which nodes belong to the cluster, and too few have named their cluster \
-                 within {after:?}: allow more time, remove nodes that do not respond from the list, or set \
-                 membership_check=off"
+                 within {after:?}: allow more time, or remove nodes that do not respond from the list; \
+                 {ADVICE_ABOUT_CHECK}"
             ),
-            Self::OutsideOfCluster => f.write_str(
+            Self::OutsideOfCluster => write!(
+                f,
                 "the node is left out, because it belongs to another cluster than the other nodes: if it is the right \
-                 one, remove the others from the list; if all are members, set membership_check=off",
+                 one, remove the others from the list; {ADVICE_ABOUT_CHECK}"
             ),
             Self::Refused { reason } => f.write_str(reason),
             Self::NoNodes => f.write_str("the cluster has no nodes: name at least one"),

@@ -69,7 +69,9 @@ use crate::{Coded, DecodeError, Frame, Owned, Request};
 pub trait Handler<R: Request>: Send + Sync + 'static {
     /// Responds to a request. A failure is sent instead of a response.
     ///
-    /// The future is dropped if the connection fails.
+    /// The future goes on if the client cancels the call or disconnects, because the server notices that only when it
+    /// writes. It is dropped half done if such a write fails, which may be that of the response to an earlier, pipelined
+    /// call. So spawn a task for work that has to finish.
     fn handle(&self, request: R) -> impl Future<Output = Result<R::Response, Failure>> + Send;
 }
 
@@ -197,6 +199,9 @@ pub fn unary<R: Request + Owned, H: Handler<R>>(handler: H) -> OperationService<
 /// The stream ends when the closure's future has returned and all senders are dropped. An error that it returns is sent
 /// after the responses. [`send`](mpsc::Sender::send) waits for a client that reads slowly. If the client cancels the
 /// call, the future is dropped, and senders in other tasks fail.
+///
+/// A task that panics drops its sender, too, so that the client would take the stream for complete. Await the task's
+/// [`JoinHandle`](tokio::task::JoinHandle) in the closure, and return an error if the task has failed.
 ///
 /// If the request does not ask for a stream, or its operation has none, the handler has to send exactly one response.
 ///

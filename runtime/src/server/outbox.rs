@@ -269,6 +269,9 @@ impl<A: Reply> Replies<'_, A> {
     /// Sends a response. Then waits while [`write_buffer`](ServerConfig::write_buffer) bytes or more are buffered, so
     /// that a slow client delays the method instead of filling memory.
     ///
+    /// The response is written only when the method waits, which `send` itself does not while the buffer has room. So
+    /// move a long computation between two responses to [`spawn_blocking`](tokio::task::spawn_blocking).
+    ///
     /// An error that the method returns after the last response is not sent.
     ///
     /// # Errors

@@ -197,6 +197,44 @@ async fn other_tasks_may_send_the_responses() {
     assert_eq!(responses, (0..20).map(Reading).collect::<Vec<_>>());
 }
 
+/// The documentation of `streaming` advises this, because the stream would otherwise end as complete.
+#[tokio::test]
+async fn a_closure_that_awaits_its_sending_task_reports_a_panic_of_that_task() {
+    let service = streaming(|_: WatchReq, responses: Sender<Reading>| async move {
+        let task = tokio::spawn(async move {
+            responses.send(Reading(1)).await.unwrap();
+            panic!("the sensor is broken");
+        });
+        task.await.map_err(|_| ErrorReply::new("the task has panicked").into())
+    });
+    let connection = connect(service).await;
+    let mut responses = connection.call_stream(&WatchReq(1)).await.unwrap();
+    assert_eq!(responses.next().await.unwrap().unwrap(), Reading(1));
+    assert_eq!(responses.next().await.unwrap().unwrap_err().server_error().unwrap().text, "the task has panicked");
+}
+
+/// The manual advises `spawn_blocking`, because responses are written only while the handler waits.
+#[tokio::test]
+async fn a_response_is_written_while_its_handler_computes_on_another_thread() {
+    // The computation ends only after the client has received the first response.
+    let received = Arc::new(tokio::sync::Mutex::new(()));
+    let not_received = received.lock().await;
+    let awaited = Arc::clone(&received);
+    let service = streaming(move |_: WatchReq, responses: Sender<Reading>| {
+        let received = Arc::clone(&awaited);
+        async move {
+            responses.send(Reading(1)).await?;
+            tokio::task::spawn_blocking(move || drop(received.blocking_lock())).await.unwrap();
+            Ok(responses.send(Reading(2)).await?)
+        }
+    });
+    let connection = connect(service).await;
+    let mut responses = connection.call_stream(&WatchReq(1)).await.unwrap();
+    assert_eq!(responses.next().await.unwrap().unwrap(), Reading(1));
+    drop(not_received);
+    assert_eq!(responses.all().await.unwrap(), [Reading(2)]);
+}
+
 /// Sends one reading, and never ends the stream.
 fn endless() -> impl Service {
     streaming(|_: WatchReq, responses: Sender<Reading>| async move {

@@ -45,7 +45,6 @@
 #![expect(clippy::inline_always, reason = "code for a value is short where its type is known")]
 
 mod any;
-mod nested_types;
 mod number;
 mod paths;
 mod read;

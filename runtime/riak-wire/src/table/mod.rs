@@ -11,6 +11,7 @@
 mod ambiguity;
 mod build;
 mod names;
+mod nested_types;
 mod options;
 mod special;
 mod walk;

@@ -56,8 +56,8 @@ impl ProtoOptions {
         }
     }
 
-    /// Skips unknown field names, and in JSON also unknown names of enum values, which newer programs may send. Without
-    /// this option, unknown names are errors.
+    /// Skips unknown field names, which newer programs may send. In JSON, also skips unknown names of enum values, and
+    /// numbers that a closed enum does not declare. Without this option, these are errors.
     #[must_use]
     pub fn ignore_unknown(mut self, ignore: bool) -> Self {
         self.skips_unknown = ignore;

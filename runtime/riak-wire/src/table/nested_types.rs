@@ -6,12 +6,12 @@
 
 use std::mem::replace;
 
-use crate::table::{BinaryBuilder, Table, TypeRegistry, Types};
+use super::{BinaryBuilder, Table, TypeRegistry, Types};
 
 impl<'o> TypeRegistry<'o> {
     /// Reports whether a nested message with this table is the outermost message that has a list of types.
     #[inline]
-    pub(super) fn changes_inside(&self, table: &Table) -> bool {
+    pub(crate) fn changes_inside(&self, table: &Table) -> bool {
         let is_empty = |types: &Types| types.messages.is_empty() && types.extensions.is_empty();
         is_empty(self.own) && !is_empty(table.types)
     }

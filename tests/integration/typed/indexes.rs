@@ -213,6 +213,31 @@ async fn the_type_decides_if_the_newest_sibling_has_no_terms() {
     assert_eq!(users.index::<u8>("floor", 3).await.unwrap().len(), 2);
 }
 
+#[tokio::test]
+async fn a_query_computes_terms_without_encoding_the_value() {
+    #[derive(Deserialize, RiakObject)]
+    #[riak(bucket = "users", bucket_type = "siblings")]
+    struct ReadOnly {
+        #[riak(key)]
+        name: String,
+        #[riak(index)]
+        age: u32,
+    }
+
+    impl Serialize for ReadOnly {
+        fn serialize<S: serde::Serializer>(&self, _: S) -> Result<S::Ok, S::Error> {
+            Err(serde::ser::Error::custom("this program only reads"))
+        }
+    }
+
+    let riak = connect().await;
+    let users = riak.typed::<User>();
+    users.save(&user("ada", 36)).await.unwrap();
+    let without_terms = RpbContent::new(serde_json::to_vec(&user("ada", 36)).unwrap());
+    riak.objects().store_blindly(&users.location("ada"), without_terms).await.unwrap();
+    assert_eq!(riak.typed::<ReadOnly>().by_age(36).await.unwrap().len(), 1);
+}
+
 /// Riak converts the name to lower case as if it were Latin-1.
 #[tokio::test]
 async fn an_index_may_have_a_name_that_is_not_ascii() {

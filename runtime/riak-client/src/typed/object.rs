@@ -74,9 +74,18 @@ pub trait RiakObject: Sized + Send + 'static {
 #[derive(Debug)]
 pub struct ObjectWriter<'w> {
     pub(super) content: &'w mut RpbContent,
-    /// Collects the faults of terms that cannot be read back. Only tests ask for them, because a save need not parse its
-    /// terms.
-    pub(super) term_faults: Option<&'w mut Vec<ValueFault>>,
+    pub(super) purpose: Purpose<'w>,
+}
+
+/// What the content of an [`ObjectWriter`] is needed for.
+#[derive(Debug)]
+pub(super) enum Purpose<'w> {
+    /// It is stored.
+    Save,
+    /// A query compares its terms with a range. The value is not encoded, because the format may only be able to read.
+    Terms,
+    /// A test collects the faults of terms that cannot be read back. A save need not parse its terms.
+    Check(&'w mut Vec<ValueFault>),
 }
 
 impl ObjectWriter<'_> {
@@ -86,6 +95,9 @@ impl ObjectWriter<'_> {
     ///
     /// Fails if the format cannot represent the value.
     pub fn value<F: Format<T>, T>(&mut self, value: &T) -> Result<(), ValueFault> {
+        if matches!(self.purpose, Purpose::Terms) {
+            return Ok(());
+        }
         let (bytes, encoding) = F::apply_content_encoding(F::encode(value)?)?;
         self.content.value = bytes;
         self.content.content_encoding = encoding.map(|name| Blob::from_static(name.as_bytes()));
@@ -107,7 +119,7 @@ impl ObjectWriter<'_> {
     }
 
     fn check_terms<T: Terms>(&mut self, name: &str, terms: &T) {
-        if let Some(faults) = &mut self.term_faults {
+        if let Purpose::Check(faults) = &mut self.purpose {
             faults.extend(terms.terms().filter_map(|term| check_term(term).err()).map(|fault| fault.of(name)));
         }
     }

@@ -34,10 +34,12 @@ use crate::riak_kv::RpbIndexReq;
 /// [`after`](Self::after), and not a range that begins after the last result.
 ///
 /// An object with siblings is returned only if the merged object is in the range. It takes the place of the first of its
-/// siblings in the range, so it may be out of order. If the newest sibling has no terms in the index, for example
-/// because an older program has written it, the terms that `T` computes decide. If `T` does not declare the index
-/// either, the object is returned. Riak indexes only what is stored: a term that a merge computes, and that no sibling
-/// has, finds the object only after its next update.
+/// siblings in the range, so it may be out of order. Riak indexes only what is stored: a term that a merge computes, and
+/// that no sibling has, finds the object only after its next update.
+///
+/// The newest value may have no terms in the index, for example because an older program has written it. Then the terms
+/// that `T` computes decide. If `T` does not declare the index, the object is returned because Riak has listed it, even if
+/// another program has removed its term meanwhile.
 ///
 /// Awaiting a query returns all objects in a `Vec`, as [`all`](Self::all) does.
 ///
@@ -163,8 +165,8 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
     /// another page. To bound its work, a page also ends after twenty times `size` entries of the index. So it can be
     /// short where nearly all entries belong to deleted objects, or to objects of earlier pages.
     ///
-    /// An object with several terms in the range is on the page of its first term. If it gets a term on a page that was
-    /// already returned, it is on none of the following pages.
+    /// An object with several terms in the range is on the page of its first term. So if the object gets a term, or a
+    /// sibling with a term, that belongs on a page that was already returned, it is on none of the following pages.
     ///
     /// ```no_run
     /// # use riak_client::{Blob, ObjectError, RiakObject};

@@ -6,6 +6,7 @@ use std::fmt;
 
 use riak_runtime::Blob;
 
+use super::object::Purpose;
 use super::term::check_term;
 use super::{ObjectReader, ObjectWriter, RiakObject, RiakTerm, ValueFault};
 use crate::RiakMap;
@@ -68,7 +69,7 @@ pub fn check_round_trip<T: RiakObject + PartialEq + fmt::Debug>(
 /// Returns the content that Riak would store for an object. Fails if one of its terms cannot be read back.
 fn stored_content(object: &impl RiakObject) -> Result<RpbContent, ValueFault> {
     let (mut content, mut term_faults) = (RpbContent::default(), Vec::new());
-    object.write_to(&mut ObjectWriter { content: &mut content, term_faults: Some(&mut term_faults) })?;
+    object.write_to(&mut ObjectWriter { content: &mut content, purpose: Purpose::Check(&mut term_faults) })?;
     if let Some(fault) = term_faults.into_iter().next() {
         return Err(fault);
     }

@@ -17,7 +17,7 @@ use riak_runtime::Blob;
 
 use super::index_range::IndexRange;
 use super::matches::Read;
-use super::object::stored_terms;
+use super::object::{ObjectWriter, Purpose, stored_terms};
 use super::term::RiakTerm;
 use super::{ObjectError, RiakObject, Typed, newest_value};
 use crate::index::IndexEntry;
@@ -143,11 +143,11 @@ impl<T: RiakObject, I: RiakTerm, C: Clone> Selection<T, I, C> {
             Match::OutOfRange => return Ok(None),
             // The order of the example above was returned with `paid` at the entry `open`, and this is the entry `paid`.
             Match::SameTerm if self.seen.first_result(&entry.key) == Some(listed_term) => return Ok(None),
-            Match::SameTerm => listed_term.clone(),
             Match::OtherTerm(_) if self.was_returned(read) => return Ok(None),
             Match::OtherTerm(own_term) if has_siblings => own_term,
-            // The object has changed since Riak listed it. With the listed term, the results stay in order.
-            Match::OtherTerm(_) => listed_term.clone(),
+            // An object without siblings has another term only if it has changed since Riak listed it. It keeps the listed
+            // term, so that the results stay in order.
+            Match::SameTerm | Match::OtherTerm(_) => listed_term.clone(),
         };
         if has_siblings {
             self.seen.record_result(&entry.key, &term);
@@ -235,7 +235,8 @@ impl<T: RiakObject, I: RiakTerm, C: Clone> Selection<T, I, C> {
         let listed =
             RpbPair { value: Some(self.range.term_of(entry).clone()), ..RpbPair::new(self.range.index.clone()) };
         let mut content = RpbContent { indexes: vec![listed], ..RpbContent::default() };
-        self.objects.write(object, &mut content)?;
+        let mut writer = ObjectWriter { content: &mut content, purpose: Purpose::Terms };
+        object.write_to(&mut writer).map_err(|fault| self.objects.fault(&entry.key, None, fault))?;
         Ok(stored_terms(&content, &self.range.index).cloned().collect())
     }
 }

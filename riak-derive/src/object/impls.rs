@@ -16,7 +16,7 @@ impl Object<'_> {
         let merges = self.members.iter().filter_map(|member| Some(member.merge.as_ref()?.to_string()));
         let merges: Vec<String> = merges.collect();
         let names = OF_OBJECT.split(' ').filter(|name| !merges.iter().any(|merge| merge == name));
-        let impls = with_local_names(names, &quote!(#objects_impls #object #queries));
+        let impls = with_local_names(self.input, names, &quote!(#objects_impls #object #queries));
         quote!(#objects_type #impls)
     }
 

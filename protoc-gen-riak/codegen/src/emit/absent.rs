@@ -25,10 +25,11 @@ use super::form::{field_codec, member, member_token, unknown_fields_member};
 use super::scope::Scope;
 use crate::model::{Field, Message, Presence, Type};
 
-/// The parts of `merge_wire_occurrence` that set the fields with [`is_zeroed_late`] to zero if the input lacks them.
+/// The parts of `merge` that set the fields with [`is_zeroed_late`] to zero if the input lacks them.
 #[derive(Default)]
 pub(super) struct LateZeros {
-    /// Declares a flag for each field, such as `is_absent_3` for the field number 3.
+    /// Declares a flag for each field, such as `is_absent_3` for the field number 3. It has to follow the calls of
+    /// `Context::missing` for required fields, which are numbered in the order in which they are made.
     pub(super) before_loop: TokenStream,
     /// Clears the flag of the field whose tag has been read.
     pub(super) for_each_tag: TokenStream,
@@ -42,7 +43,9 @@ impl Emitter<'_> {
         for field in message.fields.iter().filter(|field| is_zeroed_late(field)) {
             let (is_absent, tag, member) = (format_ident!("is_absent_{}", field.number), tag(field), member(field));
             let set = self.with_field_span(message, field, set_to_zero(scope, field, &quote!(self.#member)));
-            parts.before_loop.extend(quote!(let mut #is_absent = is_first;));
+            // A message can be split into several parts, and a later part must not reset the field. `missing` returns its
+            // argument for the first part, and zero for later ones, since this field is never reported as lacking.
+            parts.before_loop.extend(quote!(let mut #is_absent = ctx.missing(1) != 0;));
             parts.for_each_tag.extend(quote!(#is_absent &= tag != #tag;));
             parts.after_loop.extend(quote!(if #is_absent { #set }));
         }
@@ -162,7 +165,7 @@ fn clear_option(place: &TokenStream) -> TokenStream {
 }
 
 /// Reports whether a field is set to zero after the message is read without it, instead of before the message is read.
-pub(super) fn is_zeroed_late(field: &Field) -> bool {
+fn is_zeroed_late(field: &Field) -> bool {
     field.presence == Presence::Implicit && field.with.is_some()
 }
 

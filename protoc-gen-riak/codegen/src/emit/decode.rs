@@ -7,7 +7,7 @@ use proc_macro2::{Literal, TokenStream};
 use quote::{format_ident, quote};
 
 use super::Emitter;
-use super::absent::{LateZeros, is_zeroed_late};
+use super::absent::LateZeros;
 use super::declared::ImplHeader;
 use super::field::{self, by_number, packable};
 use super::form::{Form, member_token};
@@ -32,32 +32,17 @@ impl Emitter<'_> {
         } else {
             self.merge_body(scope, message, form)
         };
-        let signature = |name: &str, first_parameter: Option<TokenStream>| {
-            let name = ident(name);
-            quote! {
-                #[inline]
-                fn #name(
-                    &mut self,
-                    #first_parameter
-                    mut input: #reader<#lifetime>,
-                    ctx: &mut #context<#lifetime>,
-                ) -> #result<(), #error>
-            }
-        };
-        let merge = signature("merge", None);
-        let merge = if message.fields.iter().any(is_zeroed_late) {
-            let occurrence = signature("merge_wire_occurrence", Some(quote!(is_first: ::core::primitive::bool,)));
-            quote! {
-                #merge { <Self as #decode<#lifetime>>::merge_wire_occurrence(self, false, input, ctx) }
-                #occurrence { #body }
-            }
-        } else {
-            quote!(#merge { #body })
-        };
         let absent_fields = self.absent_field_methods(scope, message, &lifetime);
         quote! {
             impl #generics #decode<#lifetime> for #name #bounds {
-                #merge
+                #[inline]
+                fn merge(
+                    &mut self,
+                    mut input: #reader<#lifetime>,
+                    ctx: &mut #context<#lifetime>,
+                ) -> #result<(), #error> {
+                    #body
+                }
 
                 #absent_fields
             }

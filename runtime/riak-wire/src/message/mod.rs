@@ -166,25 +166,9 @@ pub trait Decode<'a>: Message + Default {
     /// If a field is malformed, a required field is missing, or a limit is exceeded.
     fn merge(&mut self, input: Reader<'a>, ctx: &mut Context<'a>) -> Result<(), DecodeError>;
 
-    /// Like [`merge`](Decode::merge). `is_first` says that the message is new. It is false for the later occurrences of a
-    /// message field, in which an absent field keeps its value.
-    ///
-    /// A derived type overrides this if it converts an `implicit` field `with` a module. The module may not expect zero,
-    /// so it converts zero only when the field has turned out to be absent.
-    #[doc(hidden)]
-    #[inline]
-    fn merge_wire_occurrence(
-        &mut self,
-        is_first: bool,
-        input: Reader<'a>,
-        ctx: &mut Context<'a>,
-    ) -> Result<(), DecodeError> {
-        let _ = is_first;
-        Self::merge(self, input, ctx)
-    }
-
     /// Returns the message that decoding begins with: each field that may be absent is zero, `None` or empty. Members
-    /// that are not encoded, and `implicit` fields that a module converts, are as in [`Default`].
+    /// that are not encoded are as in [`Default`]. So is an `implicit` field that a module converts, which
+    /// [`merge`](Decode::merge) sets to zero if it is absent.
     ///
     /// Derived types override this, because their `Default` may set fields. A hand-written impl for such a type overrides
     /// [`clear_wire_fields`](Decode::clear_wire_fields) as well.
@@ -341,16 +325,6 @@ impl<'a, M: Decode<'a>> Decode<'a> for Box<M> {
     #[inline]
     fn merge(&mut self, input: Reader<'a>, ctx: &mut Context<'a>) -> Result<(), DecodeError> {
         M::merge(self, input, ctx)
-    }
-
-    #[inline]
-    fn merge_wire_occurrence(
-        &mut self,
-        is_first: bool,
-        input: Reader<'a>,
-        ctx: &mut Context<'a>,
-    ) -> Result<(), DecodeError> {
-        M::merge_wire_occurrence(self, is_first, input, ctx)
     }
 
     #[inline]

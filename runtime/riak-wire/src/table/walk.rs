@@ -354,6 +354,13 @@ pub(crate) fn entry<'a>(key: &Type, value: &Type, entry: &'a [u8]) -> Result<Opt
     Ok(Some(found).filter(|_| value.knows(raw)))
 }
 
+/// Reports whether a codec writes nothing for this value, because it is the zero of a field without presence.
+fn is_left_out(field: &Field, raw: Raw<'_>) -> bool {
+    // A derived enum need not declare zero. An absent field then means its default, so the codec writes the number zero.
+    let lacks_zero = || matches!(field.ty, Type::Enum(table) if !table.values.is_empty() && table.entry(0).is_none());
+    matches!(field.count, Count::Implicit) && raw.is_zero() && !lacks_zero()
+}
+
 /// Returns a message in canonical form, as its codec writes it: each field once, and in order.
 pub(crate) fn canonical<'a>(
     table: &'static Table,
@@ -370,8 +377,7 @@ pub(crate) fn canonical<'a>(
         if let Some((slot, field)) = found {
             let is_same_run = last_tag == tag && matches!(field.count, Count::Repeated | Count::Map(_));
             // A codec drops unknown numbers from packed runs, and zeros of fields without presence.
-            let may_be_dropped =
-                matches!(field.count, Count::Packed) || matches!(field.count, Count::Implicit) && raw.is_zero();
+            let may_be_dropped = matches!(field.count, Count::Packed) || is_left_out(field, raw);
             is_canonical &= tag == field.tag && !may_be_dropped && (is_same_run || seen.insert(slot));
         }
         last_tag = if found.is_some() { tag } else { 0 };
@@ -399,7 +405,7 @@ pub(crate) fn canonical<'a>(
         let elements = values.clone().flat_map(|raw| field.values(raw));
         let bodies = || values.map(Raw::bytes).collect::<Vec<_>>().concat();
         match (field.count, field.ty) {
-            (Count::Implicit, _) if last.is_zero() => {}
+            _ if is_left_out(field, *last) => {}
             (Count::Repeated | Count::Map(_), _) => elements.for_each(|raw| put(field.number, raw, &mut merged)),
             (Count::Packed, _) => {
                 let mut run = Vec::new();

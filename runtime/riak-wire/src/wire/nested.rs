@@ -62,7 +62,7 @@ pub(super) fn merge<'a, M: Decode<'a>>(
     if !ctx.enter(seen_before) {
         return merge_slow(tag, message, seen_before, body, ctx);
     }
-    message.merge_wire_occurrence(!seen_before, body, ctx)?;
+    message.merge(body, ctx)?;
     ctx.leave();
     Ok(())
 }
@@ -126,7 +126,7 @@ fn merge_slow<'a, M: Decode<'a>>(
     ctx: &mut Context<'a>,
 ) -> Result<(), DecodeError> {
     ctx.enter_recorded(tag, seen_before, &body)?;
-    message.merge_wire_occurrence(!seen_before, body, ctx)?;
+    message.merge(body, ctx)?;
     ctx.leave_recorded()
 }
 
@@ -229,7 +229,7 @@ fn read_run<'a, M: Decode<'a>>(
     let rest = if ctx.enter(false) {
         let rest = read_elements(tag, messages, input, ctx, |message, body, ctx| {
             ctx.begin_element();
-            message.merge_wire_occurrence(true, body, ctx)
+            message.merge(body, ctx)
         })?;
         ctx.leave();
         rest

@@ -229,7 +229,11 @@ fn an_open_enum_that_declares_no_zero_has_its_default_if_it_is_absent() {
 
     assert_eq!(Account::decode(b"\x12\x00"), Ok(Account(Plan::Free, [(0, Plan::Free)].into())));
     for plan in [Plan::Free, Plan::Pro, Plan::Other(0), Plan::Other(3)] {
-        assert_round_trips(&Account(plan, BTreeMap::new()));
+        let account = Account(plan, BTreeMap::new());
+        assert_round_trips(&account);
+        let json = serde_json::to_string(&ProtoJson(&account)).unwrap();
+        assert_eq!(serde_json::from_str::<ProtoJson<Account>>(&json).unwrap().0, account);
+        assert_eq!(ProtoText(&account).to_string().parse::<ProtoText<Account>>().unwrap().0, account);
     }
 }
 
@@ -310,7 +314,12 @@ fn a_converted_field_keeps_its_value_if_a_later_part_of_the_message_lacks_it() {
     let plan = |step: Step| Plan(Steps(step.clone(), Some(Box::new(step))));
     let pause = Duration::from_secs(2);
     let parts = [plan(Step { index: 1, pause }), plan(Step { index: 2, pause: Duration::ZERO })];
-    assert_eq!(Plan::decode(&parts.map(|part| part.encode_to_vec()).concat()), Ok(plan(Step { index: 2, pause })));
+    let (parts, expected) = (parts.map(|part| part.encode_to_vec()).concat(), plan(Step { index: 2, pause }));
+    assert_eq!(Plan::decode(&parts).unwrap(), expected);
+    // An empty first part lacks a required field, so the decoder starts again, and records the parts.
+    assert_eq!(Plan::decode(&[b"\x0a\x00", &parts[..]].concat()).unwrap(), expected);
+    let zero = plan(Step { index: 1, pause: Duration::ZERO });
+    assert_eq!(Plan::decode(&[b"\x0a\x00", &zero.encode_to_vec()[..]].concat()).unwrap(), zero);
 }
 
 /// A hasher without `Default`.

@@ -36,12 +36,13 @@ mod declarations {
     }
 
     unit_structs! {
-        add as_declared buffer changes code context ctx default error f fields frame input is_first key limits message millis
+        add as_declared buffer changes code context ctx default error f fields frame input key limits message millis
         missing name number object objects older one order other out place range request schema_name stored streams tag term
         text timeout to unknown update value values variant zero
     }
 
     /// Gives all types these methods, as `yansi::Paint` does with `clear`.
+    #[expect(clippy::iter_not_returning_iterator, reason = "only the names matter")]
     trait Everywhere {
         fn as_ref(&self) {}
         fn clear(&self) {}
@@ -191,12 +192,16 @@ fn derived_code_works_beside_unit_structs_and_traits_for_all_types() {
 }
 
 #[test]
-fn a_merge_may_have_the_name_of_a_variable() {
+fn a_function_of_the_user_may_have_the_name_of_a_variable() {
+    const fn objects() -> usize {
+        2
+    }
+
     #[derive(serde::Serialize, serde::Deserialize, riak_client::RiakObject)]
     #[riak(bucket = "spans")]
     struct Span {
         #[riak(key)]
-        id: u32,
+        id: [u8; objects()],
         #[riak(merge = range)]
         ends: (u32, u32),
     }
@@ -205,7 +210,7 @@ fn a_merge_may_have_the_name_of_a_variable() {
         *newer = (newer.0.min(older.0), newer.1.max(older.1));
     }
 
-    let mut span = Span { id: 1, ends: (2, 3) };
-    riak_client::RiakObject::merge_older(&mut span, Span { id: 1, ends: (1, 2) });
+    let mut span = Span { id: [1, 1], ends: (2, 3) };
+    riak_client::RiakObject::merge_older(&mut span, Span { id: [1, 1], ends: (1, 2) });
     assert_eq!(span.ends, (1, 3));
 }

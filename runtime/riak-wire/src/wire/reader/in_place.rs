@@ -63,7 +63,7 @@ fn decode_into<'a, W, M: Decode<'a>>(
     let (mut ctx, input) = Context::new(bytes, source, limits);
     while let Ok(value) = &mut *decoded.0 {
         let message = message_in(value);
-        let merged = message.merge_wire_occurrence(true, input.clone(), &mut ctx);
+        let merged = message.merge(input.clone(), &mut ctx);
         if merged.is_ok() && ctx.is_first_pass() {
             ctx.finish();
             break;
@@ -142,7 +142,7 @@ mod tests {
         let (mut ctx, input) = Context::new(bytes, source, &DecodeLimits::DEFAULT);
         loop {
             let mut message = M::without_wire_fields();
-            let merged = message.merge_wire_occurrence(true, input.clone(), &mut ctx);
+            let merged = message.merge(input.clone(), &mut ctx);
             if merged.is_ok() && ctx.is_first_pass() {
                 return Ok(message);
             }

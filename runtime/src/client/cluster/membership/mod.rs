@@ -19,6 +19,8 @@ mod election;
 mod gate;
 mod inquiry;
 mod report;
+#[cfg(test)]
+mod tests;
 mod without_id;
 
 use std::future::Future;
@@ -191,20 +193,12 @@ impl ClusterInner {
         self.membership.updated.notify_waiters();
     }
 
-    /// Changes the report of a node, and updates the standings. Thousands of calls may wait at the gate, so they are woken
-    /// only if that can end their wait.
+    /// Changes the report of a node, and updates the standings.
     fn update_report(&self, member: &Member, change: impl FnOnce(&mut Report)) {
-        let oldest_inquiry = self.oldest_inquiry();
-        change(&mut member.report());
-        self.hold_election();
-        if self.is_gate_open(&self.members()) || self.oldest_inquiry() != oldest_inquiry {
-            self.membership.updated.notify_waiters();
-        }
-    }
-
-    /// Returns the number of the oldest inquiry that is still the last one of its node; `None` if there are no nodes.
-    fn oldest_inquiry(&self) -> Option<u64> {
-        self.members().iter().map(|member| member.report().last_inquiry).min()
+        self.wake_gate_after(|| {
+            change(&mut member.report());
+            self.hold_election();
+        });
     }
 
     /// Gives each node the standing that follows from the present reports.

@@ -27,8 +27,9 @@ pub(super) struct Report {
     pub(super) answer: Answer,
     /// Whether its cluster has other nodes; `None` if it has not been asked since its answer last changed.
     pub(super) peers: Option<Peers>,
-    /// Why the answer may no longer hold: the node cannot be reached, or the answer is old.
-    pub(super) doubt: Option<CallError>,
+    /// Why the client has lost contact with the node: it cannot be reached, or its last answer is old. That answer may
+    /// then no longer hold.
+    pub(super) contact_error: Option<CallError>,
     /// The sequence number of the node's last inquiry. All nodes share the sequence.
     pub(super) last_inquiry: u64,
     pub(super) inquiry_ended_at: Option<Instant>,
@@ -42,11 +43,11 @@ impl Report {
             Identity::Unsupported => Answer::Unsupported { vote: self.vote().cloned() },
         };
         // The node may have restarted without its data. Only the same id shows that it has not.
-        let may_have_restarted = answer != self.answer || (self.doubt.is_some() && self.refuses());
+        let may_have_restarted = answer != self.answer || (!self.is_in_contact() && self.refuses());
         if may_have_restarted {
             self.peers = None;
         }
-        (self.answer, self.doubt) = (answer, None);
+        (self.answer, self.contact_error) = (answer, None);
     }
 
     /// Returns the cluster that the node has named last.
@@ -62,9 +63,14 @@ impl Report {
         !matches!(self.answer, Answer::Awaited | Answer::Overdue)
     }
 
+    /// Reports whether the node can be reached and its last answer is recent, as far as the client knows.
+    pub(super) fn is_in_contact(&self) -> bool {
+        self.contact_error.is_none()
+    }
+
     /// Reports whether the node's first answer is still expected.
     pub(super) fn is_awaited(&self) -> bool {
-        self.answer == Answer::Awaited && self.doubt.is_none()
+        self.answer == Answer::Awaited && self.is_in_contact()
     }
 
     pub(super) fn refuses(&self) -> bool {
@@ -72,17 +78,22 @@ impl Report {
     }
 
     /// Reports whether the node's last answer has named no cluster.
-    pub(super) fn abstains(&self) -> bool {
+    pub(super) fn answers_without_id(&self) -> bool {
         matches!(self.answer, Answer::Refused { .. } | Answer::Unsupported { .. })
     }
 
     /// Reports whether the node refuses to name a cluster, although it has named one before. It is starting, or has been
     /// upgraded to a build without ids.
-    pub(super) fn has_lost_id(&self) -> bool {
+    pub(super) fn refuses_after_naming_cluster(&self) -> bool {
         matches!(self.answer, Answer::Refused { vote: Some(_) })
     }
 
     pub(super) fn may_have_peers(&self) -> bool {
         matches!(self.peers, Some(Peers::Present | Peers::Unknown))
     }
+}
+
+/// Returns the number of nodes that have last named the cluster with this id.
+pub(super) fn votes_for(reports: &[Report], id: &Blob) -> usize {
+    reports.iter().filter(|report| report.vote() == Some(id)).count()
 }

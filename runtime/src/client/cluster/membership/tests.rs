@@ -1,0 +1,113 @@
+//! Examples for the rules in `election` and `without_id`: which cluster wins, and which standing a node gets.
+
+use super::election::{elect, standing};
+use super::report::{Answer, Report};
+use super::{Peers, Standing};
+use crate::Blob;
+use crate::client::error::NotSent;
+
+/// Parses a word for each node: `awaited`, `overdue`, `refused`, `old`, or the name of a cluster. `+` or `-` follows if
+/// the node has peers or none, `?` if it does not say, and `~` if it does not serve the request for them. A node that
+/// is down has a `!` in front. `a/refused` has named the cluster `a` before it refused.
+fn reports(nodes: &str) -> Vec<Report> {
+    let report = |word: &str| {
+        let answer = word.trim_matches(['!', '+', '-', '?', '~']);
+        let (vote, answer) = answer.split_once('/').unwrap_or((answer, answer));
+        let vote = (vote.len() == 1).then(|| vote.into());
+        Report {
+            answer: match answer {
+                "awaited" => Answer::Awaited,
+                "overdue" => Answer::Overdue,
+                "refused" => Answer::Refused { vote },
+                "old" => Answer::Unsupported { vote },
+                _ => Answer::Named(answer.into()),
+            },
+            peers: match word.chars().last() {
+                Some('+') => Some(Peers::Present),
+                Some('-') => Some(Peers::Absent),
+                Some('?') => Some(Peers::Unknown),
+                Some('~') => Some(Peers::Unanswered),
+                _ => None,
+            },
+            contact_error: word.starts_with('!').then(|| NotSent::Closed.into()),
+            ..Report::default()
+        }
+    };
+    nodes.split(' ').map(report).collect()
+}
+
+#[test]
+fn a_cluster_wins_as_soon_as_no_answer_can_change_that() {
+    for (nodes, present, expected) in [
+        ("a a awaited", None, Some("a")),
+        ("b a+ a", Some("b"), Some("a")),
+        ("b- !a !a", Some("a"), Some("a")),
+        // Without a majority, the nodes are asked for their peers.
+        ("a awaited", None, None),
+        ("a+ awaited", None, Some("a")),
+        ("b- a", None, None),
+        ("b- a+", Some("b"), Some("a")),
+        ("b+ a+", Some("a"), Some("a")),
+        ("b- a-", None, Some("b")),
+        // A node that responds first does not win for that reason.
+        ("b+ awaited awaited", None, None),
+        ("b+ overdue overdue", None, Some("b")),
+        ("b- awaited", None, None),
+        ("b- refused", None, None),
+        ("a~ refused~", None, Some("a")),
+        ("b- !awaited", None, Some("b")),
+        ("a+ refused refused", None, Some("a")),
+        ("a- a- refused- refused-", None, Some("a")),
+        // Members that are down or restart keep the calls from going elsewhere.
+        ("b- !a", Some("a"), Some("a")),
+        ("b+ !a", Some("a"), Some("a")),
+        ("b- !a b", Some("a"), None),
+        ("b !a b", Some("a"), None),
+        ("b+ a/refused~", Some("a"), Some("a")),
+        ("b+ a/refused a/refused", Some("a"), Some("a")),
+    ] {
+        let (reports, present) = (reports(nodes), present.map(Blob::from));
+        assert_eq!(elect(&reports, present.as_ref()), expected.map(Blob::from).as_ref(), "{nodes}, {present:?}");
+    }
+}
+
+#[test]
+fn the_first_node_gets_its_standing() {
+    use Standing::{Inside, Outside, Unconfirmed};
+    let present = Outside;
+    for (nodes, chosen, expected) in [
+        ("a a", Some("a"), Some(Inside)),
+        ("b a a", Some("a"), Some(Outside)),
+        ("!a a", Some("a"), Some(Unconfirmed)),
+        ("a awaited", None, Some(Unconfirmed)),
+        ("awaited a", Some("a"), None),
+        ("b/refused+ a+", Some("a"), Some(Outside)),
+        ("a/refused a a", Some("a"), Some(Unconfirmed)),
+        ("a/refused+ a/refused+", Some("a"), Some(Inside)),
+        ("a/refused+ a a", Some("a"), Some(Inside)),
+        ("a/refused~ a/refused~", Some("a"), Some(Unconfirmed)),
+        ("a/refused- a/refused~ !a", Some("a"), Some(Unconfirmed)),
+        ("a/refused- a/refused- a/refused+", Some("a"), Some(Unconfirmed)),
+        ("a/refused- a/refused- !awaited", Some("a"), Some(Inside)),
+        ("a/refused? a/refused~ a/refused", Some("a"), Some(Unconfirmed)),
+        ("a/refused? a/refused? a", Some("a"), Some(Unconfirmed)),
+        ("a/refused? a/refused? !a", Some("a"), Some(Inside)),
+        ("refused a/refused+ a/refused+", Some("a"), Some(Unconfirmed)),
+        ("refused- a/refused+ a/refused+", Some("a"), Some(Unconfirmed)),
+        ("refused+ a/refused+ a/refused+", Some("a"), Some(Inside)),
+        ("refused+ a/refused~ a/refused~", Some("a"), Some(Unconfirmed)),
+        ("old a a", Some("a"), Some(Inside)),
+        ("refused- a+", Some("a"), Some(Unconfirmed)),
+        ("refused- refused- refused- a+", Some("a"), Some(Unconfirmed)),
+        ("refused+ refused+ !a+", Some("a"), Some(Inside)),
+        ("refused+ b-", None, Some(Inside)),
+        ("refused+ awaited", None, Some(Inside)),
+        ("refused refused a", None, Some(Unconfirmed)),
+        ("refused awaited", None, Some(Unconfirmed)),
+        ("refused refused awaited", None, Some(Inside)),
+        ("refused !awaited overdue", None, Some(Inside)),
+    ] {
+        let (reports, chosen) = (reports(nodes), chosen.map(Blob::from));
+        assert_eq!(standing(present, &reports[0], &reports, chosen.as_ref()), expected.unwrap_or(present), "{nodes}");
+    }
+}

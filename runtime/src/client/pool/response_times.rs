@@ -76,6 +76,6 @@ impl SharedPoolState {
 
     /// Returns how long the last connection took to open.
     pub(crate) fn connect_time(&self) -> Duration {
-        self.read().attempts.connect_time
+        self.read().connect_attempts.connect_time
     }
 }

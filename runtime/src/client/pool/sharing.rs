@@ -10,8 +10,8 @@ use crate::client::outgoing::Outgoing;
 /// The greater value is the stricter one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Sharing {
-    /// Whenever the measured response times show that sharing is faster, even while other connections are idle. This suits
-    /// Riak, whose unary requests are alike and never wait for each other.
+    /// Whenever the measured response times show that sharing is faster, even while other connections are idle. This
+    /// suits Riak, whose unary requests are alike and never wait for each other.
     IfFaster,
     /// Only if no other connection is idle or can be opened. Another service may have both quick and slow methods, or a
     /// method that waits for another call: a `take` that waits for a job would block the `put` that brings the job.
@@ -19,8 +19,8 @@ pub(super) enum Sharing {
 }
 
 impl Sharing {
-    /// Only the operations of Riak have [`served_by`](crate::Operation::served_by). A request that is passed as an encoded
-    /// body, as by a proxy, has the same operation as the message.
+    /// Only the operations of Riak have [`served_by`](crate::Operation::served_by). A request that is passed as an
+    /// encoded body, as by a proxy, has the same operation as the message.
     #[inline(always)]
     pub(super) fn of(request: &Outgoing<'_>) -> Self {
         if request.operation().served_by.is_some() { Self::IfFaster } else { Self::LastResort }

@@ -1,4 +1,4 @@
-//! Calls the method of a job, and turns its results into [`Answer`]s.
+//! Calls the method of the client that a job tests, and records what the method returns for each key as an [`Answer`].
 
 use std::collections::BTreeSet;
 use std::ops::Range;

@@ -1,4 +1,4 @@
-//! [`Client`]: the client under test, and what its statistics say about the nodes.
+//! [`Client`]: creates the client under test, and reads from its statistics which nodes it regards as down or slow.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;

@@ -1,4 +1,5 @@
-//! [`Conditions`]: the faults of nodes and links at one moment, and [`Timeline`], those of a whole run.
+//! [`Conditions`]: which faults the nodes and the network have at one moment. [`Timeline`]: how these faults change
+//! during a run.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;

@@ -1,7 +1,8 @@
-//! What jobs store, so that the end of a run shows how often each write was applied.
+//! The values that jobs store. They are designed so that the stored data shows how often each write was applied.
 //!
-//! Each write adds the number of its caller, its *mark*, to the value, and keeps the marks that it has read. In a counter,
-//! each mark has a hexadecimal digit, which counts how often it was added.
+//! Each caller has a number, which is called its *mark*. A write keeps the marks in the value that it has read, and
+//! adds its own. A counter has one hexadecimal digit for each mark, which counts how often that caller's increment was
+//! applied.
 
 use std::collections::BTreeSet;
 

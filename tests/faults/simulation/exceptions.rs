@@ -1,6 +1,10 @@
-//! The exceptions to the [rules](crate::rules): what Riak cannot promise, and failures that are the price of the rule
-//! "true" or of a limit of the client. `docs/operating.md` states those of the rule "true". For the others, the
-//! error of the call tells.
+//! The cases in which the client may break one of the [rules](crate::rules). There are three kinds:
+//!
+//! - Riak itself cannot keep the rule. For example, it loses concurrent writes in a bucket without siblings.
+//! - A call fails because the client could otherwise return a wrong result.
+//! - A call fails because it reaches a limit of the client, such as the retry budget.
+//!
+//! `docs/operating.md` lists each case in which a result can be wrong. If a call fails, its error gives the reason.
 
 use std::collections::BTreeSet;
 use std::time::Duration;

@@ -1,4 +1,5 @@
-//! [`Forwarder`]: the proxy of `docs/server.md`, which forwards requests to the cluster through a client of its own.
+//! [`Forwarder`]: a proxy between the client under test and the cluster. Like the proxy in `docs/server.md`, it
+//! forwards each request through a client of its own.
 
 use std::sync::Arc;
 

@@ -1,4 +1,5 @@
-//! [`History`]: what has happened in a run, for the rules to judge.
+//! [`History`]: the record of one run, with the result of each call and the data that is stored at the end. The
+//! [rules](crate::rules) are checked against this record.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;

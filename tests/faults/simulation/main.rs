@@ -1,8 +1,10 @@
-//! A simulation that searches for false successes, and for failures that a plain client would not have.
+//! Tests the client against a simulated cluster with random faults. The simulation searches for wrong results, and for
+//! calls that fail although a minimal client would have succeeded.
 //!
-//! A seed decides a scenario: a cluster, a client, and a sequence of jobs and faults. The scenario runs on a paused clock
-//! over connections in memory, so that the same seed gives the same run. A failure prints its seed, and the shortest
-//! sequence that still fails.
+//! A seed determines a *scenario*: a cluster, a client, and a sequence of jobs and faults. A *job* calls one method of
+//! the client for some keys. The scenario runs on a paused clock over connections in memory, so that the same seed
+//! always gives the same run. If a run breaks a rule, the test prints its seed, and the shortest sequence that still
+//! breaks it.
 //!
 //! ```sh
 //! cargo test -p riak-testkit --test simulation                                         # the fixed seeds
@@ -12,16 +14,17 @@
 //! ```
 //!
 //! `.ci/compare-client` runs the same scenarios with the client of an earlier commit, and compares time, requests and
-//! connections, which the rules hardly judge. So this program may use only what those clients have, back to 2f25b316.
+//! connections, which the rules hardly check. So the simulation may use only those parts of the client's interface that
+//! already exist in the commit 2f25b316.
 //!
 //! | to change | open |
 //! |--|--|
-//! | what has to hold | `rules`, `exceptions`, and `plain` for the client to compare with |
-//! | what a run can consist of | `scenario`, `method`, and `draw` for the chances |
+//! | the rules that the client has to keep | `rules`, `exceptions`, and `plain` for the client to compare with |
+//! | what a run can consist of | `scenario`, `method`, and `draw` for the probabilities |
 //! | how a method is called, and what it stores | `calls`, `data` |
 //! | how nodes fail | `world`, `conditions` |
 //! | how the client is set up | `client`, `node_list`, `forwarder` |
-//! | the course of a run, and what it records | `run`, `survey`, `history`, `trace` |
+//! | the order of a run, and what it records | `run`, `survey`, `history`, `trace` |
 //! | what is compared with an earlier commit | `measures` |
 
 mod calls;

@@ -1,4 +1,5 @@
-//! The measures of a run that `.ci/compare-client` compares between two clients.
+//! Summarises a run as JSON: its failed calls, wrong results, time, requests and connections. `.ci/compare-client`
+//! compares these figures between two versions of the client.
 
 use serde_json::{Value, json};
 

@@ -1,4 +1,4 @@
-//! [`Method`]: the methods of the client that jobs call, and what each of them is meant to do.
+//! [`Method`]: the methods of the client that a job can call, and the effect that each should have on the stored data.
 
 /// What a method stores under its keys.
 #[derive(Clone, Copy, Debug, PartialEq)]

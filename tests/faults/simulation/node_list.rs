@@ -1,4 +1,5 @@
-//! [`NodeList`]: the nodes that the program knows, the connector that reaches them, and its own placement.
+//! [`NodeList`]: the addresses that the simulated program gives to its client. This file also connects these addresses
+//! to the simulated nodes, and has a placement with which the program excludes a node.
 
 use std::pin::Pin;
 use std::sync::{Arc, Mutex};

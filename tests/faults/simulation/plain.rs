@@ -1,7 +1,8 @@
-//! The plain client that the rule "no worse" compares with.
+//! The *plain client*: a minimal client that shows whether a job could have succeeded despite the faults.
 //!
-//! Each caller sends the fewest requests for its job, one at a time, over a bare connection to one healthy node. It runs
-//! in a world of its own, whose conditions do not change.
+//! If a call of the client under test fails where the plain client succeeds, it breaks the [rule](crate::rules) "no
+//! worse". Each caller of the plain client sends only the requests that its job needs, one at a time, over a single
+//! connection to a healthy node. It runs on a separate simulated cluster, whose faults stay the same throughout.
 
 use std::ops::Range;
 use std::sync::Arc;

@@ -1,13 +1,22 @@
-//! The rules that every run has to keep. [`exceptions`](crate::exceptions) has what Riak itself cannot promise.
+//! The rules that the client has to keep in every run. [`exceptions`](crate::exceptions) lists the cases in which it
+//! need not.
 //!
-//! | rule | meaning |
-//! |--|--|
-//! | [true](untruth) | A write or delete that succeeds has happened, once. One that "was not applied" has not. "Not found" is never said of an object that a responding replica has. Each key has one result. A lone writer leaves no siblings, and removes none that it has not seen. |
-//! | [no worse](is_worse_than_plain_client) | Where a [plain client](crate::plain) succeeds [well within](plain_time_limit) the timeout, the method succeeds. If this rule and the first exclude each other, the first wins. |
-//! | [no blame](unjust_blame) | A node that answers each request as Riak should never counts as down, and waiting for another node is not its latency. |
-//! | [in time](is_late) | Each method ends by its deadline or, without one, in a time that the options bound. Nothing is left running. |
-//! | [recovers](misjudged_node) | Some seconds after the faults end, each member counts as up and gets calls. A node that keeps failing gets few, and one that the program excludes gets none. |
-//! | [bounded](connection_limit) | A node never holds more than a small multiple of the client's limits in connections, including those that the client has closed. |
+//! Each rule has a short name, by which the other files refer to it:
+//!
+//! - "[true](untruth)": results are correct. A write or delete that succeeds was applied exactly once, and one whose
+//!   error says that it was not applied has changed nothing. An object is not reported as missing if a replica that
+//!   responds has it. A method for many keys returns one result for each key. The only writer of a key creates no
+//!   siblings, and removes no sibling that it has not read.
+//! - "[no worse](is_worse_than_plain_client)": a method succeeds if a [plain client](crate::plain) would succeed [well
+//!   within](plain_time_limit) the timeout. If succeeding would risk a wrong result, the method may fail.
+//! - "[no blame](unjust_blame)": the client never regards a node as down that responds to each request as Riak should.
+//!   The time for which a node waits for another node does not count as its latency.
+//! - "[in time](is_late)": each method ends by its deadline. Without a deadline, it ends within a time that follows
+//!   from the client's options. Nothing keeps running after the run.
+//! - "[recovers](misjudged_node)": some seconds after the faults have ended, the client regards each member as up, and
+//!   sends calls to it. A node that keeps failing gets few calls, and a node that the program excludes gets none.
+//! - "[bounded](connection_limit)": the number of connections at a node stays within a small multiple of the client's
+//!   limits. This includes connections that the client has closed while the node still holds them.
 
 use std::time::Duration;
 

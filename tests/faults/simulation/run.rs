@@ -1,7 +1,7 @@
 //! Runs a [`Scenario`], and records its [`History`].
 //!
-//! After the last step, the jobs get some time under the last conditions. Then all faults end, so that every request that
-//! is still on its way is applied before the stored data is read.
+//! After the last step of the scenario, the jobs get some more time while the faults stay as they are. Then all faults
+//! end, so that every request that is still in transit is applied before the run reads the stored data.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;

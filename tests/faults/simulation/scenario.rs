@@ -1,6 +1,8 @@
-//! [`Scenario`]: everything that decides a run, as plain data that can be printed and shortened.
+//! [`Scenario`]: the description of a run, with its cluster, its client, and a list of steps such as starting a job or
+//! stopping a node. It is plain data, so that a failing scenario can be printed and shortened.
 //!
-//! Invariant: each job has keys of its own, and no step waits for another. So any step can be left out.
+//! Invariant: each job has keys of its own, and no step waits for another. So a scenario stays valid if any step is
+//! removed.
 
 use std::collections::BTreeSet;
 use std::fmt;

@@ -1,4 +1,5 @@
-//! Shortens a failing [`Scenario`], one simplification after the other, as long as it still fails.
+//! Shortens a failing [`Scenario`], so that the cause is easier to find. It tries one simplification after the other,
+//! and keeps each one with which the scenario still fails.
 
 use std::time::Duration;
 

@@ -1,4 +1,5 @@
-//! [`Survey`]: which nodes a client calls once it has had some seconds of steady load to learn about them.
+//! [`Survey`]: measures which nodes the client sends its calls to. The survey first makes reads for some seconds, so
+//! that the client can learn which nodes work, and then counts the attempts at each node.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

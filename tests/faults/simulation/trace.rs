@@ -1,5 +1,5 @@
-//! [`Traced`]: counts the requests that the client writes to a connection, and can print all frames to show why a run has
-//! failed.
+//! [`Traced`]: wraps a connection, and counts the requests that the client writes to it. It can also print all frames,
+//! which helps to find out why a run has failed.
 
 use std::cell::Cell;
 use std::io;

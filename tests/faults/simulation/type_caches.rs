@@ -1,7 +1,9 @@
-//! Fills the client's caches of bucket types, so that runs do not depend on each other.
+//! Fills the client's caches of bucket types before the first run, so that no run depends on what earlier runs have
+//! cached.
 //!
-//! All clients of a process share these caches. Once they are full, they learn no more types, and each call looks its
-//! type up as the first call of a program does. Jobs in the default type cover calls without a lookup.
+//! All clients of a process share these caches, and a full cache takes no further types. So each call in a run has to
+//! look up its bucket type, as the first call of a program does. Jobs in the default bucket type test the calls that
+//! need no lookup.
 
 use std::sync::Once;
 

@@ -1,4 +1,5 @@
-//! [`World`]: the nodes of a run, each behind a network of its own, and the faults that they have.
+//! [`World`]: the simulated nodes of a run, and the means to make them fail. The client reaches each node through a
+//! separate simulated network, so that a fault of the network can affect a single node.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicUsize, Ordering};

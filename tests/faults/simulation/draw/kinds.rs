@@ -1,6 +1,8 @@
-//! [`Kind`]: the situations that programs meet, and how a scenario of each is drawn.
+//! [`Kind`]: typical situations of a program, such as an outage or a slow cluster, and how a random scenario is
+//! generated for each of them.
 //!
-//! Scenarios in which everything is random rarely have the load or the duration that such a situation needs.
+//! These kinds exist because a completely random scenario rarely has the load or the duration that such a situation
+//! needs.
 
 use std::time::Duration;
 

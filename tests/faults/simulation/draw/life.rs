@@ -1,4 +1,5 @@
-//! Draws scenarios of [`Kind::Life`](super::Kind::Life), in which the same happens to some or all nodes of a cluster.
+//! Generates random scenarios of [`Kind::Life`](super::Kind::Life). In each of them, some or all nodes go through the
+//! same event: they restart, join, leave, lose their data, or are upgraded.
 
 use super::{Draft, Pick};
 use crate::scenario::{Action, Change, Fault, Lifetime, Listing};

@@ -1,7 +1,7 @@
-//! Draws scenarios of [`Kind::Mixed`](super::Kind::Mixed), in which anything may happen.
+//! Generates random scenarios of [`Kind::Mixed`](super::Kind::Mixed), which can combine any methods and faults.
 //!
-//! Each of them uses only some of the methods, states of keys and faults, so that these meet each other often (swarm
-//! testing).
+//! Each scenario uses only a random subset of the methods, the initial states of keys, and the faults. The members of a
+//! small subset coincide more often than they would if everything were used (swarm testing).
 
 use std::collections::BTreeSet;
 use std::time::Duration;

@@ -1,7 +1,7 @@
-//! Draws the [`Scenario`] of a seed.
+//! Generates the random [`Scenario`] that belongs to a seed. These files call that *drawing* a scenario.
 //!
-//! Each scenario begins as an ordinary cluster and client without steps. Its [`Kind`] then changes the setup, and adds jobs
-//! and faults. This file has what the kinds share.
+//! Each scenario begins with an ordinary cluster and client, and without steps. The code for its [`Kind`] then changes
+//! this setup, and adds jobs and faults. This file has the helpers that all kinds use.
 
 mod kinds;
 mod life;

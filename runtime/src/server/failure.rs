@@ -138,7 +138,8 @@ pub struct ErrorReply {
     pub flags: ErrorFlags,
     /// The error message with further fields: its message code and its encoded fields.
     message: Option<Frame>,
-    /// The call to which another server has responded with this text, if it may have forwarded the request that is being served.
+    /// The call to which another server has responded with this text, if it may have forwarded the request that is
+    /// being served.
     #[cfg(feature = "connection")]
     pub(super) upstream_call: Option<UpstreamCall>,
 }

@@ -47,9 +47,10 @@ settings! {
         /// below the limit of open files. Clients keep unused connections open: see
         /// [`idle_timeout`](Self::idle_timeout). Default `None`: no limit.
         ///
-        /// By default, a client opens up to 16 connections for unary calls, and one for each stream. It cannot tell that a
-        /// connection is still in the listener's queue, and sends calls on it. These calls wait, can run after their client
-        /// has given up, and are reset at a shutdown. So allow enough connections for all clients together.
+        /// By default, a client opens up to 16 connections for unary calls, and one for each stream. It cannot tell
+        /// that a connection is still in the listener's queue, and sends calls on it. These calls wait, can run after
+        /// their client has given up, and are reset at a shutdown. So allow enough connections for all clients
+        /// together.
         pub max_connections: Option<usize> = None,
         /// How long a server that shuts down waits for its connections to finish before it closes them. Default 30
         /// seconds.

@@ -11,9 +11,9 @@
 //! | is passed to [`Failure::forwarded`] | passed on |
 //! | any other | quoted |
 //!
-//! A text is quoted if it would be a refusal of Riak's, whichever service has sent it, because the handler's client may be a
-//! client of Riak. But whether a retry may help depends on the service: "image/bmp is not a supported type" resembles an error
-//! of a Riak node that is starting, and is permanent if an image service sends it.
+//! A text is quoted if it would be a refusal of Riak's, whichever service has sent it, because the handler's client may
+//! be a client of Riak. But whether a retry may help depends on the service: "image/bmp is not a supported type"
+//! resembles an error of a Riak node that is starting, and is permanent if an image service sends it.
 //!
 //! Invariant: a client takes an error of the upstream server for a refusal only if its own request was forwarded.
 
@@ -41,12 +41,13 @@ pub(super) struct UpstreamCall {
 /// server has failed: ", unless [`frame`](crate::client::frame()) or [`frames`](crate::client::frames()) has forwarded the
 /// client's request unchanged. [`Failure::forwarded`] is for other ways to forward a request.
 ///
-/// A proxy that sends the unchanged request to two servers must therefore not pass on the error of the second one with `?`:
-/// its client would repeat a request that the first server has applied. Such a proxy adds the prefix itself, with
+/// A proxy that sends the unchanged request to two servers must therefore not pass on the error of the second one with
+/// `?`: its client would repeat a request that the first server has applied. Such a proxy adds the prefix itself, with
 /// `.map_err(|error| ErrorReply::new(format!("a call to another server has failed: {error}")))?`.
 ///
-/// The text and the number are passed on, but not the other fields of an error message of your own. To send these, create an
-/// [`ErrorReply`], and add the [message](ServerError::message) with [`with_message`](ErrorReply::with_message).
+/// The text and the number are passed on, but not the other fields of an error message of your own. To send these,
+/// create an [`ErrorReply`], and add the [message](ServerError::message) with
+/// [`with_message`](ErrorReply::with_message).
 impl From<CallError> for Failure {
     fn from(error: CallError) -> Self {
         let mut reply = ErrorReply::of_call(&error);

@@ -60,8 +60,9 @@ settings! {
         /// Whether a client that `riak-client` configures asks each node for the id of its cluster, and leaves out the
         /// nodes of other clusters. Default `true`.
         ///
-        /// With `false`, no call waits for ids, and each listed node counts as a member. That is safe only if every listed
-        /// node is a member: a node that has not joined the cluster, or has lost its data, acknowledges writes that are lost.
+        /// With `false`, no call waits for ids, and each listed node counts as a member. That is safe only if every
+        /// listed node is a member: a node that has not joined the cluster, or has lost its data, acknowledges writes
+        /// that are lost.
         pub membership_check: bool = true,
     }
 }

@@ -79,7 +79,8 @@ pub enum QueueLimit {
     Bytes(usize),
 }
 
-/// The end of the errors of the membership check. They also occur while the check rightly keeps calls from an empty node.
+/// The end of the errors of the membership check. They also occur while the check rightly keeps calls from an empty
+/// node.
 const ADVICE_ABOUT_CHECK: &str =
     "membership_check=off is safe only if every listed node is a member, because writes to any other node are lost";
 

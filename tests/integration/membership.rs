@@ -6,12 +6,11 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-use riak_client::client::{Call, Dns, Outgoing, Placement, Pool};
+use riak_client::client::{BreakerState, Call, Connection, Dns, Node as Address, Outgoing, Placement, Pool};
+use riak_client::config::Membership;
 use riak_client::riak_kv::{RpbGetReq, RpbListKeysReq};
 use riak_client::server::{Failure, Outbox, Service};
-use riak_client::{
-    BreakerState, CallError, ClientConfig, Frame, Membership, MessageCode, Node as Address, NotSent, Riak,
-};
+use riak_client::{CallError, ClientConfig, Frame, MessageCode, NotSent, Riak};
 use riak_testkit::{Cluster, Faults, Network, Node, NodeBuilder, Proxy};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout};
@@ -532,8 +531,7 @@ async fn a_short_program_and_an_idle_client_make_few_requests() {
     let (network, count) = (Network::new(), RequestCount::default());
     let cluster = Node::builder().network(&network).with_service(count.clone()).nodes(4).start().await.unwrap();
     // A node asks its services several times about each request.
-    let (connection, driver) =
-        riak_client::Connection::new(network.connect(cluster[0].addr()).unwrap(), <_>::default());
+    let (connection, driver) = Connection::new(network.connect(cluster[0].addr()).unwrap(), <_>::default());
     tokio::spawn(driver);
     Riak::over(connection).kv().get(get()).await.unwrap();
     let counts_per_request = count.take();

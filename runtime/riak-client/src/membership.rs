@@ -15,7 +15,7 @@ use crate::{Riak, ServerErrorKind};
 /// A source that asks a node of the cluster which nodes are up, and at which addresses.
 ///
 /// Riak 3.0.10 and later support this. With an older release, the list of nodes stays as it is, and
-/// [`ClusterStats::discovery_error`](crate::ClusterStats) says why.
+/// [`ClusterStats::discovery_error`](crate::client::ClusterStats) says why.
 ///
 /// Riak does not name a node that listens on several addresses. If the cluster names some of the known nodes, the other
 /// known nodes therefore stay in the list for as long as they work.
@@ -28,7 +28,8 @@ use crate::{Riak, ServerErrorKind};
 /// ```no_run
 /// use std::sync::Arc;
 /// use std::time::Duration;
-/// use riak_client::{Membership, Riak};
+/// use riak_client::Riak;
+/// use riak_client::config::Membership;
 ///
 /// # async fn example() -> Result<(), Box<dyn std::error::Error>> {
 /// let riak = Riak::connect("riak-1.example.com").await?;

@@ -6,9 +6,11 @@ use std::time::Duration;
 
 use riak_client::riak_kv::rpb_index_req::IndexQueryType;
 use riak_client::riak_kv::{RpbContent, RpbIndexReq, RpbListKeysReq, RpbPutReq};
-use riak_client::{Call, CallError, CallOptions, Connection, ConnectionConfig, Riak};
+use riak_client::{CallError, CallOptions, Riak};
 use riak_runtime::DecodeLimits;
-use riak_runtime::client::{Cluster, ClusterConfig, ConnectionError, NotSent, RetryConfig, TcpConnector};
+use riak_runtime::client::{
+    Call, Cluster, ClusterConfig, Connection, ConnectionConfig, ConnectionError, NotSent, RetryConfig, TcpConnector,
+};
 use riak_testkit::Node;
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::TcpListener;

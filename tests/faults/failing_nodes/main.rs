@@ -37,9 +37,10 @@ mod waiting;
 
 use std::time::Duration;
 
+use riak_client::client::Call;
 use riak_client::riak_kv::rpb_index_req::IndexQueryType;
 use riak_client::riak_kv::{RpbContent, RpbGetReq, RpbIndexReq, RpbListKeysReq, RpbPutReq};
-use riak_client::{Call, CallError, Riak};
+use riak_client::{CallError, Riak};
 use tokio::task::JoinSet;
 use tokio::time::sleep;
 

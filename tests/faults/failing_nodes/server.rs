@@ -12,9 +12,10 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
+use riak_client::Frame;
+use riak_client::operation::Request;
 use riak_client::riak_kv::{RpbGetReq, RpbIndexResp, RpbListKeysResp, RpbMapRedResp, RpbPutReq};
 use riak_client::riak_services::RpbPingReq;
-use riak_client::{Frame, Request};
 use riak_runtime::client::{
     Cluster, ClusterConfig, Connecting, Connection, ConnectionConfig, ConnectionError, Connector, Node, Pool,
     PoolConfig, Probe, TcpConnector,

@@ -3,10 +3,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use riak_client::operation::Request;
 use riak_client::riak_kv::{RpbListKeysReq, RpbListKeysResp};
 use riak_client::riak_services::RpbPingReq;
-use riak_client::{CallError, CallOptions, Request, Responses, Riak};
-use riak_runtime::client::{BreakerConfig, BreakerState, Cluster, ClusterConfig};
+use riak_client::{CallError, CallOptions, Riak};
+use riak_runtime::client::{BreakerConfig, BreakerState, Cluster, ClusterConfig, Responses};
 use tokio::time::{sleep, timeout};
 
 use super::server::{DirectConnector, LIST_KEYS, PING, Server, frame};

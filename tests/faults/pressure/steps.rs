@@ -4,9 +4,9 @@ use std::sync::Arc;
 use std::thread;
 use std::time::{Duration, Instant};
 
+use riak_client::CallError;
 use riak_client::riak_kv::RpbListKeysReq;
-use riak_client::{CallError, Connection, Node};
-use riak_runtime::client::{Cluster, ClusterConfig, Connecting, Connector};
+use riak_runtime::client::{Cluster, ClusterConfig, Connecting, Connection, Connector, Node};
 use riak_testkit::Faults;
 use tokio::runtime::Handle;
 use tokio::task::JoinSet;

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use riak_client::client::{NodeStats, With};
-use riak_client::{BreakerState, CallError, CallOptions, ClientConfig, Cluster, ConnectError, Riak, WithQuorums};
+use riak_client::client::{BreakerState, Cluster, NodeStats, With};
+use riak_client::{CallError, CallOptions, ClientConfig, ConnectError, Riak, WithQuorums};
 use tokio::time::sleep;
 
 use crate::forwarder::Forwarder;

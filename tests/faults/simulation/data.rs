@@ -7,10 +7,11 @@
 use std::collections::BTreeSet;
 
 use riak_client::riak::RpbPair;
+use riak_client::riak_dt::map_field::MapFieldType;
 use riak_client::riak_dt::{CounterOp, DtFetchReq, DtOp, DtUpdateReq, MapField, MapOp, MapUpdate, SetOp};
 use riak_client::riak_kv::rpb_index_req::IndexQueryType;
 use riak_client::riak_kv::{RpbContent, RpbDelReq, RpbGetReq, RpbIndexReq, RpbPutReq};
-use riak_client::{Blob, Counter, Location, MapFieldType, Quorum, RiakMap, RiakObject, VClock};
+use riak_client::{Blob, Counter, Location, Quorum, RiakMap, RiakObject, VClock};
 use riak_testkit::{Cluster, Refusal, Store};
 use serde::{Deserialize, Serialize};
 

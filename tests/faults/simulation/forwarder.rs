@@ -3,10 +3,10 @@
 
 use std::sync::Arc;
 
-use riak_client::client::{Connecting, Connector, frame, frames};
-use riak_client::operation::ErrorFrame;
+use riak_client::client::{Connecting, Connector, Node as Address, frame, frames};
+use riak_client::operation::{ErrorFrame, Operation};
 use riak_client::server::{ErrorReply, Failure, Outbox, ServerConfig, Service, serve_connection};
-use riak_client::{CallError, Frame, MessageCode, Node as Address, Operation, Riak};
+use riak_client::{CallError, Frame, MessageCode, Riak};
 
 use crate::world::{connection_config, connection_over};
 

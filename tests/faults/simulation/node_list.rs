@@ -4,8 +4,7 @@
 use std::pin::Pin;
 use std::sync::{Arc, Mutex};
 
-use riak_client::Node as Address;
-use riak_client::client::{Connecting, Connector, Dns, Outgoing, Placement, Pool};
+use riak_client::client::{Connecting, Connector, Dns, Node as Address, Outgoing, Placement, Pool};
 
 use crate::world::{MAX_QUEUED_BYTES, World, connection_config};
 

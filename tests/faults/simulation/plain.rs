@@ -9,8 +9,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::{Either, join, join_all, select};
+use riak_client::client::Connection;
 use riak_client::riak_kv::{RpbGetReq, RpbPutReq};
-use riak_client::{Blob, Connection, Quorum, Riak, WithQuorums};
+use riak_client::{Blob, Quorum, Riak, WithQuorums};
 use tokio::sync::Semaphore;
 use tokio::time::{Instant, timeout_at};
 

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use riak_client::BreakerState;
+use riak_client::client::BreakerState;
 use riak_client::riak_kv::RpbGetReq;
 use tokio::time::{sleep, timeout};
 

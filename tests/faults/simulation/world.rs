@@ -6,8 +6,9 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
+use riak_client::MessageCode;
+use riak_client::client::{Connection, ConnectionConfig, ConnectionError, Node as Address};
 use riak_client::riak::RpbBucketProps;
-use riak_client::{Connection, ConnectionConfig, ConnectionError, MessageCode, Node as Address};
 use riak_testkit::{Clock, Cluster, ConditionalPutMode, DeleteMode, Faults, Network, Node, NodeBuilder, Proxy};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::task::LocalSet;

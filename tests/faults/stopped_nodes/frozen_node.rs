@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use riak_client::BreakerState;
+use riak_client::client::BreakerState;
 use tokio::time::Instant;
 
 use super::Log;

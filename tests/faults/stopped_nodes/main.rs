@@ -17,7 +17,9 @@ mod two_nodes;
 
 use std::collections::BTreeSet;
 
-use riak_client::{Cluster, Counter, Location, Riak, RiakMap, RiakObject, TypedMap};
+use riak_client::client::Cluster;
+use riak_client::typed::TypedMap;
+use riak_client::{Counter, Location, Riak, RiakMap, RiakObject};
 use serde::{Deserialize, Serialize};
 
 use real_cluster::{RealCluster, new_bucket};

@@ -8,8 +8,9 @@ use std::process::{Command, ExitStatus, Stdio};
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
+use riak_client::client::{Node, NodeStats};
 use riak_client::riak_kv::RpbGetBucketKeyPreflistReq;
-use riak_client::{Blob, Location, Node, NodeStats, Riak, ServerErrorKind};
+use riak_client::{Blob, Location, Riak, ServerErrorKind};
 use tokio::net::TcpStream;
 use tokio::sync::{Mutex, MutexGuard};
 use tokio::time::{Instant, sleep};

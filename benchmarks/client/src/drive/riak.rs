@@ -4,8 +4,8 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use riak_client::riak_kv::{RpbContent, RpbGetReq, RpbGetResp, RpbPutReq};
-use riak_client::{Call, ClientConfig, Riak};
-use riak_runtime::client::{CallError, ClusterConfig, Connection, ConnectionConfig, PoolConfig};
+use riak_client::{ClientConfig, Riak};
+use riak_runtime::client::{Call, CallError, ClusterConfig, Connection, ConnectionConfig, PoolConfig};
 
 use super::Caller;
 use crate::exchange::{self, BUCKET};

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use riak_runtime::client::{Cluster, Discover, Dns, Node};
 
-use crate::Membership;
+use crate::membership::Membership;
 
 /// The source of the list of nodes, and how often it is queried.
 ///
@@ -20,7 +20,8 @@ use crate::Membership;
 ///
 /// ```
 /// use std::time::Duration;
-/// use riak_client::{ClientConfig, Discovery};
+/// use riak_client::ClientConfig;
+/// use riak_client::config::Discovery;
 ///
 /// let config: ClientConfig = "riak://nodes.example.com?discover=dns&discover_every=30s".parse()?;
 /// assert_eq!(config.discovery, Discovery::dns().every(Duration::from_secs(30)));

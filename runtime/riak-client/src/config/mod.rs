@@ -64,7 +64,8 @@ pub(crate) const PROBE_BUCKET: &str = "riak-client";
 /// Pools, retries and circuit breakers have separate types for their settings:
 ///
 /// ```
-/// use riak_client::{BreakerConfig, ClientConfig, ClusterConfig, ConnectionConfig, PoolConfig, RetryConfig};
+/// use riak_client::ClientConfig;
+/// use riak_client::client::{BreakerConfig, ClusterConfig, ConnectionConfig, PoolConfig, RetryConfig};
 ///
 /// let cluster = ClusterConfig::new()
 ///     .pool(PoolConfig::new().max_connections(32))

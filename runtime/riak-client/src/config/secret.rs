@@ -7,7 +7,7 @@ use std::fmt;
 /// A text, such as a password, that `Debug` never prints.
 ///
 /// ```
-/// let password = riak_client::Secret::from("hunter2");
+/// let password = riak_client::config::Secret::from("hunter2");
 /// assert_eq!(format!("{password:?}"), "…");
 /// assert_eq!(password.expose(), "hunter2");
 /// ```

@@ -85,14 +85,39 @@ fn a_secret_in_a_message_of_another_crate_causes_a_warning() {
         let settings = [("extern_path", mapping)];
         assert_eq!(
             warnings_beside_another_crate("", &own, &settings),
-            ["own.proto:2:9: this option does not make types.Login.token a SECRET field, because types.Login is not \
-              generated here: set the kind where its Rust type is generated or derived"]
+            ["own.proto:2:9: types.Login is not generated here, so its field token is SECRET only if that kind is \
+              also set where the Rust type is generated or derived. If another crate generates the type with \
+              own.proto, silence this warning with extern_path=own.proto=MODULE, where MODULE has that crate's code"]
         );
         // The other crate has read this option, so the field is hidden.
         let in_types = "option (riak.field) = { path: \"Login.token\" kind: SECRET };";
         assert_eq!(warnings_beside_another_crate(in_types, &own, &settings), [""; 0]);
     }
     assert_eq!(warnings_beside_another_crate("", &own, &[]), [""; 0]);
+}
+
+#[test]
+fn an_overlay_in_the_package_of_another_crate_causes_a_warning_unless_it_is_mapped_by_name() {
+    let files = Files::new(&[
+        ("types.proto", "syntax = \"proto2\"; package types; message Login { optional string token = 1; }"),
+        ("app.proto", "syntax = \"proto2\"; import \"types.proto\"; message A { optional types.Login login = 1; }"),
+        ("over.proto", &(marking("types.proto", "Login.token") + "package types;")),
+    ]);
+    let (package, file) = (("extern_path", ".types=::types"), ("extern_path", "over.proto=::types"));
+    for (program, inputs, overlay) in [
+        (command as fn(&_, &[(&str, &str)], &_) -> _, &["app.proto"][..], &[("overlay", "over.proto")][..]),
+        (command, &["app.proto", "over.proto"], &[]),
+        (protoc, &["app.proto", "over.proto"], &[]),
+    ] {
+        let warnings = |mappings: &[_]| {
+            let (_, mut warnings) = run(program, &files.schemas().only(inputs), &[overlay, mappings].concat());
+            warnings.retain(|line| !line.ends_with(" is unused."));
+            warnings
+        };
+        let found = warnings(&[package]);
+        assert!(matches!(&found[..], [it] if it.contains("extern_path=over.proto=MODULE")), "{found:?}");
+        assert_eq!(warnings(&[package, file]), [""; 0]);
+    }
 }
 
 #[test]

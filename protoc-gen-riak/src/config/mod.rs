@@ -121,6 +121,9 @@ impl Config {
     /// JSON and text have the names that a derived type declares, not those in the schema. So give each value of a
     /// derived enum its name from the schema: `#[riak(rename = "SIZE_LARGE")] Large`.
     ///
+    /// The schema's options do not apply to a derived type, even if they are in the file of its message. So a secret
+    /// field needs `#[riak(secret)]` in the derived type.
+    ///
     /// # Errors
     ///
     /// Returns an error if `rust` is not a Rust path.

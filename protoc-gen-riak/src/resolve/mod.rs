@@ -76,7 +76,7 @@ pub fn resolve_for(
     let mut schema =
         Schema { files: model_files(&decls, &names), messages, enums, frames: Vec::new(), ..Schema::default() };
     externs::check_bytes_rules(&schema, &emit.extensions.declared, options, &used_bytes_rules, &mut report);
-    kinds::apply(&decls, &mut schema, &mut report);
+    kinds::apply(&decls, &mut schema, options, &mut report);
     let mut registry = CodeRegistry::default();
     frames::claim_declared(&decls, &schema, &mut registry, &mut report);
     let omitted =

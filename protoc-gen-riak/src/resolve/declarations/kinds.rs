@@ -10,12 +10,13 @@ use super::externs::is_generated;
 use super::fields::field_named;
 use crate::lookup::last_part;
 use crate::path::{child, field, file, step};
+use crate::resolve::options::Options;
 use crate::resolve::options::annotations::{self, FieldFact, kind_name, number};
 use crate::resolve::report::Report;
 use crate::riak_schema::RIAK_SCHEMA;
 
 /// Checks the kinds that are set at fields, and applies the kinds that are set in file options.
-pub(crate) fn apply(decls: &Decls<'_>, schema: &mut Schema, report: &mut Report) {
+pub(crate) fn apply(decls: &Decls<'_>, schema: &mut Schema, options: &Options, report: &mut Report) {
     check_kinds_at_fields(decls, schema, report);
     for (file_index, file) in decls.files.iter().enumerate() {
         let facts = annotations::read_facts(file.proto.options.special_fields.unknown_fields());
@@ -24,7 +25,7 @@ pub(crate) fn apply(decls: &Decls<'_>, schema: &mut Schema, report: &mut Report)
             match set_kind(decls, schema, file.proto.package(), fact) {
                 Ok(None) => {}
                 Ok(Some(changed)) => {
-                    if let Some(warning) = other_crate_warning(schema, FileId(file_index), changed) {
+                    if let Some(warning) = other_crate_warning(schema, options, FileId(file_index), changed) {
                         report.warn(&location(), warning);
                     }
                 }
@@ -54,12 +55,20 @@ struct ChangedField {
 }
 
 /// Returns a warning if an option in `option_file` has set the kind of a field whose Rust type another crate declares.
-/// That type does not change, so its `Debug` would still print a secret.
-fn other_crate_warning(schema: &Schema, option_file: FileId, changed: ChangedField) -> Option<String> {
+/// This run does not change that type, so its `Debug` prints a secret unless the other crate sets the kind as well.
+fn other_crate_warning(
+    schema: &Schema,
+    options: &Options,
+    option_file: FileId,
+    changed: ChangedField,
+) -> Option<String> {
     let message = schema.message(changed.message);
     let (message_name, Field { name, kind, .. }) = (&message.full_name, &message.fields[changed.index]);
-    // The other crate was generated from the file of the message, and from all files that are not generated here.
-    let other_crate_has_option = option_file == message.file || !schema.files[option_file.0].emit;
+    let file_name = &schema.files[option_file.0].name;
+    // The other crate was generated from the file of the message, and from the files that an extern path names. A
+    // mapped package does not tell which files it was generated from, because any overlay may declare that package.
+    let other_crate_has_option =
+        option_file == message.file || options.extern_paths.iter().any(|(path, _)| path == file_name);
     let riak_client_has_kind = || {
         let riaks = RIAK_SCHEMA.messages.iter().filter(|riaks| riaks.full_name == *message_name);
         riaks.flat_map(|riaks| &riaks.fields).any(|field| field.name == *name && field.kind == *kind)
@@ -68,8 +77,9 @@ fn other_crate_warning(schema: &Schema, option_file: FileId, changed: ChangedFie
         return None;
     }
     Some(format!(
-        "this option does not make {message_name}.{name} a {} field, because {message_name} is not generated here: set \
-         the kind where its Rust type is generated or derived",
+        "{message_name} is not generated here, so its field {name} is {} only if that kind is also set where the Rust \
+         type is generated or derived. If another crate generates the type with {file_name}, silence this warning \
+         with extern_path={file_name}=MODULE, where MODULE has that crate's code",
         kind_name(*kind)
     ))
 }

@@ -9,7 +9,7 @@
 //! | their directories, and the include directories | a new schema | those in `OUT_DIR`, and those with files that the script or a build may write |
 //!
 //! A script or a build is assumed to write any file except for schemas, the files that were read, and those that
-//! people keep beside schemas, such as a README.
+//! people keep beside schemas, such as a README or the contents of `.git`.
 //!
 //! Generated files are not watched, because the script may move, format or delete them.
 
@@ -57,12 +57,17 @@ impl BuildScript {
         self.watch(read);
     }
 
-    /// Watches those of `dirs` that hold nothing but schemas, files that were `read`, such as a table of codes, and
-    /// files that [people keep](is_kept_by_people) beside schemas.
-    pub(crate) fn watch_directories(&self, dirs: BTreeSet<PathBuf>, read: &[PathBuf]) {
+    /// Watches those of `dirs` that hold nothing but schemas, files that were `read`, such as a table of codes, files
+    /// that [people keep](is_kept_by_people) beside schemas, and hidden directories. `output` has the generated code.
+    pub(crate) fn watch_directories(&self, dirs: BTreeSet<PathBuf>, read: &[PathBuf], output: &Path) {
         let is_schema = |path: &Path| path.extension().is_some_and(|extension| extension == "proto");
         let is_input = |path: &Path| is_schema(path) || read.iter().any(|file| same_file(file, path));
-        let is_accepted = |path: &Path| is_kept_by_people(path) || is_input(path);
+        // A build writes to a hidden directory if its target directory or the generated code is in there.
+        let build_dirs = [self.out_dir.clone(), canonical(output)];
+        let is_written = |dir: &Path| build_dirs.iter().any(|build_dir| build_dir.starts_with(canonical(dir)));
+        let is_accepted = |path: &Path| {
+            if path.is_dir() { is_hidden(path) && !is_written(path) } else { is_kept_by_people(path) || is_input(path) }
+        };
         self.watch(&dirs.into_iter().filter(|dir| holds_only(dir, is_accepted)).collect::<Vec<_>>());
     }
 
@@ -79,29 +84,40 @@ pub(crate) fn warn(warning: &Diagnostic) {
 
 /// Reports whether a file is one that people or their editors write, and builds do not.
 fn is_kept_by_people(path: &Path) -> bool {
-    let name = path.file_name().unwrap_or_default().to_string_lossy().to_lowercase();
+    let original_name = path.file_name().unwrap_or_default().to_string_lossy();
+    let name = original_name.to_lowercase();
     let extension = name.rsplit('.').next().unwrap_or_default();
     // Such as `.gitignore`, Vim's `.a.proto.swp`, and Emacs's `#a.proto#` and `a.proto~`.
-    let is_hidden_or_of_editor = name.starts_with(['.', '#']) || name.ends_with('~');
+    let is_hidden_or_of_editor = is_hidden(path) || name.starts_with('#') || name.ends_with('~');
     let is_documentation = name.starts_with("readme") || matches!(extension, "md" | "markdown");
     // Such as `buf.yaml`, `buf.gen.yaml` and `buf.lock`.
     let is_of_buf = name.starts_with("buf.") && matches!(extension, "yaml" | "yml" | "lock");
-    is_hidden_or_of_editor || is_documentation || is_of_buf
+    // Such as `LICENSE-MIT` and `license.txt`, but not `license.bin`, which a build may make from `license.proto`.
+    let is_licence = ["LICENSE", "LICENCE", "COPYING", "NOTICE"]
+        .iter()
+        .any(|word| original_name.contains(word) || name.trim_end_matches(".txt").eq_ignore_ascii_case(word));
+    is_hidden_or_of_editor || is_documentation || is_of_buf || is_licence
 }
 
-/// Reports whether `is_accepted` accepts all files below a directory. Follows symbolic links, as cargo does, and skips
-/// what cannot be read.
+fn is_hidden(path: &Path) -> bool {
+    path.file_name().is_some_and(|name| name.as_encoded_bytes().starts_with(b"."))
+}
+
+/// Reports whether `is_accepted` accepts each file below a directory, or a subdirectory that contains the file. Follows
+/// symbolic links, as cargo does, and skips what cannot be read.
 fn holds_only(dir: &Path, is_accepted: impl Fn(&Path) -> bool) -> bool {
     let mut visited = BTreeSet::new();
     let mut queue = vec![dir.to_owned()];
     while let Some(dir) = queue.pop() {
         let Some(dir) = dir.canonicalize().ok().filter(|dir| visited.insert(dir.clone())) else { continue };
         for path in fs::read_dir(dir).into_iter().flatten().flatten().map(|entry| entry.path()) {
-            if path.is_dir() {
-                queue.push(path);
-            } else if !is_accepted(&path) {
+            if is_accepted(&path) {
+                continue;
+            }
+            if !path.is_dir() {
                 return false;
             }
+            queue.push(path);
         }
     }
     true

@@ -38,6 +38,7 @@ impl Package {
         );
         Self(Files::new(&[
             ("package/Cargo.toml", "[package]\nname = \"package\"\nedition = \"2024\"\n[workspace]\n"),
+            ("package/.cargo/config.toml", "build.target-dir = \"target\""),
             ("package/build.rs", &build_script),
             ("package/src/lib.rs", ""),
         ]))
@@ -55,7 +56,9 @@ impl Package {
     /// Builds the package, and reports whether cargo ran the build script.
     fn build_runs_generator(&self) -> bool {
         let mut cargo = Command::new(env!("CARGO"));
-        cargo.args(["check", "--offline", "--verbose", "--color=never", "--target-dir=target"]);
+        cargo.args(["check", "--offline", "--verbose", "--color=never"]);
+        // The package's own configuration decides where its target directory is.
+        cargo.env_remove("CARGO_TARGET_DIR").env_remove("CARGO_BUILD_TARGET_DIR");
         let output = cargo.current_dir(self.path(".")).output().unwrap();
         let log = String::from_utf8_lossy(&output.stderr);
         assert!(output.status.success(), "{log}");
@@ -161,7 +164,9 @@ fn a_table_of_codes_may_be_beside_a_new_schema() {
 fn files_that_people_keep_may_be_beside_a_new_schema() {
     let package = Package::new("proto", "proto/a.proto");
     let notes = ["README", "README.txt", "shop/Changes.MD", "buf.yaml", "buf.gen.go.yaml", "buf.lock"];
-    for name in notes.into_iter().chain([".gitignore", ".a.proto.swp", "a.proto~", "#a.proto#"]) {
+    let licences = ["LICENSE", "LICENSE-APACHE", "LICENSE.MIT", "licence.txt", "COPYING", "NOTICE"];
+    let hidden = [".gitignore", ".git/HEAD", ".git/refs/heads/main", "shop/.vscode/settings.json"];
+    for name in [&notes[..], &licences, &hidden, &[".a.proto.swp", "a.proto~", "#a.proto#"]].concat() {
         package.write(&format!("proto/{name}"), "");
     }
     package.assert_generator_runs_once();
@@ -170,9 +175,16 @@ fn files_that_people_keep_may_be_beside_a_new_schema() {
 }
 
 #[test]
+fn a_hidden_directory_may_contain_the_target_directory() {
+    let package = Package::new("proto", "proto/a.proto");
+    package.write(".cargo/config.toml", "build.target-dir = \"proto/.cache/target\"");
+    package.assert_only_schema_runs_generator("proto/a.proto");
+}
+
+#[test]
 fn the_script_may_write_other_files_beside_the_schemas() {
     let generate = r#"generate(&["-o", out, "-I", "proto", "a.proto"]);"#;
-    let write = r#"fs::write("proto/descriptor.bin", "").unwrap();"#;
+    let write = r#"fs::write("proto/license.bin", "").unwrap();"#;
     let package = Package::with_script(&format!("{write} {generate}"));
     package.write("proto/a.proto", SCHEMA);
     package.assert_only_schema_runs_generator("proto/a.proto");
@@ -197,6 +209,7 @@ fn the_script_may_do_anything_with_the_output() {
         format!(r#"let _ = fs::remove_dir_all("src/generated"); {in_src} {reformat}"#),
         generate("../tmp") + copy,
         generate("proto/generated"),
+        generate("proto/.generated"),
     ] {
         let package = Package::with_script(&script);
         package.write("proto/a.proto", SCHEMA);

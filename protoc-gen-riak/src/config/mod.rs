@@ -319,10 +319,11 @@ impl Config {
     /// 2026 for the style of names, and for the number of fields, values and oneofs.
     ///
     /// In a build script, this method prints warnings. It tells cargo to run the script again if a file that was read
-    /// changes, or if a schema is added to a directory that holds nothing but schemas, hidden files, editors' backups,
-    /// READMEs, Markdown and `buf`'s files. So a script that rewrites such a file there runs at every build. The script
-    /// has to name its other inputs with `cargo::rerun-if-changed`, such as the original of a schema that it writes
-    /// into `OUT_DIR`. Cargo does not notice deleted output: `touch build.rs` runs the script again.
+    /// changes, or if a schema is added to a directory that holds nothing but schemas, hidden files and directories,
+    /// editors' backups, READMEs, licences, Markdown and `buf`'s files. Any other change there, such as one in `.git`,
+    /// also runs the script. So a script that rewrites such a file there runs at every build. The script has to name
+    /// its other inputs with `cargo::rerun-if-changed`, such as the original of a schema that it writes into `OUT_DIR`.
+    /// Cargo does not notice deleted output: `touch build.rs` runs the script again.
     ///
     /// Pass all files in one call. If a build script needs several calls, for example with different settings, each
     /// call needs its own directory: see [`Config::out_dir`].
@@ -365,7 +366,7 @@ impl Config {
         if let Some(script) = script {
             let searched_dirs = shown.keys().flat_map(|name| files::searched_dirs(sources, name));
             script.watch_input(&read);
-            script.watch_directories(searched_dirs.collect(), &read);
+            script.watch_directories(searched_dirs.collect(), &read, dir);
             // After these files are deleted, the next run has no warning about them.
             script.watch(&lost.undeclared_files);
         }

@@ -174,6 +174,23 @@ fn two_runs_of_protoc_let_a_schema_import_the_overlay() {
     assert_eq!(warnings, [""; 0]);
 }
 
+/// Tests the limit that the same paragraph names.
+#[test]
+fn only_protoc_cannot_combine_an_import_of_the_overlay_with_a_message_of_a_fork() {
+    let own = format!("{PURGE} import \"riak_kv.proto\"; message Job {{ optional RpbForkOnly step = 1; }}");
+    let without_fork = Files::new(&[("acme.proto", &own)]);
+    let second_run = protoc(&without_fork.schemas(), &[("riak_client", "crate::riak")], without_fork.dir());
+    let stderr = String::from_utf8(second_run.stderr).unwrap();
+    assert!(!second_run.status.success() && stderr.contains("\"RpbForkOnly\" is not defined"), "{stderr}");
+
+    let fork = format!("{RIAK_KV} message RpbForkOnly {{}}");
+    let files = Files::new(&[("riak.proto", RIAK), ("riak_kv.proto", &fork), ("acme.proto", &own)]);
+    let schemas = files.schemas().only(&["acme.proto"]);
+    let (code, _) = run(command, &schemas, &[]);
+    assert!(code["acme.rs"].contains("RpbForkOnly") && code["riak_kv.rs"].contains("pub struct RpbForkOnly"));
+    assert_same(&by_library(&schemas, &Config::new()).unwrap(), &code, "a build script gives other code");
+}
+
 #[test]
 fn an_import_of_a_built_in_schema_is_no_older_release() {
     let own = "syntax = \"proto2\"; import \"riak.proto\"; message A { optional RpbPair pair = 1; }";

@@ -12,11 +12,10 @@ use super::records::Record;
 const NAME_TITLES: [&str; 3] = ["name", "messagename", "msgname"];
 /// The titles that may mean the names.
 pub(super) const LIKELY_TITLES: [&str; 2] = ["message", "messagetype"];
-/// The titles of a column that names the response to each message.
-const RESPONSE_TITLES: [&str; 6] = ["response", "resp", "reply", "responsemessage", "responsename", "responsetype"];
 
-/// The last words of most names of messages. Alone, such a word is the kind of a message, and not its name.
-const DIRECTIONS: [&str; 5] = ["Req", "Resp", "Request", "Response", "Reply"];
+// The last words of most names of messages. Alone, such a word is the kind of a message, and not its name.
+const REQUEST_ENDINGS: [&str; 2] = ["Req", "Request"];
+const RESPONSE_ENDINGS: [&str; 3] = ["Resp", "Response", "Reply"];
 
 /// Which column has the names, counted from 0.
 pub(super) enum NameColumn {
@@ -33,8 +32,9 @@ struct Evidence {
     /// Most rows have a valid name, and another one than the other rows. Not all need to, so that a typing error is
     /// reported in its row.
     has_names: bool,
-    /// A name ends with one of the [`DIRECTIONS`]. Below one of the [`RESPONSE_TITLES`], such an ending is no sign: the
-    /// row `1,PingResp,Ping` below `code,Response,Message` has the code of `Ping`.
+    /// A name ends like that of a request or a response. A response counts only below a likely title, or if the column
+    /// also has its request, as with `Ping` and `PingResp`. Otherwise the column may name the response to each message:
+    /// the row `1,PingResp,Ping` below `code,Returns,Message` has the code of `Ping`.
     has_direction: bool,
     has_likely_title: bool,
 }
@@ -62,14 +62,22 @@ pub(super) fn find(header: &Record<'_>, body: &[&Record<'_>], taken: &[Option<us
 }
 
 fn evidence(header: &Record<'_>, body: &[&Record<'_>], column: usize) -> Evidence {
-    let is_direction = |cell: &str| DIRECTIONS.iter().any(|word| word.eq_ignore_ascii_case(cell));
+    let is_direction =
+        |cell: &str| REQUEST_ENDINGS.iter().chain(&RESPONSE_ENDINGS).any(|word| word.eq_ignore_ascii_case(cell));
     let cells = body.iter().map(|row| row.cell(column));
     let names: HashSet<&str> = cells.filter(|cell| is_message_name(cell) && !is_direction(cell)).collect();
-    let has_responses = titled(header, &RESPONSE_TITLES).any(|it| it == column);
+    // `request` does not make a column a candidate, because its cells may say `yes` or `no`.
+    let has_likely_title = titled(header, &LIKELY_TITLES).chain(titled(header, &["request"])).any(|it| it == column);
+    let has_request = names.iter().any(|name| without_ending(name, &REQUEST_ENDINGS).is_some());
+    let mut response_stems = names.iter().filter_map(|name| without_ending(name, &RESPONSE_ENDINGS));
     Evidence {
         has_names: names.len() * 2 > body.len(),
-        has_direction: !has_responses && names.iter().any(|name| DIRECTIONS.iter().any(|word| name.ends_with(word))),
-        // `request` does not make a column a candidate, because its cells may say `yes` or `no`.
-        has_likely_title: titled(header, &LIKELY_TITLES).chain(titled(header, &["request"])).any(|it| it == column),
+        has_direction: has_request || response_stems.any(|stem| has_likely_title || names.contains(stem)),
+        has_likely_title,
     }
+}
+
+/// Returns `None` if the name has none of the endings.
+fn without_ending<'n>(name: &'n str, endings: &[&str]) -> Option<&'n str> {
+    endings.iter().find_map(|ending| name.strip_suffix(ending))
 }

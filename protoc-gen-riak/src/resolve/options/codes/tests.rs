@@ -173,9 +173,21 @@ fn a_column_of_responses_does_not_displace_the_column_of_messages() {
         "code,Response Type,Message Type\n1,PingResponse,Ping\n3,GetResponse,Get\n",
     ];
     assert_rows(&texts, &["1 Ping -", "3 Get -"]);
+    for title in ["Responses", "Expected Response", "Response Msg", "Returns"] {
+        let rows = ["1,PingResp,Ping\n3,GetResp,Get", "1,StatusReply,Ping\n3,Object,Get"];
+        for text in rows.map(|rows| format!("code,{title},Message\n{rows}")) {
+            assert_rows(&[&text], &["1 Ping -", "3 Get -"]);
+        }
+    }
     assert_rows(&["code,Response,Message\n1,PingResp,PingReq\n"], &["1 PingReq -"]);
     // No other column has names.
     assert_rows(&["code,Response,Message\n2,PingResp,is alive\n", "code,Response\n2,PingResp\n"], &["2 PingResp -"]);
+}
+
+#[test]
+fn a_column_with_requests_displaces_a_column_of_short_descriptions() {
+    assert_rows(&["Type,code,Message\nGetReq,1,Read\nObject,2,Result\n"], &["1 GetReq -", "2 Object -"]);
+    assert_rows(&["Type,code,Message\nGet,1,Read\nGetResp,2,Result\n"], &["1 Get -", "2 GetResp -"]);
 }
 
 #[test]

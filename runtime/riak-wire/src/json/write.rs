@@ -23,8 +23,7 @@ use crate::well_known::OutOfRange;
 impl<M: Message> Serialize for MessageWriter<'_, M> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let (options, registry) = (self.options, self.options.registry::<M>());
-        // Extensions are stored in the unknown fields, whose bytes may not be in canonical form.
-        let context = &WriteContext { options, registry, is_canonical: !registry.has_extensions() };
+        let context = &WriteContext { options, registry, is_canonical: true };
         let bytes = &self.binary();
         JsonMessage::new(context, M::TABLE, bytes, 0).serialize(serializer)
     }
@@ -34,8 +33,8 @@ impl<M: Message> Serialize for MessageWriter<'_, M> {
 struct WriteContext<'a> {
     options: &'a ProtoOptions,
     registry: TypeRegistry<'a>,
-    /// Whether the bytes are in canonical form. A codec writes all fields in canonical form, except for unknown fields.
-    /// These include extensions, and are written as they were received.
+    /// Whether a codec has written the fields, which are then in canonical form. This is false among extensions and
+    /// inside an `Any`, because a codec copies their bytes as they were received.
     is_canonical: bool,
 }
 
@@ -62,35 +61,9 @@ impl Serialize for JsonMessage<'_> {
         if let Some(url) = self.url {
             map.serialize_entry("@type", url)?;
         }
-        let WriteContext { options, ref registry, is_canonical } = *self.context;
-        let (mut input, mut seen, mut next) = (Cursor { rest: self.bytes }, SlotSet::default(), 0);
-        while !input.rest.is_empty() {
-            let Ok(tag) = input.tag() else { break };
-            let found = registry.by_tag(self.table, tag, next);
-            let Some((slot, field)) = found.filter(|(slot, field)| {
-                let is_shown = !(field.secret && options.omits_secrets);
-                // The codec writes all values of a field together. A later occurrence is an unknown field, such as a
-                // map entry whose value is not among the values of a closed enum.
-                is_shown && input.has_known_value(field) && seen.insert(*slot)
-            }) else {
-                let Ok(_) = input.with_copy(|input| input.value(tag)) else { break };
-                continue;
-            };
-            next = slot + 1;
-            if !self.table.is_ambiguous && (is_canonical || self.table.has_slot(slot)) {
-                map.serialize_key(if options.writes_schema_names { field.name } else { field.json })?;
-            } else {
-                map.serialize_key(&*self.table.unique_json_name(slot, field, options.writes_schema_names))?;
-            }
-            if field.is_repeated() {
-                let values = RepeatedValues { message: self, field, input, end: Cell::new(input) };
-                map.serialize_value(&values)?;
-                input = values.end.get();
-            } else {
-                self.value(field, &mut input, ObjectValue(&mut map))?;
-            }
-        }
-        if options.writes_all_fields {
+        let mut seen = SlotSet::default();
+        self.write_fields(&mut seen, &mut map)?;
+        if self.context.options.writes_all_fields {
             self.write_absent_fields(seen, &mut map)?;
         }
         map.end()
@@ -113,15 +86,72 @@ impl<'a> JsonMessage<'a> {
     fn canonicalize_and_serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         self.table.check(self.depth).map_err(S::Error::custom)?;
         let registry = self.context.registry.inside(self.table);
-        let is_canonical = self.context.is_canonical && !registry.has_extensions();
-        let context = &WriteContext { registry, is_canonical, ..*self.context };
-        let bytes = if is_canonical { Ok(self.bytes.into()) } else { canonical(self.table, &registry, self.bytes) };
-        let malformed = |_| S::Error::custom(format!("the bytes of a {} are malformed", self.table.name));
-        let message = JsonMessage { context, bytes: &bytes.map_err(malformed)?, is_plain: true, ..*self };
+        let context = &WriteContext { registry, ..*self.context };
+        let bytes =
+            if context.is_canonical { Ok(self.bytes.into()) } else { canonical(self.table, &registry, self.bytes) };
+        let bytes = &bytes.map_err(|_| self.malformed_error())?;
+        let message = JsonMessage { context, bytes, is_plain: true, ..*self };
         match self.table.special {
             Some(special) => message.special(special, serializer),
             None => message.serialize(serializer),
         }
+    }
+
+    /// Writes the fields in the message's bytes, and adds their slots to `seen`.
+    #[inline]
+    fn write_fields<M: SerializeMap>(&self, seen: &mut SlotSet, map: &mut M) -> Result<(), M::Error> {
+        let WriteContext { options, ref registry, is_canonical } = *self.context;
+        let (mut input, mut next) = (Cursor { rest: self.bytes }, 0);
+        while !input.rest.is_empty() {
+            let remaining = input.rest;
+            let Ok(tag) = input.tag() else { break };
+            let found = registry.by_tag(self.table, tag, next);
+            let is_declared = found.is_some_and(|(slot, _)| self.table.has_slot(slot));
+            // A codec writes unknown fields last, and extensions are among them.
+            if !is_declared && is_canonical && registry.extends(self.table) {
+                return self.write_extensions(remaining, seen, map);
+            }
+            let Some((slot, field)) = found.filter(|(slot, field)| {
+                let is_shown = !(field.secret && options.omits_secrets);
+                // The codec writes all values of a field together. A later occurrence is an unknown field, such as a
+                // map entry whose value is not among the values of a closed enum.
+                is_shown && input.has_known_value(field) && seen.insert(*slot)
+            }) else {
+                let Ok(_) = input.with_copy(|input| input.value(tag)) else { break };
+                continue;
+            };
+            next = slot + 1;
+            if !self.table.is_ambiguous && is_declared {
+                map.serialize_key(if options.writes_schema_names { field.name } else { field.json })?;
+            } else {
+                map.serialize_key(&*self.table.unique_json_name(slot, field, options.writes_schema_names))?;
+            }
+            if field.is_repeated() {
+                let values = RepeatedValues { message: self, field, input, end: Cell::new(input) };
+                map.serialize_value(&values)?;
+                input = values.end.get();
+            } else {
+                self.value(field, &mut input, ObjectValue(map))?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Writes the extensions among the `unknown_fields` of the message, which may not be in canonical form.
+    #[cold]
+    fn write_extensions<M: SerializeMap>(
+        &self,
+        unknown_fields: &[u8],
+        seen: &mut SlotSet,
+        map: &mut M,
+    ) -> Result<(), M::Error> {
+        let context = &WriteContext { is_canonical: false, ..*self.context };
+        let bytes = &canonical(self.table, &context.registry, unknown_fields).map_err(|_| self.malformed_error())?;
+        JsonMessage { context, bytes, ..*self }.write_fields(seen, map)
+    }
+
+    fn malformed_error<E: Error>(&self) -> E {
+        E::custom(format!("the bytes of a {} are malformed", self.table.name))
     }
 
     /// Writes the fields that are empty or zero.

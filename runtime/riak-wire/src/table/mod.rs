@@ -370,8 +370,9 @@ impl TypeRegistry<'_> {
         std::iter::once(self.own).chain(self.added.iter().copied())
     }
 
-    pub(crate) fn has_extensions(&self) -> bool {
-        self.lists().any(|types| !types.extensions.is_empty())
+    /// Reports whether one of the lists has an extension of this message.
+    pub(crate) fn extends(&self, table: &Table) -> bool {
+        self.extension(table, |_| true).is_some()
     }
 
     /// Finds the table of the message in an `Any` with this type URL, or returns the text of an error.

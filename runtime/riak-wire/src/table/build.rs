@@ -20,7 +20,7 @@ pub(crate) struct BinaryBuilder<'o> {
     /// The outcome of the last value. The caller resets it with [`take`](std::mem::take).
     pub(crate) outcome: ValueOutcome,
     /// Whether the current message is inside an `Any` or an extension, where its bytes are visible to programs.
-    has_visible_bytes: bool,
+    pub(crate) has_visible_bytes: bool,
     /// Whether the current message has extensions, which are among its unknown fields.
     has_extensions: bool,
 }

@@ -26,7 +26,10 @@
 //! Bytes that are not protobuf, such as the body of a raw message, are left out. The text then ends with a comment:
 //! `# bytes that are not protobuf: 3`.
 //!
-//! Invariant: a written message is read back unchanged, except for its unknown fields and such bytes.
+//! A `string` field that is stored as bytes need not be UTF-8. In an extension or inside an `Any`, reading such a
+//! string is an error all the same, because tables do not tell how a field is stored.
+//!
+//! Invariant: a written message is read back unchanged, except for its unknown fields, and such bytes and strings.
 
 mod read;
 mod scan;

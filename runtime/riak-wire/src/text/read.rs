@@ -174,7 +174,12 @@ impl Scanner<'_> {
                 // Only the codec knows whether a `string` field has to be UTF-8, because it may be stored as bytes.
                 if matches!(ty, Type::String) && text.as_deref().is_some_and(|text| std::str::from_utf8(text).is_err())
                 {
-                    self.non_utf8_errors.push((self.start, format!("expected {ty} for {builder}")));
+                    let fault = format!("expected {ty} for {builder}");
+                    // The codec does not decode extensions or the message in an `Any`, so it would accept any bytes.
+                    if builder.has_visible_bytes {
+                        return Err(fault);
+                    }
+                    self.non_utf8_errors.push((self.start, fault));
                 }
                 text.as_deref().map(Raw::Delimited)
             }

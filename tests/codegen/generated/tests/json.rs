@@ -5,9 +5,9 @@ use generated::google::protobuf::any::Any;
 use generated::json::{CARD, Event, Login, Note, RECOVERY_CODE, Term, login};
 use riak_runtime::json::ProtoJson;
 use riak_runtime::table::ProtoOptions;
-use riak_runtime::text::ProtoText;
+use riak_runtime::text::{ProtoText, TextError};
 use riak_runtime::well_known::AnyExt;
-use riak_runtime::{Framed, Message, RiakMessage};
+use riak_runtime::{Decode, Framed, Message, RiakMessage};
 use serde::de::DeserializeSeed;
 
 #[allow(unreachable_pub, clippy::pedantic, reason = "usually the root module of a crate")]
@@ -160,6 +160,47 @@ fn the_text_of_a_raw_message_is_a_comment() {
     assert_eq!(ProtoText(&term).to_string(), "# bytes that are not protobuf: 3");
 }
 
+/// The body of `Term` cannot be sorted, so this also shows that the extensions of `Login` cause no sorting elsewhere.
+#[test]
+fn the_json_of_a_raw_message_is_empty_alone_and_in_a_derived_struct() {
+    #[derive(Default, RiakMessage)]
+    #[riak(auto_tags)]
+    struct Job {
+        term: Option<Term>,
+    }
+    let term = Term { body: b"\x83h\x02".into() };
+    assert_eq!(serde_json::to_string(&ProtoJson(Job { term: Some(term.clone()) })).unwrap(), r#"{"term":{}}"#);
+    assert_eq!(serde_json::to_string(&ProtoJson(term)).unwrap(), "{}");
+}
+
+#[test]
+fn an_extension_that_was_received_twice_is_written_once() {
+    #[derive(Default, RiakMessage)]
+    #[riak(auto_tags)]
+    struct Session {
+        logins: Vec<Login>,
+    }
+    // An unknown field 99, `card: 1`, `user: "a"`, `recovery_code: "b"` and `card: 2`.
+    let login = Login::decode(b"\x98\x06\x00\xa8\x06\x01\x0a\x01a\xa2\x06\x01b\xa8\x06\x02").unwrap();
+    let expected = r#"{"user":"a","[json.recovery_code]":"b","[json.card]":"2"}"#;
+    assert_eq!(serde_json::to_string(&ProtoJson(&login)).unwrap(), expected);
+    let session = Session { logins: vec![login, Login::default()] };
+    assert_eq!(serde_json::to_string(&ProtoJson(session)).unwrap(), format!(r#"{{"logins":[{expected},{{}}]}}"#));
+}
+
+#[test]
+fn a_string_in_an_extension_or_an_any_has_to_be_utf8() {
+    for (text, column, field) in [
+        (r#"[json.recovery_code]: "caf\351""#, 32, "json.recovery_code"),
+        (r#"details { [type.googleapis.com/json.Note] { title: "caf\351" } }"#, 62, "json.Note.title"),
+        // The table does not tell that this field is stored as bytes.
+        (r#"details { [type.googleapis.com/json.Note] { body: "caf\351" } }"#, 61, "json.Note.body"),
+    ] {
+        let error = text.parse::<ProtoText<Login>>().unwrap_err();
+        assert_eq!(error, TextError::Text { line: 1, column, fault: format!("expected a text for {field}") });
+    }
+}
+
 #[test]
 fn a_string_that_is_stored_as_bytes_round_trips_as_text() {
     let labels = [("a".to_owned(), b"\xfe".to_vec())].into();
@@ -167,8 +208,6 @@ fn a_string_that_is_stored_as_bytes_round_trips_as_text() {
     let text = ProtoText(&note).to_string();
     assert_eq!(text, r#"body: "caf\351" labels { key: "a" value: "\376" }"#);
     assert_eq!(text.parse::<ProtoText<Note>>().unwrap().0, note);
-    let any = Any::pack(&note);
-    assert_eq!(ProtoText(&any).to_string().parse::<ProtoText<Any>>().unwrap().0, any);
 
     for text in [r#"title: "\351""#, r#"body: "\351" title: "\351""#, r#"title: "\351" body: "\351""#] {
         let error = text.parse::<ProtoText<Note>>().unwrap_err().to_string();

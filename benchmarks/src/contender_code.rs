@@ -84,7 +84,7 @@ pub mod buffa {
 
 #[cfg(feature = "google")]
 pub mod google {
-    use google_peer as root;
+    use riak_benchmarks_google as root;
     one_namespace!(root);
-    pub use google_peer as telemetry;
+    pub use riak_benchmarks_google as telemetry;
 }

@@ -90,9 +90,13 @@ fn build(commit: &str) -> Result<PathBuf, String> {
     cargo.args(["build", "--quiet", "--release", "--manifest-path"]);
     // Earlier commits have the benchmarks in another folder.
     let folder = if copy.join("benchmarks/Cargo.toml").exists() { "benchmarks" } else { "tests/peers" };
-    cargo.arg(copy.join(folder).join("client/Cargo.toml")).arg("--target-dir").arg(&target);
+    let manifest = copy.join(folder).join("client/Cargo.toml");
+    cargo.arg(&manifest).arg("--target-dir").arg(&target);
     run(cargo)?;
-    Ok(target.join("release/riak-peers-client"))
+    // The program has had another name, too.
+    let manifest = std::fs::read_to_string(manifest).map_err(|error| error.to_string())?;
+    let name = if manifest.contains("riak-peers-client") { "riak-peers-client" } else { env!("CARGO_PKG_NAME") };
+    Ok(target.join("release").join(name))
 }
 
 /// Runs a command, and returns its output.

@@ -2,7 +2,7 @@
 
 use std::hint::black_box;
 
-use google_peer::{Parse, Serialize};
+use riak_benchmarks_google::{Parse, Serialize};
 
 use crate::measure::{Case, Group};
 

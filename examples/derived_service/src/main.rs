@@ -1,7 +1,7 @@
 //! Three custom messages, with codes that Riak leaves free. They are declared by hand, served next to the in-memory
 //! node's messages, and called over the connection that Riak's client uses.
 //!
-//! `cargo run -p riak-testkit --example derive`
+//! `cargo run -p riak-derived-service`
 
 use std::sync::{Arc, Mutex};
 

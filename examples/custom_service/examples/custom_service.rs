@@ -1,11 +1,11 @@
 //! A custom service, served next to the in-memory node's, and called over the connection that Riak's client uses:
-//! `cargo run -p riak-downstream --example downstream`.
+//! `cargo run -p riak-custom-service --example custom_service`.
 
 use riak_client::Riak;
 use riak_client::client::Connection;
 use riak_client::riak::RpbPair;
 use riak_client::riak_kv::{RpbContent, RpbGetReq, RpbPutReq};
-use riak_downstream::shop::{PriceReq, PriceResp, Shop, ShopServer, ShopService};
+use riak_custom_service::shop::{PriceReq, PriceResp, Shop, ShopServer, ShopService};
 use riak_runtime::server::{ErrorReply, Failure};
 use riak_testkit::Node;
 

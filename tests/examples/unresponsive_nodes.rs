@@ -66,7 +66,7 @@ async fn time_slowest_call(kind: &'static str, nodes: usize, deadline: Option<Du
     format!("{end} after {:.1} s", time.as_secs_f64())
 }
 
-async fn call<C: riak_client::Call + Clone>(kind: &str, riak: &Riak<C>) -> Result<(), CallError> {
+async fn call<C: riak_client::client::Call + Clone>(kind: &str, riak: &Riak<C>) -> Result<(), CallError> {
     let query = RpbIndexReq {
         range_min: Some("18".into()),
         range_max: Some("99".into()),

@@ -3,14 +3,13 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use riak_client::client::{BreakerState, Cluster, Connection, ConnectionConfig, Node as NodeAddress};
+use riak_client::config::{Discovery, Membership};
 use riak_client::riak_dt::{DtOp, DtUpdateReq, GSetOp};
 use riak_client::riak_kv::rpb_index_req::IndexQueryType;
 use riak_client::riak_kv::{RpbDelReq, RpbGetReq, RpbGetResp, RpbIndexReq, RpbListKeysReq};
 use riak_client::riak_services::{RpbPingReq, RpbPingResp};
-use riak_client::{
-    BreakerState, CallError, CallOptions, ClientConfig, Cluster, Connection, ConnectionConfig, Discovery, Membership,
-    Node as NodeAddress, NotSent, Quorums, Riak, ServerErrorKind,
-};
+use riak_client::{CallError, CallOptions, ClientConfig, NotSent, Quorums, Riak, ServerErrorKind};
 use riak_runtime::client::{Discover, DiscoverError, Discovering, Dns};
 use riak_runtime::server::{Server, Service, unary};
 use riak_testkit::{Network, Node};

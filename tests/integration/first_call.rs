@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use riak_client::{CallError, ConnectError, Node as NodeAddress, Riak};
+use riak_client::client::Node as NodeAddress;
+use riak_client::{CallError, ConnectError, Riak};
 use riak_testkit::{Network, Node};
 use tokio::time::{Instant, sleep};
 

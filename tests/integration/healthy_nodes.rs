@@ -2,10 +2,11 @@
 
 use std::time::Duration;
 
+use riak_client::client::BreakerState;
 use riak_client::riak_dt::DtFetchReq;
 use riak_client::riak_kv::rpb_index_req::IndexQueryType;
 use riak_client::riak_kv::{RpbGetReq, RpbIndexReq, RpbPutReq};
-use riak_client::{BreakerState, Fetched, Location, Quorum, Riak};
+use riak_client::{Fetched, Location, Quorum, Riak};
 use riak_testkit::{Cluster, Faults, Network, Node, Proxy};
 use tokio::task::JoinSet;
 use tokio::time::sleep;

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use riak_client::client::{Connecting, Connector, TcpConnector};
-use riak_client::{ClientConfig, Connection, ConnectionConfig, Node as NodeAddress, Riak};
+use riak_client::client::{Connecting, Connection, ConnectionConfig, Connector, Node as NodeAddress, TcpConnector};
+use riak_client::{ClientConfig, Riak};
 use riak_runtime::server::Service;
 use riak_testkit::{Network, Node, NodeBuilder};
 

@@ -2,10 +2,11 @@
 
 use std::time::Duration;
 
+use riak_client::client::{Connection, ConnectionConfig};
 use riak_client::riak_dt::{CounterOp, DtFetchReq, DtOp, DtUpdateReq};
 use riak_client::riak_kv::rpb_index_req::IndexQueryType;
 use riak_client::riak_kv::{RpbDelReq, RpbGetReq, RpbIndexReq, RpbListKeysReq, RpbMapRedReq, RpbPutReq};
-use riak_client::{CallError, Connection, ConnectionConfig, Quorum, Riak, ServerErrorKind};
+use riak_client::{CallError, Quorum, Riak, ServerErrorKind};
 use riak_testkit::{Cluster, Network, Node};
 use tokio::time::{Instant, sleep};
 

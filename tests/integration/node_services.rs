@@ -4,12 +4,13 @@
 
 use std::time::Duration;
 
+use riak_client::client::Connection;
 use riak_client::riak::rpb_bucket_props::SyncOnWrite;
 use riak_client::riak::{RpbBucketProps, RpbGetBucketReq, RpbSetBucketReq};
 use riak_client::riak_kv::rpb_index_req::IndexQueryType;
 use riak_client::riak_kv::{RpbGetReq, RpbGetResp, RpbIndexReq, RpbIndexResp, RpbSetClientIdReq};
 use riak_client::riak_services::{RiakKvServer, RiakKvService};
-use riak_client::{Connection, Message, MessageCode, Riak};
+use riak_client::{Message, MessageCode, Riak};
 use riak_runtime::operation::ErrorFrame;
 use riak_runtime::server::{ErrorReply, Failure, Outbox, ServerConfig, Service};
 use riak_runtime::{Blob, Frame};

@@ -5,6 +5,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::time::Duration;
 
+use riak_client::client::{Call, Cluster};
+use riak_client::object::ConcurrentWrites;
 use riak_client::riak::{
     RpbBucketProps, RpbGetBucketReq, RpbGetBucketResp, RpbPair, RpbResetBucketReq, RpbSetBucketReq, RpbSetBucketTypeReq,
 };
@@ -14,8 +16,7 @@ use riak_client::riak_kv::{
 };
 use riak_client::riak_services::{RiakBucketServer, RiakBucketService, RiakKvServer, RiakKvService};
 use riak_client::{
-    Call, CallError, CallOptions, Cluster, Coded, ConcurrentWrites, Fetched, Location, MessageCode, Newest, Riak,
-    ServerErrorKind, Update, VClock,
+    CallError, CallOptions, Coded, Fetched, Location, MessageCode, Newest, Riak, ServerErrorKind, Update, VClock,
 };
 use riak_runtime::client::{Answered, FrameStream, NotSent, Outgoing};
 use riak_runtime::server::Failure;

@@ -4,8 +4,8 @@ use riak_client::PARAMETERS;
 
 #[test]
 fn the_page_lists_all_options() {
-    let row = |option: &riak_client::Parameter| {
-        let riak_client::Parameter { name, unit, default, help, .. } = option;
+    let row = |option: &riak_client::config::Parameter| {
+        let riak_client::config::Parameter { name, unit, default, help, .. } = option;
         format!("| `{name}` | {unit} | {default} | {help} |")
     };
     let expected: Vec<String> =

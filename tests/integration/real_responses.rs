@@ -7,12 +7,14 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
+use riak_client::client::{Call, ConnectionConfig};
+use riak_client::operation::Request;
 use riak_client::riak_kv::rpb_aae_fold_tree_resp::RpbTreeSize;
 use riak_client::riak_kv::rpb_index_req::IndexQueryType;
 use riak_client::riak_kv::*;
 use riak_client::riak_repl::{RpbReplGetClusterIdReq, RpbReplGetClusterIdResp, RpbReplGetReq};
 use riak_client::riak_services::RpbPingReq;
-use riak_client::{Blob, Call, CallError, Coded, ConnectionConfig, Frame, Message, Request, Riak, ServerErrorKind};
+use riak_client::{Blob, CallError, Coded, Frame, Message, Riak, ServerErrorKind};
 use riak_runtime::operation::ErrorFrame;
 use riak_runtime::server::{ErrorReply, Failure, Outbox, Service};
 use riak_testkit::Node;

@@ -4,12 +4,13 @@
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use riak_client::client::{BreakerState, Call};
 use riak_client::riak::{RpbBucketProps, RpbSetBucketReq};
 use riak_client::riak_dt::{CounterOp, DtFetchReq, DtFetchResp, DtOp, DtUpdateReq};
 use riak_client::riak_kv::{RpbContent, RpbGetReq, RpbGetResp, RpbPutReq};
 use riak_client::{
-    BreakerState, Call, CallError, Coded, Counter, DataType, Decode, Fetched, Frame, Location, Newest, ObjectError,
-    Quorum, Quorums, Riak, RiakMap, RiakObject, ServerErrorKind, SetUpdate, Update,
+    CallError, Coded, Counter, DataType, Decode, Fetched, Frame, Location, Newest, ObjectError, Quorum, Quorums, Riak,
+    RiakMap, RiakObject, ServerErrorKind, SetUpdate, Update,
 };
 use riak_runtime::Blob;
 use riak_runtime::client::{Answered, FrameStream, Outgoing};

@@ -2,10 +2,12 @@
 
 use std::time::Duration;
 
+use riak_client::client::{Connection, ConnectionConfig};
+use riak_client::operation::Request;
 use riak_client::riak_kv::rpb_index_req::IndexQueryType;
 use riak_client::riak_kv::{RpbCSBucketReq, RpbGetReq, RpbIndexReq, RpbListBucketsReq, RpbListKeysReq};
 use riak_client::riak_ts::TsListKeysReq;
-use riak_client::{CallError, CallOptions, Checked, Connection, ConnectionConfig, Request, Riak};
+use riak_client::{CallError, CallOptions, Checked, Riak};
 use riak_runtime::client::{With, stream};
 use tokio::time::Instant;
 

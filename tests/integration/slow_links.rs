@@ -3,8 +3,9 @@
 use std::time::Duration;
 
 use futures_util::future::join_all;
+use riak_client::Riak;
+use riak_client::client::BreakerState;
 use riak_client::riak_kv::RpbGetReq;
-use riak_client::{BreakerState, Riak};
 use riak_testkit::{Faults, Network, Node, Proxy};
 use tokio::task::JoinSet;
 use tokio::time::Instant;

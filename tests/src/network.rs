@@ -25,14 +25,15 @@ const FIRST_FREE_PORT: u16 = 49_152;
 /// use std::sync::Arc;
 ///
 /// use riak_client::client::{Connecting, Connector};
-/// use riak_client::{ClientConfig, Connection, ConnectionConfig, ConnectionError, Riak};
+/// use riak_client::client::{Connection, ConnectionConfig, ConnectionError};
+/// use riak_client::{ClientConfig, Riak};
 /// use riak_testkit::{Network, Node};
 ///
 /// #[derive(Debug)]
 /// struct InMemory(Network);
 ///
 /// impl Connector for InMemory {
-///     fn connect<'a>(&'a self, node: &'a riak_client::Node) -> Connecting<'a> {
+///     fn connect<'a>(&'a self, node: &'a riak_client::client::Node) -> Connecting<'a> {
 ///         Box::pin(async move {
 ///             let address = node.to_string().parse().expect("an IP address");
 ///             let stream = self.0.connect(address).map_err(|error| ConnectionError::Io(Arc::new(error)))?;

@@ -203,7 +203,8 @@ impl Node {
     ///
     /// ```
     /// use riak_client::riak_kv::RpbGetReq;
-    /// use riak_client::{ConnectionConfig, MessageCode, Riak};
+    /// use riak_client::client::ConnectionConfig;
+    /// use riak_client::{MessageCode, Riak};
     ///
     /// # #[tokio::main(flavor = "current_thread")]
     /// # async fn main() -> Result<(), Box<dyn std::error::Error>> {
@@ -393,7 +394,8 @@ impl<S: Service> NodeBuilder<S> {
     ///
     /// ```
     /// use riak_client::riak::RpbBucketProps;
-    /// use riak_client::{ConcurrentWrites, Location, Riak};
+    /// use riak_client::object::ConcurrentWrites;
+    /// use riak_client::{Location, Riak};
     /// use riak_testkit::Node;
     ///
     /// # #[tokio::main(flavor = "current_thread")]

@@ -5,8 +5,9 @@
 
 use std::sync::{Arc, Mutex};
 
+use riak_client::Riak;
+use riak_client::client::Connection;
 use riak_client::riak_kv::{RpbContent, RpbPutReq};
-use riak_client::{Connection, Riak};
 use riak_runtime::client::CallExt;
 use riak_runtime::server::{ErrorReply, Failure, unary};
 use riak_runtime::{Blob, RiakMessage};

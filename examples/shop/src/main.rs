@@ -21,9 +21,10 @@ use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post, put};
 use axum::{Json, Router};
+use riak_client::client::{Cluster, With};
 use riak_client::{
-    Blob, CallError, CallOptions, Cluster, Counter, NotSent, ObjectError, Riak, RiakMap, RiakObject, ServerError,
-    ServerErrorKind, With,
+    Blob, CallError, CallOptions, Counter, NotSent, ObjectError, Riak, RiakMap, RiakObject, ServerError,
+    ServerErrorKind,
 };
 use serde::{Deserialize, Serialize};
 

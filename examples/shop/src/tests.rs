@@ -3,7 +3,8 @@
 use axum::Router;
 use axum::body::Body;
 use axum::http::{Request, StatusCode};
-use riak_client::{CallError, ConnectionError, Location, NotSent, ObjectError, Riak, ServerError};
+use riak_client::client::ConnectionError;
+use riak_client::{CallError, Location, NotSent, ObjectError, Riak, ServerError};
 use riak_testkit::Node;
 use serde_json::{Value, json};
 use tower::ServiceExt;

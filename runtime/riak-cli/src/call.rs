@@ -2,8 +2,9 @@
 
 use std::io::{self, Read, Write};
 
-use riak_client::operation::StreamEnd;
-use riak_client::{Blob, Call, Checked, Frame, Operation, client};
+use riak_client::client::Call;
+use riak_client::operation::{Operation, StreamEnd};
+use riak_client::{Blob, Checked, Frame, client};
 use riak_dynamic::arguments::SchemaArgs;
 use riak_dynamic::json::{self, Binary};
 use riak_dynamic::{Protocol, protocol};

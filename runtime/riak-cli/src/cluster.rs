@@ -4,7 +4,9 @@ use std::env;
 use std::time::Duration;
 
 use futures_util::FutureExt;
-use riak_client::{CallError, ClientConfig, Cluster, ConnectionConfig, Riak, Secret};
+use riak_client::client::{Cluster, ConnectionConfig};
+use riak_client::config::Secret;
+use riak_client::{CallError, ClientConfig, Riak};
 use tokio::time;
 
 use crate::failure::{Failure, print_message};

@@ -4,9 +4,10 @@
 
 use std::collections::HashSet;
 
+use riak_client::data_type::{Context, MapFieldType};
 use riak_client::riak_dt::map_update::FlagOp;
 use riak_client::riak_dt::{CounterOp, DtOp, GSetOp, MapEntry, MapField, MapOp, MapUpdate, SetOp};
-use riak_client::{Blob, Context, DataType, MapFieldType};
+use riak_client::{Blob, DataType};
 use riak_codegen::suggest::did_you_mean;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value as Json, json};

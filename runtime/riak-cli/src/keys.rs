@@ -10,9 +10,10 @@ use std::io::{self, BufRead, BufReader, BufWriter, IsTerminal, Seek, Write};
 use std::pin::Pin;
 
 use futures_util::stream::{self, BoxStream, StreamExt, TryStreamExt};
+use riak_client::index::{IndexEntry, IndexPages};
 use riak_client::riak_kv::rpb_index_req::IndexQueryType;
 use riak_client::riak_kv::{RpbIndexReq, RpbListKeysReq};
-use riak_client::{Blob, CallError, IndexEntry, IndexPages, Riak, ServerErrorKind};
+use riak_client::{Blob, CallError, Riak, ServerErrorKind};
 
 use crate::failure::Failure;
 use crate::location::BucketArgs;

@@ -8,9 +8,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use riak_client::client::{Connector, Pool};
+use riak_client::client::{Connector, Node, NodeStats, Pool, PoolConfig};
 use riak_client::riak_kv::RpbGetBucketKeyPreflistReq;
-use riak_client::{Blob, CallOptions, Node, NodeStats, PoolConfig, Riak};
+use riak_client::{Blob, CallOptions, Riak};
 use tokio::time::{sleep, timeout};
 
 use crate::cluster::PING_TIMEOUT;

@@ -4,9 +4,10 @@
 //! Invariant: a line has everything that a put can set, byte for byte and in order.
 
 use jiff::Timestamp;
+use riak_client::client::Call;
 use riak_client::riak::RpbPair;
 use riak_client::riak_kv::{RpbContent, RpbLink};
-use riak_client::{Call, CallError, DataType, Fetched, Location, Riak};
+use riak_client::{CallError, DataType, Fetched, Location, Riak};
 use serde::{Deserialize, Serialize};
 
 use crate::data_type::DataTypeValue;

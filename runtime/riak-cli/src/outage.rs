@@ -6,7 +6,8 @@
 use std::sync::Once;
 use std::time::Duration;
 
-use riak_client::{Call, CallError, Riak};
+use riak_client::client::Call;
+use riak_client::{CallError, Riak};
 use tokio::time::{Instant, sleep};
 
 use crate::failure::print_message;

@@ -2,7 +2,9 @@
 
 use std::time::Instant;
 
-use riak_client::{ClientConfig, ConnectError, Discovery, Node, Riak};
+use riak_client::client::Node;
+use riak_client::config::Discovery;
+use riak_client::{ClientConfig, ConnectError, Riak};
 use tokio::sync::OnceCell;
 use tokio::task::JoinSet;
 

@@ -14,11 +14,11 @@
 
 use std::time::Duration;
 
+use riak_client::client::{Cluster, With};
+use riak_client::object::ConcurrentWrites;
 use riak_client::riak_dt::DtUpdateReq;
 use riak_client::riak_kv::{RpbGetReq, RpbPutReq};
-use riak_client::{
-    CallError, CallOptions, Cluster, ConcurrentWrites, Fetched, Location, Riak, ServerErrorKind, VClock, With,
-};
+use riak_client::{CallError, CallOptions, Fetched, Location, Riak, ServerErrorKind, VClock};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until};
 

@@ -9,9 +9,11 @@ use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpListener, TcpStream};
 use std::thread;
 
+use riak_client::client::{Connection, ConnectionConfig};
+use riak_client::frame::{FrameReader, WriteBuffer};
 use riak_client::riak::RpbPair;
 use riak_client::riak_kv::{RpbContent, RpbGetReq, RpbGetResp, RpbPutReq};
-use riak_client::{Coded, Connection, ConnectionConfig, FrameReader, Riak, RiakObject, WriteBuffer};
+use riak_client::{Coded, Riak, RiakObject};
 use serde::{Deserialize, Serialize};
 use tokio::task::JoinSet;
 

@@ -8,15 +8,15 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-use riak_client::client::{Answered, Connecting, Connector, FrameStream, Outgoing, Pool, TcpConnector};
+use riak_client::client::{
+    Answered, Balance, Call, CallExt, Candidate, Cluster, Connecting, Connection, ConnectionConfig, ConnectionError,
+    Connector, FrameStream, LeastLoaded, Node, Outgoing, Pool, TcpConnector,
+};
 use riak_client::operation::Retry;
 use riak_client::riak_kv::{RpbContent, RpbGetReq, RpbGetResp, RpbListKeysReq, RpbListKeysResp};
 use riak_client::riak_services::{RiakKvServer, RiakKvService};
 use riak_client::server::{ErrorReply, Failure, Replies, Server, ServerConfig, serve_connection};
-use riak_client::{
-    Balance, Call, CallError, CallExt, CallOptions, Candidate, ClientConfig, Cluster, Connection, ConnectionConfig,
-    ConnectionError, DecodeErrorKind, DecodeLimits, InvalidConfig, LeastLoaded, Node, NotSent, Riak,
-};
+use riak_client::{CallError, CallOptions, ClientConfig, DecodeErrorKind, DecodeLimits, InvalidConfig, NotSent, Riak};
 
 /// Serves an object at each key except `missing`. The value is the key.
 #[derive(Clone, Copy, Debug)]
@@ -140,7 +140,7 @@ fn a_server_and_a_pool_are_used_directly_and_errors_are_matched() {
         let serving = tokio::spawn(server.serve(listener, RiakKvService(Keys)));
 
         let connector = Arc::new(TcpConnector::new(ConnectionConfig::new()));
-        let pool = Pool::new(node, connector, riak_client::PoolConfig::new());
+        let pool = Pool::new(node, connector, riak_client::client::PoolConfig::new());
         assert_eq!(pool.call(&get("alice")).await.unwrap().content[0].value, "alice");
         let options = CallOptions::new().timeout(Duration::from_secs(5)).retry(Retry::Never);
         let error = Riak::over(&pool).with(options).kv().get(&get("missing")).await.unwrap_err();
@@ -211,9 +211,9 @@ fn a_call_service_can_be_named() {
 #[cfg(feature = "tls-no-provider")]
 #[test]
 fn tls_is_configured_and_its_errors_are_matched() {
-    let config = riak_client::TlsConfig::new().verify(riak_client::Verify::Full).ca_pem("no certificate");
+    let config = riak_client::TlsConfig::new().verify(riak_client::tls::Verify::Full).ca_pem("no certificate");
     let error = config.build().unwrap_err();
-    assert!(matches!(error, riak_client::TlsError::Pem { .. }), "{error:?}");
+    assert!(matches!(error, riak_client::tls::TlsError::Pem { .. }), "{error:?}");
     let nodes = [Node::new("one", 1)];
     let client = ClientConfig::new(nodes).credentials("alice", "secret").tls(config);
     assert!(client.connector().is_err());

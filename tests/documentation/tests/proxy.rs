@@ -4,10 +4,11 @@
 
 use std::net::SocketAddr;
 
+use riak_client::client::Connection;
 use riak_client::riak_kv::rpb_index_req::IndexQueryType;
 use riak_client::riak_kv::{RpbContent, RpbGetReq, RpbIndexReq, RpbListKeysReq, RpbPutReq};
 use riak_client::riak_services::RiakKv;
-use riak_client::{Connection, Riak, ServerErrorKind};
+use riak_client::{Riak, ServerErrorKind};
 use riak_testkit::Node;
 use tokio::net::TcpListener;
 use tokio::task::JoinSet;

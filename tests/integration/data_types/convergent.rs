@@ -5,12 +5,11 @@
 use std::net::SocketAddr;
 use std::sync::Arc;
 
+use riak_client::data_type::{Map, Seen, Set};
 use riak_client::riak::{RpbBucketProps, RpbSetBucketReq};
 use riak_client::riak_dt::map_field::MapFieldType;
 use riak_client::riak_dt::{DtUpdateReq, MapEntry};
-use riak_client::{
-    CallError, DataType, Fetched, Location, Map, MapUpdate, Riak, Seen, ServerErrorKind, Set, SetUpdate, Update,
-};
+use riak_client::{CallError, DataType, Fetched, Location, MapUpdate, Riak, ServerErrorKind, SetUpdate, Update};
 use riak_testkit::DeleteMode;
 
 use super::requests::*;

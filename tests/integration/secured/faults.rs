@@ -6,8 +6,9 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
+use riak_client::client::ConnectionError;
 use riak_client::riak_kv::{RpbContent, RpbGetReq, RpbPutReq};
-use riak_client::{CallError, CallOptions, ClientConfig, ConnectionError, Riak};
+use riak_client::{CallError, CallOptions, ClientConfig, Riak};
 use riak_runtime::client::Node as NodeAddress;
 use riak_runtime::tls::TlsConfig;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWriteExt};

@@ -14,8 +14,9 @@ use std::time::Duration;
 
 use authority::{Authority, for_localhost};
 use rcgen::{CertificateParams, DnType, SanType};
+use riak_client::client::ConnectionError;
 use riak_client::riak_kv::RpbGetReq;
-use riak_client::{ClientConfig, ConnectError, ConnectionError, Riak, ServerErrorKind};
+use riak_client::{ClientConfig, ConnectError, Riak, ServerErrorKind};
 use riak_runtime::client::Node as NodeAddress;
 use riak_runtime::tls::{TlsConfig, TlsError, Verify};
 use riak_testkit::{Node, SecuredNode, Security};

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use rcgen::DnType;
-use riak_client::ConnectionError;
+use riak_client::client::ConnectionError;
 use riak_runtime::client::{Connector, Node as NodeAddress};
 use riak_runtime::tls::{TlsConfig, TlsError};
 use riak_testkit::{SecuredNode, Security};

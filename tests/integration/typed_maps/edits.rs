@@ -2,10 +2,9 @@
 
 use std::collections::{BTreeMap, HashMap};
 
+use riak_client::client::Cluster;
 use riak_client::riak_dt::map_update::FlagOp;
-use riak_client::{
-    Blob, Cluster, Counter, DataType, Location, MapUpdate, ObjectError, Riak, RiakMap, RiakTerm, SetUpdate,
-};
+use riak_client::{Blob, Counter, DataType, Location, MapUpdate, ObjectError, Riak, RiakMap, RiakTerm, SetUpdate};
 
 use super::updates::UpdateRecorder;
 use super::{Address, Profile};

@@ -3,9 +3,9 @@
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use riak_client::client::{Answered, FrameStream, Outgoing};
+use riak_client::client::{Answered, Call, FrameStream, Outgoing};
 use riak_client::riak_dt::{DtUpdateReq, MapOp};
-use riak_client::{Call, CallError, Coded, Decode, DecodeLimits};
+use riak_client::{CallError, Coded, Decode, DecodeLimits};
 
 /// Forwards calls, and records the updates of data types among them.
 #[derive(Clone, Debug)]

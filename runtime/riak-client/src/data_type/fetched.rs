@@ -56,7 +56,7 @@ impl Map {
     /// Returns the fields, to be found by name and type.
     ///
     /// ```
-    /// # fn example(map: riak_client::Map) {
+    /// # fn example(map: riak_client::data_type::Map) {
     /// let fields = map.fields();
     /// let visits = fields.counter("visits").unwrap_or(0);
     /// let street = fields.map("address").and_then(|address| address.register("street"));

@@ -20,7 +20,7 @@ use crate::riak_dt::{CounterOp, DtOp, MapField, MapOp, MapUpdate as FieldUpdate,
 /// elements:
 ///
 /// ```
-/// # fn example(map: riak_client::Map) {
+/// # fn example(map: riak_client::data_type::Map) {
 /// map.update()
 ///     .increment("visits", 1)
 ///     .assign("name", "Alice")

@@ -45,7 +45,7 @@ impl Update {
 /// ```
 ///
 /// ```
-/// # fn example(set: riak_client::Set) {
+/// # fn example(set: riak_client::data_type::Set) {
 /// set.update().remove("an element").insert("another");
 /// # }
 /// ```

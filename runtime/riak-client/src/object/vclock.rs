@@ -18,7 +18,7 @@ use super::Location;
 /// one:
 ///
 /// ```compile_fail
-/// # async fn example(riak: riak_client::Riak, context: riak_client::Context) {
+/// # async fn example(riak: riak_client::Riak, context: riak_client::data_type::Context) {
 /// let cart = riak_client::Location::new("carts", "alice").of_type("maps");
 /// riak.objects().delete(&cart, &context).await;
 /// # }

@@ -4,8 +4,10 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
+use riak_client::RiakMap;
+use riak_client::data_type::MapFieldType;
 use riak_client::riak_dt::{MapField, MapUpdate};
-use riak_client::{MapFieldType, MapValue, RiakMap};
+use riak_client::typed::MapValue;
 use riak_runtime::{Decode, Message, RiakMessage};
 
 /// Stands for a crate that exports macros. It re-exports the runtime, and has a type of its own.

@@ -1,7 +1,8 @@
 //! Declarations of objects and terms compile without a warning if they have type parameters, belong to another crate,
 //! or use names that the derive uses itself.
 
-use riak_client::{MapValue, Riak, RiakMap, RiakObject, RiakTerm};
+use riak_client::typed::MapValue;
+use riak_client::{Riak, RiakMap, RiakObject, RiakTerm};
 
 /// The exports of a crate with strict lints.
 #[deny(warnings, missing_docs, missing_debug_implementations, clippy::pedantic)]
@@ -190,7 +191,7 @@ fn names_in_a_module_do_not_hide_names_that_the_derive_uses() {
         assert_eq!(State::from_term(&state.to_term()).unwrap(), state);
     }
     assert!(State::from_term(&"x".into()).unwrap_err().to_string().contains("`Ok`, `{failed}`"));
-    assert_eq!(Final::TYPE, riak_client::MapFieldType::Map);
+    assert_eq!(Final::TYPE, riak_client::data_type::MapFieldType::Map);
 }
 
 /// Deprecated declarations.

@@ -7,8 +7,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use chrono::{DateTime, Utc};
 use fastrand::Rng;
+use riak_client::client::Cluster;
 use riak_client::typed::TypedMap;
-use riak_client::{Cluster, Counter, ObjectError, Riak, RiakMap};
+use riak_client::{Counter, ObjectError, Riak, RiakMap};
 
 use super::seeds;
 use crate::{block_on, node_address};

@@ -234,7 +234,7 @@ impl<'a> MapFields<'a> {
     /// for a missing field](RiakTerm::DEFAULT_IS_NOTHING).
     ///
     /// ```
-    /// # fn example(map: riak_client::Map) -> Result<(), riak_client::typed::ValueFault> {
+    /// # fn example(map: riak_client::data_type::Map) -> Result<(), riak_client::typed::ValueFault> {
     /// let age: u32 = map.fields().value("age")?;
     /// # Ok(())
     /// # }

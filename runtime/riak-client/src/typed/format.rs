@@ -223,6 +223,10 @@ fn explain(located: Option<ValueFault>, error: impl std::error::Error) -> ValueF
 }
 
 /// JSON, by `serde`: `application/json`.
+///
+/// A `serde_json::Value` in your type rounds integers beyond 64 bits, and decimals of more than 15 digits. To keep such
+/// numbers exact, turn on the feature `arbitrary_precision` of `serde_json`. With this feature, however, an `f64`
+/// cannot be read in a struct under `#[serde(flatten)]`, or in an enum with `serde`'s attribute `tag` or `untagged`.
 #[derive(Clone, Copy, Debug)]
 pub struct Json;
 

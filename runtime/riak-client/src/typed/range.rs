@@ -11,6 +11,8 @@ use super::term::{IntoTerm, RiakTerm, TermKind};
 ///
 /// A range selects the values between its bounds in Rust's order. If Riak sorts the terms differently, such as the
 /// names of an enum's variants, the client queries the whole index and filters the entries: [`RiakTerm::order`].
+///
+/// For all strings that are greater than `text`, use the range `format!("{text}\0")..`.
 #[diagnostic::on_unimplemented(
     message = "an index with terms of the type `{T}` cannot be queried for a `{Self}`",
     label = "write a `{T}`, or a range of them",

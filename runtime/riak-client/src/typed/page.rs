@@ -1,8 +1,11 @@
 //! [`read_page`]: fills a [`Page`] of a query with objects.
 //!
-//! Riak's pages count index entries, but an entry is no result if its object is deleted, has left the range, or was
-//! returned at an earlier entry. That is known only after the object is read. So a page is filled in rounds, each of which
-//! lists entries and reads their objects. If each entry is a result, one round is enough.
+//! Riak counts the size of its responses in index *entries*, each of which is a term and the key of an object. It ends a
+//! response with a *continuation*, a token with which the next request goes on after the last entry.
+//!
+//! An entry is no result if its object is deleted, has left the range, or was returned at an earlier entry. That is
+//! known only after the object is read. So a page is filled in rounds, each of which lists entries and reads their
+//! objects. If each entry is a result, one round is enough.
 //!
 //! Invariant: the next page begins right after the last entry that this page has used, so no entry is skipped or repeated.
 
@@ -11,11 +14,11 @@ use riak_runtime::Blob;
 use riak_runtime::client::{Call, CallError, NotSent};
 
 use super::index_range::IndexRange;
-use super::selection::{Seen, Selection};
+use super::selection::{Reads, Selection};
 use super::term::RiakTerm;
 use super::{ObjectError, RiakObject, Typed};
 use crate::checked::continuation_after;
-use crate::index::{DEFAULT_PAGE_SIZE, IndexEntry, SAME_PAGE};
+use crate::index::{DEFAULT_PAGE_SIZE, IndexEntry, IndexPages, SAME_PAGE};
 use crate::riak_kv::RpbIndexReq;
 
 /// A page that is not full ends after this many entries for each object that it has room for.
@@ -40,17 +43,46 @@ pub(super) async fn read_page<T: RiakObject, I: RiakTerm, C: Call + Clone>(
     size: u32,
 ) -> Result<Page<Result<T, ObjectError>>, ObjectError> {
     let start = request.continuation.clone();
-    let selection = Selection::new(objects, range, start.as_ref(), Seen::all_keys());
-    let page = Page { objects: Vec::new(), next: start.clone() };
-    let mut reader = PageReader { objects, range, request, selection, size: size as usize, page, entries_used: 0 };
-    reader.read_round().await?;
-    while reader.page.next.is_some() && reader.entries_for_next_round() > 0 {
-        reader.read_round().await?;
+    // A page has few keys, so it can remember them all.
+    let selection = Selection::new(objects, range, start.as_ref(), Reads::OncePerKey);
+    let mut reader = PageReader { objects, range, request, selection, size: size as usize, results: Vec::new() };
+    let (mut next, mut entries_requested) = (start.clone(), 0);
+    let mut count = reader.size;
+    loop {
+        let listing = reader.list(next, count).await?;
+        next = reader.add_results(listing, count).await;
+        entries_requested += count;
+        count = entries_for_next_round(reader.size, reader.results.len(), entries_requested);
+        if next.is_none() || count == 0 {
+            break;
+        }
     }
-    if start.is_some() && reader.page.next == start {
+    // A node that ignores continuations would make the caller ask for this page for ever.
+    if start.is_some() && next == start {
         return Err(CallError::from(NotSent::Refused { reason: SAME_PAGE }).into());
     }
-    Ok(reader.page)
+    Ok(Page { objects: reader.results, next })
+}
+
+/// Returns how many entries the next round asks for; 0 if the page is full, or has reached its limit of entries.
+///
+/// A round expects as many entries without a result as all earlier rounds had together. For example, if 20 entries have
+/// given a page of 20 only 15 results, the next round asks for 5 + 5 entries. So rounds double in size while they find
+/// nothing, and a page needs only a few of them.
+fn entries_for_next_round(page_size: usize, results: usize, entries_requested: usize) -> usize {
+    if results >= page_size {
+        return 0;
+    }
+    let (missing, without_result) = (page_size - results, entries_requested - results);
+    let allowed = page_size.saturating_mul(MAX_ENTRIES_PER_OBJECT) - entries_requested;
+    (missing + without_result).min(allowed)
+}
+
+/// The entries of one round.
+struct Listing {
+    entries: Vec<IndexEntry>,
+    /// The continuation after the last of them; `None` at the end of the range.
+    next: Option<Blob>,
 }
 
 /// A page that is being filled.
@@ -59,76 +91,73 @@ struct PageReader<'q, T, I, C> {
     range: &'q IndexRange<I>,
     request: RpbIndexReq,
     selection: Selection<T, I, C>,
-    /// How many objects a full page has.
+    /// How many results a full page has.
     size: usize,
-    /// The results so far. Its `next` is where the next round begins.
-    page: Page<Result<T, ObjectError>>,
-    /// How many entries in the range the rounds so far have asked for.
-    entries_used: usize,
+    results: Vec<Result<T, ObjectError>>,
 }
 
 impl<T: RiakObject, I: RiakTerm, C: Call + Clone> PageReader<'_, T, I, C> {
-    /// Returns how many entries the next round asks for; 0 if the page is full, or has used up its entries.
-    fn entries_for_next_round(&self) -> usize {
-        let missing = self.size.saturating_sub(self.page.objects.len());
-        if missing == 0 {
-            return 0;
-        }
-        // A round expects as many entries without a result as all earlier rounds had together. So the rounds double in
-        // size while they find nothing, and a page needs only a few of them.
-        let without_result = self.entries_used - self.page.objects.len();
-        let allowed = self.size.saturating_mul(MAX_ENTRIES_PER_OBJECT) - self.entries_used;
-        (missing + without_result).min(allowed)
-    }
-
-    /// Lists entries, reads their objects, and adds results to the page until it is full.
-    async fn read_round(&mut self) -> Result<(), ObjectError> {
-        let count = self.entries_for_next_round();
-        let entries = self.list_entries(count).await?;
-        self.entries_used += count;
-        // Before Riak 1.4, a node responds with all entries and knows no continuations, so the page must take them all.
-        let capacity = if entries.len() > count { usize::MAX } else { self.size };
-
-        let admit = |entry: IndexEntry| Some((entry.clone(), self.selection.admit(entry)?));
-        let (positions, admitted): (Vec<_>, Vec<_>) = entries.into_iter().filter_map(admit).unzip();
-        let mut reads = self.objects.read_all(stream::iter(admitted));
-        let mut reads_used = 0;
-        // Reads that no longer fit on the page are still awaited, because cancelling them would close connections.
-        while let Some(read) = reads.next().await {
-            if self.page.objects.len() < capacity {
-                self.page.objects.extend(read.and_then(|read| self.selection.select_object(&read)).transpose());
-                reads_used += 1;
-            }
-        }
-        if reads_used < positions.len() {
-            self.page.next = Some(continuation_after(&positions[reads_used - 1], self.range.kind));
-        }
-        Ok(())
-    }
-
-    /// Lists the next `count` entries in the range, and moves `page.next` behind them.
-    async fn list_entries(&mut self, count: usize) -> Result<Vec<IndexEntry>, ObjectError> {
-        let mut max_results = u32::try_from(count).unwrap_or(u32::MAX);
+    /// Lists the `count` entries in the range that follow a continuation.
+    async fn list(&self, continuation: Option<Blob>, count: usize) -> Result<Listing, CallError> {
+        // A count of 0 is not filtered, so that its request fails with the reason.
         if self.range.has_filter() && count > 0 {
-            // Riak lists the whole index, in which few entries may be in the range, so small requests would be slow.
-            max_results = max_results.max(DEFAULT_PAGE_SIZE);
+            return self.list_filtered(continuation, count).await;
         }
-        let continuation = self.page.next.clone();
-        let request = RpbIndexReq { max_results: Some(max_results), continuation, ..self.request.clone() };
-        let mut responses = self.objects.riak.index_pages(request);
+        let mut responses = self.responses(continuation, count);
+        let entries = responses.next().await.transpose()?.unwrap_or_default();
+        Ok(Listing { entries, next: responses.continuation().cloned() })
+    }
+
+    /// Like [`list`](Self::list), for terms that Riak sorts differently from their type, such as the names of an enum's
+    /// variants. Riak then lists the whole index, and the client keeps the entries in the range.
+    async fn list_filtered(&self, continuation: Option<Blob>, count: usize) -> Result<Listing, CallError> {
+        // Few entries may be in the range, so small responses would take many requests.
+        let mut responses = self.responses(continuation, count.max(DEFAULT_PAGE_SIZE as usize));
         let mut entries = Vec::new();
-        while let Some(response) = responses.next().await {
+        while entries.len() < count
+            && let Some(response) = responses.next().await
+        {
             // An entry with an invalid term stays, so that it becomes an error on the page.
             entries.extend(response?.into_iter().filter(|entry| self.range.includes_entry(entry) != Ok(false)));
-            if entries.len() >= count || !self.range.has_filter() {
-                break;
+        }
+        if entries.len() <= count {
+            return Ok(Listing { entries, next: responses.continuation().cloned() });
+        }
+        entries.truncate(count);
+        let next = entries.last().map(|last| continuation_after(last, self.range.kind));
+        Ok(Listing { entries, next })
+    }
+
+    /// Queries the index from a continuation on, with this many entries in each response.
+    fn responses(&self, continuation: Option<Blob>, max_results: usize) -> IndexPages<'_> {
+        let max_results = Some(u32::try_from(max_results).unwrap_or(u32::MAX));
+        self.objects.riak.index_pages(RpbIndexReq { max_results, continuation, ..self.request.clone() })
+    }
+
+    /// Reads the objects of a listing, for which `count` entries were requested, and adds results until the page is full.
+    /// Returns the continuation after the last entry that was used.
+    async fn add_results(&mut self, listing: Listing, count: usize) -> Option<Blob> {
+        // Before Riak 1.4, a node responds with all entries and knows no continuations, so the page must take them all.
+        let capacity = if listing.entries.len() > count { usize::MAX } else { self.size };
+
+        // The entries are kept beside their reads, because a read that fails returns only its error.
+        let admit = |entry: IndexEntry| Some((entry.clone(), self.selection.admit(entry)?));
+        let (entries, to_read): (Vec<_>, Vec<_>) = listing.entries.into_iter().filter_map(admit).unzip();
+        let mut reads = stream::iter(entries).zip(self.objects.read_all(stream::iter(to_read)));
+
+        let (mut last_used, mut has_unused) = (None, false);
+        // Reads that no longer fit on the page are still awaited, because cancelling them would close connections.
+        while let Some((entry, read)) = reads.next().await {
+            if self.results.len() < capacity {
+                self.results.extend(read.and_then(|read| self.selection.select_object(&read)).transpose());
+                last_used = Some(entry);
+            } else {
+                has_unused = true;
             }
         }
-        self.page.next = responses.continuation().cloned();
-        if self.range.has_filter() && entries.len() > count {
-            entries.truncate(count);
-            self.page.next = entries.last().map(|last| continuation_after(last, self.range.kind));
+        match last_used {
+            Some(last_used) if has_unused => Some(continuation_after(&last_used, self.range.kind)),
+            _ => listing.next,
         }
-        Ok(entries)
     }
 }

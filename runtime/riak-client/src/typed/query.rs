@@ -15,7 +15,7 @@ use super::index_range::{BUCKET_INDEX, IndexRange, KEY_INDEX};
 use super::matches::{Matches, Read};
 use super::page::{Page, read_page};
 use super::range::TermRange;
-use super::selection::{Seen, Selection};
+use super::selection::{Reads, Selection};
 use super::term::{RiakTerm, Terms};
 use super::{ObjectError, RiakObject, Typed};
 use crate::index::IndexEntry;
@@ -24,22 +24,24 @@ use crate::riak_kv::RpbIndexReq;
 /// A query of objects of the type `T` by an index with terms of the type `I`. The methods `by_…` of a derived type
 /// return it.
 ///
-/// The query is sent when its results are requested, and reads the objects that the index names, up to 64 at a time. An
-/// object is returned with its current value, and left out if it was deleted or has left the range meanwhile. An object
-/// that does not change is returned once. If its terms change within the range, Riak can list it again or skip it, so
-/// collect all keys before you change them.
+/// The query is sent when its results are requested. Riak lists the keys in the range, and the client reads their objects,
+/// up to 64 at a time. Each object that does not change meanwhile is returned once.
 ///
 /// **The objects are returned in Riak's order of their terms.** For integer keys, decimals and other types with an
 /// [order](RiakTerm::order) of their own, that is the order of their texts: 1, 10, 100, 2. So to continue a query, use
 /// [`after`](Self::after), and not a range that begins after the last result.
 ///
-/// An object with siblings is returned only if the merged object is in the range. It takes the place of the first of its
-/// siblings in the range, so it may be out of order. Riak indexes only what is stored: a term that a merge computes, and
-/// that no sibling has, finds the object only after its next update.
+/// These cases arise only with several writers:
 ///
-/// The newest value may have no terms in the index, for example because an older program has written it. Then the terms
-/// that `T` computes decide. If `T` does not declare the index, the object is returned because Riak has listed it, even if
-/// another program has removed its term meanwhile.
+/// - **An object changes during the query.** It is returned with its current value, or left out if it was deleted or has
+///   left the range. If it moves within the range, Riak can list it twice or not at all. So to change the indexed member,
+///   first collect all keys.
+/// - **An object has siblings**, for example with the ages 20 and 36. It is returned once if the merged object is in the
+///   range, but at the place of the first sibling, 20, even if the merged age is 36.
+/// - **A merge computes a term that no sibling has**, such as a sum. Riak indexes only what is stored, so that term finds
+///   the object only after its next update.
+/// - **The newest value has no terms in the index**, for example because an older program has written it. Then the terms
+///   that `T` computes decide. If `T` does not declare the index, the object is returned because Riak has listed it.
 ///
 /// Awaiting a query returns all objects in a `Vec`, as [`all`](Self::all) does.
 ///
@@ -119,8 +121,8 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
     where
         C: 'c,
     {
-        let seen = self.seen_for_one_result_per_object();
-        self.results(seen, Selection::select_object)
+        let reads = self.reads_for_objects();
+        self.results(reads, Selection::select_object)
     }
 
     /// Returns all objects at once.
@@ -139,7 +141,7 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
     where
         C: 'c,
     {
-        self.results(Seen::only_repeatable(), Selection::select_term)
+        self.results(Reads::OncePerEntry, Selection::select_term)
     }
 
     /// Returns the keys of the objects, one at a time. The objects are not read.
@@ -153,7 +155,8 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
     where
         C: 'c,
     {
-        let mut selection = self.selection(self.seen_for_one_result_per_object());
+        // These are the keys that `stream` would read.
+        let mut selection = self.selection(self.reads_for_objects());
         let entries =
             self.entries(self.request()).try_filter_map(move |entry| ready(selection.admit(entry).transpose()));
         Matches::new(entries.map(move |entry| self.objects.key_of(&entry?.key)))
@@ -249,18 +252,19 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
         request
     }
 
-    /// Chooses what a query has to remember so that it returns each object once.
-    fn seen_for_one_result_per_object(&self) -> Seen {
+    /// Chooses how often a stream of objects reads an object that has several entries.
+    fn reads_for_objects(&self) -> Reads {
         if self.is_of_collection && self.range.can_repeat_objects() {
-            // Most objects have several entries, so remembering each key saves most of the reads.
-            Seen::all_keys()
+            // Most objects have several entries, so remembering every key saves most of the reads.
+            Reads::OncePerKey
         } else {
-            Seen::only_repeatable()
+            // Only objects with siblings have several entries, and they are too few to remember every key for them.
+            Reads::OncePerEntry
         }
     }
 
-    fn selection(&self, seen: Seen) -> Selection<T, I, C> {
-        Selection::new(&self.objects, &self.range, self.continuation.as_ref(), seen)
+    fn selection(&self, reads: Reads) -> Selection<T, I, C> {
+        Selection::new(&self.objects, &self.range, self.continuation.as_ref(), reads)
     }
 
     /// Returns all entries that Riak lists for a request.
@@ -278,14 +282,14 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
     /// Reads the object of each entry that the selection admits, and returns what `select` makes of the reads.
     fn results<'c, R: Send + 'c>(
         self,
-        seen: Seen,
+        reads: Reads,
         select: impl Fn(&mut Selection<T, I, C>, &Read) -> Result<Option<R>, ObjectError> + Send + 'c,
     ) -> Matches<'c, R>
     where
         C: 'c,
     {
         // The steps before and after the reads share the selection. One task runs both, so the lock is never contended.
-        let before_read = Arc::new(Mutex::new(self.selection(seen)));
+        let before_read = Arc::new(Mutex::new(self.selection(reads)));
         let after_read = Arc::clone(&before_read);
         let admitted = self.entries(self.request_with_terms()).try_filter_map(move |entry| {
             let mut selection = before_read.lock().unwrap_or_else(PoisonError::into_inner);

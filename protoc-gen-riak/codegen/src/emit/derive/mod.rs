@@ -126,6 +126,7 @@ fn emit_block(
         options,
         declared: Some(declared),
         table: json_table,
+        // A decoder has to check these messages for missing fields.
         incomplete: &messages_with_required_fields(schema),
     };
     let scope = declared.scope(&options.runtime);

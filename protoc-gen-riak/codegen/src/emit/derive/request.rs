@@ -27,6 +27,7 @@ use crate::emit::{Emitter, Options};
 use crate::model::{Operation, Schema};
 
 /// The regular response that a hand-written request asks for, as its attribute `#[riak(response = …)]` names it.
+// The names of this type and of its fields are public, so they cannot change.
 #[derive(Clone, Debug)]
 pub struct Asked {
     /// The type of the response.
@@ -105,6 +106,7 @@ impl Emitter<'_> {
         let ImplHeader { generics, name, bounds } = self.request_header(scope, operation, declared, responses.regular);
         let response_type = responses.regular.with_span(responses.regular.response.clone());
         let operation_items = match &declared.pairing {
+            // A pairing names the other form. So a request that is paired with an owned form borrows its data.
             Pairing::Owned(owned_type) => items_of_borrowed_request(scope, owned_type),
             Pairing::Borrowed(_) | Pairing::Alone => self.items_of_owned_request(scope, operation, responses),
         };

@@ -1,0 +1,118 @@
+//! [`Candidate`]: compares an object that a query has read with the index entry that has led to it.
+//!
+//! An *entry* is a term and the key of an object, such as `(36, "ada")` in an index of ages. The object need not have the
+//! term of its entry, for two reasons:
+//!
+//! - Riak lists an object under the terms of all its *siblings*, the values that concurrent writes have left. If Ada has
+//!   siblings with the ages 36 and 37, she has both entries, but a read merges the siblings to one user with one age.
+//! - The object is read after Riak has listed it, so another writer may have changed it in between.
+//!
+//! Invariant: an object is [`Match::OutOfRange`] only if that is certain.
+
+use riak_runtime::Blob;
+
+use super::index_range::IndexRange;
+use super::matches::Read;
+use super::object::{ObjectWriter, Purpose, stored_terms};
+use super::term::RiakTerm;
+use super::{ObjectError, RiakObject, Typed, newest_value};
+use crate::riak::RpbPair;
+use crate::riak_kv::RpbContent;
+
+/// How an object, with its siblings merged, compares with its entry.
+pub(super) enum Match {
+    /// The object has the term of the entry.
+    SameTerm,
+    /// The object has siblings, and the entry is not that of the merged value. The merged value is in the range too, and
+    /// this is its first term there.
+    OtherSibling(Blob),
+    /// The object has no siblings. It has changed since Riak listed it, but is still in the range.
+    Moved,
+    /// The object has no term in the range.
+    OutOfRange,
+}
+
+/// An entry of a query, with the siblings that the read of its object has returned.
+pub(super) struct Candidate<'r, I> {
+    range: &'r IndexRange<I>,
+    pub(super) key: &'r Blob,
+    /// The term of the entry.
+    pub(super) listed_term: &'r Blob,
+    /// An object without concurrent writes has exactly one.
+    siblings: &'r [RpbContent],
+}
+
+impl<'r, I: RiakTerm> Candidate<'r, I> {
+    pub(super) fn new(range: &'r IndexRange<I>, read: &'r Read) -> Self {
+        Self { range, key: &read.entry.key, listed_term: range.term_of(&read.entry), siblings: &read.response.content }
+    }
+
+    pub(super) fn has_siblings(&self) -> bool {
+        self.siblings.len() > 1
+    }
+
+    /// Reports whether any sibling still has the term under which Riak has listed the object.
+    pub(super) fn has_listed_term(&self) -> bool {
+        self.terms_of_all_siblings().any(|term| term == self.listed_term)
+    }
+
+    /// Returns the terms of the other entries that the object now has in the range.
+    pub(super) fn terms_of_other_entries(&self) -> impl Iterator<Item = &Blob> {
+        self.terms_of_all_siblings().filter(|term| *term != self.listed_term && self.range.contains(term))
+    }
+
+    fn terms_of_all_siblings(&self) -> impl Iterator<Item = &Blob> {
+        self.siblings.iter().flat_map(|sibling| stored_terms(sibling, &self.range.index))
+    }
+
+    /// Compares the entry with `merged`, which is the result of merging the siblings.
+    pub(super) fn compare<T: RiakObject, C>(&self, objects: &Typed<T, C>, merged: &T) -> Result<Match, ObjectError> {
+        // A key never changes. And in the ordinary case, the object has no siblings and has not changed.
+        if self.range.is_of_keys() || (!self.has_siblings() && self.has_listed_term()) {
+            return Ok(Match::SameTerm);
+        }
+        let terms = self.terms_of_merged(objects, merged)?;
+        if terms.contains(self.listed_term) {
+            return Ok(Match::SameTerm);
+        }
+        let in_range = terms.into_iter().filter(|term| self.range.contains(term));
+        Ok(match in_range.min_by(|one, other| self.range.kind.compare(one, other)) {
+            Some(first_term) if self.has_siblings() => Match::OtherSibling(first_term),
+            Some(_) => Match::Moved,
+            None => Match::OutOfRange,
+        })
+    }
+
+    /// Returns the terms that the merged object has in the index.
+    ///
+    /// These are normally the terms that are stored with the newest sibling. They are preferred to those that the type
+    /// computes, because another program may write terms in another form, such as an address in lower case.
+    fn terms_of_merged<T: RiakObject, C>(&self, objects: &Typed<T, C>, merged: &T) -> Result<Vec<Blob>, ObjectError> {
+        let Some(newest) = newest_value(self.siblings) else { return Ok(Vec::new()) };
+        let stored: Vec<Blob> = stored_terms(newest, &self.range.index).cloned().collect();
+        if stored.is_empty() {
+            // That proves nothing, because the sibling may be from an older program, which does not know the index.
+            return self.computed_terms(objects, merged);
+        }
+        if T::MERGES && self.has_siblings() {
+            // A merge such as `max` can take the indexed member from an older sibling.
+            let with_merge = self.computed_terms(objects, merged)?;
+            let without_merge = self.computed_terms(objects, &objects.decode(self.key, newest, None)?)?;
+            if with_merge != without_merge {
+                return Ok(with_merge);
+            }
+        }
+        Ok(stored)
+    }
+
+    /// Returns the terms that the type computes for `object`. If the type does not declare the index, returns the listed
+    /// term, so that the query trusts Riak's entry.
+    fn computed_terms<T: RiakObject, C>(&self, objects: &Typed<T, C>, object: &T) -> Result<Vec<Blob>, ObjectError> {
+        // Writing an object replaces the terms of the indexes that its type declares, and keeps all others.
+        let listed = RpbPair { value: Some(self.listed_term.clone()), ..RpbPair::new(self.range.index.clone()) };
+        let mut content = RpbContent { indexes: vec![listed], ..RpbContent::default() };
+        let mut writer = ObjectWriter { content: &mut content, purpose: Purpose::Terms };
+        object.write_to(&mut writer).map_err(|fault| objects.fault(self.key, None, fault))?;
+        Ok(stored_terms(&content, &self.range.index).cloned().collect())
+    }
+}

@@ -61,7 +61,7 @@ pub(crate) const SETTINGS: &[Setting] = &[
     setting(
         "bytes",
         "[PATH=]TYPE",
-        "type of bytes fields: blob (default), vec or bytes; also of a string field that PATH names, or of the values of a map, for text that may not be UTF-8",
+        "type of bytes fields: blob (default), vec or bytes; if PATH names a string field or a map, its text gets this type too, and need not be UTF-8",
     ),
     setting(
         "boxed",

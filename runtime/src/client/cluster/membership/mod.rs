@@ -6,8 +6,11 @@
 //! | file | |
 //! |--|--|
 //! | `inquiry` | a task for each node asks it, and updates its [`Report`] |
-//! | `election` | decides from all reports which cluster is used, and the standing of each node |
-//! | `without_id` | decides the standing of a node that refuses to name its cluster |
+//! | `election` | decides from all reports which cluster is used |
+//! | `standing` | then decides the standing of each node |
+//! | `without_id` | decides about a node that refuses to name its cluster |
+//! | `cluster_build` | guesses for `without_id` whether the cluster's build of Riak has ids at all |
+//! | `ask_for_peers` | decides whether these rules need a second request to a node |
 //! | `gate` | calls wait there while no node is inside |
 //!
 //! Standings follow from the reports and the list of nodes, so [`ClusterInner::hold_election`] is called after each change to
@@ -15,10 +18,13 @@
 //!
 //! Invariant: a write is sent only to a node that is inside, and only such a node's response reaches the caller.
 
+mod ask_for_peers;
+mod cluster_build;
 mod election;
 mod gate;
 mod inquiry;
 mod report;
+mod standing;
 #[cfg(test)]
 mod tests;
 mod without_id;
@@ -36,6 +42,7 @@ use crate::client::connection::{Mutex, MutexGuard, lock};
 use crate::client::error::CallError;
 use crate::client::pool::{Pool, SoleTask};
 use report::Report;
+use standing::new_standing;
 
 /// Asks one node about its cluster, in the protocol of the server: see [`Cluster::enable_membership_check`].
 pub trait Identify: Send {
@@ -57,7 +64,7 @@ pub enum Identity {
     Unsupported,
 }
 
-/// Whether a node's cluster has other nodes. In a tie, the greater value wins.
+/// Whether a node's cluster has other nodes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Peers {
     /// The node names no other node, as an empty node does.
@@ -215,7 +222,7 @@ impl ClusterInner {
             // While the election is open, the chosen cluster stays.
             *chosen = election::elect(&reports, chosen.as_ref()).or(chosen.as_ref()).cloned();
             for (member, report) in members.iter().zip(&reports) {
-                member.set_standing(election::standing(member.standing(), report, &reports, chosen.as_ref()));
+                member.set_standing(new_standing(member.standing(), report, &reports, chosen.as_ref()));
             }
         }
     }

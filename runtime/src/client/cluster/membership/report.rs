@@ -22,11 +22,35 @@ pub(super) enum Answer {
     Unsupported { vote: Option<Blob> },
 }
 
+/// What the client knows about a node's peers, which are the other nodes in its cluster.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) enum ReportedPeers {
+    /// The client has not asked for them since the node may last have restarted.
+    #[default]
+    NotAsked,
+    /// The node has not served the request: it is starting, or its release has no such request that the user may make.
+    RequestFailed,
+    /// The node serves the request, but does not say, as happens while a peer is frozen.
+    CannotTell,
+    NoPeers,
+    HasPeers,
+}
+
+impl From<Peers> for ReportedPeers {
+    fn from(peers: Peers) -> Self {
+        match peers {
+            Peers::Unanswered => Self::RequestFailed,
+            Peers::Unknown => Self::CannotTell,
+            Peers::Absent => Self::NoPeers,
+            Peers::Present => Self::HasPeers,
+        }
+    }
+}
+
 #[derive(Clone, Debug, Default)]
 pub(super) struct Report {
     pub(super) answer: Answer,
-    /// Whether its cluster has other nodes; `None` if it has not been asked since its answer last changed.
-    pub(super) peers: Option<Peers>,
+    pub(super) peers: ReportedPeers,
     /// Why the client has lost contact with the node: it cannot be reached, or its last answer is old. That answer may
     /// then no longer hold.
     pub(super) contact_error: Option<CallError>,
@@ -45,7 +69,7 @@ impl Report {
         // The node may have restarted without its data. Only the same id shows that it has not.
         let may_have_restarted = answer != self.answer || (!self.is_in_contact() && self.refuses());
         if may_have_restarted {
-            self.peers = None;
+            self.peers = ReportedPeers::NotAsked;
         }
         (self.answer, self.contact_error) = (answer, None);
     }
@@ -86,10 +110,6 @@ impl Report {
     /// upgraded to a build without ids.
     pub(super) fn refuses_after_naming_cluster(&self) -> bool {
         matches!(self.answer, Answer::Refused { vote: Some(_) })
-    }
-
-    pub(super) fn may_have_peers(&self) -> bool {
-        matches!(self.peers, Some(Peers::Present | Peers::Unknown))
     }
 }
 

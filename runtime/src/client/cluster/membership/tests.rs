@@ -1,8 +1,10 @@
-//! Examples for the rules in `election` and `without_id`: which cluster wins, and which standing a node gets.
+//! Tests of the rules that read reports: which cluster wins, which standing a node gets, and who is asked for peers.
 
-use super::election::{elect, standing};
-use super::report::{Answer, Report};
-use super::{Peers, Standing};
+use super::Standing;
+use super::ask_for_peers::should_ask_for_peers;
+use super::election::elect;
+use super::report::{Answer, Report, ReportedPeers};
+use super::standing::new_standing;
 use crate::Blob;
 use crate::client::error::NotSent;
 
@@ -23,11 +25,11 @@ fn reports(nodes: &str) -> Vec<Report> {
                 _ => Answer::Named(answer.into()),
             },
             peers: match word.chars().last() {
-                Some('+') => Some(Peers::Present),
-                Some('-') => Some(Peers::Absent),
-                Some('?') => Some(Peers::Unknown),
-                Some('~') => Some(Peers::Unanswered),
-                _ => None,
+                Some('+') => ReportedPeers::HasPeers,
+                Some('-') => ReportedPeers::NoPeers,
+                Some('?') => ReportedPeers::CannotTell,
+                Some('~') => ReportedPeers::RequestFailed,
+                _ => ReportedPeers::NotAsked,
             },
             contact_error: word.starts_with('!').then(|| NotSent::Closed.into()),
             ..Report::default()
@@ -108,6 +110,45 @@ fn the_first_node_gets_its_standing() {
         ("refused !awaited overdue", None, Some(Inside)),
     ] {
         let (reports, chosen) = (reports(nodes), chosen.map(Blob::from));
-        assert_eq!(standing(present, &reports[0], &reports, chosen.as_ref()), expected.unwrap_or(present), "{nodes}");
+        assert_eq!(
+            new_standing(present, &reports[0], &reports, chosen.as_ref()),
+            expected.unwrap_or(present),
+            "{nodes}"
+        );
+    }
+}
+
+#[test]
+fn no_decision_waits_for_peers_that_are_not_asked_for() {
+    let answers = ["a", "b", "refused", "a/refused", "b/refused", "old", "a/old"];
+    let mut others = vec!["awaited".to_owned(), "!awaited".to_owned(), "overdue".to_owned()];
+    for answer in answers {
+        for peers in ["", "+", "-", "?", "~"] {
+            others.extend([format!("{answer}{peers}"), format!("!{answer}{peers}")]);
+        }
+    }
+    for first in answers {
+        for second in &others {
+            check_that_first_node_is_asked_if_needed(&format!("{first} {second}"));
+            for third in &others {
+                check_that_first_node_is_asked_if_needed(&format!("{first} {second} {third}"));
+            }
+        }
+    }
+}
+
+/// Checks that the first node is asked for its peers if they would end the election, or confirm the node.
+fn check_that_first_node_is_asked_if_needed(nodes: &str) {
+    let before = reports(nodes);
+    let mut after = before.clone();
+    after[0].peers = ReportedPeers::HasPeers;
+    for incumbent in [None, Some(&Blob::from("a"))] {
+        let chosen = elect(&before, incumbent).or(incumbent);
+        let standing = |reports: &[Report]| new_standing(Standing::Unconfirmed, &reports[0], reports, chosen);
+        let ends_election = elect(&before, incumbent).is_none() && elect(&after, incumbent).is_some();
+        let confirms_node = standing(&before) == Standing::Unconfirmed && standing(&after) == Standing::Inside;
+        if ends_election || confirms_node {
+            assert!(should_ask_for_peers(standing(&before), &before[0], &before), "{nodes}, {incumbent:?}");
+        }
     }
 }

@@ -1,0 +1,31 @@
+//! Makes the built-in `riak_services.proto` usable with the schemas of any release of Riak.
+//!
+//! Riak's own `.proto` files only declare messages. The generator's `riak_services.proto`, here called the *services
+//! file*, imports them and adds the message codes and the methods. It is written for the newest version of Riak's
+//! files, which is built into the generator. But users may have *copies*: files with the same names, such as
+//! `riak_kv.proto`, from the release that they run. A copy takes the place of the built-in file.
+//!
+//! A copy from an older release lacks messages and fields that the services file refers to. What happens then depends
+//! on the role in which the parser reads the services file:
+//!
+//! - In an *input*, which is a file that the user passes to the generator, a reference to a missing message is an
+//!   error. The same holds for a file that an input imports.
+//! - An *overlay* is *pruned* first: the parser removes each method and option that refers to something missing.
+//!
+//! For example, the `riak_kv.proto` of an old release has no `RpbCoverageReq`. As an input, the services file would
+//! fail to compile. As an overlay, it only loses the method `Coverage`, and a warning says so.
+//!
+//! There are two independent steps:
+//!
+//! - [`make_overlay_if_needed`] runs before any schema is read, and chooses the role of the services file.
+//! - [`add_services_file`] runs only if `protoc` has read the schemas. `protoc` cannot prune, so this step reads the
+//!   services file with the generator's own parser, and adds the result to that of `protoc`.
+
+mod after_protoc;
+mod role;
+mod stub;
+
+pub(crate) use after_protoc::{add_services_file, parse_built_in_schemas};
+pub(crate) use role::make_overlay_if_needed;
+#[cfg(feature = "protoc")]
+pub(super) use role::services_file_fails_trial_parse;

@@ -6,9 +6,9 @@ use std::cmp::Ordering;
 
 use riak_runtime::Blob;
 
-use super::ValueFault;
 use super::range::TermRange;
 use super::term::{Order, RiakTerm, TermKind};
+use super::{ObjectError, RiakObject, Typed, ValueFault};
 use crate::index::IndexEntry;
 use crate::riak_kv::RpbIndexReq;
 use crate::riak_kv::rpb_index_req::IndexQueryType;
@@ -112,9 +112,18 @@ impl<I: RiakTerm> IndexRange<I> {
         if self.is_of_keys() { &entry.key } else { entry.term.as_ref().unwrap_or(&self.first) }
     }
 
-    /// Reports whether an entry that Riak has listed is in the range. Fails if its term is not valid for `I`.
-    pub(super) fn includes_entry(&self, entry: &IndexEntry) -> Result<bool, ValueFault> {
-        self.filter.as_ref().map_or(Ok(true), |filter| filter.contains(self.term_of(entry)))
+    /// Returns an entry that Riak has listed, if it is in the range. If its term is not a valid `I`, that is unknown, so
+    /// an error takes the place of the entry.
+    pub(super) fn keep_entry<T: RiakObject, C>(
+        &self,
+        objects: &Typed<T, C>,
+        entry: IndexEntry,
+    ) -> Option<Result<IndexEntry, ObjectError>> {
+        let Some(filter) = &self.filter else { return Some(Ok(entry)) };
+        match filter.contains(self.term_of(&entry)) {
+            Ok(is_in_range) => is_in_range.then_some(Ok(entry)),
+            Err(fault) => Some(Err(objects.fault(&entry.key, None, fault))),
+        }
     }
 
     /// Reports whether any term is in the range. An invalid term is not, because it is an error only at its own entry.

@@ -13,12 +13,13 @@ use futures_util::{StreamExt, stream};
 use riak_runtime::Blob;
 use riak_runtime::client::{Call, CallError, NotSent};
 
+use super::earlier_pages::EarlierPages;
 use super::index_range::IndexRange;
 use super::selection::{Reads, Selection};
 use super::term::RiakTerm;
 use super::{ObjectError, RiakObject, Typed};
 use crate::checked::continuation_after;
-use crate::index::{DEFAULT_PAGE_SIZE, IndexEntry, IndexPages, SAME_PAGE};
+use crate::index::{DEFAULT_PAGE_SIZE, EMPTY_PAGES, IndexEntry, IndexPages, SAME_PAGE};
 use crate::riak_kv::RpbIndexReq;
 
 /// A page that is not full ends after this many entries for each object that it has room for.
@@ -42,21 +43,14 @@ pub(super) async fn read_page<T: RiakObject, I: RiakTerm, C: Call + Clone>(
     request: RpbIndexReq,
     size: u32,
 ) -> Result<Page<Result<T, ObjectError>>, ObjectError> {
+    if size == 0 {
+        return Err(CallError::from(NotSent::Refused { reason: EMPTY_PAGES }).into());
+    }
     let start = request.continuation.clone();
     // A page has few keys, so it can remember them all.
-    let selection = Selection::new(objects, range, start.as_ref(), Reads::OncePerKey);
+    let selection = Selection::new(objects, range, EarlierPages::new(start.as_ref()), Reads::OncePerKey);
     let mut reader = PageReader { objects, range, request, selection, size: size as usize, results: Vec::new() };
-    let (mut next, mut entries_requested) = (start.clone(), 0);
-    let mut count = reader.size;
-    loop {
-        let listing = reader.list(next, count).await?;
-        next = reader.add_results(listing, count).await;
-        entries_requested += count;
-        count = entries_for_next_round(reader.size, reader.results.len(), entries_requested);
-        if next.is_none() || count == 0 {
-            break;
-        }
-    }
+    let next = reader.fill(start.clone()).await?;
     // A node that ignores continuations would make the caller ask for this page for ever.
     if start.is_some() && next == start {
         return Err(CallError::from(NotSent::Refused { reason: SAME_PAGE }).into());
@@ -73,16 +67,24 @@ fn entries_for_next_round(page_size: usize, results: usize, entries_requested: u
     if results >= page_size {
         return 0;
     }
-    let (missing, without_result) = (page_size - results, entries_requested - results);
+    let (missing, without_result) = (page_size - results, entries_requested.saturating_sub(results));
     let allowed = page_size.saturating_mul(MAX_ENTRIES_PER_OBJECT) - entries_requested;
     (missing + without_result).min(allowed)
 }
 
 /// The entries of one round.
 struct Listing {
-    entries: Vec<IndexEntry>,
+    entries: Vec<Listed>,
     /// The continuation after the last of them; `None` at the end of the range.
     next: Option<Blob>,
+}
+
+/// An entry in the range.
+struct Listed {
+    /// The entry, from which a continuation can be made if the page ends here.
+    position: IndexEntry,
+    /// The same entry, or the error that takes its place if its term is not valid.
+    to_read: Result<IndexEntry, ObjectError>,
 }
 
 /// A page that is being filled.
@@ -97,15 +99,35 @@ struct PageReader<'q, T, I, C> {
 }
 
 impl<T: RiakObject, I: RiakTerm, C: Call + Clone> PageReader<'_, T, I, C> {
+    /// Makes rounds, beginning at a continuation, until the page is complete. Returns the continuation of the next page.
+    async fn fill(&mut self, mut next: Option<Blob>) -> Result<Option<Blob>, CallError> {
+        let (mut count, mut entries_requested) = (self.size, 0);
+        loop {
+            let listing = self.list(next, count).await?;
+            if listing.entries.len() > count {
+                // Before Riak 1.4, a node sends all entries and knows no continuations, so the page must take them all.
+                self.size = self.size.max(listing.entries.len());
+            }
+            next = self.add_results(listing).await;
+            entries_requested += count;
+            if next.is_none() {
+                return Ok(None);
+            }
+            count = entries_for_next_round(self.size, self.results.len(), entries_requested);
+            if count == 0 {
+                return Ok(next);
+            }
+        }
+    }
+
     /// Lists the `count` entries in the range that follow a continuation.
     async fn list(&self, continuation: Option<Blob>, count: usize) -> Result<Listing, CallError> {
-        // A count of 0 is not filtered, so that its request fails with the reason.
-        if self.range.has_filter() && count > 0 {
+        if self.range.has_filter() {
             return self.list_filtered(continuation, count).await;
         }
         let mut responses = self.responses(continuation, count);
-        let entries = responses.next().await.transpose()?.unwrap_or_default();
-        Ok(Listing { entries, next: responses.continuation().cloned() })
+        let response = responses.next().await.transpose()?.unwrap_or_default();
+        Ok(Listing { entries: self.in_range(response).collect(), next: responses.continuation().cloned() })
     }
 
     /// Like [`list`](Self::list), for terms that Riak sorts differently from their type, such as the names of an enum's
@@ -117,14 +139,13 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> PageReader<'_, T, I, C> {
         while entries.len() < count
             && let Some(response) = responses.next().await
         {
-            // An entry with an invalid term stays, so that it becomes an error on the page.
-            entries.extend(response?.into_iter().filter(|entry| self.range.includes_entry(entry) != Ok(false)));
+            entries.extend(self.in_range(response?));
         }
         if entries.len() <= count {
             return Ok(Listing { entries, next: responses.continuation().cloned() });
         }
         entries.truncate(count);
-        let next = entries.last().map(|last| continuation_after(last, self.range.kind));
+        let next = entries.last().map(|last| continuation_after(&last.position, self.range.kind));
         Ok(Listing { entries, next })
     }
 
@@ -134,23 +155,27 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> PageReader<'_, T, I, C> {
         self.objects.riak.index_pages(RpbIndexReq { max_results, continuation, ..self.request.clone() })
     }
 
-    /// Reads the objects of a listing, for which `count` entries were requested, and adds results until the page is full.
-    /// Returns the continuation after the last entry that was used.
-    async fn add_results(&mut self, listing: Listing, count: usize) -> Option<Blob> {
-        // Before Riak 1.4, a node responds with all entries and knows no continuations, so the page must take them all.
-        let capacity = if listing.entries.len() > count { usize::MAX } else { self.size };
+    fn in_range(&self, response: Vec<IndexEntry>) -> impl Iterator<Item = Listed> {
+        response.into_iter().filter_map(|entry| {
+            let to_read = self.range.keep_entry(self.objects, entry.clone())?;
+            Some(Listed { position: entry, to_read })
+        })
+    }
 
-        // The entries are kept beside their reads, because a read that fails returns only its error.
-        let admit = |entry: IndexEntry| Some((entry.clone(), self.selection.admit(entry)?));
-        let (entries, to_read): (Vec<_>, Vec<_>) = listing.entries.into_iter().filter_map(admit).unzip();
-        let mut reads = stream::iter(entries).zip(self.objects.read_all(stream::iter(to_read)));
+    /// Reads the objects of a listing, and adds results until the page is full. Returns the continuation after the last
+    /// entry that was used.
+    async fn add_results(&mut self, mut listing: Listing) -> Option<Blob> {
+        listing.entries.retain(|listed| listed.to_read.as_ref().map_or(true, |entry| self.selection.admit(entry)));
+        let (positions, to_read): (Vec<_>, Vec<_>) =
+            listing.entries.into_iter().map(|listed| (listed.position, listed.to_read)).unzip();
+        let mut reads = stream::iter(positions).zip(self.objects.read_all(stream::iter(to_read)));
 
         let (mut last_used, mut has_unused) = (None, false);
         // Reads that no longer fit on the page are still awaited, because cancelling them would close connections.
-        while let Some((entry, read)) = reads.next().await {
-            if self.results.len() < capacity {
-                self.results.extend(read.and_then(|read| self.selection.select_object(&read)).transpose());
-                last_used = Some(entry);
+        while let Some((position, read)) = reads.next().await {
+            if self.results.len() < self.size {
+                self.results.extend(read.and_then(|read| self.selection.select(&read)).transpose());
+                last_used = Some(position);
             } else {
                 has_unused = true;
             }

@@ -11,12 +11,14 @@ use futures_util::{Stream, StreamExt, TryStreamExt, stream};
 use riak_runtime::Blob;
 use riak_runtime::client::{Call, Cluster};
 
+use super::earlier_pages::EarlierPages;
 use super::index_range::{BUCKET_INDEX, IndexRange, KEY_INDEX};
-use super::matches::{Matches, Read};
+use super::matches::Matches;
 use super::page::{Page, read_page};
 use super::range::TermRange;
 use super::selection::{Reads, Selection};
 use super::term::{RiakTerm, Terms};
+use super::term_selection::TermSelection;
 use super::{ObjectError, RiakObject, Typed};
 use crate::index::IndexEntry;
 use crate::riak_kv::RpbIndexReq;
@@ -121,8 +123,14 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
     where
         C: 'c,
     {
-        let reads = self.reads_for_objects();
-        self.results(reads, Selection::select_object)
+        // The steps before and after the reads share the selection. One task runs both, so the lock is never contended.
+        let before_read = Arc::new(Mutex::new(self.selection()));
+        let after_read = Arc::clone(&before_read);
+        let admit = move |entry: &IndexEntry| before_read.lock().unwrap_or_else(PoisonError::into_inner).admit(entry);
+        let select = move |read| after_read.lock().unwrap_or_else(PoisonError::into_inner).select(&read);
+
+        let entries = self.entries(self.request_with_terms()).try_filter(move |entry| ready(admit(entry)));
+        Matches::new(self.objects.read_all(entries).try_filter_map(move |read| ready(select(read))))
     }
 
     /// Returns all objects at once.
@@ -141,7 +149,9 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
     where
         C: 'c,
     {
-        self.results(Reads::OncePerEntry, Selection::select_term)
+        let mut selection = TermSelection::new(&self.objects, &self.range, self.earlier_pages());
+        let reads = self.objects.read_all(self.entries(self.request_with_terms()));
+        Matches::new(reads.try_filter_map(move |read| ready(selection.select(&read))))
     }
 
     /// Returns the keys of the objects, one at a time. The objects are not read.
@@ -155,10 +165,9 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
     where
         C: 'c,
     {
-        // These are the keys that `stream` would read.
-        let mut selection = self.selection(self.reads_for_objects());
-        let entries =
-            self.entries(self.request()).try_filter_map(move |entry| ready(selection.admit(entry).transpose()));
+        // These are the keys that `stream` would read. No object is compared with its entry, so terms are not requested.
+        let mut selection = self.selection();
+        let entries = self.entries(self.request()).try_filter(move |entry| ready(selection.admit(entry)));
         Matches::new(entries.map(move |entry| self.objects.key_of(&entry?.key)))
     }
 
@@ -208,8 +217,8 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
         read_page(&self.objects, &self.range, self.request_with_terms(), size).await
     }
 
-    /// Continues after a page, given its [`Page::next`]. `None` selects the first page. No `next` leads to objects
-    /// outside of the query's range, so it may come from a browser.
+    /// Continues after a page, given its [`Page::next`]. `None` selects the first page. The value may come from a browser,
+    /// because even a forged one cannot lead to objects outside of the query's range.
     pub fn after(mut self, next: Option<Blob>) -> Self {
         self.continuation = next.filter(|continuation| !continuation.is_empty());
         self
@@ -243,7 +252,8 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
         }
     }
 
-    /// Returns the request for entries with their terms, which a selection compares with the objects.
+    /// Returns the request for entries with their terms, which are compared with the objects that are read. A query of keys,
+    /// or of a single term, need not ask for terms, because they are known.
     fn request_with_terms(&self) -> RpbIndexReq {
         let mut request = self.request();
         if self.range.can_repeat_objects() {
@@ -252,22 +262,23 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
         request
     }
 
-    /// Chooses how often a stream of objects reads an object that has several entries.
-    fn reads_for_objects(&self) -> Reads {
-        if self.is_of_collection && self.range.can_repeat_objects() {
-            // Most objects have several entries, so remembering every key saves most of the reads.
+    /// Returns the selection for a stream with one result for each object.
+    fn selection(&self) -> Selection<T, I, C> {
+        let reads = if self.is_of_collection && self.range.can_repeat_objects() {
+            // In a range of tags, for example, most objects have several entries. Remembering every key saves most reads.
             Reads::OncePerKey
         } else {
             // Only objects with siblings have several entries, and they are too few to remember every key for them.
             Reads::OncePerEntry
-        }
+        };
+        Selection::new(&self.objects, &self.range, self.earlier_pages(), reads)
     }
 
-    fn selection(&self, reads: Reads) -> Selection<T, I, C> {
-        Selection::new(&self.objects, &self.range, self.continuation.as_ref(), reads)
+    fn earlier_pages(&self) -> EarlierPages {
+        EarlierPages::new(self.continuation.as_ref())
     }
 
-    /// Returns all entries that Riak lists for a request.
+    /// Sends a request, and returns the entries that are in the range.
     fn entries<'c>(
         &self,
         request: RpbIndexReq,
@@ -275,30 +286,10 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
     where
         C: 'c,
     {
-        let entries = (!self.range.is_empty()).then(|| self.objects.riak.index_pages(request).entries());
-        stream::iter(entries).flatten().err_into()
-    }
-
-    /// Reads the object of each entry that the selection admits, and returns what `select` makes of the reads.
-    fn results<'c, R: Send + 'c>(
-        self,
-        reads: Reads,
-        select: impl Fn(&mut Selection<T, I, C>, &Read) -> Result<Option<R>, ObjectError> + Send + 'c,
-    ) -> Matches<'c, R>
-    where
-        C: 'c,
-    {
-        // The steps before and after the reads share the selection. One task runs both, so the lock is never contended.
-        let before_read = Arc::new(Mutex::new(self.selection(reads)));
-        let after_read = Arc::clone(&before_read);
-        let admitted = self.entries(self.request_with_terms()).try_filter_map(move |entry| {
-            let mut selection = before_read.lock().unwrap_or_else(PoisonError::into_inner);
-            ready(selection.admit(entry).transpose())
-        });
-        Matches::new(self.objects.read_all(admitted).try_filter_map(move |read| {
-            let mut selection = after_read.lock().unwrap_or_else(PoisonError::into_inner);
-            ready(select(&mut selection, &read))
-        }))
+        let (objects, range) = (self.objects.clone(), self.range.clone());
+        let entries = (!range.is_empty()).then(|| objects.riak.index_pages(request).entries());
+        let entries = stream::iter(entries).flatten().err_into();
+        entries.try_filter_map(move |entry| ready(range.keep_entry(&objects, entry).transpose()))
     }
 }
 

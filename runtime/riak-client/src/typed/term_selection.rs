@@ -1,0 +1,70 @@
+//! [`TermSelection`]: decides the results of `with_terms`, which returns an object once for each of its terms.
+//!
+//! Normally, each index *entry*, which is a term and a key, is one result. But Riak also lists the terms of *siblings*, the
+//! values that concurrent writes have left, and a read merges these to one object. For example, Ada has an older sibling with
+//! the age 20, and a newer one with the age 36, which wins:
+//!
+//! | entry         | result                                 |
+//! |---------------|----------------------------------------|
+//! | `(20, "ada")` | `(36, Ada)`                            |
+//! | `(30, "bob")` | `(30, Bob)`                            |
+//! | `(36, "ada")` | none, because that result was returned |
+//!
+//! Waiting for the entry 36 could lose Ada: if her newer sibling was written after Riak made its list, that entry never
+//! comes.
+
+use std::collections::HashMap;
+
+use riak_runtime::Blob;
+
+use super::candidate::{Candidate, Match};
+use super::earlier_pages::EarlierPages;
+use super::index_range::IndexRange;
+use super::matches::Read;
+use super::term::RiakTerm;
+use super::{ObjectError, RiakObject, Typed};
+
+/// The state of one stream.
+pub(super) struct TermSelection<T, I, C> {
+    objects: Typed<T, C>,
+    range: IndexRange<I>,
+    earlier_pages: EarlierPages,
+    /// For each returned object with siblings, by its key, the term of its first result.
+    first_results: HashMap<Blob, Blob>,
+}
+
+impl<T: RiakObject, I: RiakTerm, C: Clone> TermSelection<T, I, C> {
+    pub(super) fn new(objects: &Typed<T, C>, range: &IndexRange<I>, earlier_pages: EarlierPages) -> Self {
+        Self { objects: objects.clone(), range: range.clone(), earlier_pages, first_results: HashMap::new() }
+    }
+
+    /// Returns the result for an entry and the read of its object, if there is one. The reads have to come in the order of
+    /// their entries.
+    pub(super) fn select(&mut self, read: &Read) -> Result<Option<(I, T)>, ObjectError> {
+        self.earlier_pages.record_entry(&read.entry);
+        let candidate = Candidate::new(&self.range, read);
+        let Some(object) = self.objects.object_in(candidate.key, &read.response)? else { return Ok(None) };
+        let comparison = candidate.compare(&self.objects, &object)?;
+        let Some(term) = self.term_of_result(&candidate, comparison) else { return Ok(None) };
+        if candidate.has_siblings() {
+            self.first_results.entry(candidate.key.clone()).or_insert_with(|| term.clone());
+        }
+        let value = I::from_term(&term).map_err(|fault| self.objects.fault(candidate.key, None, fault))?;
+        Ok(Some((value, object)))
+    }
+
+    /// Returns the term with which an object is returned at this entry; `None` if the entry is no result.
+    fn term_of_result(&self, candidate: &Candidate<'_, I>, comparison: Match) -> Option<Blob> {
+        let first_result = self.first_results.get(candidate.key);
+        let has_no_result_yet = || first_result.is_none() && !self.earlier_pages.contain(&self.range, candidate);
+        match comparison {
+            // Ada's entry 20.
+            Match::OtherSibling(merged_term) => has_no_result_yet().then_some(merged_term),
+            // Bob's entry is a result, but Ada's entry 36 would repeat her first one.
+            Match::SameTerm => (first_result != Some(candidate.listed_term)).then(|| candidate.listed_term.clone()),
+            // If Bob has turned 31 since Riak listed him, the result is still `(30, Bob)`, so that the terms stay in order.
+            Match::Moved => has_no_result_yet().then(|| candidate.listed_term.clone()),
+            Match::OutOfRange => None,
+        }
+    }
+}

@@ -55,7 +55,7 @@ pub(super) struct Report {
     /// then no longer hold.
     pub(super) contact_error: Option<CallError>,
     /// The sequence number of the node's last inquiry. All nodes share the sequence.
-    pub(super) last_inquiry: u64,
+    pub(super) last_inquiry_number: u64,
     pub(super) inquiry_ended_at: Option<Instant>,
 }
 

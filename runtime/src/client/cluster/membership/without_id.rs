@@ -18,41 +18,40 @@ use super::report::{Report, ReportedPeers};
 ///
 /// A [`Report`] holds the last answers of one node. `all_nodes` has the report of each listed node, including `node`.
 /// The caller has checked that `node` can be reached, and that it has not named another cluster than the client's.
-///
-/// Each row is an arm of the `match`, and the first row that fits applies. A dash means any value.
-///
-/// | named a cluster before | peers of `node`             | build of the cluster | member                   |
-/// |------------------------|-----------------------------|----------------------|--------------------------|
-/// | any refusing node      | `NotAsked`, `RequestFailed` | -                    | no                       |
-/// | any refusing node      | `NoPeers`                   | -                    | in a single-node cluster |
-/// | `node` itself          | `HasPeers`                  | -                    | yes                      |
-/// | -                      | -                           | `WithoutIds`         | yes                      |
-/// | -                      | -                           | `WithIds`            | no                       |
-/// | -                      | `HasPeers`, `CannotTell`    | `Unclear`            | yes                      |
-/// | -                      | the other three             | `Unclear`            | no                       |
-#[expect(clippy::match_same_arms, reason = "each arm is a row of the table, with its own reason")]
 pub(super) fn is_member_without_id(node: &Report, all_nodes: &[Report]) -> bool {
-    use ReportedPeers::{CannotTell, HasPeers, NoPeers, NotAsked, RequestFailed};
+    if may_be_upgrade(all_nodes) {
+        is_member_during_upgrade(node, all_nodes)
+    } else {
+        does_build_explain_refusal(node, all_nodes)
+    }
+}
 
-    let is_upgrade_possible = may_be_upgrade(all_nodes);
-    match (node.peers, ClusterBuild::guess(all_nodes)) {
+/// Decides while the members may be running different builds. The peers of `node` then show whether it has kept its data.
+fn is_member_during_upgrade(node: &Report, all_nodes: &[Report]) -> bool {
+    match node.peers {
         // The node has not shown that it has finished starting. A running node serves the request for its peers, even
         // if its build has no ids.
-        (NotAsked | RequestFailed, _) if is_upgrade_possible => false,
+        ReportedPeers::NotAsked | ReportedPeers::RequestFailed => false,
         // A node without peers is probably empty, unless it is the whole cluster.
-        (NoPeers, _) if is_upgrade_possible => is_single_node_cluster(all_nodes),
-        // The node named the client's cluster before its restart, and its peers show that it has kept its data. The
-        // peers of a node that has never named a cluster prove less, because they could be those of another cluster.
-        (HasPeers, _) if node.refuses_after_naming_cluster() => true,
-        // The build explains the refusal.
-        (_, ClusterBuild::WithoutIds) => true,
+        ReportedPeers::NoPeers => is_single_node_cluster(all_nodes),
+        // The node named the client's cluster before its restart, and still has peers, so it is an upgraded member.
+        ReportedPeers::HasPeers if node.refuses_after_naming_cluster() => true,
+        // The node has never named a cluster, so its peers could be those of another cluster. Or it does not know
+        // whether it has peers. Either way, the peers prove nothing.
+        ReportedPeers::HasPeers | ReportedPeers::CannotTell => does_build_explain_refusal(node, all_nodes),
+    }
+}
+
+/// Decides by the build that the cluster probably runs, as guessed from the answers of all nodes.
+fn does_build_explain_refusal(node: &Report, all_nodes: &[Report]) -> bool {
+    match ClusterBuild::guess(all_nodes) {
+        // All members refuse, and so does this one.
+        ClusterBuild::WithoutIds => true,
         // The node would name its cluster if it had finished starting.
-        (_, ClusterBuild::WithIds) => false,
-        // For example, one of two nodes refuses, and the other is slow to respond. Nothing suggests that the refusing
-        // node is empty, so calls need not wait for the slow node.
-        (HasPeers | CannotTell, ClusterBuild::Unclear) => true,
-        // In the same example, the refusing node may be empty, and the slow node may be the member.
-        (NotAsked | RequestFailed | NoPeers, ClusterBuild::Unclear) => false,
+        ClusterBuild::WithIds => false,
+        // For example, one of two nodes refuses, and the other is slow to respond. Calls wait for the slow node only if
+        // the refusing node may be empty, because it has no peers or has not answered the request for them.
+        ClusterBuild::Unclear => matches!(node.peers, ReportedPeers::HasPeers | ReportedPeers::CannotTell),
     }
 }
 

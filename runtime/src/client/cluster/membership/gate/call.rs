@@ -17,7 +17,7 @@
 use std::sync::Arc;
 use std::time::Instant;
 
-use super::{CallAtGate, WaitFor};
+use super::waiting_calls::CallAtGate;
 use crate::client::clock::now;
 use crate::client::cluster::membership::Standing;
 use crate::client::cluster::{ActiveAttempt, CallAttempts, Member, Stage};
@@ -93,12 +93,15 @@ impl CallAttempts<'_, '_> {
         &self,
         attempt: &ActiveAttempt,
     ) -> Result<FrameStream, CallError> {
+        // The call counts as waiting while it is sent, so that the node is asked for its cluster meanwhile.
         let _at_gate = CallAtGate::register(&self.cluster.inner);
         let result = self.send(attempt).await;
 
         let member = &attempt.member;
-        let condition = WaitFor::OpenAndAnswered { member, members: &self.members };
-        self.cluster.wait_until(condition, self.limits.call_deadline).await;
+        // The node's own answer does not show whether it is inside, because the answers of all nodes decide which cluster
+        // gets the calls.
+        let is_standing_known = || !member.report().is_awaited() && self.cluster.inner.is_gate_open(&self.members);
+        self.cluster.wait_until(is_standing_known, self.limits.call_deadline).await;
         self.check_inside(member)?;
         result
     }

@@ -1,7 +1,9 @@
 //! The calls of a service of one's own run side by side, also after the client has seen only quick responses.
 #![cfg(all(feature = "client", feature = "server"))]
 
+use std::io;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use crate::echo::in_process::connect_to;
@@ -188,4 +190,33 @@ async fn only_long_calls_run_more_than_16_at_a_time() {
     assert_eq!(call_together(&lazy_cluster(), LongWork(1), 200).await, 1);
     // The timeout of the cluster does not apply to them.
     assert_eq!(call_together(&lazy_cluster(), LongWork(60), 1).await, 60);
+}
+
+/// Opens one connection, and is refused further ones.
+#[derive(Debug)]
+struct OnlyOnce<C>(C, AtomicBool);
+
+impl<C: Connector> Connector for OnlyOnce<C> {
+    fn connect<'a>(&'a self, node: &'a Node) -> Connecting<'a> {
+        if self.1.swap(true, Ordering::Relaxed) {
+            return Box::pin(std::future::ready(Err(io::Error::from(io::ErrorKind::ConnectionRefused).into())));
+        }
+        self.0.connect(node)
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn calls_share_a_connection_while_no_other_can_be_opened() {
+    let connector = OnlyOnce(Pipes(Arc::new(service())), AtomicBool::new(false));
+    let pool = Pool::new(Node::new("in-process", 0), Arc::new(connector), PoolConfig::new());
+    for _ in 0..30 {
+        call_together(&pool, Work(0), 12).await;
+    }
+    let mut takes = JoinSet::new();
+    for _ in 0..2 {
+        let pool = pool.clone();
+        takes.spawn(async move { pool.call(Take).await });
+    }
+    sleep(Duration::from_millis(1)).await;
+    assert_eq!((pool.stats().connections, pool.stats().in_flight), (1, 2));
 }

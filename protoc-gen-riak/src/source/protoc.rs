@@ -17,7 +17,7 @@ use crate::{Diagnostic, Diagnostics};
 /// Returns the errors that `protoc` reports, or the reason why it cannot be started.
 pub(crate) fn load(protoc: &Path, sources: &Sources<'_>) -> Result<Loaded, Diagnostics> {
     let Some(position) =
-        sources.overlays.iter().position(|path| riaks_overlay::services_file_fails_trial_parse(sources, path))
+        sources.overlays.iter().position(|path| riaks_overlay::is_services_file_newer_than_copies(sources, path))
     else {
         return run(protoc, sources);
     };

@@ -26,6 +26,6 @@ mod role;
 mod stub;
 
 pub(crate) use after_protoc::{add_services_file, parse_built_in_schemas};
-pub(crate) use role::make_overlay_if_needed;
 #[cfg(feature = "protoc")]
-pub(super) use role::services_file_fails_trial_parse;
+pub(super) use role::is_services_file_newer_than_copies;
+pub(crate) use role::make_overlay_if_needed;

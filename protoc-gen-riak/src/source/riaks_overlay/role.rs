@@ -28,7 +28,7 @@ pub(crate) fn make_overlay_if_needed<'a>(sources: &Sources<'a>) -> Sources<'a> {
     let mut inputs = Vec::new();
     let mut overlays = sources.overlays.clone();
     for path in &sources.files {
-        if services_file_fails_trial_parse(sources, path) {
+        if is_services_file_newer_than_copies(sources, path) {
             overlays.push(path.clone());
         } else {
             inputs.push(path.clone());
@@ -36,7 +36,8 @@ pub(crate) fn make_overlay_if_needed<'a>(sources: &Sources<'a>) -> Sources<'a> {
     }
     // A user's schema may import the services file, for example for the message `riak.RpbDelResp`. If the file is
     // listed as an overlay as well, the import gets that overlay.
-    if services_file_fails_trial_parse(sources, Path::new(SERVICES_FILE)) && is_services_file_only_imported(sources) {
+    if is_services_file_newer_than_copies(sources, Path::new(SERVICES_FILE)) && is_services_file_only_imported(sources)
+    {
         overlays.push(SERVICES_FILE.into());
     }
     Sources { files: inputs, overlays, ..sources.clone() }
@@ -46,7 +47,7 @@ pub(crate) fn make_overlay_if_needed<'a>(sources: &Sources<'a>) -> Sources<'a> {
 ///
 /// Only parsing shows that, so this function reads the file and its imports from disk, as if the file were an input.
 /// The real run cannot use the result, because the role decides which files are imported.
-pub(crate) fn services_file_fails_trial_parse(sources: &Sources<'_>, path: &Path) -> bool {
+pub(crate) fn is_services_file_newer_than_copies(sources: &Sources<'_>, path: &Path) -> bool {
     if !path.ends_with(SERVICES_FILE) {
         return false;
     }

@@ -29,7 +29,8 @@ pub(super) struct TermSelection<T, I, C> {
     objects: Typed<T, C>,
     range: IndexRange<I>,
     earlier_pages: EarlierPages,
-    /// For each returned object with siblings, by its key, the term of its first result.
+    /// For each returned object with siblings, by its key, the term of its first result. Other objects are not remembered,
+    /// because each of their entries is a result of its own.
     first_results: HashMap<Blob, Blob>,
 }
 
@@ -58,11 +59,13 @@ impl<T: RiakObject, I: RiakTerm, C: Clone> TermSelection<T, I, C> {
         let first_result = self.first_results.get(candidate.key);
         let has_no_result_yet = || first_result.is_none() && !self.earlier_pages.contain(&self.range, candidate);
         match comparison {
-            // Ada's entry 20.
+            // The merged object has another term, as at Ada's entry 20. It is returned with that term, so that it is not lost.
             Match::OtherSibling(merged_term) => has_no_result_yet().then_some(merged_term),
-            // Bob's entry is a result, but Ada's entry 36 would repeat her first one.
+            // Each term of the object is a result, also if earlier pages had the object with other terms. The exception is a
+            // term that the arm above has already returned, as at Ada's entry 36.
             Match::SameTerm => (first_result != Some(candidate.listed_term)).then(|| candidate.listed_term.clone()),
-            // If Bob has turned 31 since Riak listed him, the result is still `(30, Bob)`, so that the terms stay in order.
+            // The object has changed since Riak listed it. It keeps the listed term, so that the terms stay in order: if Bob
+            // has turned 31, the result is still `(30, Bob)`.
             Match::Moved => has_no_result_yet().then(|| candidate.listed_term.clone()),
             Match::OutOfRange => None,
         }

@@ -14,6 +14,9 @@
 //!
 //! The generator knows the response's code from the schema. A derive sees only the request, so it emits expressions such
 //! as `<CountResp as Coded>::CODE`, which the compiler evaluates.
+//!
+//! A request can be declared as two structs: `CountReq`, which owns its data, and `CountReqRef<'a>`, which borrows it and
+//! has the attribute `#[riak(owned = CountReq)]`. Only the first describes the operation, and the second refers to it.
 
 use proc_macro2::{Span, TokenStream};
 use quote::quote;
@@ -40,9 +43,17 @@ pub struct Asked {
     pub end: Option<TokenStream>,
 }
 
-/// All frames that may answer a request.
+/// The frames that may answer a request.
 struct Responses<'r> {
-    regular: &'r Asked,
+    /// The type of the regular response.
+    regular_type: &'r TokenStream,
+    /// Whether that type contains a generic parameter of the request.
+    is_regular_type_generic: bool,
+    /// The position of that type in the attribute. Tokens that name the type get this span, so that the compiler reports
+    /// there, and not at `#[derive(…)]`, if the type is no message with a code.
+    regular_type_span: Span,
+    /// An expression of type `StreamEnd`, if a flag of the response marks the end of a stream.
+    stream_end: Option<&'r TokenStream>,
     /// An expression of type `ErrorFrame`, if the server has an error frame of its own instead of Riak's.
     error_frame: Option<&'r TokenStream>,
     /// An expression of type `&[Alternative]`, if other responses may come instead of the regular one.
@@ -88,7 +99,14 @@ pub fn derive_request_with_alternatives(
     alternatives: Option<&TokenStream>,
     options: &Options,
 ) -> TokenStream {
-    let responses = Responses { regular: response, error_frame, alternatives };
+    let responses = Responses {
+        regular_type: &response.response,
+        is_regular_type_generic: response.depends,
+        regular_type_span: Span::call_site().located_at(response.place),
+        stream_end: response.end.as_ref(),
+        error_frame,
+        alternatives,
+    };
     emit_block(schema, declared, None, options, |emitter, scope| {
         emitter.derived_request_impl(scope, operation, declared, &responses)
     })
@@ -103,12 +121,13 @@ impl Emitter<'_> {
         responses: &Responses<'_>,
     ) -> TokenStream {
         let request_trait = scope.runtime("Request");
-        let ImplHeader { generics, name, bounds } = self.request_header(scope, operation, declared, responses.regular);
-        let response_type = responses.regular.with_span(responses.regular.response.clone());
-        let operation_items = match &declared.pairing {
-            // A pairing names the other form. So a request that is paired with an owned form borrows its data.
-            Pairing::Owned(owned_type) => items_of_borrowed_request(scope, owned_type),
-            Pairing::Borrowed(_) | Pairing::Alone => self.items_of_owned_request(scope, operation, responses),
+        let ImplHeader { generics, name, bounds } = self.request_header(scope, operation, declared, responses);
+        let response_type = respan(responses.regular_type.clone(), responses.regular_type_span);
+        // `Pairing::Owned` stands for the attribute `owned = …`, which only a struct that borrows its data has.
+        let operation_items = if let Pairing::Owned(owning_struct) = &declared.pairing {
+            refer_to_operation_of(scope, owning_struct)
+        } else {
+            self.describe_operation(scope, operation, responses)
         };
         // These read fields of the request, such as its timeout, so both forms need their own.
         let methods = self.request_methods(scope, operation);
@@ -127,7 +146,7 @@ impl Emitter<'_> {
         scope: &Scope<'_>,
         operation: &Operation,
         declared: &Declared,
-        response: &Asked,
+        responses: &Responses<'_>,
     ) -> ImplHeader {
         let [owned_trait, coded_trait] = ["Owned", "Coded"].map(|name| scope.runtime(name));
         let mut header = self.encoding_header(self.schema.message(operation.request), declared.form(), &owned_trait);
@@ -135,8 +154,8 @@ impl Emitter<'_> {
             // `Request` requires these traits of its associated types. Whether generic types have them depends on their
             // arguments.
             let mut bounds = vec![quote!(Self: #owned_trait)];
-            if response.depends {
-                let response_type = &response.response;
+            if responses.is_regular_type_generic {
+                let response_type = responses.regular_type;
                 bounds.push(quote!(#response_type: #owned_trait + #coded_trait));
             }
             header.bounds = declared.bounds(&scope.runtime("Message"), &bounds);
@@ -145,14 +164,9 @@ impl Emitter<'_> {
     }
 
     /// Emits the items that describe the operation, for a request that owns its data.
-    fn items_of_owned_request(
-        &self,
-        scope: &Scope<'_>,
-        operation: &Operation,
-        responses: &Responses<'_>,
-    ) -> TokenStream {
+    fn describe_operation(&self, scope: &Scope<'_>, operation: &Operation, responses: &Responses<'_>) -> TokenStream {
         let operation_type = scope.runtime("Operation");
-        let operation_value = self.derived_operation(scope, operation, responses);
+        let operation_value = self.operation_literal(scope, operation, responses);
         // In Riak's error frame, this project's servers use a further field to say whether a request may have been applied.
         // The user's own error frame has no such field.
         let has_riaks_error_frame = responses.error_frame.is_none();
@@ -167,44 +181,37 @@ impl Emitter<'_> {
         }
     }
 
-    /// Emits the expression of type `Operation`.
-    fn derived_operation(&self, scope: &Scope<'_>, operation: &Operation, responses: &Responses<'_>) -> TokenStream {
-        let (regular, coded_trait) = (responses.regular, scope.runtime("Coded"));
-        let response_type = &regular.response;
+    /// Emits the struct literal `Operation { … }`. The request's code and the rules for retries come from `operation`. All
+    /// that concerns responses comes from `responses`, because the derive's schema does not contain their types.
+    fn operation_literal(&self, scope: &Scope<'_>, operation: &Operation, responses: &Responses<'_>) -> TokenStream {
+        let (response_type, coded_trait) = (responses.regular_type, scope.runtime("Coded"));
         let error_frame = responses.error_frame.cloned().unwrap_or_else(|| {
             let error_frame_type = scope.item("operation", "ErrorFrame");
             quote!(#error_frame_type::RIAK)
         });
-        let stream_end = regular.end.clone().unwrap_or_else(|| stream_end(scope, None));
+        let stream_end = responses.stream_end.cloned().unwrap_or_else(|| stream_end(scope, None));
         let expressions = ResponseExprs {
-            response: regular.with_span(quote!(<#response_type as #coded_trait>::CODE)),
+            response: respan(quote!(<#response_type as #coded_trait>::CODE), responses.regular_type_span),
             alternatives: responses.alternatives.cloned(),
             error: Some(error_frame),
+            // The mode says whether the responses are a stream. If so, the closure is asked how the stream ends.
             mode: self.mode_with(scope, operation, |_| stream_end.clone()),
         };
         self.operation(scope, &operation.name, operation, &expressions)
     }
 }
 
-/// Emits the items that describe the operation, for a request that borrows its data. They refer to those of the form that
-/// owns its data, `owned_type`, so that the two forms cannot disagree.
-fn items_of_borrowed_request(scope: &Scope<'_>, owned_type: &TokenStream) -> TokenStream {
+/// Emits the items that describe the operation, for a request that borrows its data. They refer to those of
+/// `owning_struct`, so that the two structs cannot disagree.
+fn refer_to_operation_of(scope: &Scope<'_>, owning_struct: &TokenStream) -> TokenStream {
     let [request_trait, operation_type] = ["Request", "Operation"].map(|name| scope.runtime(name));
     let (option, integer_encoding) = (scope.prelude("Option"), scope.item("operation", "IntegerEncoding"));
-    let owned = quote!(<#owned_type as #request_trait>);
+    let owned = quote!(<#owning_struct as #request_trait>);
     quote! {
-        type Owned = #owned_type;
+        type Owned = #owning_struct;
         const OPERATION: &'static #operation_type = #owned::OPERATION;
         const ERROR_FLAGS: #option<u32> = #owned::ERROR_FLAGS;
         const TIMEOUT_ENCODING: #integer_encoding = #owned::TIMEOUT_ENCODING;
         const STREAMS_BY_DEFAULT: bool = #owned::STREAMS_BY_DEFAULT;
-    }
-}
-
-impl Asked {
-    /// Gives tokens the position of the response's type in the attribute. If that type is no message with a code, the
-    /// compiler then reports the error there, and not at `#[derive(…)]`.
-    fn with_span(&self, tokens: TokenStream) -> TokenStream {
-        respan(tokens, Span::call_site().located_at(self.place))
     }
 }

@@ -83,10 +83,15 @@ impl ClusterInner {
 
     /// Reports whether calls may go on, because one of these nodes is inside the cluster.
     pub(super) fn is_gate_open(&self, members: &[Arc<Member>]) -> bool {
-        let mut inside = members.iter().filter(|member| member.standing() == Standing::Inside);
-        // The program can tell the client to avoid a node. Such a node opens the gate only when no node's first answer
-        // is awaited any more. Otherwise, a call would pass too early, and fail, because that node answered first.
-        inside.any(|member| !self.placing.avoids(member.node()) || !is_any_awaited(members))
+        let is_inside = |member: &Member| member.standing() == Standing::Inside;
+        // The program can tell the client to avoid certain nodes.
+        let is_preferred = |member: &Member| !self.placing.avoids(member.node());
+        if members.iter().any(|member| is_inside(member) && is_preferred(member)) {
+            return true;
+        }
+        // An avoided node opens the gate only when no node's first answer is awaited any more. Otherwise, a call would pass
+        // too early, and fail, just because that node has answered first.
+        members.iter().any(|member| is_inside(member)) && !is_any_awaited(members)
     }
 
     /// Takes the number of each node's latest inquiry, and returns the lowest. Returns `None` if there are no nodes.

@@ -1,7 +1,15 @@
 //! [`IndexQuery`]: the public methods that find objects by the terms of an index.
 //!
-//! Riak answers a query with entries, each of which is a term and the key of an object. So each method lists the entries
-//! of an [`IndexRange`], reads their objects, and lets a [`Selection`] decide which of them are results.
+//! Riak answers a query with *entries*, each of which is a term and the key of an object. An object can have several
+//! entries, and can change before it is read. So each method lists the entries of an [`IndexRange`], and leaves it to
+//! another type to decide which of them are results:
+//!
+//! | method          | reads objects | decided by                                                                 |
+//! |-----------------|---------------|----------------------------------------------------------------------------|
+//! | `stream`, `all` | yes           | [`Selection`]                                                              |
+//! | `keys`          | no            | [`Selection::admit`] alone                                                 |
+//! | `page`          | yes           | [`read_page`], which lists entries in rounds and has its own [`Selection`] |
+//! | `with_terms`    | yes           | [`TermSelection`]                                                          |
 
 use std::future::{IntoFuture, ready};
 use std::sync::{Arc, Mutex, PoisonError};

@@ -25,7 +25,9 @@
 
 mod message;
 mod oneof;
+mod operation_literal;
 mod request;
+mod request_impl;
 mod view;
 
 use proc_macro2::TokenStream;

@@ -151,3 +151,26 @@ async fn a_page_makes_only_the_requests_that_it_needs_up_to_a_limit() {
     assert_eq!(queries_and_gets(), [5, 100]);
     assert_eq!(pages(|| posts.all(), 5).await.concat(), [399]);
 }
+
+/// Does not compile if a query holds a reference to its results while it waits.
+#[tokio::test]
+async fn queries_of_a_type_that_is_not_sync_can_be_spawned() {
+    async fn count_in_a_task<T: RiakObject, I: RiakTerm>(
+        query: impl Fn() -> IndexQuery<T, I> + Send + 'static,
+    ) -> [usize; 5] {
+        let task = tokio::spawn(async move {
+            let page = query().page(5).await.unwrap().objects.len();
+            let results = query().page_of_results(5).await.unwrap().objects.len();
+            let objects = query().await.unwrap().len();
+            let terms = query().with_terms().all().await.unwrap().len();
+            let keys = query().keys().all().await.unwrap().len();
+            [page, results, objects, terms, keys]
+        });
+        task.await.unwrap()
+    }
+
+    let (_node, riak) = start_and_connect(Node::builder()).await;
+    let posts = riak.typed::<Post>();
+    posts.save_blindly(&Post { tags: ["a".into()].into(), ..Post::default() }).await.unwrap();
+    assert_eq!(count_in_a_task(move || posts.by_tags(..)).await, [1; 5]);
+}

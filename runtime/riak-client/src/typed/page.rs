@@ -9,13 +9,15 @@
 //!
 //! Invariant: the next page begins right after the last entry that this page has used, so no entry is skipped or repeated.
 
+use std::collections::HashSet;
+
 use futures_util::{StreamExt, stream};
 use riak_runtime::Blob;
 use riak_runtime::client::{Call, CallError, NotSent};
 
 use super::earlier_pages::EarlierPages;
 use super::index_range::IndexRange;
-use super::selection::{Reads, Selection};
+use super::selection::Selection;
 use super::term::RiakTerm;
 use super::{ObjectError, RiakObject, Typed};
 use crate::checked::continuation_after;
@@ -47,9 +49,9 @@ pub(super) async fn read_page<T: RiakObject, I: RiakTerm, C: Call + Clone>(
         return Err(CallError::from(NotSent::Refused { reason: EMPTY_PAGES }).into());
     }
     let start = request.continuation.clone();
-    // A page has few keys, so it can remember them all.
-    let selection = Selection::new(objects, range, EarlierPages::new(start.as_ref()), Reads::OncePerKey);
-    let mut reader = PageReader { objects, range, request, selection, size: size as usize, results: Vec::new() };
+    let selection = Selection::new(objects, range, EarlierPages::new(start.as_ref()));
+    let (listed_keys, results) = (HashSet::new(), Vec::new());
+    let mut reader = PageReader { objects, range, request, selection, listed_keys, size: size as usize, results };
     let next = reader.fill(start.clone()).await?;
     // A node that ignores continuations would make the caller ask for this page for ever.
     if start.is_some() && next == start {
@@ -88,11 +90,17 @@ struct Listed {
 }
 
 /// A page that is being filled.
+///
+/// Its async methods take `&mut self` even if they change nothing. With `&self`, their futures would be `Send` only if
+/// `T` is `Sync`, which a stored type need not be.
 struct PageReader<'q, T, I, C> {
     objects: &'q Typed<T, C>,
     range: &'q IndexRange<I>,
     request: RpbIndexReq,
     selection: Selection<T, I, C>,
+    /// The keys of the entries so far, so that an object with several entries is read once. A page has few keys, so it
+    /// can remember them all.
+    listed_keys: HashSet<Blob>,
     /// How many results a full page has.
     size: usize,
     results: Vec<Result<T, ObjectError>>,
@@ -121,7 +129,7 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> PageReader<'_, T, I, C> {
     }
 
     /// Lists the `count` entries in the range that follow a continuation.
-    async fn list(&self, continuation: Option<Blob>, count: usize) -> Result<Listing, CallError> {
+    async fn list(&mut self, continuation: Option<Blob>, count: usize) -> Result<Listing, CallError> {
         if self.range.has_filter() {
             return self.list_filtered(continuation, count).await;
         }
@@ -132,7 +140,7 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> PageReader<'_, T, I, C> {
 
     /// Like [`list`](Self::list), for terms that Riak sorts differently from their type, such as the names of an enum's
     /// variants. Riak then lists the whole index, and the client keeps the entries in the range.
-    async fn list_filtered(&self, continuation: Option<Blob>, count: usize) -> Result<Listing, CallError> {
+    async fn list_filtered(&mut self, continuation: Option<Blob>, count: usize) -> Result<Listing, CallError> {
         // Few entries may be in the range, so small responses would take many requests.
         let mut responses = self.responses(continuation, count.max(DEFAULT_PAGE_SIZE as usize));
         let mut entries = Vec::new();
@@ -165,7 +173,10 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> PageReader<'_, T, I, C> {
     /// Reads the objects of a listing, and adds results until the page is full. Returns the continuation after the last
     /// entry that was used.
     async fn add_results(&mut self, mut listing: Listing) -> Option<Blob> {
-        listing.entries.retain(|listed| listed.to_read.as_ref().map_or(true, |entry| self.selection.admit(entry)));
+        listing.entries.retain(|listed| match &listed.to_read {
+            Ok(entry) => self.listed_keys.insert(entry.key.clone()),
+            Err(_) => true,
+        });
         let (positions, to_read): (Vec<_>, Vec<_>) =
             listing.entries.into_iter().map(|listed| (listed.position, listed.to_read)).unzip();
         let mut reads = stream::iter(positions).zip(self.objects.read_all(stream::iter(to_read)));

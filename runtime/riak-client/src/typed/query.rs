@@ -1,18 +1,18 @@
 //! [`IndexQuery`]: the public methods that find objects by the terms of an index.
 //!
-//! Riak answers a query with *entries*, each of which is a term and the key of an object. An object can have several
-//! entries, and can change before it is read. So each method lists the entries of an [`IndexRange`], and leaves it to
-//! another type to decide which of them are results:
+//! Riak answers a query with *entries*, each of which is a term and the key of an object, such as `(36, "ada")` in an
+//! index of ages. An object can have several entries, and can change before it is read. So a query has up to three
+//! steps:
 //!
-//! | method          | reads objects | decided by                                                                 |
-//! |-----------------|---------------|----------------------------------------------------------------------------|
-//! | `stream`, `all` | yes           | [`Selection`]                                                              |
-//! | `keys`          | no            | [`Selection::admit`] alone                                                 |
-//! | `page`          | yes           | [`read_page`], which lists entries in rounds and has its own [`Selection`] |
-//! | `with_terms`    | yes           | [`TermSelection`]                                                          |
+//! 1. List the entries of an [`IndexRange`]. `keys` ends here.
+//! 2. Read the object of each entry.
+//! 3. Decide which of these objects are results. [`Selection`] returns each object once, and [`TermSelection`] once for
+//!    each of its terms.
+//!
+//! A page may need these steps several times until it is full, which [`read_page`] does.
 
+use std::collections::HashSet;
 use std::future::{IntoFuture, ready};
-use std::sync::{Arc, Mutex, PoisonError};
 
 use futures_util::future::BoxFuture;
 use futures_util::{Stream, StreamExt, TryStreamExt, stream};
@@ -24,7 +24,7 @@ use super::index_range::{BUCKET_INDEX, IndexRange, KEY_INDEX};
 use super::matches::Matches;
 use super::page::{Page, read_page};
 use super::range::TermRange;
-use super::selection::{Reads, Selection};
+use super::selection::Selection;
 use super::term::{RiakTerm, Terms};
 use super::term_selection::TermSelection;
 use super::{ObjectError, RiakObject, Typed};
@@ -51,7 +51,8 @@ use crate::riak_kv::RpbIndexReq;
 /// - **A merge computes a term that no sibling has**, such as a sum. Riak indexes only what is stored, so that term finds
 ///   the object only after its next update.
 /// - **The newest value has no terms in the index**, for example because an older program has written it. Then the terms
-///   that `T` computes decide. If `T` does not declare the index, the object is returned because Riak has listed it.
+///   that `T` computes decide. If `T` does not declare the index, the object is returned because Riak has listed it,
+///   even if another program has removed its term meanwhile.
 ///
 /// Awaiting a query returns all objects in a `Vec`, as [`all`](Self::all) does.
 ///
@@ -131,14 +132,9 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
     where
         C: 'c,
     {
-        // The steps before and after the reads share the selection. One task runs both, so the lock is never contended.
-        let before_read = Arc::new(Mutex::new(self.selection()));
-        let after_read = Arc::clone(&before_read);
-        let admit = move |entry: &IndexEntry| before_read.lock().unwrap_or_else(PoisonError::into_inner).admit(entry);
-        let select = move |read| after_read.lock().unwrap_or_else(PoisonError::into_inner).select(&read);
-
-        let entries = self.entries(self.request_with_terms()).try_filter(move |entry| ready(admit(entry)));
-        Matches::new(self.objects.read_all(entries).try_filter_map(move |read| ready(select(read))))
+        let mut selection = Selection::new(&self.objects, &self.range, self.earlier_pages());
+        let reads = self.objects.read_all(self.entries_with_few_repeats(self.request_with_terms()));
+        Matches::new(reads.try_filter_map(move |read| ready(selection.select(&read))))
     }
 
     /// Returns all objects at once.
@@ -173,9 +169,8 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
     where
         C: 'c,
     {
-        // These are the keys that `stream` would read. No object is compared with its entry, so terms are not requested.
-        let mut selection = self.selection();
-        let entries = self.entries(self.request()).try_filter(move |entry| ready(selection.admit(entry)));
+        // No object is compared with its entry, so terms are not requested.
+        let entries = self.entries_with_few_repeats(self.request());
         Matches::new(entries.map(move |entry| self.objects.key_of(&entry?.key)))
     }
 
@@ -270,18 +265,6 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
         request
     }
 
-    /// Returns the selection for a stream with one result for each object.
-    fn selection(&self) -> Selection<T, I, C> {
-        let reads = if self.is_of_collection && self.range.can_repeat_objects() {
-            // In a range of tags, for example, most objects have several entries. Remembering every key saves most reads.
-            Reads::OncePerKey
-        } else {
-            // Only objects with siblings have several entries, and they are too few to remember every key for them.
-            Reads::OncePerEntry
-        };
-        Selection::new(&self.objects, &self.range, self.earlier_pages(), reads)
-    }
-
     fn earlier_pages(&self) -> EarlierPages {
         EarlierPages::new(self.continuation.as_ref())
     }
@@ -298,6 +281,23 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
         let entries = (!range.is_empty()).then(|| objects.riak.index_pages(request).entries());
         let entries = stream::iter(entries).flatten().err_into();
         entries.try_filter_map(move |entry| ready(range.keep_entry(&objects, entry).transpose()))
+    }
+
+    /// Like [`entries`](Self::entries), but returns only the first entry of each key if most keys have several.
+    ///
+    /// That is so in a range of a collection: a post with five tags has five entries, and would be read five times. In
+    /// other queries, only the few objects with siblings have several entries, which is not worth remembering every
+    /// key.
+    fn entries_with_few_repeats<'c>(
+        &self,
+        request: RpbIndexReq,
+    ) -> impl Stream<Item = Result<IndexEntry, ObjectError>> + Send + use<'c, T, I, C>
+    where
+        C: 'c,
+    {
+        let most_keys_repeat = self.is_of_collection && self.range.can_repeat_objects();
+        let mut listed_keys = HashSet::new();
+        self.entries(request).try_filter(move |entry| ready(!most_keys_repeat || listed_keys.insert(entry.key.clone())))
     }
 }
 

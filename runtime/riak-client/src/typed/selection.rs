@@ -25,63 +25,54 @@ use super::index_range::IndexRange;
 use super::matches::Read;
 use super::term::RiakTerm;
 use super::{ObjectError, RiakObject, Typed};
-use crate::index::IndexEntry;
 
 /// The state of one stream or one page.
-///
-/// The query passes each entry to [`admit`](Self::admit), reads the objects of the admitted entries, and passes the reads
-/// to [`select`](Self::select), in the order of their entries.
 pub(super) struct Selection<T, I, C> {
     objects: Typed<T, C>,
     range: IndexRange<I>,
+    /// Knows the objects that earlier pages have returned, if the query continues after a page.
     earlier_pages: EarlierPages,
-    reads: Reads,
-    /// The keys whose further entries are no results. [`Reads`] says when a key is added.
-    handled_keys: HashSet<Blob>,
-}
-
-/// How often a query reads an object that has several entries. This trades requests for memory.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Reads {
-    /// Only at its first entry. For that, every key is remembered before its read.
-    OncePerKey,
-    /// Possibly at each entry. A key is remembered only after its read, and only if the read shows further entries. So a
-    /// stream of objects with one term and no siblings needs no memory, however long it is.
-    OncePerEntry,
+    /// The keys of the returned objects that have further entries, such as Ada. Bob is not remembered, because the
+    /// query does not meet him again. So a stream of objects like him needs no memory, however long it is.
+    returned_keys: HashSet<Blob>,
 }
 
 impl<T: RiakObject, I: RiakTerm, C: Clone> Selection<T, I, C> {
-    pub(super) fn new(objects: &Typed<T, C>, range: &IndexRange<I>, earlier_pages: EarlierPages, reads: Reads) -> Self {
-        Self { objects: objects.clone(), range: range.clone(), earlier_pages, reads, handled_keys: HashSet::new() }
+    pub(super) fn new(objects: &Typed<T, C>, range: &IndexRange<I>, earlier_pages: EarlierPages) -> Self {
+        Self { objects: objects.clone(), range: range.clone(), earlier_pages, returned_keys: HashSet::new() }
     }
 
-    /// Records an entry in the range, and reports whether its object has to be read.
-    pub(super) fn admit(&mut self, entry: &IndexEntry) -> bool {
-        self.earlier_pages.record_entry(entry);
-        match self.reads {
-            Reads::OncePerKey => self.handled_keys.insert(entry.key.clone()),
-            Reads::OncePerEntry => true,
-        }
-    }
-
-    /// Returns the object of a read, unless it was returned before, is deleted, or is no longer in the range.
+    /// Returns the result for an entry and the read of its object. The reads have to come in the order of their
+    /// entries.
+    ///
+    /// Returns `None` if the object was returned before, is deleted, or is no longer in the range.
     pub(super) fn select(&mut self, read: &Read) -> Result<Option<T>, ObjectError> {
-        // With `OncePerKey`, `admit` has already left out the repeated keys.
-        let checks_keys = self.reads == Reads::OncePerEntry;
+        // The first entry that a continued query meets shows where the earlier pages end.
+        self.earlier_pages.record_entry(&read.entry);
+
         let candidate = Candidate::new(&self.range, read);
-        if checks_keys && self.handled_keys.contains(candidate.key) {
+        if self.was_returned(&candidate) {
             return Ok(None);
         }
-        if self.earlier_pages.contain(&self.range, &candidate) {
+        let Some(object) = self.objects.object_in(candidate.key, &read.response)? else {
+            // The object is deleted.
             return Ok(None);
-        }
-        let Some(object) = self.objects.object_in(candidate.key, &read.response)? else { return Ok(None) };
+        };
+        // Riak has listed the object, but it may have changed since then, or be listed only for a sibling that has lost
+        // the merge. For example, `by_age(..25)` meets Ada's entry 20, but Ada is 36.
         if matches!(candidate.compare(&self.objects, &object)?, Match::OutOfRange) {
             return Ok(None);
         }
-        if checks_keys && candidate.terms_of_other_entries().next().is_some() {
-            self.handled_keys.insert(candidate.key.clone());
+
+        let has_further_entries = candidate.terms_of_other_entries().next().is_some();
+        if has_further_entries {
+            self.returned_keys.insert(candidate.key.clone());
         }
         Ok(Some(object))
+    }
+
+    /// Reports whether the object was returned at another entry, by this stream or page or by an earlier page.
+    fn was_returned(&self, candidate: &Candidate<'_, I>) -> bool {
+        self.returned_keys.contains(candidate.key) || self.earlier_pages.contain(&self.range, candidate)
     }
 }

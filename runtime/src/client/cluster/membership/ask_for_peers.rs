@@ -6,6 +6,10 @@
 //!
 //! Asking for peers takes a second request. So the client asks only in the three situations below, each of which has a
 //! function. The test `no_decision_waits_for_peers_that_are_not_asked_for` fails if a decision needs peers in a fourth.
+//!
+//! That test tries lists of up to three nodes. In longer lists, one case is left out: a node has been downgraded to a
+//! release without ids, and the other nodes that have named the cluster are down. A node that has always refused is
+//! then not asked, and gets no calls until one of them is back.
 
 use super::Standing;
 use super::election::majority;

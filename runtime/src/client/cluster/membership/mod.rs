@@ -12,6 +12,7 @@
 //! | `cluster_build` | guesses for `without_id` whether the cluster's build of Riak has ids at all |
 //! | `ask_for_peers` | decides whether these rules need a second request to a node |
 //! | `gate` | calls wait there while no node is inside |
+//! | `inquiry_clock` | tells a waiting call whether every node has been asked again |
 //!
 //! Standings follow from the reports and the list of nodes, so [`ClusterInner::hold_election`] is called after each change to
 //! either. It locks the chosen cluster, and then one report at a time.
@@ -23,6 +24,7 @@ mod cluster_build;
 mod election;
 mod gate;
 mod inquiry;
+mod inquiry_clock;
 mod report;
 mod standing;
 #[cfg(test)]
@@ -31,7 +33,7 @@ mod without_id;
 
 use std::future::Future;
 use std::pin::Pin;
-use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use tokio::sync::Notify;
@@ -41,6 +43,7 @@ use crate::Blob;
 use crate::client::connection::{Mutex, MutexGuard, lock};
 use crate::client::error::CallError;
 use crate::client::pool::{Pool, SoleTask};
+use inquiry_clock::InquiryClock;
 use report::Report;
 use standing::new_standing;
 
@@ -112,8 +115,7 @@ pub(super) struct Membership {
     chosen: Mutex<Option<Blob>>,
     /// Wakes the calls that wait at the gate.
     updated: Notify,
-    /// The number of inquiries that have ended, at all nodes.
-    inquiries: AtomicU64,
+    inquiry_clock: InquiryClock,
     /// The number of calls that wait at the gate.
     calls_at_gate: AtomicUsize,
 }

@@ -2,6 +2,7 @@
 
 use std::time::Instant;
 
+use super::inquiry_clock::Tick;
 use super::{Identity, Peers};
 use crate::Blob;
 use crate::client::error::CallError;
@@ -54,8 +55,8 @@ pub(super) struct Report {
     /// Why the client has lost contact with the node: it cannot be reached, or its last answer is old. That answer may
     /// then no longer hold.
     pub(super) contact_error: Option<CallError>,
-    /// The sequence number of the node's last inquiry. All nodes share the sequence.
-    pub(super) last_inquiry_number: u64,
+    /// When the node's last inquiry ended, in the order of all inquiries.
+    pub(super) asked_at: Tick,
     pub(super) inquiry_ended_at: Option<Instant>,
 }
 

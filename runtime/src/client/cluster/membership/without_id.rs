@@ -7,9 +7,19 @@
 //! - The node runs a build of Riak that has no ids. It will refuse for ever, so it has to get calls without an id.
 //! - The node is still starting. It must not get calls yet, because it may be empty.
 //!
-//! For example, an operator upgrades three members to a build without ids, one after the other. After its restart, each
-//! member refuses, but says that it has *peers*, which are other nodes in its cluster. So it gets calls again. If one
-//! of them has lost its disk, that node has no peers, and gets no calls.
+//! Two things tell these cases apart. One is the build that the cluster probably runs, which [`ClusterBuild`] guesses
+//! from the answers of all nodes. The other is whether the node has *peers*, which are other nodes in its cluster. The
+//! client asks for them with a second request, and an empty node has none.
+//!
+//! Usually, all members run the same build, and that build decides. But an operator may upgrade the members to a build
+//! without ids, one after the other. Then the peers decide first:
+//!
+//! | the other nodes     | the refusing node                     | is it a member            |
+//! |---------------------|---------------------------------------|---------------------------|
+//! | name the cluster    | has always refused                    | no, it is starting        |
+//! | have always refused | has always refused                    | yes, the build has no ids |
+//! | name the cluster    | named it before, and still has peers  | yes, it has been upgraded |
+//! | name the cluster    | named it before, and has no peers now | no, it has lost its data  |
 
 use super::cluster_build::ClusterBuild;
 use super::report::{Report, ReportedPeers};
@@ -18,40 +28,31 @@ use super::report::{Report, ReportedPeers};
 ///
 /// A [`Report`] holds the last answers of one node. `all_nodes` has the report of each listed node, including `node`.
 /// The caller has checked that `node` can be reached, and that it has not named another cluster than the client's.
+#[expect(clippy::match_same_arms, reason = "each row has its own reason")]
 pub(super) fn is_member_without_id(node: &Report, all_nodes: &[Report]) -> bool {
-    if may_be_upgrade(all_nodes) {
-        is_member_during_upgrade(node, all_nodes)
-    } else {
-        does_build_explain_refusal(node, all_nodes)
-    }
-}
+    use ReportedPeers::{CannotTell, HasPeers, NoPeers, NotAsked, RequestFailed};
 
-/// Decides while the members may be running different builds. The peers of `node` then show whether it has kept its data.
-fn is_member_during_upgrade(node: &Report, all_nodes: &[Report]) -> bool {
-    match node.peers {
-        // The node has not shown that it has finished starting. A running node serves the request for its peers, even
-        // if its build has no ids.
-        ReportedPeers::NotAsked | ReportedPeers::RequestFailed => false,
+    let is_upgrade = may_be_upgrade(all_nodes);
+    // The first row that matches decides.
+    match (is_upgrade, node.peers, ClusterBuild::guess(all_nodes)) {
+        // The node named the client's cluster before its restart, and still has peers. It is an upgraded member.
+        (true, HasPeers, _) if node.refuses_after_naming_cluster() => true,
         // A node without peers is probably empty, unless it is the whole cluster.
-        ReportedPeers::NoPeers => is_single_node_cluster(all_nodes),
-        // The node named the client's cluster before its restart, and still has peers, so it is an upgraded member.
-        ReportedPeers::HasPeers if node.refuses_after_naming_cluster() => true,
-        // The node has never named a cluster, so its peers could be those of another cluster. Or it does not know
-        // whether it has peers. Either way, the peers prove nothing.
-        ReportedPeers::HasPeers | ReportedPeers::CannotTell => does_build_explain_refusal(node, all_nodes),
-    }
-}
+        (true, NoPeers, _) => is_single_node_cluster(all_nodes),
+        // The node may still be starting, because a running node serves the request for its peers with any build.
+        (true, NotAsked | RequestFailed, _) => false,
 
-/// Decides by the build that the cluster probably runs, as guessed from the answers of all nodes.
-fn does_build_explain_refusal(node: &Report, all_nodes: &[Report]) -> bool {
-    match ClusterBuild::guess(all_nodes) {
-        // All members refuse, and so does this one.
-        ClusterBuild::WithoutIds => true,
-        // The node would name its cluster if it had finished starting.
-        ClusterBuild::WithIds => false,
-        // For example, one of two nodes refuses, and the other is slow to respond. Calls wait for the slow node only if
-        // the refusing node may be empty, because it has no peers or has not answered the request for them.
-        ClusterBuild::Unclear => matches!(node.peers, ReportedPeers::HasPeers | ReportedPeers::CannotTell),
+        // The remaining rows also apply during an upgrade, to a node that cannot tell whether it has peers, or that has
+        // never named a cluster. The peers of such a node could be those of another cluster.
+
+        // All members refuse, so this refusal is no sign of an empty node.
+        (_, _, ClusterBuild::WithoutIds) => true,
+        // A member would name its cluster, so this node is starting.
+        (_, _, ClusterBuild::WithIds) => false,
+        // The build is unclear if, for example, one of two nodes refuses and the other has not answered yet. The
+        // refusing node is then a member if it is running, and has not said that it lacks peers.
+        (_, HasPeers | CannotTell, ClusterBuild::Unclear) => true,
+        (_, NoPeers | NotAsked | RequestFailed, ClusterBuild::Unclear) => false,
     }
 }
 

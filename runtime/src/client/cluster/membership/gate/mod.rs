@@ -5,10 +5,9 @@
 //! some node is inside the cluster. It is shut just after the client has started, and while all nodes of the cluster are
 //! down.
 //!
-//! One round of questions to one node is an *inquiry*. Each inquiry that ends, at any node, gets the next number of one
-//! counter. That tells a waiting call when it can give up. For example, the counter is at 7 when a call begins to wait. As
-//! soon as the latest inquiry of every node has a number above 7, all nodes have been asked again. If the gate is still
-//! shut then, the call need not wait for its deadline.
+//! A call stops waiting when the gate opens, or when every node has been asked again since the call began to wait. If
+//! these new answers have not opened the gate, the call need not wait for its deadline. Asking one node once is called
+//! an *inquiry*, and [`InquiryClock`](super::inquiry_clock::InquiryClock) tells which inquiries have ended since when.
 
 /// How long a call waits at the gate, and what it does afterwards.
 mod call;
@@ -17,12 +16,12 @@ mod connect;
 mod waiting_calls;
 
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use tokio::time::timeout;
 
 use self::waiting_calls::CallAtGate;
+use super::inquiry_clock::all_asked_at;
 use super::{Standing, is_any_awaited};
 use crate::client::clock::now;
 use crate::client::cluster::{Cluster, ClusterInner, Member};
@@ -35,12 +34,9 @@ impl Cluster {
     /// Waits until the gate is open, or until every node has been asked again without opening it.
     async fn wait_until_open_or_all_asked(&self, deadline: Option<Instant>) {
         let cluster = &self.inner;
-        let number_before_wait = cluster.membership.inquiries.load(Ordering::Relaxed);
-        let are_all_asked = || {
-            // Until the first result of DNS has arrived, nodes are still missing in the list.
-            !cluster.discovery.is_awaited()
-                && cluster.lowest_inquiry_number().is_none_or(|lowest| lowest > number_before_wait)
-        };
+        let wait_began_at = cluster.membership.inquiry_clock.now();
+        // Until the first result of DNS has arrived, nodes are still missing in the list.
+        let are_all_asked = || !cluster.discovery.is_awaited() && all_asked_at(&cluster.members()) > wait_began_at;
         self.wait_until(|| cluster.is_gate_open(&cluster.members()) || are_all_asked(), deadline).await;
     }
 
@@ -49,6 +45,7 @@ impl Cluster {
     /// The condition is checked when [`wake_gate_after`](ClusterInner::wake_gate_after) wakes the waiting calls, when the
     /// list of nodes changes, and after each [`RECHECK_INTERVAL`].
     async fn wait_until(&self, condition: impl Fn() -> bool, deadline: Option<Instant>) {
+        // While this guard exists, the nodes are asked more often, and `Cluster::close` waits for the call.
         let _at_gate = CallAtGate::register(&self.inner);
         loop {
             // This future is created first, so that it also catches a wake-up between the check and the wait.
@@ -72,11 +69,9 @@ impl ClusterInner {
     /// Thousands of calls may be waiting, so not every result wakes them. Every wait at the gate ends either with an open
     /// gate, or when the last node has been asked again.
     pub(super) fn wake_gate_after(&self, record: impl FnOnce()) {
-        let lowest_before = self.lowest_inquiry_number();
+        let all_asked_before = all_asked_at(&self.members());
         record();
-        // The lowest number changes only when the node that was asked longest ago ends an inquiry.
-        let may_all_be_asked = || self.lowest_inquiry_number() != lowest_before;
-        if self.is_gate_open(&self.members()) || may_all_be_asked() {
+        if self.is_gate_open(&self.members()) || all_asked_at(&self.members()) != all_asked_before {
             self.membership.updated.notify_waiters();
         }
     }
@@ -92,10 +87,5 @@ impl ClusterInner {
         // An avoided node opens the gate only when no node's first answer is awaited any more. Otherwise, a call would pass
         // too early, and fail, just because that node has answered first.
         members.iter().any(|member| is_inside(member)) && !is_any_awaited(members)
-    }
-
-    /// Takes the number of each node's latest inquiry, and returns the lowest. Returns `None` if there are no nodes.
-    fn lowest_inquiry_number(&self) -> Option<u64> {
-        self.members().iter().map(|member| member.report().last_inquiry_number).min()
     }
 }

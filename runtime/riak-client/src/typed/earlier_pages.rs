@@ -37,7 +37,7 @@ impl EarlierPages {
     }
 
     /// Reports whether the object of `candidate` was on an earlier page.
-    pub(super) fn contain<I: RiakTerm>(&self, range: &IndexRange<I>, candidate: &Candidate<'_, I>) -> bool {
+    pub(super) fn have_returned<I: RiakTerm>(&self, range: &IndexRange<I>, candidate: &Candidate<'_, I>) -> bool {
         let Self::EndBefore(start) = self else { return false };
         // Riak sorts entries by their terms, and then by their keys.
         let is_before_start = |term| {

@@ -4,12 +4,19 @@
 //! index of ages. An object can have several entries, and can change before it is read. So a query has up to three
 //! steps:
 //!
-//! 1. List the entries of an [`IndexRange`]. `keys` ends here.
-//! 2. Read the object of each entry.
-//! 3. Decide which of these objects are results. [`Selection`] returns each object once, and [`TermSelection`] once for
-//!    each of its terms.
+//! 1. List the entries of an [`IndexRange`].
+//! 2. Read the object of each entry. To save reads, an entry may be skipped if its key was listed before.
+//! 3. Decide which of the objects are results. This step ensures that no result is returned twice.
 //!
-//! A page may need these steps several times until it is full, which [`read_page`] does.
+//! | method       | step 2 skips repeated keys     | step 3                                         |
+//! |--------------|--------------------------------|------------------------------------------------|
+//! | `stream`     | in a range of a collection     | [`Selection`]: each object once                |
+//! | `page`       | always, within the page        | [`Selection`]: each object once                |
+//! | `with_terms` | never                          | [`TermSelection`]: once for each of its terms  |
+//! | `keys`       | as `stream`, but reads nothing | none, so siblings can repeat a key             |
+//!
+//! A page may need these steps several times until it is full, which [`read_page`] does. A query that continues after a
+//! page also gives step 3 an [`EarlierPages`], which recognizes the objects that earlier pages have returned.
 
 use std::collections::HashSet;
 use std::future::{IntoFuture, ready};
@@ -133,7 +140,7 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
         C: 'c,
     {
         let mut selection = Selection::new(&self.objects, &self.range, self.earlier_pages());
-        let reads = self.objects.read_all(self.entries_with_few_repeats(self.request_with_terms()));
+        let reads = self.objects.read_all(self.entries_skipping_repeats(self.request_for_objects()));
         Matches::new(reads.try_filter_map(move |read| ready(selection.select(&read))))
     }
 
@@ -154,7 +161,7 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
         C: 'c,
     {
         let mut selection = TermSelection::new(&self.objects, &self.range, self.earlier_pages());
-        let reads = self.objects.read_all(self.entries(self.request_with_terms()));
+        let reads = self.objects.read_all(self.entries(self.request_for_objects()));
         Matches::new(reads.try_filter_map(move |read| ready(selection.select(&read))))
     }
 
@@ -170,7 +177,7 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
         C: 'c,
     {
         // No object is compared with its entry, so terms are not requested.
-        let entries = self.entries_with_few_repeats(self.request());
+        let entries = self.entries_skipping_repeats(self.request());
         Matches::new(entries.map(move |entry| self.objects.key_of(&entry?.key)))
     }
 
@@ -217,7 +224,7 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
         if self.range.is_empty() {
             return Ok(Page { objects: Vec::new(), next: None });
         }
-        read_page(&self.objects, &self.range, self.request_with_terms(), size).await
+        read_page(&self.objects, &self.range, self.request_for_objects(), size).await
     }
 
     /// Continues after a page, given its [`Page::next`]. `None` selects the first page. The value may come from a browser,
@@ -255,9 +262,11 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
         }
     }
 
-    /// Returns the request for entries with their terms, which are compared with the objects that are read. A query of keys,
-    /// or of a single term, need not ask for terms, because they are known.
-    fn request_with_terms(&self) -> RpbIndexReq {
+    /// Returns the request for entries whose objects will be read.
+    ///
+    /// Each object is compared with the term of its entry, so the request asks for terms. It need not if the term is
+    /// known: in a query of a single term, and in a query of keys, where the key is the term.
+    fn request_for_objects(&self) -> RpbIndexReq {
         let mut request = self.request();
         if self.range.can_repeat_objects() {
             request.return_terms = Some(true);
@@ -283,12 +292,11 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
         entries.try_filter_map(move |entry| ready(range.keep_entry(&objects, entry).transpose()))
     }
 
-    /// Like [`entries`](Self::entries), but returns only the first entry of each key if most keys have several.
+    /// Like [`entries`](Self::entries). In a range of a collection, returns only the first entry of each key.
     ///
-    /// That is so in a range of a collection: a post with five tags has five entries, and would be read five times. In
-    /// other queries, only the few objects with siblings have several entries, which is not worth remembering every
-    /// key.
-    fn entries_with_few_repeats<'c>(
+    /// A post with five tags has five entries in such a range, and would be read five times. In other queries, only the
+    /// few objects with siblings have several entries, which is not worth the memory for remembering every key.
+    fn entries_skipping_repeats<'c>(
         &self,
         request: RpbIndexReq,
     ) -> impl Stream<Item = Result<IndexEntry, ObjectError>> + Send + use<'c, T, I, C>

@@ -14,6 +14,10 @@
 //!
 //! Waiting for the entry 36 would keep the results in order, but could lose Ada: if her newer sibling was written after
 //! Riak made its list, that entry never comes.
+//!
+//! The same rule holds across pages, although a page does not know the results of earlier ones. Suppose that the second
+//! page begins with `(30, "bob")`. The read of Ada returns both of her siblings with their terms, so the page sees that
+//! she also has the entry 20. That is before the page's first entry, so an earlier page has returned her.
 
 use std::collections::HashSet;
 
@@ -64,6 +68,7 @@ impl<T: RiakObject, I: RiakTerm, C: Clone> Selection<T, I, C> {
             return Ok(None);
         }
 
+        // The read has returned the terms of all siblings, so it shows whether the query can meet this object again.
         let has_further_entries = candidate.terms_of_other_entries().next().is_some();
         if has_further_entries {
             self.returned_keys.insert(candidate.key.clone());
@@ -73,6 +78,6 @@ impl<T: RiakObject, I: RiakTerm, C: Clone> Selection<T, I, C> {
 
     /// Reports whether the object was returned at another entry, by this stream or page or by an earlier page.
     fn was_returned(&self, candidate: &Candidate<'_, I>) -> bool {
-        self.returned_keys.contains(candidate.key) || self.earlier_pages.contain(&self.range, candidate)
+        self.returned_keys.contains(candidate.key) || self.earlier_pages.have_returned(&self.range, candidate)
     }
 }

@@ -141,9 +141,9 @@ struct Emitter<'s> {
     /// The hand-written declaration to emit impls for. `None` if the declaration is emitted as well.
     declared: Option<&'s Declared>,
     /// The constant with the table of the hand-written type, if it has a table.
-    table: Option<&'s TokenStream>,
+    json_table: Option<&'s TokenStream>,
     /// The messages that may lack required fields when they are decoded.
-    incomplete: &'s HashSet<MessageId>,
+    with_required_fields: &'s HashSet<MessageId>,
 }
 
 impl Emitter<'_> {

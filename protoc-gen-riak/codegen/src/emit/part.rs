@@ -43,7 +43,8 @@ impl Part {
     pub fn all(schema: &Schema, options: &Options) -> Vec<Self> {
         let files = schema.files.iter().enumerate().filter(|(_, file)| file.emit);
         let mut parts: Vec<Self> = files.map(|(index, _)| Self::File(index)).collect();
-        let emitter = Emitter { schema, options, declared: None, table: None, incomplete: &HashSet::new() };
+        let emitter =
+            Emitter { schema, options, declared: None, json_table: None, with_required_fields: &HashSet::new() };
         parts.extend(emitter.has_frames().then_some(Self::MessageCode));
         parts.extend(emitter.has_any_message().then_some(Self::AnyMessage));
         parts.push(Self::Root);
@@ -100,20 +101,25 @@ pub struct Modules<'s> {
     schema: &'s Schema,
     options: &'s Options,
     tree: ModuleTree,
-    incomplete: HashSet<MessageId>,
+    with_required_fields: HashSet<MessageId>,
 }
 
 impl<'s> Modules<'s> {
     /// Computes the data that all modules share.
     #[must_use]
     pub fn new(schema: &'s Schema, options: &'s Options) -> Self {
-        Self { schema, options, tree: ModuleTree::new(schema), incomplete: messages_with_required_fields(schema) }
+        Self {
+            schema,
+            options,
+            tree: ModuleTree::new(schema),
+            with_required_fields: messages_with_required_fields(schema),
+        }
     }
 
     /// Emits the items of one module.
     pub fn emit(&self, part: Part, items: &mut dyn Items) {
-        let Self { schema, options, incomplete, .. } = self;
-        let emitter = Emitter { schema, options, declared: None, table: None, incomplete };
+        let Self { schema, options, with_required_fields, .. } = self;
+        let emitter = Emitter { schema, options, declared: None, json_table: None, with_required_fields };
         match part {
             Part::File(index) => {
                 let file = &self.schema.files[index];

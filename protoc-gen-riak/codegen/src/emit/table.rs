@@ -120,7 +120,7 @@ impl Emitter<'_> {
     /// of the owned form, if there is one.
     pub(super) fn table(&self, scope: &Scope<'_>, message: &Message, form: Form) -> TokenStream {
         if self.declared.is_some() {
-            return self.table.cloned().unwrap_or_default();
+            return self.json_table.cloned().unwrap_or_default();
         }
         gated_by_json_feature(self.options, scope, |json, module| {
             let table = if form == Form::Borrowed && self.options.owned {

@@ -15,14 +15,21 @@
 //! For example, the `riak_kv.proto` of an old release has no `RpbCoverageReq`. As an input, the services file would
 //! fail to compile. As an overlay, it only loses the method `Coverage`, and a warning says so.
 //!
+//! So the services file becomes an overlay if it refers to something that the user's copies lack. Otherwise it keeps
+//! the role that the user gave it. It is not always an overlay, because an overlay gets only the copies and what they
+//! import: a user who has copied only `riak_kv.proto` would lose the methods for the built-in `riak_dt.proto`.
+//!
 //! There are two independent steps:
 //!
-//! - [`make_overlay_if_needed`] runs before any schema is read, and chooses the role of the services file.
+//! - [`make_overlay_if_needed`] runs before any schema is read, and applies that rule.
 //! - [`add_services_file`] runs only if `protoc` has read the schemas. `protoc` cannot prune, so this step reads the
 //!   services file with the generator's own parser, and adds the result to that of `protoc`.
 
+/// The second step. Also has `parse_built_in_schemas`, which reads the newest version of Riak's files.
 mod after_protoc;
+/// The first step. Also has `is_services_file_newer_than_copies`, the condition of the rule.
 mod role;
+/// Turns the files that `protoc` has read back into text, which the parser needs in the second step.
 mod stub;
 
 pub(crate) use after_protoc::{add_services_file, parse_built_in_schemas};

@@ -33,6 +33,7 @@ mod view;
 use proc_macro2::TokenStream;
 use quote::quote;
 
+// For a type with `#[riak(response = …)]`. `Asked` is the response that this attribute names.
 pub use request::{Asked, derive_request, derive_request_with_alternatives, derive_request_with_error};
 
 use super::declared::Declared;
@@ -127,9 +128,8 @@ fn emit_block(
         schema,
         options,
         declared: Some(declared),
-        table: json_table,
-        // A decoder has to check these messages for missing fields.
-        incomplete: &messages_with_required_fields(schema),
+        json_table,
+        with_required_fields: &messages_with_required_fields(schema),
     };
     let scope = declared.scope(&options.runtime);
     let items = emit_items(&emitter, &scope);

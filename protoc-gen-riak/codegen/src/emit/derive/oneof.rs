@@ -45,7 +45,7 @@ impl Emitter<'_> {
         let mut numbers: Vec<u32> = message.fields.iter().map(|field| field.number).collect();
         numbers.sort_unstable();
         let numbers = numbers.into_iter().map(Literal::u32_unsuffixed);
-        let (methods, json_table) = (self.variants_encode(scope, message, &message.oneofs[0]), self.table);
+        let (methods, json_table) = (self.variants_encode(scope, message, &message.oneofs[0]), self.json_table);
         quote! {
             impl #generics #oneof_trait for #name #bounds {
                 const NUMBERS: &'static [::core::primitive::u32] = &[#(#numbers),*];

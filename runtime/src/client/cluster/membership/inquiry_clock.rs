@@ -5,7 +5,7 @@
 //! one.
 //!
 //! For example, a call begins to wait at tick 7. When the two nodes have the ticks 9 and 6, only the first has been asked
-//! again. When they have 9 and 10, [`all_asked_at`] is 9, which is later than 7.
+//! again. When they have 9 and 10, [`least_recent_tick`] is 9, which is later than 7.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -21,7 +21,7 @@ pub(super) struct Tick(u64);
 pub(super) struct InquiryClock(AtomicU64);
 
 impl InquiryClock {
-    pub(super) fn now(&self) -> Tick {
+    pub(super) fn current_tick(&self) -> Tick {
         Tick(self.0.load(Ordering::Relaxed))
     }
 
@@ -33,6 +33,6 @@ impl InquiryClock {
 
 /// Returns the tick of the node that was asked longest ago. Without nodes, nobody is left to ask, so the result is later
 /// than any tick.
-pub(super) fn all_asked_at(members: &[Arc<Member>]) -> Tick {
+pub(super) fn least_recent_tick(members: &[Arc<Member>]) -> Tick {
     members.iter().map(|member| member.report().asked_at).min().unwrap_or(Tick(u64::MAX))
 }

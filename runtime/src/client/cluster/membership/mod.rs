@@ -162,7 +162,7 @@ fn reports_of(members: &[Arc<Member>]) -> Vec<Report> {
     members.iter().map(|member| member.report().clone()).collect()
 }
 
-fn is_any_awaited(members: &[Arc<Member>]) -> bool {
+fn is_any_first_answer_pending(members: &[Arc<Member>]) -> bool {
     members.iter().any(|member| member.report().is_awaited())
 }
 

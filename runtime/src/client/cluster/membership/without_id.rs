@@ -7,19 +7,14 @@
 //! - The node runs a build of Riak that has no ids. It will refuse for ever, so it has to get calls without an id.
 //! - The node is still starting. It must not get calls yet, because it may be empty.
 //!
-//! Two things tell these cases apart. One is the build that the cluster probably runs, which [`ClusterBuild`] guesses
-//! from the answers of all nodes. The other is whether the node has *peers*, which are other nodes in its cluster. The
-//! client asks for them with a second request, and an empty node has none.
+//! Two rules tell these cases apart:
 //!
-//! Usually, all members run the same build, and that build decides. But an operator may upgrade the members to a build
-//! without ids, one after the other. Then the peers decide first:
-//!
-//! | the other nodes     | the refusing node                     | is it a member            |
-//! |---------------------|---------------------------------------|---------------------------|
-//! | name the cluster    | has always refused                    | no, it is starting        |
-//! | have always refused | has always refused                    | yes, the build has no ids |
-//! | name the cluster    | named it before, and still has peers  | yes, it has been upgraded |
-//! | name the cluster    | named it before, and has no peers now | no, it has lost its data  |
+//! 1. Usually, all members run the same build, so a node is [judged by that build](judge_by_build). If the other nodes
+//!    name their cluster, the refusing node is starting. If they all refuse, the build has no ids.
+//! 2. An operator may upgrade the members to a build without ids, one after the other. An upgraded member then refuses
+//!    while the others still name the cluster, and rule 1 would leave it without calls. So during an upgrade, a node is
+//!    first [judged by its peers](judge_by_peers), which are the other nodes in its cluster. The client asks for them
+//!    with a second request. An upgraded member still has peers, and an empty node has none.
 
 use super::cluster_build::ClusterBuild;
 use super::report::{Report, ReportedPeers};
@@ -28,39 +23,47 @@ use super::report::{Report, ReportedPeers};
 ///
 /// A [`Report`] holds the last answers of one node. `all_nodes` has the report of each listed node, including `node`.
 /// The caller has checked that `node` can be reached, and that it has not named another cluster than the client's.
-#[expect(clippy::match_same_arms, reason = "each row has its own reason")]
 pub(super) fn is_member_without_id(node: &Report, all_nodes: &[Report]) -> bool {
-    use ReportedPeers::{CannotTell, HasPeers, NoPeers, NotAsked, RequestFailed};
+    if may_be_upgrade(all_nodes)
+        && let Some(is_member) = judge_by_peers(node, all_nodes)
+    {
+        return is_member;
+    }
+    judge_by_build(node, all_nodes)
+}
 
-    let is_upgrade = may_be_upgrade(all_nodes);
-    // The first row that matches decides.
-    match (is_upgrade, node.peers, ClusterBuild::guess(all_nodes)) {
-        // The node named the client's cluster before its restart, and still has peers. It is an upgraded member.
-        (true, HasPeers, _) if node.refuses_after_naming_cluster() => true,
-        // A node without peers is probably empty, unless it is the whole cluster.
-        (true, NoPeers, _) => is_single_node_cluster(all_nodes),
-        // The node may still be starting, because a running node serves the request for its peers with any build.
-        (true, NotAsked | RequestFailed, _) => false,
-
-        // The remaining rows also apply during an upgrade, to a node that cannot tell whether it has peers, or that has
-        // never named a cluster. The peers of such a node could be those of another cluster.
-
+/// Rule 1. Returns whether `node` is a member, given the build that the answers of all nodes suggest.
+fn judge_by_build(node: &Report, all_nodes: &[Report]) -> bool {
+    match ClusterBuild::guess(all_nodes) {
         // All members refuse, so this refusal is no sign of an empty node.
-        (_, _, ClusterBuild::WithoutIds) => true,
+        ClusterBuild::WithoutIds => true,
         // A member would name its cluster, so this node is starting.
-        (_, _, ClusterBuild::WithIds) => false,
-        // The build is unclear if, for example, one of two nodes refuses and the other has not answered yet. The
-        // refusing node is then a member if it is running, and has not said that it lacks peers.
-        (_, HasPeers | CannotTell, ClusterBuild::Unclear) => true,
-        (_, NoPeers | NotAsked | RequestFailed, ClusterBuild::Unclear) => false,
+        ClusterBuild::WithIds => false,
+        // For example, one of two nodes refuses, and the other has not answered yet. The refusing node is a member if it
+        // has served the request for its peers, and has not said that it has none.
+        ClusterBuild::Unclear => matches!(node.peers, ReportedPeers::HasPeers | ReportedPeers::CannotTell),
     }
 }
 
-/// Reports whether the cluster may be in an upgrade to a build without ids, because some node has named a cluster
-/// before, and refuses now.
+/// Rule 2. Returns whether `node` is a member, or `None` if its peers do not show that.
+fn judge_by_peers(node: &Report, all_nodes: &[Report]) -> Option<bool> {
+    match node.peers {
+        // The node named the client's cluster before its restart, and still has peers. It is an upgraded member.
+        ReportedPeers::HasPeers if node.refuses_after_naming_cluster() => Some(true),
+        // A node without peers is probably empty, unless it is the whole cluster.
+        ReportedPeers::NoPeers => Some(is_single_node_cluster(all_nodes)),
+        // The node has not served the request for its peers. With any build, it does that once it has finished starting.
+        ReportedPeers::NotAsked | ReportedPeers::RequestFailed => Some(false),
+        // The node has never named a cluster, so its peers could be those of another cluster. Or it has served the
+        // request without an answer, as happens while one of its peers is frozen.
+        ReportedPeers::HasPeers | ReportedPeers::CannotTell => None,
+    }
+}
+
+/// Reports whether the cluster may be in an upgrade to a build without ids. The sign of it is a node that has named a
+/// cluster before, and refuses now.
 ///
-/// That node has restarted, either with the new build, or with the old build, which is not ready yet. The list can have
-/// both kinds at once, so each refusing node has to show by its peers which kind it is.
+/// That is no proof, because a node that restarts with the same build also refuses for a while.
 pub(super) fn may_be_upgrade(all_nodes: &[Report]) -> bool {
     all_nodes.iter().any(Report::refuses_after_naming_cluster)
 }

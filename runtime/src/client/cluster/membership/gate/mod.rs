@@ -5,9 +5,14 @@
 //! some node is inside the cluster. It is shut just after the client has started, and while all nodes of the cluster are
 //! down.
 //!
-//! A call stops waiting when the gate opens, or when every node has been asked again since the call began to wait. If
-//! these new answers have not opened the gate, the call need not wait for its deadline. Asking one node once is called
-//! an *inquiry*, and [`InquiryClock`](super::inquiry_clock::InquiryClock) tells which inquiries have ended since when.
+//! A call stops waiting when the gate opens. It also stops once every node has been asked again in vain, so that it
+//! need not wait for its deadline. Asking one node once is called an *inquiry*. Each inquiry that ends gets the next
+//! *tick* of a counter that all nodes share. For example, a call begins to wait at tick 7:
+//!
+//! | last inquiry of node A | of node B | the call                           |
+//! |------------------------|-----------|------------------------------------|
+//! | tick 8                 | tick 6    | waits for node B                   |
+//! | tick 8                 | tick 9    | stops waiting, as both are after 7 |
 
 /// How long a call waits at the gate, and what it does afterwards.
 mod call;
@@ -21,8 +26,8 @@ use std::time::{Duration, Instant};
 use tokio::time::timeout;
 
 use self::waiting_calls::CallAtGate;
-use super::inquiry_clock::all_asked_at;
-use super::{Standing, is_any_awaited};
+use super::inquiry_clock::least_recent_tick;
+use super::{Standing, is_any_first_answer_pending};
 use crate::client::clock::now;
 use crate::client::cluster::{Cluster, ClusterInner, Member};
 
@@ -31,12 +36,15 @@ use crate::client::cluster::{Cluster, ClusterInner, Member};
 const RECHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 impl Cluster {
-    /// Waits until the gate is open, or until every node has been asked again without opening it.
+    /// Waits until the gate is open, or until an inquiry of every node has ended since the wait began.
     async fn wait_until_open_or_all_asked(&self, deadline: Option<Instant>) {
         let cluster = &self.inner;
-        let wait_began_at = cluster.membership.inquiry_clock.now();
-        // Until the first result of DNS has arrived, nodes are still missing in the list.
-        let are_all_asked = || !cluster.discovery.is_awaited() && all_asked_at(&cluster.members()) > wait_began_at;
+        let tick_before_wait = cluster.membership.inquiry_clock.current_tick();
+        let are_all_asked = || {
+            // Until the first result of DNS has arrived, nodes are still missing in the list.
+            let is_list_complete = !cluster.discovery.is_awaited();
+            is_list_complete && least_recent_tick(&cluster.members()) > tick_before_wait
+        };
         self.wait_until(|| cluster.is_gate_open(&cluster.members()) || are_all_asked(), deadline).await;
     }
 
@@ -69,9 +77,11 @@ impl ClusterInner {
     /// Thousands of calls may be waiting, so not every result wakes them. Every wait at the gate ends either with an open
     /// gate, or when the last node has been asked again.
     pub(super) fn wake_gate_after(&self, record: impl FnOnce()) {
-        let all_asked_before = all_asked_at(&self.members());
+        let least_recent_before = least_recent_tick(&self.members());
         record();
-        if self.is_gate_open(&self.members()) || all_asked_at(&self.members()) != all_asked_before {
+        // That tick changes when the node that was asked longest ago has been asked again.
+        let may_all_be_asked = || least_recent_tick(&self.members()) != least_recent_before;
+        if self.is_gate_open(&self.members()) || may_all_be_asked() {
             self.membership.updated.notify_waiters();
         }
     }
@@ -84,8 +94,8 @@ impl ClusterInner {
         if members.iter().any(|member| is_inside(member) && is_preferred(member)) {
             return true;
         }
-        // An avoided node opens the gate only when no node's first answer is awaited any more. Otherwise, a call would pass
-        // too early, and fail, just because that node has answered first.
-        members.iter().any(|member| is_inside(member)) && !is_any_awaited(members)
+        // Only avoided nodes are inside, if any. They may just have answered first, so the gate stays shut while another
+        // node can still give its first answer.
+        members.iter().any(|member| is_inside(member)) && !is_any_first_answer_pending(members)
     }
 }

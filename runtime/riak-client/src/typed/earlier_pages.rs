@@ -30,7 +30,7 @@ impl EarlierPages {
     }
 
     /// Records an entry that the query has met. The first one shows where the earlier pages end.
-    pub(super) fn record_entry(&mut self, entry: &IndexEntry) {
+    pub(super) fn record_if_first(&mut self, entry: &IndexEntry) {
         if matches!(self, Self::EndNotKnown) {
             *self = Self::EndBefore(entry.clone());
         }

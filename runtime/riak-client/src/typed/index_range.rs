@@ -92,8 +92,8 @@ impl<I: RiakTerm> IndexRange<I> {
         self.index == KEY_INDEX || self.index == BUCKET_INDEX
     }
 
-    /// Reports whether Riak can list an object more than once, under different terms.
-    pub(super) fn can_repeat_objects(&self) -> bool {
+    /// Reports whether the range can have more than one term of an object, so that Riak can list the object repeatedly.
+    pub(super) fn spans_several_terms(&self) -> bool {
         !self.is_of_keys() && self.first != self.last
     }
 

@@ -49,7 +49,9 @@ pub(super) async fn read_page<T: RiakObject, I: RiakTerm, C: Call + Clone>(
         return Err(CallError::from(NotSent::Refused { reason: EMPTY_PAGES }).into());
     }
     let start = request.continuation.clone();
-    let selection = Selection::new(objects, range, EarlierPages::new(start.as_ref()));
+    // The reader skips each entry whose key it has listed before.
+    let can_keys_repeat = false;
+    let selection = Selection::new(objects, range, EarlierPages::new(start.as_ref()), can_keys_repeat);
     let (listed_keys, results) = (HashSet::new(), Vec::new());
     let mut reader = PageReader { objects, range, request, selection, listed_keys, size: size as usize, results };
     let next = reader.fill(start.clone()).await?;

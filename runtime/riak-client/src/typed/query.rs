@@ -139,8 +139,9 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
     where
         C: 'c,
     {
-        let mut selection = Selection::new(&self.objects, &self.range, self.earlier_pages());
-        let reads = self.objects.read_all(self.entries_skipping_repeats(self.request_for_objects()));
+        let can_keys_repeat = !self.is_range_of_collection();
+        let mut selection = Selection::new(&self.objects, &self.range, self.earlier_pages(), can_keys_repeat);
+        let reads = self.objects.read_all(self.entries_without_collection_repeats(self.request_for_objects()));
         Matches::new(reads.try_filter_map(move |read| ready(selection.select(&read))))
     }
 
@@ -177,7 +178,7 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
         C: 'c,
     {
         // No object is compared with its entry, so terms are not requested.
-        let entries = self.entries_skipping_repeats(self.request());
+        let entries = self.entries_without_collection_repeats(self.request());
         Matches::new(entries.map(move |entry| self.objects.key_of(&entry?.key)))
     }
 
@@ -264,14 +265,19 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
 
     /// Returns the request for entries whose objects will be read.
     ///
-    /// Each object is compared with the term of its entry, so the request asks for terms. It need not if the term is
-    /// known: in a query of a single term, and in a query of keys, where the key is the term.
+    /// Each object is compared with the term of its entry, so the request asks for terms if entries can differ in them.
+    /// In a query of a single term, or of keys, the terms are known without asking.
     fn request_for_objects(&self) -> RpbIndexReq {
         let mut request = self.request();
-        if self.range.can_repeat_objects() {
+        if self.range.spans_several_terms() {
             request.return_terms = Some(true);
         }
         request
+    }
+
+    /// Reports whether the query is like `by_tags("a".."m")`, which can match several terms of the same value.
+    fn is_range_of_collection(&self) -> bool {
+        self.is_of_collection && self.range.spans_several_terms()
     }
 
     fn earlier_pages(&self) -> EarlierPages {
@@ -296,16 +302,16 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
     ///
     /// A post with five tags has five entries in such a range, and would be read five times. In other queries, only the
     /// few objects with siblings have several entries, which is not worth the memory for remembering every key.
-    fn entries_skipping_repeats<'c>(
+    fn entries_without_collection_repeats<'c>(
         &self,
         request: RpbIndexReq,
     ) -> impl Stream<Item = Result<IndexEntry, ObjectError>> + Send + use<'c, T, I, C>
     where
         C: 'c,
     {
-        let most_keys_repeat = self.is_of_collection && self.range.can_repeat_objects();
+        let skips_repeats = self.is_range_of_collection();
         let mut listed_keys = HashSet::new();
-        self.entries(request).try_filter(move |entry| ready(!most_keys_repeat || listed_keys.insert(entry.key.clone())))
+        self.entries(request).try_filter(move |entry| ready(!skips_repeats || listed_keys.insert(entry.key.clone())))
     }
 }
 

@@ -39,11 +39,24 @@ pub(super) struct Selection<T, I, C> {
     /// The keys of the returned objects that have further entries, such as Ada. Bob is not remembered, because the
     /// query does not meet him again. So a stream of objects like him needs no memory, however long it is.
     returned_keys: HashSet<Blob>,
+    /// `false` if the caller passes only the first entry of each key, so that no key has to be remembered.
+    can_keys_repeat: bool,
 }
 
 impl<T: RiakObject, I: RiakTerm, C: Clone> Selection<T, I, C> {
-    pub(super) fn new(objects: &Typed<T, C>, range: &IndexRange<I>, earlier_pages: EarlierPages) -> Self {
-        Self { objects: objects.clone(), range: range.clone(), earlier_pages, returned_keys: HashSet::new() }
+    pub(super) fn new(
+        objects: &Typed<T, C>,
+        range: &IndexRange<I>,
+        earlier_pages: EarlierPages,
+        can_keys_repeat: bool,
+    ) -> Self {
+        Self {
+            objects: objects.clone(),
+            range: range.clone(),
+            earlier_pages,
+            returned_keys: HashSet::new(),
+            can_keys_repeat,
+        }
     }
 
     /// Returns the result for an entry and the read of its object. The reads have to come in the order of their
@@ -52,7 +65,7 @@ impl<T: RiakObject, I: RiakTerm, C: Clone> Selection<T, I, C> {
     /// Returns `None` if the object was returned before, is deleted, or is no longer in the range.
     pub(super) fn select(&mut self, read: &Read) -> Result<Option<T>, ObjectError> {
         // The first entry that a continued query meets shows where the earlier pages end.
-        self.earlier_pages.record_entry(&read.entry);
+        self.earlier_pages.record_if_first(&read.entry);
 
         let candidate = Candidate::new(&self.range, read);
         if self.was_returned(&candidate) {
@@ -70,7 +83,7 @@ impl<T: RiakObject, I: RiakTerm, C: Clone> Selection<T, I, C> {
 
         // The read has returned the terms of all siblings, so it shows whether the query can meet this object again.
         let has_further_entries = candidate.terms_of_other_entries().next().is_some();
-        if has_further_entries {
+        if has_further_entries && self.can_keys_repeat {
             self.returned_keys.insert(candidate.key.clone());
         }
         Ok(Some(object))

@@ -42,7 +42,7 @@ impl<T: RiakObject, I: RiakTerm, C: Clone> TermSelection<T, I, C> {
     /// Returns the result for an entry and the read of its object, if there is one. The reads have to come in the order of
     /// their entries.
     pub(super) fn select(&mut self, read: &Read) -> Result<Option<(I, T)>, ObjectError> {
-        self.earlier_pages.record_entry(&read.entry);
+        self.earlier_pages.record_if_first(&read.entry);
         let candidate = Candidate::new(&self.range, read);
         let Some(object) = self.objects.object_in(candidate.key, &read.response)? else { return Ok(None) };
         let comparison = candidate.compare(&self.objects, &object)?;

@@ -10,14 +10,16 @@
 //!
 //! - In an *input*, which is a file that the user passes to the generator, a reference to a missing message is an
 //!   error. The same holds for a file that an input imports.
-//! - An *overlay* is *pruned* first: the parser removes each method and option that refers to something missing.
+//! - An *overlay* is a file that adds to the user's schemas. It is *pruned* first: the parser removes each method and
+//!   option that refers to something that these schemas lack.
 //!
 //! For example, the `riak_kv.proto` of an old release has no `RpbCoverageReq`. As an input, the services file would
 //! fail to compile. As an overlay, it only loses the method `Coverage`, and a warning says so.
 //!
 //! So the services file becomes an overlay if it refers to something that the user's copies lack. Otherwise it keeps
-//! the role that the user gave it. It is not always an overlay, because an overlay gets only the copies and what they
-//! import: a user who has copied only `riak_kv.proto` would lose the methods for the built-in `riak_dt.proto`.
+//! the role that the user gave it, because pruning can remove too much. Suppose that a user has copied only the newest
+//! `riak_kv.proto`, to add a field. An input still imports the built-in `riak_dt.proto`. An overlay would treat that
+//! file as missing, and lose its methods.
 //!
 //! There are two independent steps:
 //!

@@ -16,10 +16,10 @@
 //! For example, the `riak_kv.proto` of an old release has no `RpbCoverageReq`. As an input, the services file would
 //! fail to compile. As an overlay, it only loses the method `Coverage`, and a warning says so.
 //!
-//! So the services file becomes an overlay if it refers to something that the user's copies lack. Otherwise it keeps
-//! the role that the user gave it, because pruning can remove too much. Suppose that a user has copied only the newest
-//! `riak_kv.proto`, to add a field. An input still imports the built-in `riak_dt.proto`. An overlay would treat that
-//! file as missing, and lose its methods.
+//! So the services file becomes an overlay if it refers to something that the user's copies lack, unless the user has
+//! edited it. Otherwise it keeps the role that the user gave it, because pruning can remove too much. Suppose that a
+//! user has copied only the newest `riak_kv.proto`, to add a field. An input still imports the built-in
+//! `riak_dt.proto`. An overlay would treat that file as missing, and lose its methods.
 //!
 //! There are two independent steps:
 //!

@@ -5,15 +5,19 @@
 //! steps:
 //!
 //! 1. List the entries of an [`IndexRange`].
-//! 2. Read the object of each entry. To save reads, an entry may be skipped if its key was listed before.
-//! 3. Decide which of the objects are results. This step ensures that no result is returned twice.
+//! 2. Read the object of each entry.
+//! 3. Decide which of the objects are results: [`Selection`] does that, and [`TermSelection`] for `with_terms`.
 //!
-//! | method       | step 2 skips repeated keys     | step 3                                         |
-//! |--------------|--------------------------------|------------------------------------------------|
-//! | `stream`     | in a range of a collection     | [`Selection`]: each object once                |
-//! | `page`       | always, within the page        | [`Selection`]: each object once                |
-//! | `with_terms` | never                          | [`TermSelection`]: once for each of its terms  |
-//! | `keys`       | as `stream`, but reads nothing | none, so siblings can repeat a key             |
+//! If an object has several entries, exactly one step removes the repeats. Step 2 does it where that saves many reads,
+//! by skipping each entry whose key was listed before:
+//!
+//! | method                                                    | repeats are removed by                       |
+//! |-----------------------------------------------------------|----------------------------------------------|
+//! | `page`                                                    | step 2                                       |
+//! | `stream` or `keys`, of a range of a collection, like tags | step 2, which reads nothing for `keys`       |
+//! | any other `stream`                                        | step 3                                       |
+//! | any other `keys`                                          | no step, because no object is read           |
+//! | `with_terms`                                              | step 3, which keeps one result for each term |
 //!
 //! A page may need these steps several times until it is full, which [`read_page`] does. A query that continues after a
 //! page also gives step 3 an [`EarlierPages`], which recognizes the objects that earlier pages have returned.

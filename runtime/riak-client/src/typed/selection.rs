@@ -81,7 +81,8 @@ impl<T: RiakObject, I: RiakTerm, C: Clone> Selection<T, I, C> {
             return Ok(None);
         }
 
-        // The read has returned the terms of all siblings, so it shows whether the query can meet this object again.
+        // The read has returned the terms of all siblings, so it shows whether the query will meet this object again,
+        // provided that the object has not changed since Riak listed it.
         let has_further_entries = candidate.terms_of_other_entries().next().is_some();
         if has_further_entries && self.can_keys_repeat {
             self.returned_keys.insert(candidate.key.clone());

@@ -9,8 +9,8 @@
 //!
 //! Two rules tell these cases apart:
 //!
-//! 1. Usually, all members run the same build, so a node is [judged by that build](judge_by_build). If the other nodes
-//!    name their cluster, the refusing node is starting. If they all refuse, the build has no ids.
+//! 1. Usually, all members run the same build, so a node is [judged by that build](judge_by_build). If a member
+//!    names its cluster, the refusing node is starting. If all nodes refuse, the build has no ids.
 //! 2. An operator may upgrade the members to a build without ids, one after the other. An upgraded member then refuses
 //!    while the others still name the cluster, and rule 1 would leave it without calls. So during an upgrade, a node is
 //!    first [judged by its peers](judge_by_peers), which are the other nodes in its cluster. The client asks for them
@@ -52,10 +52,10 @@ fn judge_by_peers(node: &Report, all_nodes: &[Report]) -> Option<bool> {
         ReportedPeers::HasPeers if node.refuses_after_naming_cluster() => Some(true),
         // A node without peers is probably empty, unless it is the whole cluster.
         ReportedPeers::NoPeers => Some(is_single_node_cluster(all_nodes)),
-        // The node has not served the request for its peers. With any build, it does that once it has finished starting.
+        // The node has not served the request for its peers, so nothing shows that it has finished starting.
         ReportedPeers::NotAsked | ReportedPeers::RequestFailed => Some(false),
-        // The node has never named a cluster, so its peers could be those of another cluster. Or it has served the
-        // request without an answer, as happens while one of its peers is frozen.
+        // The node has never named a cluster, so its peers could be those of another cluster. Or it does not know
+        // whether it has peers, as happens while one of them is frozen.
         ReportedPeers::HasPeers | ReportedPeers::CannotTell => None,
     }
 }

@@ -17,7 +17,7 @@ use riak_runtime::client::{Call, CallError, NotSent};
 
 use super::earlier_pages::EarlierPages;
 use super::index_range::IndexRange;
-use super::selection::Selection;
+use super::selection::{Keys, Selection};
 use super::term::RiakTerm;
 use super::{ObjectError, RiakObject, Typed};
 use crate::checked::continuation_after;
@@ -49,9 +49,7 @@ pub(super) async fn read_page<T: RiakObject, I: RiakTerm, C: Call + Clone>(
         return Err(CallError::from(NotSent::Refused { reason: EMPTY_PAGES }).into());
     }
     let start = request.continuation.clone();
-    // The reader skips each entry whose key it has listed before.
-    let can_keys_repeat = false;
-    let selection = Selection::new(objects, range, EarlierPages::new(start.as_ref()), can_keys_repeat);
+    let selection = Selection::new(objects, range, EarlierPages::new(start.as_ref()), Keys::Distinct);
     let (listed_keys, results) = (HashSet::new(), Vec::new());
     let mut reader = PageReader { objects, range, request, selection, listed_keys, size: size as usize, results };
     let next = reader.fill(start.clone()).await?;

@@ -8,7 +8,7 @@
 //! 2. Read the object of each entry.
 //! 3. Decide which of the objects are results: [`Selection`] does that, and [`TermSelection`] for `with_terms`.
 //!
-//! If an object has several entries, exactly one step removes the repeats. Step 2 does it where that saves many reads,
+//! If an object has several entries, step 2 or step 3 removes the repeats. Step 2 does it where that saves many reads,
 //! by skipping each entry whose key was listed before:
 //!
 //! | method                                                    | repeats are removed by                       |
@@ -25,7 +25,7 @@
 use std::collections::HashSet;
 use std::future::{IntoFuture, ready};
 
-use futures_util::future::BoxFuture;
+use futures_util::future::{BoxFuture, Either};
 use futures_util::{Stream, StreamExt, TryStreamExt, stream};
 use riak_runtime::Blob;
 use riak_runtime::client::{Call, Cluster};
@@ -35,7 +35,7 @@ use super::index_range::{BUCKET_INDEX, IndexRange, KEY_INDEX};
 use super::matches::Matches;
 use super::page::{Page, read_page};
 use super::range::TermRange;
-use super::selection::Selection;
+use super::selection::{Keys, Selection};
 use super::term::{RiakTerm, Terms};
 use super::term_selection::TermSelection;
 use super::{ObjectError, RiakObject, Typed};
@@ -143,9 +143,9 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
     where
         C: 'c,
     {
-        let can_keys_repeat = !self.is_range_of_collection();
-        let mut selection = Selection::new(&self.objects, &self.range, self.earlier_pages(), can_keys_repeat);
-        let reads = self.objects.read_all(self.entries_without_collection_repeats(self.request_for_objects()));
+        let (entries, keys) = self.entries_without_collection_repeats(self.request_for_objects());
+        let mut selection = Selection::new(&self.objects, &self.range, self.earlier_pages(), keys);
+        let reads = self.objects.read_all(entries);
         Matches::new(reads.try_filter_map(move |read| ready(selection.select(&read))))
     }
 
@@ -182,7 +182,7 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
         C: 'c,
     {
         // No object is compared with its entry, so terms are not requested.
-        let entries = self.entries_without_collection_repeats(self.request());
+        let (entries, _) = self.entries_without_collection_repeats(self.request());
         Matches::new(entries.map(move |entry| self.objects.key_of(&entry?.key)))
     }
 
@@ -279,11 +279,6 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
         request
     }
 
-    /// Reports whether the query is like `by_tags("a".."m")`, which can match several terms of the same value.
-    fn is_range_of_collection(&self) -> bool {
-        self.is_of_collection && self.range.spans_several_terms()
-    }
-
     fn earlier_pages(&self) -> EarlierPages {
         EarlierPages::new(self.continuation.as_ref())
     }
@@ -302,20 +297,26 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
         entries.try_filter_map(move |entry| ready(range.keep_entry(&objects, entry).transpose()))
     }
 
-    /// Like [`entries`](Self::entries). In a range of a collection, returns only the first entry of each key.
+    /// Like [`entries`](Self::entries). In a range of a collection, returns only the first entry of each key. Also
+    /// returns whether that has made the keys distinct.
     ///
-    /// A post with five tags has five entries in such a range, and would be read five times. In other queries, only the
+    /// A post with five tags has five entries in `by_tags(..)`, and would be read five times. In other queries, only the
     /// few objects with siblings have several entries, which is not worth the memory for remembering every key.
     fn entries_without_collection_repeats<'c>(
         &self,
         request: RpbIndexReq,
-    ) -> impl Stream<Item = Result<IndexEntry, ObjectError>> + Send + use<'c, T, I, C>
+    ) -> (impl Stream<Item = Result<IndexEntry, ObjectError>> + Send + use<'c, T, I, C>, Keys)
     where
         C: 'c,
     {
-        let skips_repeats = self.is_range_of_collection();
-        let mut listed_keys = HashSet::new();
-        self.entries(request).try_filter(move |entry| ready(!skips_repeats || listed_keys.insert(entry.key.clone())))
+        let entries = self.entries(request);
+        if self.is_of_collection && self.range.spans_several_terms() {
+            let mut listed_keys = HashSet::new();
+            let first_entries = entries.try_filter(move |entry| ready(listed_keys.insert(entry.key.clone())));
+            (Either::Left(first_entries), Keys::Distinct)
+        } else {
+            (Either::Right(entries), Keys::MayRepeat)
+        }
     }
 }
 

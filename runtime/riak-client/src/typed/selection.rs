@@ -3,8 +3,9 @@
 //! An *entry* is a term and the key of an object. Riak lists an object once for each of its terms, such as the tags of a
 //! post. It also lists it for the terms of each *sibling*, which is a value that a concurrent write has left.
 //!
-//! The rule is that an object is returned at the first of its entries that the query meets. For example, Ada has an older
-//! sibling with the age 20, and a newer one with the age 36, which wins when the siblings are merged:
+//! An object is a result if it is in the query's range after its siblings are merged. It is then returned at the first of
+//! its entries that the query meets. For example, Ada has an older sibling with the age 20, and a newer one with the age
+//! 36, which wins the merge:
 //!
 //! | entry | result of `by_age(..)` |
 //! |--|--|
@@ -30,6 +31,15 @@ use super::matches::Read;
 use super::term::RiakTerm;
 use super::{ObjectError, RiakObject, Typed};
 
+/// The keys of the entries that a [`Selection`] is given.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Keys {
+    /// The caller passes on only the first entry of each key, so the selection need not remember keys.
+    Distinct,
+    /// The caller passes on all entries.
+    MayRepeat,
+}
+
 /// The state of one stream or one page.
 pub(super) struct Selection<T, I, C> {
     objects: Typed<T, C>,
@@ -39,24 +49,12 @@ pub(super) struct Selection<T, I, C> {
     /// The keys of the returned objects that have further entries, such as Ada. Bob is not remembered, because the
     /// query does not meet him again. So a stream of objects like him needs no memory, however long it is.
     returned_keys: HashSet<Blob>,
-    /// `false` if the caller passes only the first entry of each key, so that no key has to be remembered.
-    can_keys_repeat: bool,
+    keys: Keys,
 }
 
 impl<T: RiakObject, I: RiakTerm, C: Clone> Selection<T, I, C> {
-    pub(super) fn new(
-        objects: &Typed<T, C>,
-        range: &IndexRange<I>,
-        earlier_pages: EarlierPages,
-        can_keys_repeat: bool,
-    ) -> Self {
-        Self {
-            objects: objects.clone(),
-            range: range.clone(),
-            earlier_pages,
-            returned_keys: HashSet::new(),
-            can_keys_repeat,
-        }
+    pub(super) fn new(objects: &Typed<T, C>, range: &IndexRange<I>, earlier_pages: EarlierPages, keys: Keys) -> Self {
+        Self { objects: objects.clone(), range: range.clone(), earlier_pages, returned_keys: HashSet::new(), keys }
     }
 
     /// Returns the result for an entry and the read of its object. The reads have to come in the order of their
@@ -84,7 +82,7 @@ impl<T: RiakObject, I: RiakTerm, C: Clone> Selection<T, I, C> {
         // The read has returned the terms of all siblings, so it shows whether the query will meet this object again,
         // provided that the object has not changed since Riak listed it.
         let has_further_entries = candidate.terms_of_other_entries().next().is_some();
-        if has_further_entries && self.can_keys_repeat {
+        if has_further_entries && self.keys == Keys::MayRepeat {
             self.returned_keys.insert(candidate.key.clone());
         }
         Ok(Some(object))

@@ -68,7 +68,8 @@ pub(crate) fn is_services_file_newer_than_copies(sources: &Sources<'_>, path: &P
 }
 
 /// Reports whether a schema imports the services file, although that file is neither an input nor an overlay. Parses
-/// all of the user's files on trial to find their imports, because the trial above leaves those files out.
+/// all of the user's files on trial to find their imports. The trial in [`is_services_file_newer_than_copies`] does not
+/// read those files, so its result cannot be reused.
 fn is_services_file_only_imported(sources: &Sources<'_>) -> bool {
     let trial = Graph::read(sources);
     trial.units.iter().any(|unit| unit.is_built_in_services_file() && unit.role == UnitRole::Import)

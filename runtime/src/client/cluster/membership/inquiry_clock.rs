@@ -34,5 +34,5 @@ impl InquiryClock {
 /// Returns the tick of the node that was asked longest ago. Without nodes, nobody is left to ask, so the result is later
 /// than any tick.
 pub(super) fn least_recent_tick(members: &[Arc<Member>]) -> Tick {
-    members.iter().map(|member| member.report().asked_at).min().unwrap_or(Tick(u64::MAX))
+    members.iter().map(|member| member.report().last_inquiry_tick).min().unwrap_or(Tick(u64::MAX))
 }

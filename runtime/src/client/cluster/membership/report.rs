@@ -55,8 +55,8 @@ pub(super) struct Report {
     /// Why the client has lost contact with the node: it cannot be reached, or its last answer is old. That answer may
     /// then no longer hold.
     pub(super) contact_error: Option<CallError>,
-    /// When the node's last inquiry ended, in the order of all inquiries.
-    pub(super) asked_at: Tick,
+    /// The tick at which the node's last inquiry ended.
+    pub(super) last_inquiry_tick: Tick,
     pub(super) inquiry_ended_at: Option<Instant>,
 }
 

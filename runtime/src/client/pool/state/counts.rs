@@ -17,6 +17,7 @@ impl<C: Clone, W> PoolState<C, W> {
     /// Returns the connections that exclusive calls are using, each with the time at which its call began.
     pub(crate) fn exclusive_connections(&self) -> impl Iterator<Item = (&C, PoolTime)> {
         let exclusive = self.connections.iter().filter(|pooled| pooled.is_exclusive());
+        // A response is recorded only when it ends the call, so such a connection is silent since its call began.
         exclusive.map(|pooled| (&pooled.connection, pooled.silent_since()))
     }
 

@@ -24,6 +24,7 @@ mod faults;
 mod observed;
 mod queued_calls;
 mod refused;
+mod retry_classes;
 mod server;
 mod server_ends;
 mod server_opened;

@@ -45,6 +45,8 @@ pub struct ServerError {
     service: Service,
     /// The retry class of the operation.
     retry: Retry,
+    /// Whether the options of the call have [`Retry::Once`].
+    is_called_once: bool,
     /// The [`ErrorFlags`] as a number, which takes a single byte.
     flags: u8,
 }
@@ -260,6 +262,7 @@ impl ServerError {
             details: None,
             service: Service::Riak,
             retry: Retry::Never,
+            is_called_once: false,
             flags: 0,
         }
     }
@@ -298,6 +301,12 @@ impl ServerError {
         };
         self.retry = operation.retry;
         self
+    }
+
+    /// Records the retry class of the call, which its options may have set. That can only make fewer errors count as
+    /// refusals: what the operation's own class says about the server stays true.
+    pub(crate) fn set_retry_of_call(&mut self, retry: Retry) {
+        self.is_called_once = retry == Retry::Once;
     }
 
     /// Returns the whole error response as a message, which may have more fields than the text and the number. Its type
@@ -359,7 +368,7 @@ impl ServerError {
 
     /// Reports whether the server applies the request before it knows whether it can respond.
     fn is_applied_before_response(&self) -> bool {
-        self.retry == Retry::Once
+        self.retry == Retry::Once || self.is_called_once
     }
 
     pub(crate) fn flags(&self) -> ErrorFlags {
@@ -451,10 +460,11 @@ impl ServerError {
 /// Ignores how the caller has passed the request.
 impl PartialEq for ServerError {
     fn eq(&self, other: &Self) -> bool {
-        let Self { text, number, node, subject, details: _, service, retry, flags } = self;
+        let Self { text, number, node, subject, details: _, service, retry, is_called_once: _, flags } = self;
         (text, number, self.response()) == (&other.text, &other.number, other.response())
             && (node, subject) == (&other.node, &other.subject)
             && (service, retry, flags) == (&other.service, &other.retry, &other.flags)
+            && self.is_applied_before_response() == other.is_applied_before_response()
     }
 }
 

@@ -163,16 +163,7 @@ impl Emitter<'_> {
         if operation.cost == Cost::Long {
             sentences.push("May take minutes.".to_owned());
         }
-        sentences.push(
-            match operation.retry {
-                Retry::Safe | Retry::ReadOnly => "May be retried automatically.",
-                Retry::Never => "Not retried automatically if it may have been applied.",
-                Retry::Once => "Not retried automatically, not even if the server responds with an error.",
-                Retry::IfUnsent => "Retried automatically only if it was not sent.",
-                Retry::IfContext => "Retried automatically only with a causal context.",
-            }
-            .to_owned(),
-        );
+        sentences.push(describe_retries(operation.retry).to_owned());
         if let Some(since) = &operation.since {
             sentences.push(format!("Since {}.", plain_text(since)));
         }
@@ -199,4 +190,22 @@ impl Emitter<'_> {
 /// Appends a suffix to the name of a method. The result is never a keyword.
 pub(super) fn with_suffix(name: &str, suffix: &str) -> String {
     if suffix.is_empty() { name.to_owned() } else { format!("{}{suffix}", strip_raw(name)) }
+}
+
+/// Says when a cluster retries a request of this class. The runtime's test `retry_classes` has the same cases.
+fn describe_retries(retry: Retry) -> &'static str {
+    match retry {
+        Retry::Safe | Retry::ReadOnly => "May be retried automatically.",
+        Retry::IfContext => {
+            "May be retried automatically if it has a causal context, and otherwise only if it cannot have been \
+             applied: it was not sent, or the server refused it."
+        }
+        Retry::Never | Retry::IfUnsent => {
+            "Retried automatically only if it cannot have been applied: it was not sent, or the server refused it."
+        }
+        Retry::Once => {
+            "Retried automatically only if it cannot have been applied: it was not sent, or the server refused it. Not \
+             retried if the server responds that too few replicas are available, because it may have been applied."
+        }
+    }
 }

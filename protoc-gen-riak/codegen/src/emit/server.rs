@@ -38,11 +38,11 @@ impl Emitter<'_> {
             let methods = service.operations.iter().map(|operation| self.server_methods(scope, &name, operation));
             let dispatcher = self.dispatcher(scope, service);
             let replies = self.reply_impls(scope, service);
-            let former_name = ident(&service.server_name);
-            let former_name = (former_name != name).then(|| {
-                let docs = line(&format!("The former name of [`{name}`]."));
+            let alias = ident(&service.server_name);
+            let alias = (alias != name).then(|| {
+                let docs = line(&format!("An alias of [`{name}`]."));
                 let allow = (!self.options.lints).then(|| quote!(#[allow(unused_imports)]));
-                quote!(#docs #[doc(hidden)] #gate #allow pub use self::#name as #former_name;)
+                quote!(#docs #[doc(hidden)] #gate #allow pub use self::#name as #alias;)
             });
             quote! {
                 #docs
@@ -53,7 +53,7 @@ impl Emitter<'_> {
                 #deprecated
                 pub trait #name: #send + #sync + 'static { #(#methods)* }
 
-                #former_name
+                #alias
                 #dispatcher
                 #replies
             }

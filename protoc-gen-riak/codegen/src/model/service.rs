@@ -160,7 +160,8 @@ pub enum Cost {
     Long,
 }
 
-/// Whether a call whose outcome is unknown may be sent again.
+/// Whether a call whose outcome is unknown may be sent again. A call that cannot have been applied may be sent again in
+/// each class.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Retry {
@@ -169,7 +170,7 @@ pub enum Retry {
     Never,
     /// Always.
     Safe,
-    /// Only if the first attempt was certainly not sent.
+    /// Never. Clients treat this class like [`Never`](Self::Never).
     IfUnsent,
     /// Only if the request carries the causal context of a read.
     IfContext,

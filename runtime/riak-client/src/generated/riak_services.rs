@@ -1479,7 +1479,7 @@ pub trait RiakServerHandler: Send + Sync + 'static {
     }
 }
 
-/// The former name of [`RiakServerHandler`].
+/// An alias of [`RiakServerHandler`].
 #[doc(hidden)]
 #[cfg(feature = "server")]
 #[allow(unused_imports)]
@@ -1602,8 +1602,8 @@ impl<C: Call + Clone> RiakSecurity<C> {
     /// There is no retry: after the response, the connection uses TLS.
     ///
     /// Sends [`RpbStartTls`] (code 255) and receives [`RpbStartTls`] (code 255).
-    /// Not retried automatically if it may have been applied. Since 2.0.0. Served
-    /// by `api`.
+    /// Retried automatically only if it cannot have been applied: it was not sent,
+    /// or the server refused it. Since 2.0.0. Served by `api`.
     ///
     /// # Errors
     ///
@@ -1622,8 +1622,9 @@ impl<C: Call + Clone> RiakSecurity<C> {
     /// After a success, a retry is an error. After a refusal, it counts as another
     /// refusal.
     ///
-    /// Sends [`RpbAuthReq`] (code 253) and receives [`RpbAuthResp`] (code 254). Not
-    /// retried automatically if it may have been applied. Since 2.0.0. Served by `api`.
+    /// Sends [`RpbAuthReq`] (code 253) and receives [`RpbAuthResp`] (code 254).
+    /// Retried automatically only if it cannot have been applied: it was not sent,
+    /// or the server refused it. Since 2.0.0. Served by `api`.
     ///
     /// # Errors
     ///
@@ -1898,7 +1899,8 @@ impl<C: Call + Clone> RiakBucket<C> {
     /// outcome is unknown, read the properties.
     ///
     /// Sends [`RpbSetBucketReq`] (code 21) and receives [`RpbSetBucketResp`] (code 22).
-    /// Retried automatically only if it was not sent. Since 1.2.0. Served by `core`.
+    /// Retried automatically only if it cannot have been applied: it was not sent,
+    /// or the server refused it. Since 1.2.0. Served by `core`.
     ///
     /// # Errors
     ///
@@ -1916,8 +1918,8 @@ impl<C: Call + Clone> RiakBucket<C> {
     /// A retry can remove what another client has set in the meantime.
     ///
     /// Sends [`RpbResetBucketReq`] (code 29) and receives [`RpbResetBucketResp`]
-    /// (code 30). Retried automatically only if it was not sent. Since 1.4.1.1.
-    /// Served by `core`.
+    /// (code 30). Retried automatically only if it cannot have been applied: it was
+    /// not sent, or the server refused it. Since 1.4.1.1. Served by `core`.
     ///
     /// # Errors
     ///
@@ -1951,8 +1953,8 @@ impl<C: Call + Clone> RiakBucket<C> {
     /// A retry can undo what another client has set in the meantime.
     ///
     /// Sends [`RpbSetBucketTypeReq`] (code 32) and receives [`RpbSetBucketResp`]
-    /// (code 22). Retried automatically only if it was not sent. Since 2.0.0.
-    /// Served by `core`.
+    /// (code 22). Retried automatically only if it cannot have been applied: it was
+    /// not sent, or the server refused it. Since 2.0.0. Served by `core`.
     ///
     /// # Errors
     ///
@@ -2621,7 +2623,8 @@ impl<C: Call + Clone> RiakKv<C> {
     /// client has written in the meantime.
     ///
     /// Sends [`RpbPutReq`] (code 11) and receives [`RpbPutResp`] (code 12). Retried
-    /// automatically only if it was not sent. Since 0.10. Served by `kv`.
+    /// automatically only if it cannot have been applied: it was not sent, or the
+    /// server refused it. Since 0.10. Served by `kv`.
     ///
     /// # Errors
     ///
@@ -2642,7 +2645,8 @@ impl<C: Call + Clone> RiakKv<C> {
     /// siblings, the later of the two wins.
     ///
     /// Sends [`RpbDelReq`] (code 13) and receives [`RpbDelResp`] (code 14). Retried
-    /// automatically only if it was not sent. Since 0.10. Served by `kv`.
+    /// automatically only if it cannot have been applied: it was not sent, or the
+    /// server refused it. Since 0.10. Served by `kv`.
     ///
     /// # Errors
     ///
@@ -2830,8 +2834,9 @@ impl<C: Call + Clone> RiakKv<C> {
     /// A retry counts twice.
     ///
     /// Sends [`RpbCounterUpdateReq`] (code 50) and receives
-    /// [`RpbCounterUpdateResp`] (code 51). Not retried automatically if it may have
-    /// been applied. Since 1.4.1.1. Served by `kv`.
+    /// [`RpbCounterUpdateResp`] (code 51). Retried automatically only if it cannot
+    /// have been applied: it was not sent, or the server refused it. Since 1.4.1.1.
+    /// Served by `kv`.
     ///
     /// # Errors
     ///
@@ -2904,7 +2909,8 @@ impl<C: Call + Clone> RiakKv<C> {
     /// A retry would replicate the object twice.
     ///
     /// Sends [`RpbRTEReq`] (code 200) and receives [`RpbRTEResp`] (code 201).
-    /// Retried automatically only if it was not sent. Since 2.9.0.
+    /// Retried automatically only if it cannot have been applied: it was not sent,
+    /// or the server refused it. Since 2.9.0.
     ///
     /// # Errors
     ///
@@ -3335,8 +3341,9 @@ impl<C: Call + Clone> RiakDt<C> {
     /// client has removed in the meantime. An application may retry an update if
     /// neither is a problem.
     ///
-    /// Sends [`DtUpdateReq`] (code 82) and receives [`DtUpdateResp`] (code 83). Not
-    /// retried automatically if it may have been applied. Since 2.0.0. Served by `kv`.
+    /// Sends [`DtUpdateReq`] (code 82) and receives [`DtUpdateResp`] (code 83).
+    /// Retried automatically only if it cannot have been applied: it was not sent,
+    /// or the server refused it. Since 2.0.0. Served by `kv`.
     ///
     /// # Errors
     ///
@@ -3461,7 +3468,8 @@ impl<C: Call + Clone> RiakMapReduce<C> {
     ///
     /// Sends [`RpbMapRedReq`] (code 23) and receives a stream of [`RpbMapRedResp`]
     /// (code 24). Waits until the server sends the first response. Retried
-    /// automatically only if it was not sent. Since 1.2.0. Served by `kv`.
+    /// automatically only if it cannot have been applied: it was not sent, or the
+    /// server refused it. Since 1.2.0. Served by `kv`.
     ///
     /// # Errors
     ///
@@ -3728,8 +3736,8 @@ impl<C: Call + Clone> RiakSearch<C> {
     /// A retry can restore an index that was deleted in the meantime.
     ///
     /// Sends [`RpbYokozunaIndexPutReq`] (code 56) and receives [`RpbPutResp`] (code 12).
-    /// May take minutes. Retried automatically only if it was not sent. Since 2.0.0.
-    /// Served by `yokozuna`.
+    /// May take minutes. Retried automatically only if it cannot have been applied:
+    /// it was not sent, or the server refused it. Since 2.0.0. Served by `yokozuna`.
     ///
     /// # Errors
     ///
@@ -3747,8 +3755,8 @@ impl<C: Call + Clone> RiakSearch<C> {
     /// index that was created in the meantime.
     ///
     /// Sends [`RpbYokozunaIndexDeleteReq`] (code 57) and receives [`RpbDelResp`]
-    /// (code 14). Retried automatically only if it was not sent. Since 2.0.0.
-    /// Served by `yokozuna`.
+    /// (code 14). Retried automatically only if it cannot have been applied: it was
+    /// not sent, or the server refused it. Since 2.0.0. Served by `yokozuna`.
     ///
     /// # Errors
     ///
@@ -3784,8 +3792,8 @@ impl<C: Call + Clone> RiakSearch<C> {
     /// meantime.
     ///
     /// Sends [`RpbYokozunaSchemaPutReq`] (code 60) and receives [`RpbPutResp`]
-    /// (code 12). Retried automatically only if it was not sent. Since 2.0.0.
-    /// Served by `yokozuna`.
+    /// (code 12). Retried automatically only if it cannot have been applied: it was
+    /// not sent, or the server refused it. Since 2.0.0. Served by `yokozuna`.
     ///
     /// # Errors
     ///
@@ -4155,7 +4163,8 @@ impl<C: Call + Clone> RiakTs<C> {
     /// others have written in the meantime.
     ///
     /// Sends [`TsQueryReq`] (code 90) and receives [`TsQueryResp`] (code 91).
-    /// Retried automatically only if it was not sent. Since 2.1.1.0. Served by `ts`.
+    /// Retried automatically only if it cannot have been applied: it was not sent,
+    /// or the server refused it. Since 2.1.1.0. Served by `ts`.
     ///
     /// # Errors
     ///
@@ -4178,7 +4187,8 @@ impl<C: Call + Clone> RiakTs<C> {
     ///
     /// Sends [`TsQueryReq`] (code 90) and receives a stream of [`TsQueryResp`]
     /// (code 91). Waits until the server sends the first response. Retried
-    /// automatically only if it was not sent. Since 2.1.1.0. Served by `ts`.
+    /// automatically only if it cannot have been applied: it was not sent, or the
+    /// server refused it. Since 2.1.1.0. Served by `ts`.
     ///
     /// # Errors
     ///
@@ -4195,7 +4205,8 @@ impl<C: Call + Clone> RiakTs<C> {
     /// A retry can replace rows that others have written in the meantime.
     ///
     /// Sends [`TsPutReq`] (code 92) and receives [`TsPutResp`] (code 93). Retried
-    /// automatically only if it was not sent. Since 2.1.1.0. Served by `ts`.
+    /// automatically only if it cannot have been applied: it was not sent, or the
+    /// server refused it. Since 2.1.1.0. Served by `ts`.
     ///
     /// # Errors
     ///
@@ -4231,7 +4242,8 @@ impl<C: Call + Clone> RiakTs<C> {
     /// a vector clock.
     ///
     /// Sends [`TsDelReq`] (code 94) and receives [`TsDelResp`] (code 95). Retried
-    /// automatically only if it was not sent. Since 2.1.1.0. Served by `ts`.
+    /// automatically only if it cannot have been applied: it was not sent, or the
+    /// server refused it. Since 2.1.1.0. Served by `ts`.
     ///
     /// # Errors
     ///
@@ -4287,7 +4299,8 @@ impl<C: Call + Clone> RiakTs<C> {
     /// written in the meantime.
     ///
     /// Sends [`TsTtbMsg`] (code 104) and receives [`TsTtbMsg`] (code 104). Retried
-    /// automatically only if it was not sent. Since 2.1.4.2. Served by `ts`.
+    /// automatically only if it cannot have been applied: it was not sent, or the
+    /// server refused it. Since 2.1.4.2. Served by `ts`.
     ///
     /// # Errors
     ///
@@ -4630,8 +4643,10 @@ impl<C: Call + Clone> RiakRepl<C> {
     /// A retry takes out the next object.
     ///
     /// Sends [`RpbFetchReq`] (code 202) and receives [`RpbFetchResp`] (code 203).
-    /// Not retried automatically, not even if the server responds with an error.
-    /// Since 2.9.1. Served by `kv`.
+    /// Retried automatically only if it cannot have been applied: it was not sent,
+    /// or the server refused it. Not retried if the server responds that too few
+    /// replicas are available, because it may have been applied. Since 2.9.1.
+    /// Served by `kv`.
     ///
     /// # Errors
     ///
@@ -4648,7 +4663,8 @@ impl<C: Call + Clone> RiakRepl<C> {
     /// A retry appends them again, so that the objects are replicated twice.
     ///
     /// Sends [`RpbPushReq`] (code 204) and receives [`RpbPushResp`] (code 205).
-    /// Retried automatically only if it was not sent. Since 3.0.7. Served by `kv`.
+    /// Retried automatically only if it cannot have been applied: it was not sent,
+    /// or the server refused it. Since 3.0.7. Served by `kv`.
     ///
     /// # Errors
     ///
@@ -5332,7 +5348,8 @@ impl<C: Call + Clone> RiakAae<C> {
     ///
     /// Sends [`RpbAaeFoldReplKeysReq`] (code 217) and receives
     /// [`RpbAaeFoldKeyCountResp`] (code 222). May take minutes. Retried
-    /// automatically only if it was not sent. Since 2.9.1. Served by `kv`.
+    /// automatically only if it cannot have been applied: it was not sent, or the
+    /// server refused it. Since 2.9.1. Served by `kv`.
     ///
     /// # Errors
     ///
@@ -5408,7 +5425,8 @@ impl<C: Call + Clone> RiakAae<C> {
     ///
     /// Sends [`RpbAaeFoldReapTombsReq`] (code 230) and receives
     /// [`RpbAaeFoldKeyCountResp`] (code 222). May take minutes. Retried
-    /// automatically only if it was not sent. Since 2.9.1. Served by `kv`.
+    /// automatically only if it cannot have been applied: it was not sent, or the
+    /// server refused it. Since 2.9.1. Served by `kv`.
     ///
     /// # Errors
     ///
@@ -5426,7 +5444,8 @@ impl<C: Call + Clone> RiakAae<C> {
     ///
     /// Sends [`RpbAaeFoldEraseKeysReq`] (code 231) and receives
     /// [`RpbAaeFoldKeyCountResp`] (code 222). May take minutes. Retried
-    /// automatically only if it was not sent. Since 2.9.1. Served by `kv`.
+    /// automatically only if it cannot have been applied: it was not sent, or the
+    /// server refused it. Since 2.9.1. Served by `kv`.
     ///
     /// # Errors
     ///

@@ -168,8 +168,9 @@ pub struct Operation {
     pub handshake: bool,
     /// The first release of the server that supports the operation, if known.
     pub since: Option<&'static str>,
-    /// The part of Riak that serves the operation, such as `kv`. `None` for other protocols, in whose errors the texts of
-    /// Riak have no meaning.
+    /// The part of Riak that serves the operation, such as `kv`; `None` for a service of your own. With any value, clients
+    /// batch calls on few connections, and read errors as Riak's: they take the text `unavailable` to mean that nothing
+    /// was applied, and repeat the request.
     pub served_by: Option<&'static str>,
     /// The number of the request's field for the server-side timeout in milliseconds, if it has one.
     pub timeout: Option<u32>,
@@ -372,10 +373,9 @@ pub enum Cost {
     Long,
 }
 
-/// Whether a call with an unknown outcome may be retried. A call that was certainly not applied may always be retried.
-/// Clients therefore treat [`Retry::Never`] and [`Retry::IfUnsent`] alike; the difference only tells readers of the
-/// schema what a retry would do. For a request with [`Retry::Once`], fewer errors prove that the request was not
-/// applied.
+/// Whether a request may be retried if it may have been applied, for example because no response came.
+///
+/// In each class, a request may be retried if it cannot have been applied: it was not sent, or the server refused it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Retry {
@@ -384,13 +384,14 @@ pub enum Retry {
     Never,
     /// Yes: the request sets something to the same value each time.
     Safe,
-    /// Only if the first call was certainly not sent: a retry may have another effect than the first call.
+    /// No: a retry may have another effect than the first call. Clients treat this class like [`Never`](Self::Never).
     IfUnsent,
     /// Yes, if the request carries the causal context of a read; otherwise no.
     IfContext,
     /// Yes: the request changes nothing.
     ReadOnly,
-    /// No: the request takes effect even if the server then responds that it lacks replicas.
+    /// No. Unlike in the other classes, the response that too few replicas are available does not count as a refusal,
+    /// because the request may take effect nevertheless.
     Once,
 }
 

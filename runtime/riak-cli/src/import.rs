@@ -125,7 +125,7 @@ struct Import<'s> {
     progress: Progress,
 }
 
-/// What the input has. The order of the lines does not matter, so that a sorted export is complete.
+/// What the input has. The order of the lines does not matter for these counts, so that a sorted export is complete.
 #[derive(Default)]
 struct InputCounts {
     objects: u64,
@@ -357,7 +357,7 @@ impl Import<'_> {
         if repeat_read(&self.riak, || is_for_data_types(&self.riak, location)).await? {
             return Err(Failure::Failed(format!(
                 "the import ends before {}, because it is a plain value, and the bucket type {} is for data types: \
-                 select another type with -t",
+                 select another type with -t, or, if the export is of such a type, put its first line first",
                 object_name(location),
                 text::to_line(name)
             )));

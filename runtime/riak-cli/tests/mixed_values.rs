@@ -48,6 +48,9 @@ async fn a_bucket_of_maps_is_copied_with_its_plain_values() {
     riak_with_input(&copy, &["import"], export(&node).as_bytes()).text();
     assert_eq!(riak(&copy, &["get", "-t", "maps", "users", "bob"]).text(), "plain");
     assert_eq!(objects_by_key(&export(&copy)), objects_by_key(&export(&node)));
+
+    let reversed: Vec<_> = export(&node).lines().rev().map(|line| format!("{line}\n")).collect();
+    riak_with_input(&copy, &["import"], reversed.concat().as_bytes()).assert_fails(1, "put its first line first");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -73,6 +76,37 @@ async fn a_counter_with_a_plain_sibling_fails_to_be_exported() {
     let shown: Value = riak(&node, &["get", "b", "mixed", "--json"]).text().parse().unwrap();
     assert_eq!((&shown["data"], &shown["values"][0]["value"]), (&json!({"counter": 5}), &json!("plain")));
     assert_eq!(riak(&node, &["get", "b", "mixed"]).text(), "5\n");
+}
+
+/// The steps of CHANGELOG.md for a key that `export` fails for.
+#[tokio::test(flavor = "multi_thread")]
+async fn either_value_of_a_mixed_key_can_be_kept() {
+    for (bucket_type, removed, kept) in [
+        ("counters", "values", "5\n"),
+        ("counters", "data", "plain"),
+        ("default", "values", "5\n"),
+        ("default", "data", "plain"),
+    ] {
+        let node = node().await;
+        let client = Riak::connect(node.addr()).await.unwrap();
+        riak(&node, &["props", "-t", bucket_type, "b", "allow_mult=true"]).text();
+        let location = Location::new("b", "k").of_type(bucket_type);
+        client.convergent().update(&location, Update::increment(5)).await.unwrap();
+        client.objects().store_blindly(&location, RpbContent::new("plain")).await.unwrap();
+        let export = || riak(&node, &["export", "-t", bucket_type, "b"]);
+        let failed_export = export();
+        assert_eq!(failed_export.code, 4, "{}", failed_export.stderr);
+
+        let mut line: Value = riak(&node, &["get", "-t", bucket_type, "b", "k", "--json"]).text().parse().unwrap();
+        line.as_object_mut().unwrap().remove(removed).unwrap();
+        riak(&node, &["delete", "-t", bucket_type, "b", "k"]).text();
+        let first_line = str::from_utf8(&failed_export.stdout).unwrap().lines().next().unwrap();
+        let input = format!("{first_line}\n{line}\n{}\n", json!({"end": {"objects": 1}}));
+        riak_with_input(&node, &["import"], input.as_bytes()).text();
+
+        assert_eq!(riak(&node, &["get", "-t", bucket_type, "b", "k"]).text(), kept, "{bucket_type}");
+        assert_eq!(objects_by_key(export().text()).len(), 1);
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]

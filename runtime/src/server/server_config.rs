@@ -47,17 +47,28 @@ settings! {
         /// below the limit of open files. Clients keep unused connections open: see
         /// [`idle_timeout`](Self::idle_timeout). Default `None`: no limit.
         ///
-        /// By default, a client opens up to 16 connections for unary calls, and one for each stream. It cannot tell
-        /// that a connection is still in the listener's queue, and sends calls on it. These calls wait, can run after
-        /// their client has given up, and are reset at a shutdown. So allow enough connections for all clients
-        /// together.
+        /// By default, a client opens up to 16 connections for unary calls, and more for streams, long calls, pages and
+        /// pings: see `PoolConfig::max_streams`. It also replaces up to 48 connections a minute on which it has
+        /// cancelled slow calls. The server holds such a connection until its handler returns, so the unary calls of
+        /// one client can occupy 64 connections, and more if handlers take minutes.
+        ///
+        /// A client cannot tell that a connection is still in the listener's queue, and sends calls on it. These calls
+        /// wait, can run after their client has given up, and are reset at a shutdown. The same happens at the limit of
+        /// open files. So allow enough connections for all clients together.
         pub max_connections: Option<usize> = None,
         /// How long a server that shuts down waits for its connections to finish before it closes them. Default 30
         /// seconds.
         pub grace: Duration = Duration::from_secs(30),
         /// How long a connection may be idle before it is closed: the client sends nothing, and all its responses are
-        /// written. Choose a longer time than clients keep unused connections, because a request that is in transit
-        /// during the close gets no response. Default `None`: idle connections stay open, as in Riak.
+        /// written. Default `None`: idle connections stay open, as in Riak.
+        ///
+        /// If the errors of the service have [flags](crate::operation::ErrorFlags), as they have by default in a service
+        /// of your own, a request that is in transit during the close is refused, and its client can repeat it. Then
+        /// choose a short time, such as a second, so that idle connections do not keep other clients waiting at
+        /// [`max_connections`](Self::max_connections) or at the limit of open files.
+        ///
+        /// Without flags, as with Riak's requests, such a request gets no response. Then choose a longer time than
+        /// clients keep unused connections.
         pub idle_timeout: Option<Duration> = None,
         /// How long the socket of a client may accept no bytes that wait to be written, before the connection is closed
         /// and the handler of its request is dropped. The time starts anew with each byte that the socket accepts. A

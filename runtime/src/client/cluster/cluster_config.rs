@@ -80,15 +80,19 @@ settings! {
         /// survives the restart of a single node. The same holds for streams and long calls, until the cluster's
         /// [`timeout`](ClusterConfig#structfield.timeout) has passed.
         pub max_attempts: u32 = 3,
-        /// How long an attempt may take if another node can be tried after it. Default 10 seconds, so that a node that
-        /// hangs delays a call by no more than that.
+        /// How long an attempt may take if the call can be sent again afterwards, as a get can. Default 10 seconds, so
+        /// that a node that hangs delays such a call by no more than that. If the call has a deadline, an attempt also
+        /// gets no more than half of the time that is left.
         ///
-        /// Applies to all attempts but the last, which may take until the call's deadline. An attempt may take longer
-        /// if the request sets a longer timeout for the server, as with
-        /// [`call_timeout`](crate::client::ConnectionConfig::call_timeout). If the call has a deadline, an attempt also
-        /// gets no more than half of the time that is left. For a stream, a long call, or a call that must not be
-        /// retried, or if the budget allows no retry when the attempt begins, this limits only the wait for a
-        /// connection, not the wait for the response.
+        /// Neither limit applies to the last attempt. Nor do they end the wait for the response to a stream, to a long
+        /// call, or to a request that must not be applied twice, or if the budget allows no retry when the attempt
+        /// begins. Such an attempt ends early only if it has not been sent yet, and there is another node.
+        ///
+        /// With a single node, which may be a load balancer, the limits apply to short calls such as a get, once the
+        /// node has served a request.
+        ///
+        /// An attempt may take longer if the nodes usually respond slowly, or if the request sets a longer timeout for
+        /// the server, as with [`call_timeout`](crate::client::ConnectionConfig::call_timeout).
         pub attempt_timeout: Option<Duration> = Some(Duration::from_secs(10)),
         /// The upper bound of the backoff before the second attempt. It doubles with each further attempt. Default 10
         /// ms.

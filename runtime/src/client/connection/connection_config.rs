@@ -41,6 +41,8 @@ settings! {
         /// How long a call may be queued before it is sent. Default 10 seconds. A call with a deadline of its own is
         /// queued for at most half of its time, because a request that is sent just before the deadline makes the
         /// server do work whose result nobody uses.
+        ///
+        /// Pools and clusters have queues of their own, and use `PoolConfig::wait_timeout` instead.
         pub wait_timeout: Option<Duration> = Some(Duration::from_secs(10)),
         /// Maximum length of a received frame in bytes: message code and body, without the four bytes of the length
         /// prefix. Default 64 MiB ([`MAX_FRAME`](crate::frame::MAX_FRAME)). It does not apply to requests.
@@ -53,18 +55,20 @@ settings! {
         pub stream_buffer: usize = 256 * 1024,
         /// How long the name lookup and the TCP connect may take together. Default 5 seconds.
         pub connect_timeout: Duration = Duration::from_secs(5),
-        /// How long a unary call may take, including the time in the queue. Default 70 seconds, because Riak itself
-        /// responds after 60 seconds with an error that is more specific than a timeout of the client. If the request
-        /// sets a timeout for the server, the call gets at least that timeout and a quarter more, up to ten seconds.
-        /// The same holds for the two limits below. To limit a call in any case, use
-        /// [`CallOptions::timeout`](crate::client::CallOptions).
+        /// How long a unary call may take. Default 70 seconds, because Riak itself responds after 60 seconds with an
+        /// error that is more specific than a timeout of the client.
+        ///
+        /// On a single connection, this includes the time in its queue. In a pool or cluster, the time begins when the
+        /// request is sent, after the wait for a connection. If the request sets a timeout for the server, the call
+        /// gets at least that timeout and a quarter more, up to ten seconds. All this also holds for the two limits
+        /// below. To limit a call in any case, use [`CallOptions::timeout`](crate::client::CallOptions).
         pub call_timeout: Option<Duration> = Some(Duration::from_secs(70)),
         /// How long a call that keeps the server busy for long ([`Cost::Long`](crate::operation::Cost)) may take.
         /// Default one hour. A [brief](crate::client::Outgoing::brief) call, such as a page of an index, gets
         /// [`call_timeout`](Self#structfield.call_timeout).
         pub long_call_timeout: Option<Duration> = Some(Duration::from_secs(3600)),
-        /// How long a stream may take for each response; for the first response, this includes the time in the queue.
-        /// Default 2 minutes. Time during which reading has stopped because the consumer is slow does not count.
+        /// How long a stream may take for each response. Default 2 minutes. Time during which reading has stopped
+        /// because the consumer is slow does not count.
         pub stream_idle_timeout: Option<Duration> = Some(Duration::from_secs(120)),
     }
 }

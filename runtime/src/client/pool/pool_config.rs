@@ -36,9 +36,10 @@ settings! {
         /// [Brief](crate::client::Outgoing::brief) calls, such as a page of an index, have as many connections in
         /// addition, so that they do not wait for streams. So do pings and probes.
         pub max_streams: usize = 8,
-        /// The number of streams and long calls that may wait for a connection, and of brief calls; further calls fail
-        /// with [`NotSent::QueueFull`](crate::client::NotSent::QueueFull). Default 1,024; 0 counts as 1. The number of
-        /// queued unary calls is limited by [`max_queued`](crate::client::ConnectionConfig::max_queued).
+        /// The number of streams and long calls that may wait for a connection; further calls fail with
+        /// [`NotSent::QueueFull`](crate::client::NotSent::QueueFull). Default 1,024; 0 counts as 1. As many brief calls
+        /// may wait in addition, and as many pings and probes. The number of queued unary calls is limited by
+        /// [`max_queued`](crate::client::ConnectionConfig::max_queued).
         pub max_waiting: usize = 1024,
         /// How long a unary call may wait for a connection. Default 10 seconds. While connections are open, it also waits
         /// for at most half of the time until its deadline.

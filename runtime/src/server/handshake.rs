@@ -18,7 +18,8 @@ const MAX_REQUEST_LEN: usize = 64 * 1024;
 const MAX_ATTEMPTS: u32 = 3;
 
 /// Responds to requests of one type on a connection that is not served yet, and returns the first request that
-/// succeeds. Any other request gets the error `refusal`. After three failures, the connection is shut down.
+/// succeeds. After three requests of this type have failed, the connection is shut down. Any other request gets the error
+/// `refusal`, and does not count as a failure.
 ///
 /// Used for a change to TLS, and for authentication: see [`Server::serve_opened`](super::Server::serve_opened). Clients
 /// send such a request with `client::handshake`, or by a `tls::SecuredConnector`. There is no timeout, and requests of

@@ -8,7 +8,9 @@ use std::fmt;
 /// How many replicas have to respond: a number, or one of Riak's symbolic values. The type of the fields `r`, `w`,
 /// `pr`, `pw`, `dw` and `rw`.
 ///
-/// Symbolic values count down from 2<sup>32</sup> − 2 on the wire, as in `riak_pb`.
+/// Symbolic values count down from 2<sup>32</sup> − 2 on the wire, as in `riak_pb`. Comparisons use these numbers, and
+/// not the number of replicas: `Quorum(3) < Quorum::ALL < Quorum::ONE`. `Quorum::default()` is `Quorum(0)`, and not
+/// [`Quorum::DEFAULT`].
 ///
 /// ```
 /// # extern crate riak_wire as riak_runtime;
@@ -17,6 +19,8 @@ use std::fmt;
 /// assert_eq!(Quorum::from(2).to_string(), "2");
 /// assert_eq!(Quorum::QUORUM.to_string(), "quorum");
 /// assert_eq!(Quorum::ALL.0, 0xffff_fffc);
+/// assert!(Quorum(3) < Quorum::ALL && Quorum::ALL < Quorum::ONE);
+/// assert_eq!(Quorum::default(), Quorum(0));
 /// ```
 #[derive(Clone, Copy, Default, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct Quorum(pub u32);

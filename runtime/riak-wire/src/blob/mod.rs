@@ -38,9 +38,10 @@ pub const INLINE: usize = 23;
 /// vectors, and compares with all of them. `Debug` prints text if the bytes are UTF-8 without control characters, and
 /// escaped bytes otherwise.
 ///
-/// A decoded blob may keep more memory alive than its own bytes. A blob of 512 bytes or more is a slice of its frame,
-/// and keeps up to four times its size alive; a shorter blob may share a block with other values of its message, and
-/// keeps up to 1 KiB alive. The body of a [`Frame`](crate::Frame) keeps the whole block alive that it was read into.
+/// A decoded blob may keep more memory alive than its own bytes. A blob of 512 bytes or more is a slice of its frame if
+/// it fills at least a quarter of the frame's allocation, and so keeps up to four times its size alive. A shorter blob
+/// may share a block with other values of its message, and keeps up to 1 KiB alive. The body of a
+/// [`Frame`](crate::Frame) keeps the whole block alive that it was read into.
 /// [`Blob::compact`] makes an independent copy where that is needed.
 ///
 /// ```

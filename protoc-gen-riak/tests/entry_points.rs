@@ -178,3 +178,40 @@ fn many_paths_along_required_fields_take_little_time() {
     let texts = by_library(&Files::new(&[("paths.proto", text)]).schemas(), &Config::new()).unwrap();
     assert!(texts["paths.rs"].contains("pub struct M0 {"));
 }
+
+/// Generates code for schemas with these names. Returns the name of the file with the message of each schema.
+fn output_files(names: &[&str]) -> Vec<String> {
+    let schema = |(index, name)| (name, format!("syntax = \"proto3\"; message M{index} {{}}"));
+    let files = Files::new(&names.iter().enumerate().map(schema).collect::<Vec<_>>());
+    let texts = generate_in_all_ways(&files.schemas(), &[], &Config::new());
+    let file_of = |index| texts.iter().find(|(_, text)| text.contains(&format!("pub struct M{index} ")));
+    (0..names.len()).map(|index| file_of(index).map_or("none", |(name, _)| name).to_owned()).collect()
+}
+
+#[test]
+fn no_schema_gets_the_file_of_another_module() {
+    for name in ["mod.proto", "Mod.proto", "MOD.proto", "mod-.proto"] {
+        assert_eq!(output_files(&[name]), ["mod_.rs"], "{name}");
+    }
+    assert_eq!(output_files(&["mod-.proto", "mod.proto"]), ["mod__.rs", "mod_.rs"]);
+    // The compiler refuses a module that has both `a.rs` and `a/mod.rs`.
+    assert_eq!(output_files(&["a.proto", "a/Mod.proto"]), ["a.rs", "a/mod_.rs"]);
+    assert_eq!(output_files(&["mod/Mod.proto", "mod~.proto"]), ["mod_/mod_.rs", "mod_.rs"]);
+    assert_eq!(output_files(&["MessageCode.proto", "ANY_MESSAGE.proto"]), ["message_code_.rs", "any_message_.rs"]);
+}
+
+#[test]
+fn a_module_may_be_called_mod_if_its_file_is_free() {
+    assert_eq!(output_files(&["a/Mod.proto", "Mod/b.proto"]), ["a/mod.rs", "mod/b.rs"]);
+    let files = Files::new(&[("a.proto", "message A {}"), ("a/Mod.proto", "import \"a.proto\"; message B {}")]);
+    let texts = by_command(&files.schemas(), &[("extern_path", "a.proto=::other")]);
+    assert_eq!(texts.keys().collect::<Vec<_>>(), ["a/mod.rs", "mod.rs"]);
+}
+
+#[test]
+fn two_schemas_called_mod_cause_a_warning() {
+    let files = Files::new(&[("mod-.proto", "syntax = \"proto3\";"), ("mod.proto", "syntax = \"proto3\";")]);
+    let (_, warnings) = generating::run(generating::command, &files.schemas(), &[]);
+    let expected = "the module of mod-.proto is `mod__` in Rust, because the module of mod.proto is `mod_`";
+    assert!(matches!(&warnings[..], [it] if it.contains(expected)), "{warnings:?}");
+}

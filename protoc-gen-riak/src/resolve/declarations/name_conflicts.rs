@@ -10,7 +10,7 @@ use riak_codegen::emit::{self, accessors};
 use riak_codegen::ident::{snake_case, upper_camel_case};
 use riak_codegen::model::{EnumId, Field, Message, MessageId, Presence, Schema};
 
-use super::names::{Names, derived, usual_module};
+use super::names::{Names, derived};
 use super::{Decls, FileDecl, MessageDecl};
 use crate::lookup::join;
 use crate::path::{file, step};
@@ -31,7 +31,7 @@ pub(crate) fn report(decls: &Decls<'_>, names: &Names, emit: &emit::Options, rep
     let files = decls.files.iter().zip(&names.files);
     let modules = files.clone().map(|(decl, module)| Item {
         name: module.join("::"),
-        usual_name: usual_module(decl.proto.name()).join("::"),
+        usual_name: names.usual_module(decl.proto.name()).join("::"),
         declaration: format!("the module of {}", decl.proto.name()),
         location: decl.locations.whole_file(),
     });

@@ -4,13 +4,13 @@
 //! Invariant: names in a module are unique across types and modules, which share a namespace in Rust, and depend only
 //! on the schema.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use protobuf::descriptor::{OneofDescriptorProto, ServiceDescriptorProto};
 use riak_codegen::ident::{Scope, escape, snake_case, upper_camel_case};
 use riak_codegen::model::{EnumId, FileId, MessageId, RustPath};
 
-use super::Decls;
+use super::{Decls, FileDecl};
 use crate::resolve::options::{ExternTarget, Options};
 
 /// Names of one message.
@@ -44,7 +44,7 @@ pub(crate) struct Names {
 
 impl Names {
     pub(crate) fn new(decls: &Decls<'_>, options: &Options) -> Self {
-        let modules = file_modules(decls.files.iter().map(|file| file.proto.name()));
+        let modules = file_modules(&decls.files);
         let mut naming = Namer {
             decls,
             options,
@@ -75,6 +75,15 @@ impl Names {
 
     pub(crate) fn enumeration(&self, id: EnumId) -> &RustPath {
         &self.enums[id.0]
+    }
+
+    /// Returns the module that a file has unless another file has it.
+    pub(super) fn usual_module(&self, file: &str) -> Vec<String> {
+        let mut module = module_path(file);
+        if is_called_mod(&module) && !self.files.contains(&module) {
+            append_underscore(&mut module);
+        }
+        module
     }
 
     /// Chooses names for a message that is added to a file.
@@ -218,8 +227,8 @@ fn take_derived(scope: &mut Scope, names: &[String], suffix: &str) -> Vec<String
 /// The modules that are emitted in addition to the modules of files.
 const TABLE_MODULES: [&str; 2] = ["any_message", "message_code"];
 
-/// Returns the module that a file has unless another file has it.
-pub(super) fn usual_module(file: &str) -> Vec<String> {
+/// Converts the name of a file to the path of a module.
+fn module_path(file: &str) -> Vec<String> {
     let stem = file.strip_suffix(".proto").unwrap_or(file);
     let mut module: Vec<String> = stem.split('/').map(module_segment).collect();
     if let Some(first) = module.first_mut().filter(|first| TABLE_MODULES.contains(&first.as_str())) {
@@ -229,23 +238,45 @@ pub(super) fn usual_module(file: &str) -> Vec<String> {
 }
 
 /// Returns the module of each file. If two files would have the same module, the earlier file gets the name.
-fn file_modules<'a>(files: impl Iterator<Item = &'a str>) -> Vec<Vec<String>> {
-    let mut taken: BTreeSet<Vec<String>> = BTreeSet::new();
-    files
-        .map(|name| {
-            let mut module = usual_module(name);
-            while !taken.insert(module.clone()) {
-                if let Some(last) = module.last_mut() {
-                    *last = format!("{}_", last.trim_start_matches("r#"));
-                }
-            }
-            module
-        })
-        .collect()
+fn file_modules(files: &[FileDecl<'_>]) -> Vec<Vec<String>> {
+    let mut taken: BTreeMap<Vec<String>, &FileDecl<'_>> = BTreeMap::new();
+    let take = |taken: &mut BTreeMap<_, _>, module: &mut Vec<String>, file| {
+        while taken.contains_key(module) {
+            append_underscore(module);
+        }
+        taken.insert(module.clone(), file);
+    };
+    let mut modules: Vec<Vec<String>> = files.iter().map(|file| module_path(file.proto.name())).collect();
+    for (module, file) in modules.iter_mut().zip(files) {
+        take(&mut taken, module, file);
+    }
+    // The code of `Mod.proto` is in `mod.rs`, which is also a file name of the parent module. So the module is renamed if
+    // its parent has a file: the root module, or the module of a schema in the same crate.
+    let mut called_mod: Vec<_> = modules.iter_mut().zip(files).filter(|(module, _)| is_called_mod(module)).collect();
+    // Parents come first, because they may be renamed as well.
+    called_mod.sort_by_key(|(module, _)| module.len());
+    for (module, file) in called_mod {
+        let parent = &module[..module.len() - 1];
+        let is_in_same_crate = |other: &&FileDecl<'_>| other.emit == file.emit && other.root == file.root;
+        if parent.is_empty() || taken.get(parent).is_some_and(is_in_same_crate) {
+            take(&mut taken, module, file);
+        }
+    }
+    modules
 }
 
-/// Converts a component of a file's path to a module name. `mod` is not allowed, because `mod.rs` would be the module
-/// of the directory.
+fn is_called_mod(module: &[String]) -> bool {
+    module.last().is_some_and(|name| name == "r#mod")
+}
+
+fn append_underscore(module: &mut [String]) {
+    if let Some(last) = module.last_mut() {
+        *last = format!("{}_", last.trim_start_matches("r#"));
+    }
+}
+
+/// Converts a component of a file's path to a module name. `mod` becomes `mod_`, because `mod.rs` would be the module
+/// of the directory. [`file_modules`] handles other spellings, such as `Mod`.
 fn module_segment(part: &str) -> String {
     match part {
         "mod" => "mod_".to_owned(),
@@ -255,7 +286,10 @@ fn module_segment(part: &str) -> String {
 
 #[cfg(test)]
 mod tests {
+    use protobuf::descriptor::FileDescriptorProto;
+
     use super::*;
+    use crate::resolve::declarations::locations::Locations;
 
     #[test]
     fn each_file_has_its_own_module() {
@@ -269,7 +303,16 @@ mod tests {
             "message_code.proto",
             "any_message/any_message.proto",
         ];
-        let modules: Vec<String> = file_modules(files.into_iter()).iter().map(|module| module.join("::")).collect();
+        let protos = files.map(|name| FileDescriptorProto { name: Some(name.to_owned()), ..Default::default() });
+        let files = protos.each_ref().map(|proto| FileDecl {
+            proto,
+            locations: Locations::new(proto),
+            emit: true,
+            root: None,
+            messages: Vec::new(),
+            enums: Vec::new(),
+        });
+        let modules: Vec<String> = file_modules(&files).iter().map(|module| module.join("::")).collect();
         assert_eq!(
             modules,
             [

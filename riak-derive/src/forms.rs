@@ -183,8 +183,9 @@ fn assertions(
                  default in both, or `skip` it in both"
             )
         };
+        // The text is not the format string, because a default may contain braces.
         quote_spanned! {*span=>
-            const _: () = ::core::assert!(#runtime::forms::has_member(OTHER_FORM.0, #name, #description), #text);
+            const _: () = ::core::assert!(#runtime::forms::has_member(OTHER_FORM.0, #name, #description), "{}", #text);
         }
     });
     let count = members.len();

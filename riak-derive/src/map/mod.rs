@@ -200,7 +200,8 @@ fn default_check(ty: &Type, client: &TokenStream) -> TokenStream {
     let error = format!("a map may lack this field, and `{name}` has no default for it: write `Option<{name}>`");
     // Use the span of the user's type, so that the compiler reports the error there.
     let span = ty.span().resolved_at(Span::call_site());
-    quote_spanned!(span=> const _: () = ::core::assert!(<#ty as #client::MapValue>::DEFAULT_IS_NOTHING, #error);)
+    // The text is not the format string, because a type may contain braces, as in `Code<{ 1 + 1 }>`.
+    quote_spanned!(span=> const _: () = ::core::assert!(<#ty as #client::MapValue>::DEFAULT_IS_NOTHING, "{}", #error);)
 }
 
 /// Returns the bounds of a generic struct: one for each member whose type depends on a parameter.

@@ -250,3 +250,15 @@ fn an_enum_may_be_a_protobuf_enum_and_a_term() {
     assert_eq!((Delivery::OnItsWay.number(), Delivery::OnItsWay.to_term()), (1, "on_its_way".into()));
     assert_eq!(Delivery::default(), Delivery::Open);
 }
+
+/// The derive repeats the type of each member in the text of an assertion.
+#[allow(dead_code, reason = "it is only declared")]
+mod type_with_braces {
+    #[derive(Default, riak_client::RiakTerm)]
+    struct Code<const LENGTH: usize>(String);
+
+    #[derive(Default, riak_client::RiakMap)]
+    struct Map {
+        code: Code<{ 1 + 1 }>,
+    }
+}

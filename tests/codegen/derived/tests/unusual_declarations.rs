@@ -483,3 +483,27 @@ fn conditional_fields_may_stand_where_no_automatic_number_depends_on_them() {
         [8, 1, 16, 2, 24, 3, 32, 4]
     );
 }
+
+#[test]
+fn defaults_of_messages_with_two_forms_may_contain_braces() {
+    #[derive(Clone, Default, RiakMessage)]
+    #[riak(borrowed = TemplateRef)]
+    struct Template {
+        #[riak(tag = 1, default = "{}")]
+        json: Option<String>,
+        #[riak(tag = 2, default = b"}{name")]
+        bytes: Option<Vec<u8>>,
+    }
+
+    #[derive(Default, RiakMessage)]
+    #[riak(owned = Template)]
+    struct TemplateRef<'a> {
+        #[riak(tag = 1, default = "{}")]
+        json: Option<&'a str>,
+        #[riak(tag = 2, default = b"}{name")]
+        bytes: Option<&'a [u8]>,
+    }
+
+    let template = Template::default();
+    assert_eq!((template.json(), template.bytes()), ("{}", &b"}{name"[..]));
+}

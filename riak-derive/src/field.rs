@@ -317,9 +317,10 @@ fn default_value(ty: Type, literal: &Lit) -> Option<Literal> {
         Type::Uint64 | Type::Fixed64 => text.parse().ok().map(Literal::Uint),
         Type::Float | Type::Double => {
             let value: f64 = text.parse().ok()?;
-            // Reject finite numbers that overflow to infinity. An intended infinity is written without digits.
-            let range = if ty == Type::Float { f64::from(f32::MAX) } else { f64::MAX };
-            let fits = value.is_nan() || value.abs() <= range || !text.contains(|digit: char| digit.is_ascii_digit());
+            #[expect(clippy::cast_possible_truncation, reason = "the emitter rounds the value in the same way")]
+            let is_finite = if ty == Type::Float { (value as f32).is_finite() } else { value.is_finite() };
+            // Reject finite numbers that overflow to infinity. NaN and an intended infinity are written without digits.
+            let fits = is_finite || !text.contains(|digit: char| digit.is_ascii_digit());
             fits.then_some(Literal::Float(value))
         }
         Type::Bool => text.parse().ok().map(Literal::Bool),

@@ -449,3 +449,17 @@ fn a_module_converts_a_list_of_bytes_as_a_whole_or_to_numbers() {
     assert_eq!(lists.encode_to_vec(), [0x0a, 2, 2, 1, 0x12, 2, 4, 3, 0x18, 5, 0x18, 6]);
     assert_round_trips(&lists);
 }
+
+#[test]
+fn the_default_of_a_float_may_be_its_largest_or_smallest_value() {
+    #[derive(Default, RiakMessage)]
+    struct Range {
+        #[riak(tag = 1, default = -3.4028235e38)]
+        min: Option<f32>,
+        #[riak(tag = 2, default = 3.4028235e38)]
+        max: Option<f32>,
+    }
+
+    let range = Range::default();
+    assert_eq!([range.min(), range.max()].map(f32::to_bits), [f32::MIN, f32::MAX].map(f32::to_bits));
+}

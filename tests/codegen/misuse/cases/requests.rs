@@ -99,6 +99,12 @@ mod facts {
         #[riak(tag = 2, default = 1e39)]
         //~^ ERROR: this is not a valid `float`: write a value of the field's type
         float: Option<f32>,
+        #[riak(tag = 3, default = 3.4028236e38)]
+        //~^ ERROR: this is not a valid `float`: write a value of the field's type
+        above_max: Option<f32>,
+        #[riak(tag = 4, default = -3.4028236e38)]
+        //~^ ERROR: this is not a valid `float`: write a value of the field's type
+        below_min: Option<f32>,
     }
 
     #[derive(Default, RiakMessage)]

@@ -55,6 +55,19 @@ impl Config {
     /// values of enums (`.pkg.Enum.VALUE`). The path of a type or package applies to all fields, oneofs and values in
     /// it. A field of a oneof is a variant.
     ///
+    /// The member `unknown_fields` gets attributes only from a path that ends in its name. `.unknown_fields`,
+    /// `.pkg.unknown_fields` and `.pkg.Message.unknown_fields` select this member in all messages at or below the rest of
+    /// the path. If the schema itself declares fields or values at or below the whole path, only these are selected.
+    ///
+    /// ```
+    /// # fn main() -> Result<(), protoc_gen_riak::Error> {
+    /// // Leaves unknown fields and extensions out of the JSON.
+    /// let config = protoc_gen_riak::Config::new().field_attribute(".unknown_fields", "#[serde(skip)]")?;
+    /// # let _ = config;
+    /// # Ok(())
+    /// # }
+    /// ```
+    ///
     /// # Errors
     ///
     /// Returns the same errors as [`Config::type_attribute`].

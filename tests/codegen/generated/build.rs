@@ -55,6 +55,15 @@ fn main() -> Result<(), Box<dyn Error>> {
         .field_attribute(".shop.Order.cash", "#[serde(rename = \"cash\")]")?
         .out_dir(out.join("attributes"))
         .compile(&["shop.proto", "open.proto"], &[ATTRIBUTES])?;
+    // The recipe of "Attributes" in `docs/generating.md`.
+    Config::new()
+        .type_attribute(".", "#[derive(serde::Serialize, serde::Deserialize)]")?
+        .type_attribute(".shop", "#[derive(Eq, Hash)]")?
+        .message_attribute(".", "#[serde(default)]")?
+        .field_attribute(".shop.Order.payment", "#[serde(flatten)]")?
+        .field_attribute(".unknown_fields", "#[serde(skip)]")?
+        .out_dir(out.join("recipe"))
+        .compile(&["shop.proto"], &[ATTRIBUTES])?;
     Config::new().out_dir(out.join("jobs")).compile(&["jobs.proto"], &["."])?;
     Config::new()
         .extern_path(".reports.Limits", "crate::reports::Limits")?

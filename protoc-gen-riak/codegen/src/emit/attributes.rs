@@ -27,7 +27,7 @@ impl Emitter<'_> {
         added.map(|added| attributes(added, redundant)).unwrap_or_default()
     }
 
-    /// Emits the attributes added to a field, oneof or value in the type `parent`.
+    /// Emits the attributes added to a member or value of the type `parent`.
     pub(super) fn member_attributes(&self, parent: &str, name: &str, form: Form) -> TokenStream {
         let members = &self.schema.attributes.members;
         if members.is_empty() || form == Form::Borrowed {

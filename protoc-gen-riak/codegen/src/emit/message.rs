@@ -21,7 +21,7 @@ use super::oneof::oneof_type;
 use super::scope::{Scope, ident};
 #[cfg(feature = "files")]
 use super::well_known::well_known_impl;
-use crate::model::{BytesType, Field, Kind, Literal as Value, Message, Presence, Type};
+use crate::model::{Attributes, BytesType, Field, Kind, Literal as Value, Message, Presence, Type};
 
 impl Emitter<'_> {
     /// Emits a message: the structs of both forms and all impls.
@@ -112,7 +112,8 @@ impl Emitter<'_> {
         } else if let Some(name) = unknown_fields_member(message) {
             let ty = unknown_fields_type(scope, form);
             let docs = documented.then(|| line("Fields that the schema does not declare, kept byte for byte."));
-            members.extend(quote!(#docs pub #name: #ty,));
+            let attributes = self.member_attributes(&message.full_name, Attributes::UNKNOWN_FIELDS, form);
+            members.extend(quote!(#docs #attributes pub #name: #ty,));
         } else if form == Form::Borrowed && !self.borrows(message) {
             // A struct must use its lifetime parameter.
             let name = phantom_member(message);

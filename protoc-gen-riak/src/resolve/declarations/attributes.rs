@@ -9,7 +9,8 @@ use riak_codegen::model::{Attribute, Attributes, EnumId, MessageId, Schema};
 use riak_codegen::suggest::did_you_mean;
 use syn::parse::Parser;
 
-use crate::lookup::{is_within, without_dot};
+use super::messages::UNKNOWN_FIELDS;
+use crate::lookup::{is_within, join, scopes, without_dot};
 use crate::resolve::options::Options;
 use crate::resolve::report::{Report, SourceLocation};
 
@@ -58,27 +59,34 @@ pub(crate) fn apply(options: &Options, schema: &mut Schema, report: &mut Report)
         names.collect(schema, &file.messages, &file.enums);
     }
     let mut attributes = Attributes::default();
-    let mut add =
-        |added: &mut AttributesByName, setting: &str, rules: &[Rule], kind: &str, names: &BTreeSet<String>| {
-            for (path, attributes) in rules {
-                let matching_names = matching_names(path, names);
-                if matching_names.is_empty() && path != "." {
-                    let path = without_dot(path);
-                    let hint = did_you_mean(path, names.iter().map(String::as_str));
-                    let text = format!(
-                        "{setting}=.{path}: no {kind} with this name, or with a name below it, is generated{hint}"
-                    );
-                    report.error(&SourceLocation::option(), text);
-                }
-                for name in matching_names {
-                    added.entry(name.clone()).or_default().extend_from_slice(attributes);
-                }
+    let mut add = |added: &mut AttributesByName,
+                   setting: &str,
+                   rules: &[Rule],
+                   kind: &str,
+                   names: &BTreeSet<String>,
+                   with_unknown_fields: &[String]| {
+        for (path, attributes) in rules {
+            let mut matching_names: Vec<String> = matching_names(path, names).into_iter().cloned().collect();
+            // A schema may declare the name `unknown_fields` itself. That declaration takes precedence.
+            if matching_names.is_empty() {
+                matching_names = unknown_fields_members(path, with_unknown_fields);
             }
-        };
+            if matching_names.is_empty() && path != "." {
+                let path = without_dot(path);
+                let hint = did_you_mean(path, names.iter().map(String::as_str));
+                let text =
+                    format!("{setting}=.{path}: no {kind} with this name, or with a name below it, is generated{hint}");
+                report.error(&SourceLocation::option(), text);
+            }
+            for name in matching_names {
+                added.entry(name).or_default().extend_from_slice(attributes);
+            }
+        }
+    };
     let Attributes { types, members } = &mut attributes;
-    add(types, "type_attribute", type_attributes, "type", &names.types);
-    add(types, "message_attribute", message_attributes, "message", &names.messages);
-    add(members, "field_attribute", field_attributes, "field", &names.members);
+    add(types, "type_attribute", type_attributes, "type", &names.types, &[]);
+    add(types, "message_attribute", message_attributes, "message", &names.messages, &[]);
+    add(members, "field_attribute", field_attributes, "field", &names.members, &names.with_unknown_fields);
     schema.attributes = attributes;
 }
 
@@ -96,6 +104,13 @@ fn matching_names<'n>(path: &str, names: &'n BTreeSet<String>) -> Vec<&'n String
     }
 }
 
+/// If a path is `SCOPE.unknown_fields`, returns the member that holds unknown fields for each of `messages` at or below
+/// the scope.
+fn unknown_fields_members(path: &str, messages: &[String]) -> Vec<String> {
+    let is_matched = |message: &&String| scopes(message).any(|scope| join(scope, UNKNOWN_FIELDS) == without_dot(path));
+    messages.iter().filter(is_matched).map(|message| join(message, Attributes::UNKNOWN_FIELDS)).collect()
+}
+
 /// The names of the generated declarations.
 #[derive(Default)]
 struct GeneratedNames {
@@ -103,6 +118,8 @@ struct GeneratedNames {
     types: BTreeSet<String>,
     messages: BTreeSet<String>,
     members: BTreeSet<String>,
+    /// The messages that have a member for unknown fields.
+    with_unknown_fields: Vec<String>,
 }
 
 impl GeneratedNames {
@@ -111,13 +128,18 @@ impl GeneratedNames {
             self.types.insert(item.full_name.clone());
             self.members.extend(item.values.iter().map(|value| format!("{}.{}", item.full_name, value.name)));
         }
-        for message in messages.iter().map(|&id| schema.message(id)) {
+        for &id in messages {
+            let message = schema.message(id);
             let inside = |name: &String| format!("{}.{name}", message.full_name);
             self.types.insert(message.full_name.clone());
             self.messages.insert(message.full_name.clone());
             self.types.extend(message.oneofs.iter().map(|oneof| inside(&oneof.name)));
             self.members.extend(message.fields.iter().map(|field| inside(&field.name)));
             self.members.extend(message.oneofs.iter().map(|oneof| inside(&oneof.name)));
+            let is_raw = schema.frames.iter().any(|frame| frame.raw && frame.message == Some(id));
+            if message.unknown.is_some() && !is_raw {
+                self.with_unknown_fields.push(message.full_name.clone());
+            }
             self.collect(schema, &message.messages, &message.enums);
         }
     }

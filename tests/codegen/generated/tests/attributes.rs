@@ -13,6 +13,11 @@ mod generated {
     include!(concat!(env!("OUT_DIR"), "/attributes/mod.rs"));
 }
 
+#[allow(unreachable_pub, reason = "usually the root module of a crate")]
+mod recipe {
+    include!(concat!(env!("OUT_DIR"), "/recipe/mod.rs"));
+}
+
 fn assert_json_round_trip<T: serde::Serialize + serde::de::DeserializeOwned + PartialEq + std::fmt::Debug>(
     value: &T,
     json: &str,
@@ -48,4 +53,27 @@ fn messages_with_attributes_survive_json() {
     assert_eq!(HashSet::from([order.clone(), unknown, order]).len(), 2);
     let message = Thing { kind: Kind(7), kinds: vec![Kind::SOME], size: Some(0.5), ..Thing::default() };
     assert_json_round_trip(&message, r#"{"kind":7,"kinds":[1],"size":0.5,"unknown_fields":null}"#);
+}
+
+#[test]
+fn the_recipe_of_the_manual_leaves_unknown_fields_out_of_json() {
+    use recipe::shop::order::{Item, Payment};
+    use recipe::shop::{Cash, Order};
+
+    let order = Order {
+        items: vec![Item { count: Some(-3), ..Item::default() }],
+        payment: Some(Payment::Cash(Cash { paid: Some(true), ..Cash::default() })),
+        ..Order::new("1")
+    };
+    assert_json_round_trip(
+        &order,
+        concat!(
+            r#"{"id":"1","w":null,"level":null,"items":[{"count":-3}],"notes":{},"Cash":{"paid":true},"#,
+            r#""previous":null,"secret":null}"#,
+        ),
+    );
+    let with_unknown_field = Cash::decode(&[0x50, 1]).unwrap();
+    assert_eq!(serde_json::to_string(&with_unknown_field).unwrap(), r#"{"paid":null}"#);
+    // JSON that was written without the attribute can still be read.
+    assert_eq!(serde_json::from_str::<Order>(r#"{"id":"1","unknown_fields":null}"#).unwrap(), Order::new("1"));
 }

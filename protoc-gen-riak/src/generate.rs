@@ -36,7 +36,7 @@ pub(crate) fn resolve(loaded: &Loaded, settings: &Settings) -> Result<(Schema, e
                 warnings.extend(missing_codes::warning(&schema, to_generate));
             }
             if settings.codes.is_some() && (emit.client || emit.server) {
-                warnings.extend(missing_codes::methods_warning(&schema, to_generate));
+                warnings.extend(missing_codes::methods_warning(&schema, set, to_generate));
             }
             warnings.extend(relative_path_warnings(settings));
             warnings.extend(ineffective_setting_warnings(settings, &emit));

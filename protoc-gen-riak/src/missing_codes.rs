@@ -6,10 +6,14 @@
 //! A table has the codes, but gives a request a method only if the response has a matching name. So `RpbGetReq` gets
 //! one, and `RpbSetBucketTypeReq`, whose response is `RpbSetBucketResp`, does not.
 
+use std::collections::HashSet;
+
+use protobuf::descriptor::FileDescriptorSet;
 use riak_codegen::model::{File, Frame, Schema};
 
 use crate::Diagnostic;
 use crate::builtin::{SERVICES_FILE, is_riak_schema};
+use crate::lookup::without_dot;
 use crate::resolve::is_generated;
 use crate::riak_schema::{RIAK_SCHEMA, is_in_riaks_table};
 
@@ -28,8 +32,9 @@ pub(crate) fn warning(schema: &Schema, inputs: &[String]) -> Option<Diagnostic> 
 }
 
 /// Returns a warning if one of the `inputs` is one of Riak's schemas, and a table has given some of Riak's requests a
-/// code but no method.
-pub(crate) fn methods_warning(schema: &Schema, inputs: &[String]) -> Option<Diagnostic> {
+/// code but no method. There is no warning if a declared service uses one of Riak's requests, because the overlay would
+/// remove that service.
+pub(crate) fn methods_warning(schema: &Schema, set: &FileDescriptorSet, inputs: &[String]) -> Option<Diagnostic> {
     if schema.files.iter().any(|file| file.name == SERVICES_FILE) {
         return None;
     }
@@ -40,6 +45,15 @@ pub(crate) fn methods_warning(schema: &Schema, inputs: &[String]) -> Option<Diag
     let generated =
         schema.frames.iter().filter(|it| it.message.is_some_and(|id| is_generated(schema, schema.message(id))));
     let riaks = generated.filter(|frame| is_in_riaks_table(frame.code, &frame.name) && has_method(&RIAK_SCHEMA, frame));
+    let declared_methods = set.file.iter().flat_map(|file| &file.service).flat_map(|service| &service.method);
+    let declared_requests: HashSet<&str> = declared_methods.map(|method| without_dot(method.input_type())).collect();
+    if riaks
+        .clone()
+        .filter_map(|frame| frame.message)
+        .any(|id| declared_requests.contains(&*schema.message(id).full_name))
+    {
+        return None;
+    }
     let without_method = riaks.filter(|frame| !has_method(schema, frame));
     let names: Vec<&str> = without_method.map(|frame| frame.name.as_str()).collect();
     let text = format!(

@@ -227,6 +227,37 @@ fn a_table_without_the_overlay_causes_a_warning_if_methods_are_missing() {
     }
 }
 
+#[test]
+fn the_overlay_is_not_advised_if_a_declared_service_uses_one_of_riaks_requests() {
+    let unpaired = format!("{RIAK} message RpbSetBucketTypeReq {{ required bytes type = 1; }}");
+    let with_method = |method: &str| {
+        let own = format!(
+            "syntax = \"proto2\"; import \"riak_kv.proto\"; import \"riak_options.proto\";
+            message OwnReq {{ option (riak.code) = 240; optional RpbGetReq get = 1; }}
+            message OwnResp {{ option (riak.code) = 241; }}
+            service Own {{ {method} }}"
+        );
+        Files::new(&[("riak.proto", unpaired.as_str()), ("riak_kv.proto", RIAK_KV), ("own.proto", &own)])
+    };
+    let table = codes_path();
+    for program in [command, protoc] {
+        let warnings = |files: &Files, more: Settings<'_>| {
+            let settings = [&[("codes", table.to_str().unwrap())], more].concat();
+            let (code, mut warnings) = run(program, &files.schemas(), &settings);
+            assert!(code["own.rs"].contains("pub struct Own<C>"), "{warnings:?}");
+            warnings.retain(|warning| !warning.contains("older release"));
+            warnings
+        };
+        assert_eq!(warnings(&with_method("rpc Get(RpbGetReq) returns (RpbGetResp);"), &[]), [""; 0]);
+
+        // The overlay keeps a service with other requests.
+        let files = with_method("rpc Send(OwnReq) returns (OwnResp);");
+        let found = warnings(&files, &[]);
+        assert!(matches!(&found[..], [it] if it.contains("add the setting overlay=")), "{found:?}");
+        assert_eq!(warnings(&files, OVERLAY), [""; 0]);
+    }
+}
+
 /// Tests a sentence of "Message codes" in `docs/generated-code.md`.
 #[test]
 fn the_codes_of_imported_files_stay_in_riak_client() {

@@ -86,8 +86,7 @@ fn a_secret_in_a_message_of_another_crate_causes_a_warning() {
         assert_eq!(
             warnings_beside_another_crate("", &own, &settings),
             ["own.proto:2:9: types.Login is not generated here, so its field token is SECRET only if that kind is \
-              also set where the Rust type is generated or derived. If another crate generates the type with \
-              own.proto, silence this warning with extern_path=own.proto=MODULE, where MODULE has that crate's code"]
+              also set where the Rust type is generated or derived: move this option there"]
         );
         // The other crate has read this option, so the field is hidden.
         let in_types = "option (riak.field) = { path: \"Login.token\" kind: SECRET };";
@@ -115,9 +114,33 @@ fn an_overlay_in_the_package_of_another_crate_causes_a_warning_unless_it_is_mapp
             warnings
         };
         let found = warnings(&[package]);
-        assert!(matches!(&found[..], [it] if it.contains("extern_path=over.proto=MODULE")), "{found:?}");
+        assert!(matches!(&found[..], [it] if it.contains("types.Login is not generated here")), "{found:?}");
         assert_eq!(warnings(&[package, file]), [""; 0]);
     }
+}
+
+#[test]
+fn moving_the_option_to_the_other_crate_hides_the_secret_and_keeps_the_service() {
+    let types = "syntax = \"proto2\"; package types; message Login { optional string token = 1; }";
+    let app = "syntax = \"proto2\"; import \"types.proto\";
+        message Req { optional types.Login login = 1; } message Resp {}";
+    let service = "service S { rpc Get(Req) returns (Resp) { option (riak.operation) = { request: 1 response: 2 }; } }";
+    let generate_app = |overlay: String| {
+        let files = Files::new(&[("types.proto", types), ("app.proto", app), ("over.proto", &(overlay + service))]);
+        let settings = [("overlay", "over.proto"), ("extern_path", "types.proto=::types")];
+        run(command, &files.schemas().only(&["app.proto"]), &settings)
+    };
+    let (_, warnings) = generate_app(marking("app.proto", "types.Login.token"));
+    assert!(matches!(&warnings[..], [it] if it.ends_with(": move this option there")), "{warnings:?}");
+
+    let (code, warnings) =
+        generate_app("syntax = \"proto2\"; import \"app.proto\"; import \"riak_options.proto\";".to_owned());
+    assert_eq!(warnings, [""; 0]);
+    assert!(code["over.rs"].contains("pub struct S<C>"));
+    let other = Files::new(&[("types.proto", types), ("secrets.proto", &marking("types.proto", "types.Login.token"))]);
+    let (code, warnings) = run(command, &other.schemas().only(&["types.proto"]), &[("overlay", "secrets.proto")]);
+    assert_eq!(warnings, [""; 0]);
+    assert!(hides(&code, "types.rs", "token"));
 }
 
 #[test]

@@ -78,8 +78,7 @@ fn other_crate_warning(
     }
     Some(format!(
         "{message_name} is not generated here, so its field {name} is {} only if that kind is also set where the Rust \
-         type is generated or derived. If another crate generates the type with {file_name}, silence this warning \
-         with extern_path={file_name}=MODULE, where MODULE has that crate's code",
+         type is generated or derived: move this option there",
         kind_name(*kind)
     ))
 }

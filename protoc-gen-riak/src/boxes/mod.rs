@@ -9,7 +9,7 @@ use riak_codegen::model::{Field, MessageId, Schema};
 use sizes::Sizes;
 
 use crate::Diagnostic;
-use crate::lookup::{is_within, without_dot};
+use crate::lookup::{is_within, join, without_dot};
 
 /// The size in bytes above which a message causes a warning.
 const LARGE_MESSAGE_SIZE: u64 = 4096;
@@ -33,8 +33,25 @@ pub(crate) fn apply(schema: &mut Schema, rules: &[String]) -> Vec<Diagnostic> {
         }
     }
     let unused = rules.iter().zip(is_used).filter(|(_, is_used)| !is_used);
-    let warning = |rule| format!("the rule boxed={rule} has no effect: it matches no singular message field");
+    let warning = |rule| {
+        let advice = oneof_advice(schema, rule).unwrap_or_default();
+        format!("the rule boxed={rule} has no effect: it matches no singular message field{advice}")
+    };
     unused.map(|(rule, _)| Diagnostic::new("", 0, 0, warning(rule))).collect()
+}
+
+/// If the path of a rule is at or below a oneof with message fields, returns a sentence with the paths of these fields.
+fn oneof_advice(schema: &Schema, rule: &str) -> Option<String> {
+    let messages = schema.messages.iter().filter(|message| message.path.root.is_none());
+    let mut oneofs = messages.flat_map(|message| message.oneofs.iter().map(move |oneof| (message, oneof)));
+    let (message, oneof) =
+        oneofs.find(|(message, oneof)| is_within(without_dot(rule), &join(&message.full_name, &oneof.name)))?;
+    let fields = oneof.variants.iter().map(|(index, _)| &message.fields[*index]);
+    let message_fields = fields.filter(|field| field.embedded().is_some());
+    let rules: Vec<String> =
+        message_fields.map(|field| format!("boxed=.{}.{}", message.full_name, field.name)).collect();
+    (!rules.is_empty())
+        .then(|| format!(". The path of a field does not include its oneof: set {}", rules.join(" and ")))
 }
 
 /// Returns a warning for each message that takes much memory because of its nested messages.
@@ -118,5 +135,22 @@ mod tests {
             let expected = format!("the rule boxed={path} has no effect: it matches no singular message field");
             assert_eq!(warnings, [expected]);
         }
+    }
+
+    #[test]
+    fn the_warning_about_the_path_of_a_oneof_names_the_paths_that_work() {
+        let schema = "package p; message A {}
+            message B { optional A a = 1; oneof one { A b = 2; bool c = 3; A d = 4; } oneof flags { bool e = 5; } }";
+        let warning = |path| format!("the rule boxed={path} has no effect: it matches no singular message field");
+        for path in [".p.B.one", "p.B.one", ".p.B.one.b"] {
+            let advice = ". The path of a field does not include its oneof: set boxed=.p.B.b and boxed=.p.B.d";
+            assert_eq!(resolved(schema, &Config::new().boxed(path)).1, [warning(path) + advice]);
+        }
+        assert_eq!(resolved(schema, &Config::new().boxed(".p.B.flags")).1, [warning(".p.B.flags")]);
+
+        let (schema, warnings) = resolved(schema, &Config::new().boxed(".p.B.b").boxed(".p.B.d"));
+        assert_eq!(warnings, [""; 0]);
+        let boxed = schema.messages.iter().flat_map(|message| &message.fields).filter(|field| field.boxed);
+        assert_eq!(boxed.map(|field| field.name.as_str()).collect::<Vec<_>>(), ["b", "d"]);
     }
 }

@@ -60,6 +60,19 @@ async fn errors_name_the_mistake_in_a_request() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn the_error_for_invalid_base64_or_hex_is_one_sentence() {
+    let node = node().await;
+    for (key, start) in [
+        (r#"{"base64":"!!"}"#, "riak-cli: key: `!!` is not valid base64: "),
+        (r#"{"hex":"0g"}"#, "riak-cli: key: `g` in `0g` is no hexadecimal digit\n"),
+    ] {
+        let outcome = riak(&node, &["call", "RpbGetReq", &format!(r#"{{"bucket":"b","key":{key}}}"#)]);
+        outcome.assert_fails(2, start);
+        assert!(!outcome.stderr.contains(key), "{}", outcome.stderr);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn requests_of_another_schema_are_sent() {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("chess.proto");

@@ -102,7 +102,9 @@ impl Protocol {
                 return Ok(());
             }
             Type::String | Type::Bytes => {
-                put(number, Raw::Delimited(&read_bytes(json).map_err(|expected| mismatch(&expected))?), out);
+                let bytes = read_bytes(json).map_err(|error| format!("{}: {error}", field.name))?;
+                let bytes = bytes.ok_or_else(|| mismatch("a text or {\"base64\":\"…\"}"))?;
+                put(number, Raw::Delimited(&bytes), out);
                 return Ok(());
             }
             Type::Float => {

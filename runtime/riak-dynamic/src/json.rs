@@ -79,19 +79,19 @@ pub fn from_base64(text: &str) -> Result<Vec<u8>, String> {
     BASE64_STANDARD.decode(text).map_err(|error| format!("`{text}` is not valid base64: {error}"))
 }
 
-/// Reads bytes, as [`bytes`] returns them.
+/// Reads bytes, as [`bytes`] returns them. Returns `None` if the JSON has another form.
 ///
 /// # Errors
 ///
-/// If the JSON has another form. The text describes the expected form.
-pub(crate) fn read_bytes(json: &Json) -> Result<Vec<u8>, String> {
+/// If the base64 or the hexadecimal digits are invalid.
+pub(crate) fn read_bytes(json: &Json) -> Result<Option<Vec<u8>>, String> {
     let member = |name| {
         json.get(name).and_then(Json::as_str).filter(|_| json.as_object().is_some_and(|members| members.len() == 1))
     };
     match (json.as_str(), member("base64"), member("hex")) {
-        (Some(text), ..) => Ok(text.into()),
-        (_, Some(text), _) => from_base64(text),
-        (.., Some(digits)) => hex::parse(digits),
-        _ => Err("a text or {\"base64\":\"…\"}".to_owned()),
+        (Some(text), ..) => Ok(Some(text.into())),
+        (_, Some(text), _) => from_base64(text).map(Some),
+        (.., Some(digits)) => hex::parse(digits).map(Some),
+        _ => Ok(None),
     }
 }

@@ -4,9 +4,9 @@
 use std::collections::BTreeMap;
 
 use riak_runtime::json::ProtoJson;
-use riak_runtime::table::{ProtoOptions, Types, table};
+use riak_runtime::table::{EnumTable, ProtoOptions, Types, table};
 use riak_runtime::text::{ProtoText, TextError};
-use riak_runtime::wire::UnknownFields;
+use riak_runtime::wire::{Enumeration, UnknownFields};
 use riak_runtime::{Blob, Decode, Framed, Message, RiakMessage};
 use serde::de::DeserializeSeed;
 use serde::{Deserialize, Serialize};
@@ -254,6 +254,80 @@ fn a_number_that_a_closed_enum_lacks_is_refused_or_skipped() {
     }
     // A number that no enum can have is an error in spite of the option.
     assert!(lenient.read::<History>().deserialize(serde_json::json!({ "last": 1.5 })).is_err());
+}
+
+#[test]
+fn a_quoted_number_of_an_enum_is_read_like_an_unquoted_one() {
+    #[derive(Clone, Copy, Debug, Default, PartialEq, RiakMessage)]
+    #[riak(enum)]
+    #[repr(i32)]
+    enum Trend {
+        Falling = -1,
+        #[default]
+        Flat = 0,
+        #[riak(other)]
+        Other(i32),
+    }
+    #[derive(Debug, Default, PartialEq, RiakMessage)]
+    #[riak(auto_tags)]
+    struct Report {
+        #[riak(enum)]
+        open: Option<Trend>,
+        #[riak(enum)]
+        closed: Option<State>,
+        #[riak(enum)]
+        list: Vec<State>,
+        #[riak(enum, packed)]
+        run: Vec<Trend>,
+        #[riak(enum)]
+        map: BTreeMap<u32, State>,
+    }
+    let read = |options: &ProtoOptions, text: &str| {
+        options.read::<Report>().deserialize(&mut serde_json::Deserializer::from_str(text)).ok()
+    };
+    let (strict, lenient) = (ProtoOptions::new(), ProtoOptions::new().ignore_unknown(true));
+    let expected = Report { open: Some(Trend::Falling), closed: Some(State::Paid), ..Report::default() };
+    assert_eq!(read(&strict, r#"{"open": "-1", "closed": "2"}"#), Some(expected));
+
+    let templates =
+        [r#"{"open": #}"#, r#"{"closed": #}"#, r#"{"list": [2, #]}"#, r#"{"run": [#]}"#, r#"{"map": {"1": #}}"#];
+    for template in templates {
+        for number in ["0", "1", "-1", "9", "1.0", "1e0", "1.5", "-2147483648", "2147483648", "1e999"] {
+            let (quoted, unquoted) = (template.replace('#', &format!("{number:?}")), template.replace('#', number));
+            for options in [&strict, &lenient] {
+                assert_eq!(read(options, &quoted), read(options, &unquoted), "{quoted} with {options:?}");
+            }
+        }
+    }
+    // These are no numbers in JSON, so they are unknown names.
+    for name in ["", "+1", "01", " 1", "1st", "NaN", "Infinity"] {
+        let text = format!(r#"{{"open": {name:?}}}"#);
+        assert_eq!((read(&strict, &text), read(&lenient, &text)), (None, Some(Report::default())), "{text}");
+    }
+}
+
+#[test]
+fn a_name_of_an_enum_that_looks_like_a_number_is_read_as_the_name() {
+    // Only a hand-written impl can have such a name.
+    #[derive(Clone, Copy, Debug, Default, PartialEq)]
+    struct Floor(i32);
+    impl Enumeration for Floor {
+        const TABLE: &'static EnumTable = &EnumTable::open("Floor", &[("1", 0)]);
+
+        fn number(self) -> i32 {
+            self.0
+        }
+
+        fn from_number(number: i32) -> Option<Self> {
+            Some(Self(number))
+        }
+    }
+    #[derive(Default, RiakMessage)]
+    struct Stops(#[riak(tag = 1, enum)] Vec<Floor>);
+    let json = serde_json::to_string(&ProtoJson(Stops(vec![Floor(0), Floor(1), Floor(2)]))).unwrap();
+    assert!(json.ends_with(r#"["1",1,2]}"#), "{json}");
+    let ProtoJson(Stops(floors)) = serde_json::from_str(&json.replace('2', r#""2""#)).unwrap();
+    assert_eq!(floors, [Floor(0), Floor(1), Floor(2)]);
 }
 
 #[test]

@@ -37,7 +37,7 @@
 //!
 //! A name that an enum does not declare is an error, and so is a number that a closed enum does not declare.
 //! [`ProtoOptions::ignore_unknown`] skips both. An enum that was generated without the setting `json` is written as a
-//! number, and reading any name for it is an error.
+//! number, and reading any name for it is an error. A number in quotes, such as `"1"`, is read as that number.
 //!
 //! JSON is converted from and to the binary form of messages, so that messages need no generated code for JSON.
 //! Invariant: JSON that was written is read back as the same message, except for unknown fields, which JSON does not

@@ -28,6 +28,11 @@ fn parse_unusual(ty: Type, text: &str, is_plain: bool) -> Option<Raw<'static>> {
     }
 }
 
+/// Reports whether a string would be a number in JSON if it had no quotes.
+pub(super) fn is_json_number(text: &str) -> bool {
+    is_number(text) && text.parse::<f64>().is_ok()
+}
+
 /// Reports whether a string that Rust's parser accepts is also a number in JSON: without a plus sign and leading zeros,
 /// and with digits on both sides of the point.
 fn is_number(text: &str) -> bool {

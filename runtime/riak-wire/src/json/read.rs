@@ -312,6 +312,9 @@ impl FieldSeed<'_, '_> {
         if let Some(number) = table.number_of(name) {
             return self.write(Raw::Varint(i64::from(number).cast_unsigned()));
         }
+        if number::is_json_number(name) {
+            return self.number(|ty| number::parse(ty, name), Unexpected::Str(name));
+        }
         // Without a table, the enum may well declare the name, so `ignore_unknown` must not skip it.
         if table.name.is_empty() {
             return Err(E::custom(self.builder.error_text(MISSING_ENUM_TABLE)));

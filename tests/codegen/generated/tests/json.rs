@@ -133,6 +133,7 @@ fn a_name_of_an_enum_without_a_table_is_an_error_that_names_the_setting() {
     let json = serde_json::to_string(&ProtoJson(&paint)).unwrap();
     assert_eq!(json, r#"{"color":2}"#);
     assert_eq!(serde_json::from_str::<ProtoJson<Paint>>(&json).unwrap().0, paint);
+    assert_eq!(serde_json::from_str::<ProtoJson<Paint>>(r#"{"color":"2"}"#).unwrap().0, paint);
 }
 
 #[test]

@@ -134,7 +134,7 @@ async fn times_without_a_zone_are_terms() {
 }
 
 #[test]
-fn check_round_trip_accepts_a_term_that_is_only_searched_for() {
+fn check_round_trip_accepts_a_hash_as_a_term_but_not_as_a_key() {
     #[derive(Debug, PartialEq, PartialOrd, Serialize, Deserialize)]
     struct Hashed(String);
 
@@ -150,14 +150,18 @@ fn check_round_trip_accepts_a_term_that_is_only_searched_for() {
 
     #[derive(Debug, PartialEq, Serialize, Deserialize, RiakObject)]
     #[riak(bucket = "accounts")]
-    struct Account {
+    struct Account<K> {
         #[riak(key)]
-        login: Hashed,
+        login: K,
         #[riak(index, meta)]
         email: Hashed,
     }
 
-    check_round_trip([Account { login: Hashed("ada".into()), email: Hashed("ada@example.com".into()) }]).unwrap();
+    let email = || Hashed("ada@example.com".into());
+    check_round_trip([Account { login: "ada".to_owned(), email: email() }]).unwrap();
+    // `keys()` would fail.
+    let fault = check_round_trip([Account { login: Hashed("ada".into()), email: email() }]).unwrap_err().to_string();
+    assert!(fault.starts_with("`key`: its type cannot read its own term"), "{fault}");
 }
 
 /// `NaiveDateTime` writes a space between the day and the hours, and reads only a `T`.

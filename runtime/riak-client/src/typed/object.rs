@@ -118,8 +118,12 @@ impl ObjectWriter<'_> {
         replace_terms(&mut self.content.usermeta, name.into(), values);
     }
 
+    /// Only a type with an [order](RiakTerm::order) of its own has to read its terms, because its range queries compare
+    /// their values. The term of another type may be a hash, which is only searched for.
     fn check_terms<T: Terms>(&mut self, name: &str, terms: &T) {
-        if let Purpose::Check(faults) = &mut self.purpose {
+        if let Purpose::Check(faults) = &mut self.purpose
+            && T::Term::KIND.order::<T::Term>().is_some()
+        {
             faults.extend(terms.terms().filter_map(|term| check_term(term).err()).map(|fault| fault.of(name)));
         }
     }

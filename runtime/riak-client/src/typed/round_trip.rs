@@ -17,9 +17,9 @@ use crate::riak_kv::RpbContent;
 /// Checks that objects are equal after they are written and read back.
 ///
 /// An object that cannot be read back is refused when it is saved. This function also finds objects that are read back
-/// with other values. If the type of a key, term or metadata has an [order](RiakTerm::order) of its own, it also checks
-/// that the type reads what it writes, as range queries need. Call it in a test with objects of every kind, and with
-/// times that have nanoseconds, which some formats round:
+/// with other values, and keys that their own type cannot read. If the type of a term or of metadata has an
+/// [order](RiakTerm::order) of its own, it also has to read what it writes, as range queries need. Call this function
+/// in a test with objects of every kind, and with times that have nanoseconds, which some formats round:
 ///
 /// ```
 /// use riak_client::RiakObject;

@@ -292,13 +292,7 @@ pub(super) fn read_key<K: RiakTerm>(key: &Blob) -> Result<K, ValueFault> {
 }
 
 /// Checks that the term of a value can be read back, as a value with the same term.
-///
-/// Only a type with an [order](RiakTerm::order) of its own has to read its terms, because its range queries compare
-/// their values. The term of another type may be a hash, which is only searched for.
 pub(super) fn check_term<T: RiakTerm>(value: &T) -> Result<(), ValueFault> {
-    if T::KIND.order::<T>().is_none() {
-        return Ok(());
-    }
     let term = value.to_term();
     let unreadable = |fault: ValueFault| ValueFault::new(format!("its type cannot read its own term: {fault}"));
     let read = T::from_term(&term).map_err(unreadable)?.to_term();

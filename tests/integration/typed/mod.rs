@@ -4,6 +4,7 @@ mod encodings;
 mod indexes;
 mod model;
 mod pages;
+mod pages_with_siblings;
 mod ranges;
 mod removed_fields;
 mod rename_rules;

@@ -9,6 +9,8 @@
 //!
 //! Invariant: an object is [`Match::OutOfRange`] only if that is certain.
 
+use std::iter;
+
 use riak_runtime::Blob;
 
 use super::index_range::IndexRange;
@@ -16,6 +18,7 @@ use super::matches::Read;
 use super::object::{ObjectWriter, Purpose, stored_terms};
 use super::term::RiakTerm;
 use super::{ObjectError, RiakObject, Typed, newest_value};
+use crate::index::IndexEntry;
 use crate::riak::RpbPair;
 use crate::riak_kv::RpbContent;
 
@@ -52,13 +55,17 @@ impl<'r, I: RiakTerm> Candidate<'r, I> {
     }
 
     /// Reports whether any sibling still has the term under which Riak has listed the object.
-    pub(super) fn has_listed_term(&self) -> bool {
+    fn has_listed_term(&self) -> bool {
         self.terms_of_all_siblings().any(|term| term == self.listed_term)
     }
 
     /// Returns the terms of the other entries that the object now has in the range.
     pub(super) fn terms_of_other_entries(&self) -> impl Iterator<Item = &Blob> {
         self.terms_of_all_siblings().filter(|term| *term != self.listed_term && self.range.contains(term))
+    }
+
+    fn terms_of_entries(&self) -> impl Iterator<Item = &Blob> {
+        iter::once(self.listed_term).chain(self.terms_of_other_entries())
     }
 
     fn terms_of_all_siblings(&self) -> impl Iterator<Item = &Blob> {
@@ -75,12 +82,36 @@ impl<'r, I: RiakTerm> Candidate<'r, I> {
         if terms.contains(self.listed_term) {
             return Ok(Match::SameTerm);
         }
-        let in_range = terms.into_iter().filter(|term| self.range.contains(term));
-        Ok(match in_range.min_by(|one, other| self.range.kind.compare(one, other)) {
-            Some(first_term) if self.has_siblings() => Match::OtherSibling(first_term),
+        Ok(match self.range.first_of(terms.iter().filter(|term| self.range.contains(term))) {
+            Some(first_term) if self.has_siblings() => Match::OtherSibling(first_term.clone()),
             Some(_) => Match::Moved,
             None => Match::OutOfRange,
         })
+    }
+
+    /// Returns the entry whose page the object belongs on.
+    ///
+    /// That is its first entry with a term of the merged value, because an update removes the terms that only other
+    /// siblings have. If there is no such entry, it is the object's first entry, so that the object is not missed.
+    pub(super) fn page_entry<T: RiakObject, C>(&self, objects: &Typed<T, C>) -> IndexEntry {
+        let entry = |term: &Blob| IndexEntry { key: self.key.clone(), term: Some(term.clone()), object: None };
+        // An object that has lost its listed term has just changed. Its other entries may then be newer than the
+        // earlier pages, so they prove nothing.
+        if self.terms_of_other_entries().next().is_none() || !self.has_listed_term() {
+            return entry(self.listed_term);
+        }
+        // An object without siblings belongs at its first entry, so it need not be decoded. The error for siblings that
+        // cannot be decoded belongs there too.
+        let merged_terms = if self.has_siblings()
+            && let Ok(Some(merged)) = objects.merge(self.key, self.siblings, None)
+        {
+            self.terms_of_merged(objects, &merged).unwrap_or_default()
+        } else {
+            Vec::new()
+        };
+        let first_merged_term = self.range.first_of(self.terms_of_entries().filter(|term| merged_terms.contains(term)));
+        let term = first_merged_term.or_else(|| self.range.first_of(self.terms_of_entries()));
+        entry(term.unwrap_or(self.listed_term))
     }
 
     /// Returns the terms that the merged object has in the index.
@@ -105,12 +136,12 @@ impl<'r, I: RiakTerm> Candidate<'r, I> {
         Ok(stored)
     }
 
-    /// Returns the terms that the type computes for `object`. If the type does not declare the index, returns the listed
-    /// term, so that the query trusts Riak's entry.
+    /// Returns the terms that the type computes for `object`. If the type does not declare the index, returns the terms
+    /// of all the object's entries, so that the query trusts Riak's entries.
     fn computed_terms<T: RiakObject, C>(&self, objects: &Typed<T, C>, object: &T) -> Result<Vec<Blob>, ObjectError> {
         // Writing an object replaces the terms of the indexes that its type declares, and keeps all others.
-        let listed = RpbPair { value: Some(self.listed_term.clone()), ..RpbPair::new(self.range.index.clone()) };
-        let mut content = RpbContent { indexes: vec![listed], ..RpbContent::default() };
+        let pair = |term: &Blob| RpbPair { value: Some(term.clone()), ..RpbPair::new(self.range.index.clone()) };
+        let mut content = RpbContent { indexes: self.terms_of_entries().map(pair).collect(), ..RpbContent::default() };
         let mut writer = ObjectWriter { content: &mut content, purpose: Purpose::Terms };
         object.write_to(&mut writer).map_err(|fault| objects.fault(self.key, None, fault))?;
         Ok(stored_terms(&content, &self.range.index).cloned().collect())

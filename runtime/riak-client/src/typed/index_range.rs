@@ -112,6 +112,16 @@ impl<I: RiakTerm> IndexRange<I> {
         if self.is_of_keys() { &entry.key } else { entry.term.as_ref().unwrap_or(&self.first) }
     }
 
+    /// Compares two entries as Riak sorts them: by their terms, and then by their keys.
+    pub(super) fn compare(&self, one: &IndexEntry, other: &IndexEntry) -> Ordering {
+        self.kind.compare(self.term_of(one), self.term_of(other)).then_with(|| one.key.cmp(&other.key))
+    }
+
+    /// Returns the term that Riak sorts before the others.
+    pub(super) fn first_of<'t>(&self, terms: impl Iterator<Item = &'t Blob>) -> Option<&'t Blob> {
+        terms.min_by(|one, other| self.kind.compare(one, other))
+    }
+
     /// Returns an entry that Riak has listed, if it is in the range. If its term is not a valid `I`, that is unknown, so
     /// an error takes the place of the entry.
     pub(super) fn keep_entry<T: RiakObject, C>(

@@ -3,9 +3,12 @@
 //! Riak counts the size of its responses in index *entries*, each of which is a term and the key of an object. It ends a
 //! response with a *continuation*, a token with which the next request goes on after the last entry.
 //!
-//! An entry is no result if its object is deleted, has left the range, or was returned at an earlier entry. That is
+//! An entry is no result if its object is deleted, has left the range, or belongs at another of its entries. That is
 //! known only after the object is read. So a page is filled in rounds, each of which lists entries and reads their
 //! objects. If each entry is a result, one round is enough.
+//!
+//! An object with siblings can belong at a [later entry](Candidate::page_entry) than the one for which it is read. The
+//! page then holds it back until it reaches that entry, so that it need not read the object again.
 //!
 //! Invariant: the next page begins right after the last entry that this page has used, so no entry is skipped or repeated.
 
@@ -15,8 +18,10 @@ use futures_util::{StreamExt, stream};
 use riak_runtime::Blob;
 use riak_runtime::client::{Call, CallError, NotSent};
 
+use super::candidate::Candidate;
 use super::earlier_pages::EarlierPages;
 use super::index_range::IndexRange;
+use super::matches::Read;
 use super::selection::{Keys, Selection};
 use super::term::RiakTerm;
 use super::{ObjectError, RiakObject, Typed};
@@ -24,7 +29,7 @@ use crate::checked::continuation_after;
 use crate::index::{DEFAULT_PAGE_SIZE, EMPTY_PAGES, IndexEntry, IndexPages, SAME_PAGE};
 use crate::riak_kv::RpbIndexReq;
 
-/// A page that is not full ends after this many entries for each object that it has room for.
+/// A page that is not full ends after this many entries in the range for each object that it has room for.
 const MAX_ENTRIES_PER_OBJECT: usize = 20;
 
 /// A page of a query: see [`IndexQuery::page`](super::IndexQuery::page).
@@ -50,14 +55,14 @@ pub(super) async fn read_page<T: RiakObject, I: RiakTerm, C: Call + Clone>(
     }
     let start = request.continuation.clone();
     let selection = Selection::new(objects, range, EarlierPages::new(start.as_ref()), Keys::Distinct);
-    let (listed_keys, results) = (HashSet::new(), Vec::new());
-    let mut reader = PageReader { objects, range, request, selection, listed_keys, size: size as usize, results };
+    let (size, listed_keys, results, held_back) = (size as usize, HashSet::new(), Vec::new(), Vec::new());
+    let mut reader = PageReader { objects, range, request, selection, listed_keys, size, results, held_back };
     let next = reader.fill(start.clone()).await?;
     // A node that ignores continuations would make the caller ask for this page for ever.
     if start.is_some() && next == start {
         return Err(CallError::from(NotSent::Refused { reason: SAME_PAGE }).into());
     }
-    Ok(Page { objects: reader.results, next })
+    Ok(Page { objects: reader.results.into_iter().map(|placed| placed.result).collect(), next })
 }
 
 /// Returns how many entries the next round asks for; 0 if the page is full, or has reached its limit of entries.
@@ -89,6 +94,12 @@ struct Listed {
     to_read: Result<IndexEntry, ObjectError>,
 }
 
+/// A result, and the entry at which it belongs.
+struct Placed<T> {
+    position: IndexEntry,
+    result: Result<T, ObjectError>,
+}
+
 /// A page that is being filled.
 ///
 /// Its async methods take `&mut self` even if they change nothing. With `&self`, their futures would be `Send` only if
@@ -103,7 +114,10 @@ struct PageReader<'q, T, I, C> {
     listed_keys: HashSet<Blob>,
     /// How many results a full page has.
     size: usize,
-    results: Vec<Result<T, ObjectError>>,
+    results: Vec<Placed<T>>,
+    /// The objects whose entries the page has not reached yet, in the order of these entries. If the page ends first,
+    /// they are dropped, and a later page reads them again.
+    held_back: Vec<Placed<T>>,
 }
 
 impl<T: RiakObject, I: RiakTerm, C: Call + Clone> PageReader<'_, T, I, C> {
@@ -173,6 +187,7 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> PageReader<'_, T, I, C> {
     /// Reads the objects of a listing, and adds results until the page is full. Returns the continuation after the last
     /// entry that was used.
     async fn add_results(&mut self, mut listing: Listing) -> Option<Blob> {
+        let last_listed = listing.entries.last().map(|listed| listed.position.clone());
         listing.entries.retain(|listed| match &listed.to_read {
             Ok(entry) => self.listed_keys.insert(entry.key.clone()),
             Err(_) => true,
@@ -181,19 +196,52 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> PageReader<'_, T, I, C> {
             listing.entries.into_iter().map(|listed| (listed.position, listed.to_read)).unzip();
         let mut reads = stream::iter(positions).zip(self.objects.read_all(stream::iter(to_read)));
 
-        let (mut last_used, mut has_unused) = (None, false);
         // Reads that no longer fit on the page are still awaited, because cancelling them would close connections.
         while let Some((position, read)) = reads.next().await {
-            if self.results.len() < self.size {
-                self.results.extend(read.and_then(|read| self.selection.select(&read)).transpose());
-                last_used = Some(position);
-            } else {
-                has_unused = true;
+            self.release_up_to(&position);
+            // One result more than the page has room for shows that the page has to end within this listing.
+            if self.results.len() <= self.size {
+                self.add_or_hold_back(position, read);
             }
         }
-        match last_used {
-            Some(last_used) if has_unused => Some(continuation_after(&last_used, self.range.kind)),
-            _ => listing.next,
+        if listing.next.is_none() {
+            // The entry of a sibling that was written after the listing can be beyond the last listed entry.
+            self.results.append(&mut self.held_back);
+        } else if let Some(last_listed) = last_listed {
+            self.release_up_to(&last_listed);
         }
+
+        if self.results.len() <= self.size {
+            return listing.next;
+        }
+        self.results.truncate(self.size);
+        self.results.last().map(|last| continuation_after(&last.position, self.range.kind))
+    }
+
+    /// Adds the result for the entry at `position`, if there is one. Holds it back if it belongs at a later entry.
+    fn add_or_hold_back(&mut self, position: IndexEntry, read: Result<Read, ObjectError>) {
+        let read = match read {
+            Ok(read) => read,
+            Err(error) => return self.results.push(Placed { position, result: Err(error) }),
+        };
+        let Some(result) = self.selection.select(&read).transpose() else { return };
+        let page_entry = Candidate::new(self.range, &read).page_entry(self.objects);
+        if self.range.compare(&page_entry, &position).is_gt() {
+            self.held_back.insert(self.count_held_up_to(&page_entry), Placed { position: page_entry, result });
+        } else {
+            self.results.push(Placed { position, result });
+        }
+    }
+
+    /// Adds the held objects that belong at or before `position` to the results.
+    ///
+    /// An object's own entry need not have been listed, because its sibling may have been written after the listing.
+    fn release_up_to(&mut self, position: &IndexEntry) {
+        let count = self.count_held_up_to(position);
+        self.results.extend(self.held_back.drain(..count));
+    }
+
+    fn count_held_up_to(&self, position: &IndexEntry) -> usize {
+        self.held_back.partition_point(|held| self.range.compare(&held.position, position).is_le())
     }
 }

@@ -58,7 +58,8 @@ use crate::riak_kv::RpbIndexReq;
 ///   left the range. If it moves within the range, Riak can list it twice or not at all. So to change the indexed member,
 ///   first collect all keys.
 /// - **An object has siblings**, for example with the ages 20 and 36. It is returned once if the merged object is in the
-///   range, but at the place of the first sibling, 20, even if the merged age is 36.
+///   range. A stream has it at the place of the first sibling, 20, even if the merged age is 36. A [page](Self::page)
+///   has it at the place of the merged age.
 /// - **A merge computes a term that no sibling has**, such as a sum. Riak indexes only what is stored, so that term finds
 ///   the object only after its next update.
 /// - **The newest value has no terms in the index**, for example because an older program has written it. Then the terms
@@ -189,11 +190,20 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
     /// Returns a page with the first objects, or with the objects [after](Self::after) another page.
     ///
     /// A page has `size` objects unless it is the last one, which may be empty: [`Page::next`] says whether there is
-    /// another page. To bound its work, a page also ends after twenty times `size` entries of the index. So it can be
-    /// short where nearly all entries belong to deleted objects, or to objects of earlier pages.
+    /// another page. To bound its reads, a page also ends after twenty times `size` entries in the range. So it can be
+    /// short where nearly all entries belong to deleted objects, or to objects of other pages. Entries outside of the
+    /// range do not count: if Riak does not sort the terms in the [order](RiakTerm::order) of their values, the client
+    /// filters the entries, and one page may list the whole index.
     ///
-    /// An object with several terms in the range is on the page of its first term. So if the object gets a term, or a
-    /// sibling with a term, that belongs on a page that was already returned, it is on none of the following pages.
+    /// An object with several terms in the range is on the page of its first term. An object with siblings is on the
+    /// page of its merged value. So a job that updates each result meets each object once, except in these cases:
+    ///
+    /// - The object's terms change, for example because another writer adds a sibling. If the object then belongs on a
+    ///   page that was already returned, it is on none of the following pages. If it moves to a later page, it can be
+    ///   returned again.
+    /// - Riak has no entry in the range for the merged value, because the newest sibling has no terms, or because the
+    ///   merge computes a new term. The object is then on the page of its first entry. An update stores the term of the
+    ///   merged value, at which the object can be returned again.
     ///
     /// ```no_run
     /// # use riak_client::{Blob, ObjectError, RiakObject};

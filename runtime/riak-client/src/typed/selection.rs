@@ -3,8 +3,8 @@
 //! An *entry* is a term and the key of an object. Riak lists an object once for each of its terms, such as the tags of a
 //! post. It also lists it for the terms of each *sibling*, which is a value that a concurrent write has left.
 //!
-//! An object is a result if it is in the query's range after its siblings are merged. It is then returned at the first of
-//! its entries that the query meets. For example, Ada has an older sibling with the age 20, and a newer one with the age
+//! An object is a result if it is in the query's range after its siblings are merged. A stream returns it at the first
+//! of its entries that it meets. For example, Ada has an older sibling with the age 20, and a newer one with the age
 //! 36, which wins the merge:
 //!
 //! | entry | result of `by_age(..)` |
@@ -13,12 +13,14 @@
 //! | `(30, "bob")` | Bob, who is 30 |
 //! | `(36, "ada")` | none, because Ada was returned |
 //!
-//! Waiting for the entry 36 would keep the results in order, but could lose Ada: if her newer sibling was written after
-//! Riak made its list, that entry never comes.
+//! The stream does not wait for the entry 36: if Ada's newer sibling was written after Riak made its list, that entry
+//! never comes.
 //!
-//! The same rule holds across pages, although a page does not know the results of earlier ones. Suppose that the second
-//! page begins with `(30, "bob")`. The read of Ada returns both of her siblings with their terms, so the page sees that
-//! she also has the entry 20. That is before the page's first entry, so an earlier page has returned her.
+//! Pages need another rule, because a page does not know the results of earlier ones. It has to tell from the read of
+//! Ada whether she was returned. Her term 20 cannot show that, because it is removed if the caller updates her between
+//! two pages. So she [belongs on the page](Candidate::page_entry) of the entry 36, which an update keeps. A page that
+//! selects her at the entry 20 holds her back until it reaches the place of the entry 36, whether Riak has listed that
+//! entry or not. If the page ends before that place, a later page selects her again.
 
 use std::collections::HashSet;
 
@@ -90,6 +92,7 @@ impl<T: RiakObject, I: RiakTerm, C: Clone> Selection<T, I, C> {
 
     /// Reports whether the object was returned at another entry, by this stream or page or by an earlier page.
     fn was_returned(&self, candidate: &Candidate<'_, I>) -> bool {
-        self.returned_keys.contains(candidate.key) || self.earlier_pages.have_returned(&self.range, candidate)
+        self.returned_keys.contains(candidate.key)
+            || self.earlier_pages.have_returned(&self.objects, &self.range, candidate)
     }
 }

@@ -57,7 +57,8 @@ impl<T: RiakObject, I: RiakTerm, C: Clone> TermSelection<T, I, C> {
     /// Returns the term with which an object is returned at this entry; `None` if the entry is no result.
     fn term_of_result(&self, candidate: &Candidate<'_, I>, comparison: Match) -> Option<Blob> {
         let first_result = self.first_results.get(candidate.key);
-        let has_no_result_yet = || first_result.is_none() && !self.earlier_pages.have_returned(&self.range, candidate);
+        let has_no_result_yet =
+            || first_result.is_none() && !self.earlier_pages.have_returned(&self.objects, &self.range, candidate);
         match comparison {
             // The merged object has another term, as at Ada's entry 20. It is returned with that term, so that it is not lost.
             Match::OtherSibling(merged_term) => has_no_result_yet().then_some(merged_term),

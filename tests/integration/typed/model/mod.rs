@@ -7,6 +7,7 @@ mod during_queries;
 mod maps;
 mod objects;
 mod order;
+mod paging_job;
 mod queries;
 
 use std::time::{Duration, Instant};

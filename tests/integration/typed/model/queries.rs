@@ -196,17 +196,22 @@ impl<'a, const MERGES: bool> Queries<'a, MERGES> {
     }
 
     async fn check_objects<I: Terms>(self, case: &Case<'a, MERGES, I>, selected: &[Listed<'_>], entries: usize) {
-        let position = |object: &Listed<'_>| (object.of_siblings.first().cloned(), object.merged.id.to_string());
-        let mut in_order: Vec<_> = selected.iter().collect();
-        in_order.sort_by_key(|object| position(object));
-        let expected: Vec<Order> = in_order.iter().map(|object| object.merged.clone()).collect();
-        let assert_expected = |found: Vec<Stored<MERGES>>, form: &str| {
+        let in_order_of = |term: fn(&Listed<'_>) -> Option<SortableTerm>| {
+            let mut in_order: Vec<_> = selected.iter().collect();
+            in_order.sort_by_key(|object| (term(object), object.merged.id.to_string()));
+            in_order.iter().map(|object| object.merged.clone()).collect::<Vec<_>>()
+        };
+        let assert_found = |found: Vec<Stored<MERGES>>, expected: &[Order], form: &str| {
             let found: Vec<_> = found.into_iter().map(Stored::into_order).collect();
             let ids = |orders: &[Order]| orders.iter().map(|order| order.id).collect::<Vec<_>>();
-            assert_eq!(ids(&found), ids(&expected), "{form}");
+            assert_eq!(ids(&found), ids(expected), "{form}");
             assert_eq!(found, expected, "{form}");
         };
-        assert_expected((case.query)().await.unwrap(), "all");
+        assert_found((case.query)().await.unwrap(), &in_order_of(|object| object.of_siblings.first().cloned()), "all");
+
+        let expected = in_order_of(|Listed { of_merged, of_siblings, .. }| {
+            of_merged.intersection(of_siblings).next().or(of_siblings.first()).cloned()
+        });
         let (mut on_pages, mut next) = (Vec::new(), None);
         loop {
             let page = (case.query)().after(next).page(self.page_size).await.unwrap();
@@ -217,8 +222,12 @@ impl<'a, const MERGES: bool> Queries<'a, MERGES> {
             on_pages.extend(page.objects);
             next = page.next;
             if next.is_none() {
-                break assert_expected(on_pages, "pages");
+                break assert_found(on_pages, &expected, "pages");
             }
+            let mut rest = (case.query)().after(next.clone()).await.unwrap();
+            // A stream has another order than pages.
+            rest.sort_by_key(|found| expected.iter().position(|order| order.id == found.0.id));
+            assert_found(rest, &expected[on_pages.len()..], "the stream after a page");
         }
     }
 

@@ -26,10 +26,14 @@ pub fn encode(value: u64, buffer: &mut [u8; MAX_LEN]) -> &[u8] {
     &buffer[..end as usize - start as usize]
 }
 
-/// Encodes `value` in as many bytes as `bytes` has, with redundant leading zeros where it needs fewer. `bytes` has at
-/// least [`len`]`(value)` bytes.
+/// Encodes `value` in as many bytes as `bytes` has, with redundant leading zeros where it needs fewer.
+///
+/// # Panics
+///
+/// If `bytes` has fewer than [`len`]`(value)` bytes.
 pub(in crate::wire) fn encode_padded(value: u64, bytes: &mut [u8]) {
-    // SAFETY: all of `bytes` is writable.
+    assert!(len(value) <= bytes.len(), "the varint does not fit into the slice");
+    // SAFETY: the assertion shows that `bytes` is long enough for the varint, and all of `bytes` is writable.
     unsafe { write_padded(bytes.as_mut_ptr(), value, bytes.len()) };
 }
 
@@ -198,5 +202,17 @@ mod tests {
         assert_eq!(bytes, [0x85, 0x80, 0x00]);
         encode_padded(127, &mut bytes[..1]);
         assert_eq!(bytes[0], 127);
+    }
+
+    #[test]
+    #[should_panic(expected = "the varint does not fit into the slice")]
+    fn an_empty_slice_is_refused() {
+        encode_padded(0, &mut []);
+    }
+
+    #[test]
+    #[should_panic(expected = "the varint does not fit into the slice")]
+    fn a_slice_shorter_than_the_varint_is_refused() {
+        encode_padded(128, &mut [0]);
     }
 }

@@ -80,13 +80,9 @@ impl<M: Owned> Framed<M> {
         // `self`, so no reference outlives the bytes.
         let bytes: &'static [u8] = unsafe { std::slice::from_raw_parts(body.as_ptr(), body.len()) };
         let with_body = |view| Self { view: MaybeUninit::new(view), body };
-        decode_part(bytes, None, limits, with_body, Self::view_mut)
-    }
-
-    /// Returns the view while it is being decoded. Private, because references in the view must not outlive the body.
-    fn view_mut(&mut self) -> &mut M::Ref<'static> {
-        // SAFETY: the view is initialised until `self` is dropped.
-        unsafe { self.view.assume_init_mut() }
+        // SAFETY: `with_body` has initialised the view. `decode_part` only decodes into the view, and keeps none of its
+        // references, which claim to be `'static` but must not outlive the body.
+        decode_part(bytes, None, limits, with_body, |framed| unsafe { framed.view.assume_init_mut() })
     }
 
     /// Returns the message in its borrowed form.

@@ -70,8 +70,7 @@ pub trait Writes<V> {
         if values.is_empty() {
             return out;
         }
-        let (out, run) = out.open(tag, values.len() * Self::LEAST);
-        Self::write_all(values, out).close(run)
+        out.length_prefixed(tag, values, |values| values.len() * Self::LEAST, Self::write_all)
     }
 
     /// Writes values without tags.

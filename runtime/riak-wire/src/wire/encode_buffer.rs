@@ -206,15 +206,13 @@ mod tests {
     fn a_refused_message_frees_its_memory() {
         let mut output = EncodeBuffer::for_frames();
         output.buffer.extend(b"before");
+        let body = vec![0; 1 << 20];
         let refused = Writer::append(
             &mut output,
             |_| [],
             [],
             1_000,
-            |out| {
-                let (inner, mark) = out.open(0x0a, 0);
-                inner.raw(&vec![0; 1 << 20]).close(mark)
-            },
+            |out| out.length_prefixed(0x0a, &body, |_| 0, |body, out| out.raw(body)),
         );
         assert!(refused.is_err_and(|len| len > 1 << 20));
         assert_eq!(output.buffer, b"before");

@@ -97,8 +97,8 @@ pub fn put_map<'w, KeyType: Writes<K>, ValueType: Writes<V>, K, V>(
     mut out: Writer<'w>,
 ) -> Writer<'w> {
     for (key, value) in map.entries() {
-        let (inner, entry) = out.open(tag, 0);
-        out = ValueType::put(value_tag, value, KeyType::put(key_tag, key, inner)).close(entry);
+        let put_entry = |value, out| ValueType::put(value_tag, value, KeyType::put(key_tag, key, out));
+        out = out.length_prefixed(tag, value, |_| 0, put_entry);
     }
     out
 }
@@ -112,8 +112,8 @@ pub fn put_message_map<'w, KeyType: Writes<K>, K, M: Message>(
     mut out: Writer<'w>,
 ) -> Writer<'w> {
     for (key, value) in map.entries() {
-        let (inner, entry) = out.open(tag, value.at_least());
-        out = put_message(value_tag, value, KeyType::put(key_tag, key, inner)).close(entry);
+        let put_entry = |value, out| put_message(value_tag, value, KeyType::put(key_tag, key, out));
+        out = out.length_prefixed(tag, value, M::at_least, put_entry);
     }
     out
 }

@@ -44,7 +44,6 @@ mod enumeration;
 mod growth;
 pub(crate) mod limits;
 mod map;
-mod memory;
 mod missing_fields;
 mod nested;
 mod oneof;

@@ -1,7 +1,6 @@
 //! Encodes and decodes nested messages, which are length-delimited or groups.
 //!
-//! Invariant: unless decoding fails, every message that is entered is also left: the writer's length prefixes are
-//! closed, and the context's depth is restored.
+//! Invariant: unless decoding fails, every message that is entered is also left, which restores the context's depth.
 
 use super::cold_path::cold_path;
 use super::missing_fields::ELEMENT_TAG;
@@ -19,8 +18,7 @@ pub enum Nested {}
 #[doc(hidden)]
 #[inline]
 pub fn put_message<'w, M: Message>(tag: u32, message: &M, out: Writer<'w>) -> Writer<'w> {
-    let (out, mark) = out.open(tag, message.at_least());
-    message.encode(out).close(mark)
+    out.length_prefixed(tag, message, M::at_least, M::encode)
 }
 
 /// Writes a message field that may be absent.

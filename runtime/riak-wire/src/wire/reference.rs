@@ -266,7 +266,7 @@ fn the_writer_agrees_with_the_reference() {
 struct Tree {
     tag: u32,
     value: Blob,
-    /// The lower bound of the length that is passed to [`Writer::open`].
+    /// The lower bound of the length that is passed to [`Writer::length_prefixed`].
     at_least: usize,
     children: Vec<Tree>,
 }
@@ -299,8 +299,7 @@ impl Tree {
     fn write<'w>(&self, out: Writer<'w>) -> Writer<'w> {
         let mut out = out.blob_field(self.tag, &self.value);
         for tree in &self.children {
-            let (inner, mark) = out.open(tree.tag, tree.at_least);
-            out = tree.write(inner).close(mark);
+            out = out.length_prefixed(tree.tag, tree, |tree| tree.at_least, Self::write);
         }
         out
     }
@@ -317,10 +316,7 @@ fn nested_messages_have_the_shortest_prefix() {
 
 #[test]
 fn a_lower_bound_above_the_length_makes_the_prefix_overlong() {
-    let written = Writer::collect("", 0, |out| {
-        let (out, mark) = out.open(0x0a, 20_000);
-        out.byte(7).close(mark)
-    });
+    let written = Writer::collect("", 0, |out| out.length_prefixed(0x0a, 7, |_| 20_000, |byte, out| out.byte(byte)));
     assert_eq!(written, [0x0a, 0x81, 0x80, 0x00, 7]);
 }
 

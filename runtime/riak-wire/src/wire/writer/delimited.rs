@@ -6,8 +6,6 @@
 use std::ptr;
 
 use super::super::cursor::{MAX_SHORT_COPY, copy_short, write_array};
-use super::super::encode_buffer::{LargeValue, MIN_BORROWED_LEN, Target};
-use super::super::memory::Memory;
 use super::Writer;
 use crate::Blob;
 use crate::varint::write_tag;
@@ -72,13 +70,11 @@ impl Writer<'_> {
     }
 
     fn long_blob(self, blob: &Blob) -> Self {
-        let Memory { output, .. } = &*self.memory;
-        if blob.len() < MIN_BORROWED_LEN || !output.borrows_large || output.target == Target::Count {
-            return self.raw(blob);
+        let bytes = blob.as_slice();
+        if !self.memory.should_borrow(bytes.len()) {
+            return self.raw(bytes);
         }
-        let offset = self.memory.position(self.cursor);
-        self.memory.extra_len += blob.len() as u64;
-        self.memory.output.large_values.push(LargeValue { offset, blob: blob.clone() });
+        self.memory.borrow_blob(self.cursor, blob);
         self
     }
 }

@@ -8,7 +8,7 @@ mod blobs;
 use std::marker::PhantomData;
 use std::mem::ManuallyDrop;
 
-use super::missing_fields::{ELEMENT_TAG, MissingFields};
+use super::missing_fields::{ELEMENT_TAG, MissingFields, MissingWord};
 use super::{Reader, Writer, Writes};
 use crate::blob::Arena;
 use crate::error::{DecodeError, DecodeErrorKind};
@@ -246,7 +246,7 @@ impl<'a> Context<'a> {
     #[inline(never)]
     fn missing_before(&mut self, all: u64) -> u64 {
         match &mut self.missing_fields {
-            Some(missing_fields) => missing_fields.missing(all),
+            Some(missing_fields) => missing_fields.take_next_word(all),
             None => 0,
         }
     }
@@ -270,14 +270,14 @@ impl<'a> Context<'a> {
         let Some(missing_fields) = &mut self.missing_fields else {
             return Err(DecodeError::missing(message, fields, missing));
         };
-        missing_fields.record(word, message, fields, missing, &mut self.budget.bytes)
+        missing_fields.record(MissingWord { index: word, missing, message, fields }, &mut self.budget.bytes)
     }
 
     /// Reports that the required field with this full name has a value that its enum does not declare. Only the second
     /// pass records this, which follows if the field has no other value.
     pub(super) fn undeclared_value(&mut self, field: &'static str, number: i32) {
         if let Some(missing_fields) = &mut self.missing_fields {
-            missing_fields.record_undeclared(field, number);
+            missing_fields.note_undeclared(field, number);
         }
     }
 

@@ -7,7 +7,7 @@ use std::borrow::Cow;
 use std::fmt;
 use std::marker::PhantomData;
 
-use crate::wire::{Context, Reader, UnknownFields, Writer};
+use crate::wire::{Context, PassOutcome, Reader, UnknownFields, Writer};
 use crate::{DecodeError, DecodeLimits, Message};
 
 /// An extension of the message `M`. `T` is the type that a field would have: an `Option`, or a `Vec` if it is repeated.
@@ -79,8 +79,9 @@ impl<M: Message, T: Default> Extension<M, T> {
         loop {
             let mut value = T::default();
             let merged = self.merge(&mut value, input.clone(), &mut ctx);
-            if ctx.resolve(merged, limits).map_err(|error| error.in_message(M::NAME))? {
-                return Ok(value);
+            match ctx.end_pass(merged, limits).map_err(|error| error.in_message(M::NAME))? {
+                PassOutcome::Complete => return Ok(value),
+                PassOutcome::NeedsSecondPass => {}
             }
         }
     }

@@ -198,7 +198,7 @@ fn keep_required_number<'a>(
     ctx: &mut Context<'a>,
     field: &'static str,
 ) -> Result<(), DecodeError> {
-    ctx.undeclared_value(field, number);
+    ctx.note_undeclared(field, number);
     keep_number(tag, number, unknown, input, ctx)
 }
 

@@ -72,7 +72,7 @@ fn grow_by<'a, V>(
     input: &Reader<'a>,
     ctx: &mut Context<'a>,
 ) -> Result<(), DecodeError> {
-    let more = ctx.take_budget(size_of_val(&**values), wanted, size_of::<V>());
+    let more = ctx.charge_growth::<V>(values.len(), wanted);
     if more >= min {
         reserve(values, more);
     }
@@ -108,7 +108,7 @@ fn reserve_large<V>(values: &mut Vec<V>, more: usize) {
 #[inline]
 pub(super) fn reserve_run<V>(values: &mut Vec<V>, value_len: usize, remaining: usize, ctx: &mut Context<'_>) {
     let estimate = remaining / value_len.max(1);
-    let more = ctx.take_predicted((estimate + estimate / 8 + 1).min(MAX_ESTIMATE), size_of::<V>());
+    let more = ctx.predictions.take_allowance((estimate + estimate / 8 + 1).min(MAX_ESTIMATE), size_of::<V>());
     reserve_affordable(values, more, ctx);
 }
 
@@ -132,7 +132,7 @@ pub(super) fn reserve_all<'a, V>(
 pub(super) fn reserve_affordable<V>(values: &mut Vec<V>, more: usize, ctx: &mut Context<'_>) {
     // The most frequent case, which needs none of the checks below.
     if values.capacity() == 0 {
-        let more = ctx.take_budget(0, more, size_of::<V>());
+        let more = ctx.charge_growth::<V>(0, more);
         return reserve(values, more);
     }
     let spare = values.capacity() - values.len();
@@ -141,7 +141,7 @@ pub(super) fn reserve_affordable<V>(values: &mut Vec<V>, more: usize, ctx: &mut 
     }
     // At least doubles the capacity; otherwise many short runs of one field would move the vector once for each run.
     let wanted = if values.len() > 1 { more.max(values.len()) } else { more };
-    let more = ctx.take_budget(values.capacity() * size_of::<V>(), wanted - spare, size_of::<V>());
+    let more = ctx.charge_growth::<V>(values.capacity(), wanted - spare);
     reserve(values, spare + more);
 }
 

@@ -59,6 +59,7 @@ mod writer;
 
 pub use codec::{Reads, Writes};
 pub use context::Context;
+pub(crate) use context::PassOutcome;
 pub(crate) use encode_buffer::{EncodeBuffer, LargeValue, MIN_BORROWED_LEN};
 pub use enumeration::Enumeration;
 pub use reader::Reader;

@@ -57,7 +57,7 @@ pub(super) fn merge<'a, M: Decode<'a>>(
     body: Reader<'a>,
     ctx: &mut Context<'a>,
 ) -> Result<(), DecodeError> {
-    if !ctx.enter(seen_before) {
+    if !ctx.try_enter(seen_before) {
         return merge_slow(tag, message, seen_before, body, ctx);
     }
     message.merge(body, ctx)?;
@@ -123,9 +123,9 @@ fn merge_slow<'a, M: Decode<'a>>(
     body: Reader<'a>,
     ctx: &mut Context<'a>,
 ) -> Result<(), DecodeError> {
-    ctx.enter_recorded(tag, seen_before, &body)?;
+    ctx.enter_slow(tag, seen_before, &body)?;
     message.merge(body, ctx)?;
-    ctx.leave_recorded()
+    ctx.leave_slow()
 }
 
 /// Reads a message field and merges it into `message`. `seen_before` says that the field has been read before.
@@ -216,7 +216,7 @@ fn read_run<'a, M: Decode<'a>>(
     if is_short {
         // Counting a short run is cheap, and avoids excess capacity. The run is assumed to be as long as the previous
         // run, unless the input is too short for that: each element takes at least two bytes.
-        let count = match ctx.predict_run_len(tag) {
+        let count = match ctx.predictions.take_run_len(tag) {
             Some(count) if count <= input.remaining() / 2 => count,
             _ => input.clone().count_delimited(tag, ctx),
         };
@@ -224,7 +224,7 @@ fn read_run<'a, M: Decode<'a>>(
     }
     // Enters once for all elements. If each element changed the depth, it would wait for the store of the previous
     // element.
-    let rest = if ctx.enter(false) {
+    let rest = if ctx.try_enter(false) {
         let rest = read_elements(tag, messages, input, ctx, |message, body, ctx| {
             ctx.begin_element();
             message.merge(body, ctx)
@@ -236,7 +236,7 @@ fn read_run<'a, M: Decode<'a>>(
         read_elements(tag, messages, input, ctx, |value, body, ctx| merge_slow(ELEMENT_TAG, value, false, body, ctx))?
     };
     if is_short {
-        ctx.record_run_len(tag, messages.len() - old_len);
+        ctx.predictions.record_run_len(tag, messages.len() - old_len);
     }
     Ok(rest)
 }

@@ -67,7 +67,7 @@ pub(super) fn keep<'a>(
     ctx: &mut Context<'a>,
 ) -> Result<Reader<'a>, DecodeError> {
     if tag & 7 == super::END_GROUP {
-        return ctx.end_group(tag, input);
+        return ctx.stop_at_end_tag(tag, input);
     }
     let field = input.skip_field(tag, ctx)?;
     let kept = unknown.size_of_kept(field.len());

@@ -28,11 +28,11 @@ impl<'a> Context<'a> {
     #[inline(always)]
     pub(in crate::wire) fn short_blob(&self, bytes: &'a [u8]) -> Option<Blob> {
         // For bytes outside the input, such as a constant, the offset wraps or is too large.
-        let offset = (bytes.as_ptr() as usize).wrapping_sub(self.start as usize);
-        // SAFETY: `offset < inline_end`, so 24 bytes from the offset on lie within the input, and `start` was derived
-        // from a slice of all of it. `len` is at most `INLINE`.
+        let offset = self.offset_of(bytes.as_ptr() as usize);
+        // SAFETY: `offset < inline_end`, so 24 bytes from the offset on lie within the input. The pointer is
+        // derived from all of the input, and not from `bytes`. The length is at most `INLINE`.
         (bytes.len() <= INLINE && offset < self.inline_end)
-            .then(|| unsafe { Blob::inline_from(self.start.add(offset), bytes.len()) })
+            .then(|| unsafe { Blob::inline_from(self.input.as_ptr().add(offset), bytes.len()) })
     }
 
     /// Converts bytes of any length. [`Context::short_blob`] is faster for short values.
@@ -45,7 +45,8 @@ impl<'a> Context<'a> {
             (..=INLINE, _) => Blob::copy_from_slice(bytes),
             (..MIN_SHARED_LEN, _) => {
                 // For bytes outside the input, this number is meaningless, but harmless.
-                let remaining = (self.limit as usize).wrapping_sub(bytes.as_ptr_range().end as usize);
+                let remaining =
+                    (self.input.as_ptr_range().end as usize).wrapping_sub(bytes.as_ptr_range().end as usize);
                 self.arena.alloc(bytes, remaining)
             }
             (_, Some(source)) => source.share(bytes),

@@ -9,7 +9,7 @@
 
 use std::mem::MaybeUninit;
 
-use super::super::Context;
+use super::super::{Context, PassOutcome};
 use crate::error::DecodeError;
 use crate::message::Decode;
 use crate::{Blob, DecodeLimits};
@@ -65,12 +65,12 @@ fn decode_into<'a, W, M: Decode<'a>>(
         let message = message_in(value);
         let merged = message.merge(input.clone(), &mut ctx);
         if merged.is_ok() && ctx.is_first_pass() {
-            ctx.finish();
+            ctx.drop_after_first_pass();
             break;
         }
-        match ctx.resolve(merged, limits) {
-            Ok(true) => break,
-            Ok(false) => *message = M::without_wire_fields(),
+        match ctx.end_pass(merged, limits) {
+            Ok(PassOutcome::Complete) => break,
+            Ok(PassOutcome::NeedsSecondPass) => *message = M::without_wire_fields(),
             Err(error) => *decoded.0 = Err(error.in_message(M::NAME)),
         }
     }
@@ -146,9 +146,9 @@ mod tests {
             if merged.is_ok() && ctx.is_first_pass() {
                 return Ok(message);
             }
-            match ctx.resolve(merged, &DecodeLimits::DEFAULT) {
-                Ok(true) => return Ok(message),
-                Ok(false) => {}
+            match ctx.end_pass(merged, &DecodeLimits::DEFAULT) {
+                Ok(PassOutcome::Complete) => return Ok(message),
+                Ok(PassOutcome::NeedsSecondPass) => {}
                 Err(error) => return Err(error.in_message(M::NAME)),
             }
         }

@@ -276,7 +276,7 @@ impl<'a> Reader<'a> {
     /// Reads the group whose start tag, `tag`, was just read: calls `merge` with a reader of its fields.
     ///
     /// The end tag is not searched for in advance, because that would read nested groups once for each level. Instead,
-    /// [`Context::end_group`] ends the reader when `merge` reads the end tag.
+    /// [`Context::stop_at_end_tag`] ends the reader when `merge` reads the end tag.
     ///
     /// # Errors
     ///
@@ -306,7 +306,7 @@ impl<'a> Reader<'a> {
     pub(crate) fn skip_field(&mut self, tag: u32, ctx: &mut Context<'a>) -> Result<&'a [u8], DecodeError> {
         let value = self.clone();
         self.skip_value(tag, ctx)?;
-        ctx.field(tag, &value, self).ok_or_else(|| ctx.fail(&value, DecodeErrorKind::InvalidTag))
+        ctx.field_bytes(tag, &value, self).ok_or_else(|| ctx.fail(&value, DecodeErrorKind::InvalidTag))
     }
 
     /// Skips the value of the field whose tag was just read.

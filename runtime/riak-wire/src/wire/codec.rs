@@ -181,7 +181,7 @@ pub trait Reads<'a, V> {
             let len = input.remaining();
             Self::push(values, &mut input, ctx)?;
             if input.take_tag(tag) {
-                growth::reserve_run(values, len - input.remaining(), input.remaining(), ctx);
+                growth::reserve_estimated(values, len - input.remaining(), input.remaining(), ctx);
                 loop {
                     Self::push(values, &mut input, ctx)?;
                     if !input.take_tag(tag) {

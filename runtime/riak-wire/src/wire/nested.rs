@@ -254,7 +254,7 @@ fn read_elements<'a, M: Decode<'a>>(
     let mut has_reserved = len < MAX_COUNTED_INPUT;
     loop {
         let body = input.nested(ctx)?;
-        growth::reserve_message(tag, messages, &input, ctx)?;
+        growth::reserve_one_message(tag, messages, &input, ctx)?;
         charge_heap::<M>(&body, ctx)?;
         merge(append_with(messages, M::without_wire_fields), body, ctx)?;
         if !input.take_tag(tag) {
@@ -263,7 +263,7 @@ fn read_elements<'a, M: Decode<'a>>(
         if !has_reserved {
             has_reserved = true;
             let first_len = (len - input.remaining()).max(size_of::<M>() / 8);
-            growth::reserve_run(messages, first_len, input.remaining(), ctx);
+            growth::reserve_estimated(messages, first_len, input.remaining(), ctx);
         }
     }
 }

@@ -1,36 +1,25 @@
-//! Passes the errors of a handler's own calls on to the handler's client.
+//! Turns the error of a call that a handler has made into the error for the handler's client.
 //!
-//! From a *refusal*, such as "Unknown message code", a client concludes that nothing was applied, and may repeat
-//! even a request with `Retry::Never`. A refusal of the upstream server says nothing about the work that the handler
-//! did before its call. So it is *quoted*: its text gets a prefix, after which clients conclude nothing from it.
+//! ```text
+//! client ── the served request ──> handler ── the handler's call ──> upstream server
+//! ```
 //!
-//! | the failed call | a refusal is |
-//! |--|--|
-//! | may have been applied, by an earlier attempt | quoted |
-//! | sent the code and the body of the request that is being served | passed on |
-//! | is passed to [`Failure::forwarded`] | passed on |
-//! | any other | quoted |
+//! A *refusal* is an error text, such as "Unknown message code", from which a client concludes that its request has
+//! changed nothing. The client may then repeat even a request that must not be applied twice.
 //!
-//! A text is quoted if it would be a refusal of Riak's, whichever service has sent it, because the handler's client may
-//! be a client of Riak. But whether a retry may help depends on the service: "image/bmp is not a supported type"
-//! resembles an error of a Riak node that is starting, and is permanent if an image service sends it.
+//! Suppose that a handler charges a card, and then makes a call that the upstream server refuses. If the client got
+//! that text, it could repeat its request, and the card would be charged twice. So the handler *quotes* the refusal:
+//! the text gets a prefix, and clients conclude nothing from a text with that prefix.
 //!
-//! Invariant: a client takes an error of the upstream server for a refusal only if its own request was forwarded.
+//! Invariant: a refusal stays unquoted only if the handler has *forwarded* the served request, which means that its
+//! call stands for the whole request. [`quoting`] makes this decision.
 
 use super::failure::{ErrorReply, Failure};
 use crate::Frame;
 use crate::client::{CallError, RequestDigest, ServerError};
 
-/// The text in front of a quoted refusal. It is among the client's known texts.
+/// The text in front of a quoted refusal. The client has the same text in its table of known texts.
 const QUOTE_PREFIX: &[u8] = b"a call to another server has failed: ";
-
-/// A failed call with an encoded body, which may have forwarded the request that is being served.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct UpstreamCall {
-    request: RequestDigest,
-    /// See [`is_retryable`].
-    is_retryable: bool,
-}
 
 /// For handlers that call another server, and for proxies. The client gets the error of that server, or the reason why the
 /// call failed, which may contain the address of the server. After the text of a crash, the connection is closed, as in
@@ -50,15 +39,7 @@ pub(super) struct UpstreamCall {
 /// [`with_message`](ErrorReply::with_message).
 impl From<CallError> for Failure {
     fn from(error: CallError) -> Self {
-        let mut reply = ErrorReply::of_call(&error);
-        let is_retryable = is_retryable(&error);
-        let request = error.server_error().and_then(ServerError::request);
-        if request.is_none() || hides_applied_attempt(&error) {
-            return reply.quote_refusal(is_retryable).into();
-        }
-        // Only the connection knows which request it serves: see `quote_unless_forwarded`.
-        reply.upstream_call = request.map(|request| UpstreamCall { request, is_retryable });
-        reply.into()
+        ErrorReply::for_failed_call(&error, Forwarding::Unknown).into()
     }
 }
 
@@ -78,28 +59,72 @@ impl Failure {
     #[must_use]
     #[expect(clippy::needless_pass_by_value, reason = "for `map_err`")]
     pub fn forwarded(error: CallError) -> Self {
-        let mut reply = ErrorReply::of_call(&error);
-        if error.server_error().is_none() || hides_applied_attempt(&error) {
-            reply = reply.quote_refusal(is_retryable(&error));
-        }
+        let mut reply = ErrorReply::for_failed_call(&error, Forwarding::Declared);
         reply.flags.nothing_applied = !error.may_have_been_applied();
         reply.into()
     }
 }
 
-/// Reports whether the last attempt of a call has changed nothing, but an earlier attempt may have.
-fn hides_applied_attempt(error: &CallError) -> bool {
-    error.may_have_been_applied() && !error.cause().may_have_been_applied()
+/// What the handler says about its failed call.
+#[derive(Clone, Copy)]
+enum Forwarding {
+    /// The call has forwarded the served request: the handler uses [`Failure::forwarded`].
+    Declared,
+    /// Nothing: the handler uses `?`.
+    Unknown,
 }
 
-/// Reports whether the upstream server has responded with an error that, in its service, means that a retry may help.
-fn is_retryable(error: &CallError) -> bool {
-    error.server_error().is_some_and(ServerError::is_retryable)
+/// Whether the error of a call is quoted, in case its text is a refusal.
+enum Quoting {
+    Always,
+    Never,
+    /// Unless the served request has this hash, which is that of the request that the call has sent.
+    UnlessServed(RequestDigest),
+}
+
+/// Decides whether the error of a handler's call is quoted.
+fn quoting(error: &CallError, forwarding: Forwarding) -> Quoting {
+    // Without a response, the text is a description of the error, which must not be mistaken for a refusal.
+    let Some(response) = error.server_error() else { return Quoting::Always };
+    // The call was retried, and its last attempt was refused. But an earlier attempt may have been applied.
+    if error.may_have_been_applied() && !error.cause().may_have_been_applied() {
+        return Quoting::Always;
+    }
+    match (forwarding, response.request()) {
+        (Forwarding::Declared, _) => Quoting::Never,
+        // The handler has sent an encoded frame, as a proxy does. That may have been the served request.
+        (Forwarding::Unknown, Some(request)) => Quoting::UnlessServed(request),
+        (Forwarding::Unknown, None) => Quoting::Always,
+    }
+}
+
+/// What an [`ErrorReply`] keeps of a failed call, so that [`Quoting::UnlessServed`] can be decided later.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct UpstreamCall {
+    /// The hash of the message code and the body that the call has sent.
+    request: RequestDigest,
+    /// Whether the upstream server's error means that a retry may help.
+    is_retryable: bool,
 }
 
 impl ErrorReply {
+    /// Returns the error for the client of a handler whose call has failed with `error`.
+    fn for_failed_call(error: &CallError, forwarding: Forwarding) -> Self {
+        let mut reply = Self::unquoted(error);
+        // Only the call knows which service has responded, and the meaning of a text depends on that. "image/bmp is not
+        // a supported type" resembles an error of a Riak node that is starting, but is permanent in an image service.
+        let is_retryable = error.server_error().is_some_and(ServerError::is_retryable);
+        match quoting(error, forwarding) {
+            Quoting::Always => reply.quote_if_refusal(is_retryable),
+            Quoting::Never => {}
+            // The served request is not known here. The connection knows it, and calls `quote_unless_forwarded`.
+            Quoting::UnlessServed(request) => reply.upstream_call = Some(UpstreamCall { request, is_retryable }),
+        }
+        reply
+    }
+
     /// Returns the error of a call with its text unchanged.
-    fn of_call(error: &CallError) -> Self {
+    fn unquoted(error: &CallError) -> Self {
         let Some(response) = error.server_error() else { return Self::new(error.to_string()) };
         let mut reply = Self::new(response.text.clone()).with_number(response.number);
         reply.close = response.is_crash();
@@ -107,27 +132,30 @@ impl ErrorReply {
         reply
     }
 
-    /// Quotes the refusal of a request other than the one that is being `served`.
-    pub(super) fn quote_unless_forwarded(self, served: &Frame) -> Self {
-        match self.upstream_call {
-            Some(call) if call.request != RequestDigest::new(served.code, &served.body) => {
-                self.quote_refusal(call.is_retryable)
-            }
-            _ => self,
+    /// Decides [`Quoting::UnlessServed`], just before the error is sent as the response to `served`.
+    pub(super) fn quote_unless_forwarded(mut self, served: &Frame) -> Self {
+        if let Some(call) = self.upstream_call
+            && call.request != RequestDigest::new(served.code, &served.body)
+        {
+            self.quote_if_refusal(call.is_retryable);
         }
+        self
     }
 
-    /// Quotes the error if it is a refusal. `is_retryable` says whether a retry of the upstream call may help.
-    fn quote_refusal(mut self, is_retryable: bool) -> Self {
+    /// Adds the prefix if the text is a refusal. `is_retryable` says whether a retry of the failed call may help.
+    fn quote_if_refusal(&mut self, is_retryable: bool) {
+        // All refusals of Riak count, whichever service has sent the text, because the handler's client may be a client
+        // of Riak.
         if !ServerError::reads_as_refusal(&self.text, self.number) {
-            return self;
+            return;
         }
-        // The client no longer learns this from the text. It retries only requests that may be applied twice.
+        // The prefix also hides from the client that a retry may help, so a flag says that. The flag is safe: without a
+        // refusal, the client retries only requests that may be applied twice.
         self.flags.retryable |= is_retryable;
-        // Nor does it expect the connection to close.
+        // Some refusals also report a crash, after which a client expects the connection to close. The prefix hides the
+        // crash, so the connection stays open.
         self.close &= !ServerError::new(self.text.clone(), self.number).is_crash();
         self.text = [QUOTE_PREFIX, &self.text].concat().into();
-        self
     }
 }
 

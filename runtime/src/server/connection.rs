@@ -140,7 +140,7 @@ where
         reader: FrameReader::new(config.max_frame),
         memory: None,
         decode_limits: config.decode_limits,
-        outbox: outbox.share(),
+        outbox: outbox.second_handle(),
         unwritten: WriteBuffer::new(),
         is_half_closed: false,
         first_request_until: Some(Instant::now() + FIRST_REQUEST_TIMEOUT),
@@ -252,7 +252,7 @@ impl<IO: AsyncRead + AsyncWrite + Unpin> ServedConnection<IO> {
         let code = request.code;
         #[cfg(feature = "connection")]
         let served = request.clone();
-        self.outbox.lock().begin();
+        self.outbox.lock().begin_request();
         let result = if service.serves(code) {
             self.call(service, request, outbox).await?
         } else {
@@ -274,7 +274,7 @@ impl<IO: AsyncRead + AsyncWrite + Unpin> ServedConnection<IO> {
             // The error cannot be sent: the client would read a frame after the last response as the response to its
             // next request. After a complete stream the connection stays open. After a unary response it is closed, so
             // that the client notices that something went wrong.
-            if state.is_complete() {
+            if state.has_last_response() {
                 error.report_unsent(code);
                 return Ok(state.is_stream && !error.close);
             }
@@ -313,7 +313,7 @@ impl<IO: AsyncRead + AsyncWrite + Unpin> ServedConnection<IO> {
             };
             // A client must not send a request during a stream. Checked before the end of the stream is written: any
             // byte that has arrived by then was sent during the stream.
-            let is_watched = self.refuse_behind_stream && self.outbox.lock().is_streaming();
+            let is_watched = self.refuse_behind_stream && self.outbox.lock().is_client_within_stream();
             let is_interrupted = is_watched && self.poll_interruption(cx)?.is_ready();
             if is_interrupted && self.reader.is_within_frame() {
                 let error = ErrorReply::new("Cannot send another request while one is in progress").and_close();
@@ -436,7 +436,7 @@ impl<IO: AsyncRead + AsyncWrite + Unpin> ServedConnection<IO> {
     /// too long for a frame.
     fn push_error(&mut self, error: &ErrorReply, service: &impl Service, code: Option<u8>) -> bool {
         let Some(frame) = service.error_frame(code) else { return false };
-        error.push(frame, service.error_flags(code), &mut self.outbox.lock().out).is_ok()
+        error.push(frame, service.error_flags(code), &mut self.outbox.lock().frames).is_ok()
     }
 
     /// Reads into the reader's buffer, and returns the number of bytes: 0 once the client has closed its sending side.
@@ -453,10 +453,10 @@ impl<IO: AsyncRead + AsyncWrite + Unpin> ServedConnection<IO> {
         loop {
             if self.unwritten.is_empty() {
                 let mut state = self.outbox.lock();
-                if state.out.is_empty() {
+                if state.frames.is_empty() {
                     break;
                 }
-                let handler = state.take(&mut self.unwritten);
+                let handler = state.take_frames(&mut self.unwritten);
                 drop(state);
                 handler.into_iter().for_each(std::task::Waker::wake);
             }

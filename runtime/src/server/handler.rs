@@ -12,7 +12,8 @@ use std::task::Poll;
 use tokio::sync::mpsc;
 
 use super::failure::Failure;
-use super::outbox::{Outbox, Replies};
+use super::outbox::Outbox;
+use super::replies::Replies;
 use super::service::Service;
 use crate::operation::ErrorFrame;
 use crate::{Coded, DecodeError, Frame, Owned, Request};
@@ -280,8 +281,11 @@ impl<R: Request + Owned, H: StreamHandler<R>> Service for OperationService<R, H,
 
     async fn call(&self, request: Frame, outbox: &mut Outbox) -> Result<(), Failure> {
         let message = outbox.decode::<R>(&request)?;
-        let mut replies =
-            if is_streamed(&message, &request)? { outbox.replies::<R>() } else { outbox.single_reply::<R>() };
+        let mut replies = if is_streamed(&message, &request)? {
+            outbox.replies::<R>()
+        } else {
+            Replies::for_single(outbox, R::OPERATION)
+        };
         self.handler.handle(message, &mut replies).await?;
         replies.finish().await
     }

@@ -66,6 +66,7 @@ mod handshake;
 mod in_process;
 mod listen;
 mod outbox;
+mod replies;
 mod request_memory;
 mod server_config;
 mod service;
@@ -84,6 +85,7 @@ pub use in_process::in_process;
 #[cfg(feature = "tls-no-provider")]
 pub(crate) use listen::unless_stopped;
 pub use listen::{Server, ServerHandle};
-pub use outbox::{Outbox, Replies, Reply};
+pub use outbox::{Outbox, Reply};
+pub use replies::Replies;
 pub use server_config::ServerConfig;
 pub use service::{Service, unserved};

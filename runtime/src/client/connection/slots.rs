@@ -56,7 +56,7 @@ pub(crate) enum SlotState {
     /// Not in use, or about to get another state.
     Free,
     /// Waiting to be sent.
-    Waiting { position: u64 },
+    Queued { position: u64 },
     /// Sent, or about to be written. `number` counts the requests of the connection.
     InFlight { number: u64 },
     /// Complete. The caller gets the remaining `frames` before the error.
@@ -64,7 +64,7 @@ pub(crate) enum SlotState {
 }
 
 impl Slot {
-    /// Creates the state of a call that is neither waiting nor in flight yet.
+    /// Creates the state of a call that is neither queued nor in flight yet.
     fn new(request: &Outgoing<'_>, frames: VecDeque<Frame>) -> Self {
         Self {
             state: SlotState::Free,
@@ -132,13 +132,13 @@ impl Slot {
     }
 }
 
-/// All slots of a connection, and the list of waiting calls.
+/// All slots of a connection, and the queue.
 #[derive(Debug, Default)]
 pub(crate) struct Slots {
     entries: Vec<Slot>,
     vacant: Vec<Ticket>,
     /// The queued calls with their encoded requests.
-    waiting: Queue<(Ticket, Box<EncodedRequest>)>,
+    queue: Queue<(Ticket, Box<EncodedRequest>)>,
     /// The position of the call that was queued last.
     last_position: u64,
 }
@@ -165,7 +165,11 @@ impl Slots {
         slot.waker.take()
     }
 
-    pub(crate) fn get(&mut self, ticket: Ticket) -> &mut Slot {
+    pub(crate) fn get(&self, ticket: Ticket) -> &Slot {
+        &self.entries[ticket]
+    }
+
+    pub(crate) fn get_mut(&mut self, ticket: Ticket) -> &mut Slot {
         &mut self.entries[ticket]
     }
 
@@ -174,13 +178,13 @@ impl Slots {
     }
 
     /// Returns the number of calls that wait to be sent.
-    pub(crate) fn waiting(&self) -> usize {
-        self.waiting.len()
+    pub(crate) fn queued(&self) -> usize {
+        self.queue.len()
     }
 
     /// Checks that the queue has room for a request of `len` bytes.
     pub(crate) fn check_room(&self, len: usize, config: &ConnectionConfig) -> Result<(), NotSent> {
-        self.waiting.check_room(len, QueueLimits { calls: config.max_queued, bytes: config.max_queued_bytes })
+        self.queue.check_room(len, QueueLimits { calls: config.max_queued, bytes: config.max_queued_bytes })
     }
 
     /// Returns the number of slots in use.
@@ -189,16 +193,16 @@ impl Slots {
     }
 
     /// Returns the first call of the queue, and whether it is exclusive.
-    pub(crate) fn first_waiting(&self) -> Option<(Ticket, bool)> {
-        self.waiting.first().map(|(_, &(ticket, _))| (ticket, self.entries[ticket].request.is_exclusive()))
+    pub(crate) fn first_queued(&self) -> Option<(Ticket, bool)> {
+        self.queue.first().map(|(_, &(ticket, _))| (ticket, self.entries[ticket].request.is_exclusive()))
     }
 
     /// Assigns a slot to a new call and appends the call to the queue.
-    pub(crate) fn insert_waiting(&mut self, request: Box<EncodedRequest>) -> Ticket {
+    pub(crate) fn insert_queued(&mut self, request: Box<EncodedRequest>) -> Ticket {
         self.last_position += 1;
         let (ticket, size) = (self.insert(&request.outgoing()), request.size());
-        self.entries[ticket].state = SlotState::Waiting { position: self.last_position };
-        self.waiting.push(self.last_position, (ticket, request), size);
+        self.entries[ticket].state = SlotState::Queued { position: self.last_position };
+        self.queue.push(self.last_position, (ticket, request), size);
         ticket
     }
 
@@ -206,8 +210,8 @@ impl Slots {
     /// queued. The caller of this method sets the call's new state.
     pub(crate) fn dequeue(&mut self, ticket: Ticket) -> Option<Box<EncodedRequest>> {
         let state = &mut self.entries[ticket].state;
-        let &mut SlotState::Waiting { position } = state else { return None };
+        let &mut SlotState::Queued { position } = state else { return None };
         *state = SlotState::Free;
-        self.waiting.remove(position).map(|(_, request)| request)
+        self.queue.remove(position).map(|(_, request)| request)
     }
 }

@@ -134,27 +134,29 @@ impl<IO: AsyncRead + AsyncWrite + Unpin> Driver<IO> {
         // Disabled for loom, whose executions must not depend on the time.
         let may_be_stale = time_since_round >= READINESS_TIMEOUT && !cfg!(feature = "loom");
         let mut pipeline = self.shared.lock();
-        if pipeline.sync_driver(self.bytes_written) {
-            return Poll::Ready(Err(pipeline.closed.clone().unwrap_or(ConnectionError::Stopped)));
+        pipeline.sync_driver(self.bytes_written);
+        if let Some(reason) = pipeline.finished() {
+            return Poll::Ready(Err(reason.clone()));
         }
-        let mut may_receive = pipeline.may_receive(now);
+        pipeline.resume_stream(now);
+        let mut may_receive = pipeline.paused_stream().is_none();
         // Deliver the frames of the last read, and frames that were held back for a slow consumer.
         while may_receive {
             match self.reader.next_frame() {
                 Ok(Some(frame)) => pipeline.receive(frame, now)?,
                 Ok(None) => break,
                 Err(error) => {
-                    pipeline.end_too_long(error, now)?;
+                    pipeline.receive_bad_length(error, now)?;
                     self.reader.skip_frame();
                 }
             }
             self.has_undelivered_read = false;
-            may_receive = pipeline.may_receive(now);
+            may_receive = pipeline.paused_stream().is_none();
         }
         if std::mem::take(&mut self.has_undelivered_read) && may_receive {
             pipeline.receive_partial(now);
         }
-        let is_late = pipeline.next_deadline.is_some_and(|deadline| deadline <= now);
+        let is_late = pipeline.is_timer_due(now);
         if is_late && may_receive && self.late_reads < MAX_LATE_READS {
             // The response may have arrived in time while this task was not polled.
             self.late_reads += 1;
@@ -173,7 +175,7 @@ impl<IO: AsyncRead + AsyncWrite + Unpin> Driver<IO> {
         pipeline.expire(now);
         let (mut begins_pause, requests_taken) = (false, self.requests_taken);
         if self.output.is_empty() && pipeline.has_output() {
-            let requests = pipeline.requests();
+            let requests = pipeline.in_flight.total();
             // With a single caller, no other request can follow.
             let is_batch_full = requests - self.requests_taken >= FULL_BATCH || pipeline.callers() < 2;
             if is_batch_full && !may_be_stale || self.pause == Pause::Over {
@@ -185,12 +187,13 @@ impl<IO: AsyncRead + AsyncWrite + Unpin> Driver<IO> {
             }
         }
         // The rest of this round handles the changes that the driver has made itself, so they need no wake-up.
-        let finished = pipeline.sync_driver(self.bytes_written);
+        let finished = pipeline.finished().is_some();
         let deadline = pipeline.next_deadline;
-        let is_response_due = pipeline.completed != requests_taken;
+        let is_response_due = pipeline.in_flight.completed != requests_taken;
         let progress = self.shared.take_progress(&mut pipeline);
-        pipeline.register_driver(cx.waker());
-        let stale_wakers = pipeline.take_wakers(&mut self.wakers);
+        pipeline.wakers.register_driver(cx.waker());
+        pipeline.wakers.take_callers(&mut self.wakers);
+        let stale_wakers = pipeline.wakers.take_discarded();
         drop(pipeline);
         drop(stale_wakers);
         // Reported before the callers are woken, so that the pool already counts the connection as free.
@@ -298,7 +301,7 @@ impl<IO> Driver<IO> {
     fn fail(&self, error: &ConnectionError) {
         self.shared.with_pipeline(|pipeline| {
             pipeline.sync_driver(self.bytes_written);
-            pipeline.fail(error);
+            pipeline.fail_all(error);
         });
     }
 }

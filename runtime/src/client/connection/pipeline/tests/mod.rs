@@ -12,7 +12,7 @@ use model::{Model, ModelCall};
 
 use super::*;
 use crate::client::outgoing;
-use crate::operation::{Alternative, Cost, ErrorFrame, Mode, StreamEnd};
+use crate::operation::{Alternative, Cost, ErrorFrame, Mode, Operation, StreamEnd};
 use crate::{Blob, Frame, FrameReader};
 
 /// The end-of-stream field of the second alternative response.
@@ -168,7 +168,7 @@ impl System {
         // The driver also synchronizes before it delivers a frame.
         self.pipeline.sync_driver(self.bytes_written);
         if let Err(error) = self.pipeline.receive(Frame { code, body }, self.now) {
-            self.pipeline.fail(&error);
+            self.pipeline.fail_all(&error);
         }
     }
 
@@ -274,7 +274,7 @@ fn apply(event: Event, system: &mut System, model: &mut Model) {
         Event::Close => {
             model.close();
             system.pipeline.sync_driver(system.bytes_written);
-            system.pipeline.fail(&ConnectionError::Closed { within_frame: false });
+            system.pipeline.fail_all(&ConnectionError::Closed { within_frame: false });
         }
         Event::Expire => {
             model.expire();
@@ -284,7 +284,8 @@ fn apply(event: Event, system: &mut System, model: &mut Model) {
         }
     }
     model.settle();
-    assert_eq!(system.pipeline.sync_driver(system.bytes_written), model.closed, "closed if and only if the model is");
+    system.pipeline.sync_driver(system.bytes_written);
+    assert_eq!(system.pipeline.finished().is_some(), model.closed, "closed if and only if the model is");
     for call in 0..model.calls.len() {
         let ModelCall { kind, unobserved } = &mut model.calls[call];
         let Some(unobserved) = unobserved else { continue };
@@ -298,7 +299,7 @@ fn apply(event: Event, system: &mut System, model: &mut Model) {
             model.calls[call].unobserved = None;
         }
     }
-    let (in_flight, waiting) = system.pipeline.load();
+    let (in_flight, waiting) = (system.pipeline.in_flight.len(), system.pipeline.queued());
     assert_eq!((in_flight, waiting), (model.in_flight.len(), model.waiting.len()));
     let awaited = model.calls.iter().filter(|call| call.unobserved.is_some()).count();
     assert_eq!(system.pipeline.slots.used(), awaited, "finished calls free their slots");

@@ -108,7 +108,7 @@ fn an_error_ends_the_call_whose_request_was_being_sent() {
         }
         let error = Frame { code: GET.error.unwrap().code, body: Blob::from(&b"\x0a\x08too long\x10\x00"[..]) };
         let closed = pipeline.receive(error, now).unwrap_err();
-        pipeline.fail(&closed);
+        pipeline.fail_all(&closed);
         assert!(matches!(closed, ConnectionError::Interrupted(error) if error.text == "too long"));
         let ends = calls.map(|call| match pipeline.poll_response(call, Waker::noop()) {
             Poll::Ready(result) => result.is_err_and(interrupted),
@@ -157,11 +157,11 @@ fn calls_after_a_crashed_call_were_not_sent_if_the_server_then_closes() {
         };
         assert_eq!(system.poll_result(0).map(crashed), (!is_cancelled).then_some(true));
         assert!(system.poll_result(1).is_none() && system.call(Kind::Unary).is_err());
-        system.pipeline.fail(&ConnectionError::Closed { within_frame: false });
+        system.pipeline.fail_all(&ConnectionError::Closed { within_frame: false });
         let next = system.poll_result(1).unwrap().unwrap_err();
         assert!(!next.may_have_been_applied() && next.is_retryable(), "{next:?}");
         assert!(matches!(next.connection_error(), Some(ConnectionError::Crashed { operation: "Test.Get" })));
-        assert!(system.pipeline.sync_driver(system.bytes_written), "the socket is closed");
+        assert!(system.pipeline.finished().is_some(), "the socket is closed");
     }
 }
 
@@ -172,14 +172,14 @@ fn calls_after_a_crashed_call_may_be_applied_if_the_server_goes_on() {
     system.pipeline.receive(crash_response(), system.now).unwrap();
     system.receive(GET.response, body(1, true));
     assert!(system.poll_result(1).unwrap().is_ok());
-    assert!(system.pipeline.sync_driver(system.bytes_written), "the socket is closed");
+    assert!(system.pipeline.finished().is_some(), "the socket is closed");
 
     // It begins another response, or stays open for a while, before the connection fails.
     for go_on in [Pipeline::receive_partial, Pipeline::expire] {
         let mut system = System::with_sent_requests(&[Kind::Unary; 2]);
         system.pipeline.receive(crash_response(), system.now).unwrap();
         go_on(&mut system.pipeline, system.now + Duration::from_secs(2));
-        system.pipeline.fail(&std::io::Error::from(std::io::ErrorKind::ConnectionReset).into());
+        system.pipeline.fail_all(&std::io::Error::from(std::io::ErrorKind::ConnectionReset).into());
         let error = system.poll_result(1).unwrap().unwrap_err();
         assert!(error.may_have_been_applied(), "{error}");
     }

@@ -1,5 +1,6 @@
 //! Tests of the driver with byte streams that fail, stall or send without end.
 
+use std::io;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 

@@ -1,8 +1,8 @@
 //! [`Wakers`]: the wakers that have to be called or dropped once a connection's lock is released.
 //!
-//! Calling or dropping a waker runs code of the executor, which must not run under the lock. So code that holds the lock
-//! only records here what has to happen. Two kinds of tasks wait: *callers* for the results of their calls, and the
-//! *driver*, which owns the socket, for work.
+//! Calling or dropping a waker runs code of the executor, which must not run under the lock. So code that holds the
+//! lock only records here what has to happen. Two kinds of tasks wait: *callers* for the results of their calls, and
+//! the *driver*, which owns the socket, for work.
 //!
 //! For example, a caller adds a request and sets `is_driver_needed`. Just before it unlocks, it gets the driver's
 //! waker from [`Wakers::take_driver`], and it calls that waker afterwards. A second caller gets `None` until the driver
@@ -19,7 +19,7 @@ pub(crate) struct Wakers {
     /// The wakers of the callers for whom a response or an error has arrived.
     pub(super) callers: Vec<Waker>,
     /// Wakers that only have to be dropped.
-    discarded: Vec<Waker>,
+    pub(crate) discarded: Vec<Waker>,
 }
 
 impl Wakers {
@@ -45,11 +45,6 @@ impl Wakers {
         if !self.callers.is_empty() {
             to_wake.append(&mut self.callers);
         }
-    }
-
-    /// Returns the wakers that have to be dropped.
-    pub(crate) fn take_discarded(&mut self) -> Vec<Waker> {
-        std::mem::take(&mut self.discarded)
     }
 }
 

@@ -98,7 +98,7 @@ fn report_failure(span: &tracing::Span, error: &CallError) {
     span.record("otel.status_code", "ERROR");
     span.record("otel.status_description", display(&reason));
     match error.server_error() {
-        Some(response) => span.record("error.type", debug(response.meaning())),
+        Some(response) => span.record("error.type", debug(response.trusted_kind())),
         None => span.record("error.type", outcome(Err(error))),
     };
     tracing::debug!(target: "riak", parent: span, error = %reason, "an attempt at a call failed");
@@ -136,8 +136,8 @@ pub(super) struct RedactedError<'e>(pub(super) &'e CallError);
 impl std::fmt::Display for RedactedError<'_> {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self.0.server_error() {
-            Some(response) if response.meaning() != ServerErrorKind::NotServed => {
-                write!(f, "the server responded with an error: {:?}", response.meaning())
+            Some(response) if response.trusted_kind() != ServerErrorKind::NotServed => {
+                write!(f, "the server responded with an error: {:?}", response.trusted_kind())
             }
             _ => self.0.fmt(f),
         }

@@ -3,7 +3,7 @@
 //! The texts are from the server's sources, from 1.4 to 3.4: plain sentences, Erlang terms, or sentences in quotes. The
 //! first text that matches counts, so a specific text comes before a general one. A test checks this.
 
-use super::Kind;
+use super::ServerErrorKind as Kind;
 
 /// An error text that Riak sends.
 pub(super) struct KnownText {
@@ -234,9 +234,9 @@ const REPLICAS_UP: &str = "replicas that are up: #, needed: #";
 
 const HOOK_REJECTED: &str = "a pre-commit hook of the bucket has refused the write";
 
-/// Returns the kind of a Riak TS error number.
-pub(super) fn kind_of_number(number: u32) -> Kind {
-    match number {
+/// Returns the kind of a Riak TS error number; `None` if the number is not known.
+pub(super) fn kind_of_number(number: u32) -> Option<Kind> {
+    Some(match number {
         // The row, the key or the query is at fault.
         1003 | 1011 | 1018 | 1020 | 1022 | 1025 | 1026 => Kind::InvalidRequest,
         1006..=1008 | 1019 => Kind::NoSuchTable,
@@ -244,8 +244,8 @@ pub(super) fn kind_of_number(number: u32) -> Kind {
         1021 => Kind::NotFound,
         // The node's buffers for queries are used up or not ready yet.
         1023 | 1027 => Kind::Overload,
-        _ => Kind::Other,
-    }
+        _ => return None,
+    })
 }
 
 /// Reports whether a text matches a pattern, in which `*` stands for any text.

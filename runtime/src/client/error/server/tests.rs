@@ -2,7 +2,7 @@
 //!
 //! Each text was sent by a server, or is in the server's sources.
 
-use super::*;
+use super::{ServerErrorKind as Kind, *};
 use crate::client::error::CallError;
 
 fn kind(text: &str) -> Kind {
@@ -125,7 +125,7 @@ fn a_counter_of_more_than_64_bits_is_reported_without_the_stack_trace() {
              {indent}sint64],\n{indent}[{{file,\"src/protobuffs.erl\"}}]}}]"
         );
         let error = ServerError::new(text, 0);
-        assert!(error.is_crash() && !error.is_refusal());
+        assert!(error.is_crash() && !error.is_certain_refusal());
         assert_eq!(
             error.to_string(),
             "the server responded with an error: a counter has more than 64 bits (Riak cannot send it: change the \

@@ -18,8 +18,13 @@ pub(super) fn distinct_pair_below(limit: usize) -> (usize, usize) {
 /// Returns a random time between half of `longest` and all of it.
 pub(super) fn jitter(longest: Duration) -> Duration {
     let half = longest / 2;
+    half.saturating_add(up_to(half))
+}
+
+/// Returns a random time between zero and `longest`.
+pub(super) fn up_to(longest: Duration) -> Duration {
     // Divides before it multiplies, so that `Duration::MAX` does not overflow.
-    half.saturating_add(half / (1 << 16) * fastrand::u32(..1 << 16))
+    longest / (1 << 16) * fastrand::u32(..1 << 16)
 }
 
 #[cfg(test)]

@@ -19,8 +19,10 @@ use std::time::Instant;
 
 use super::waiting_calls::CallAtGate;
 use crate::client::clock::now;
+use crate::client::cluster::active_attempt::ActiveAttempt;
+use crate::client::cluster::attempts::{CallAttempts, Stage};
+use crate::client::cluster::member::Member;
 use crate::client::cluster::membership::Standing;
-use crate::client::cluster::{ActiveAttempt, CallAttempts, Member, Stage};
 use crate::client::error::{CallError, NotSent};
 use crate::client::responses::FrameStream;
 use crate::operation::Retry;

@@ -114,21 +114,20 @@ impl EncodeBuffer {
         append(&mut ReturnOnDrop(buffer, output).1)
     }
 
-    /// Finishes a message that has large values or too narrow length prefixes. Returns whether it has large values.
+    /// Widens the length prefixes of a finished message that are too narrow, if there are any.
     #[cold]
     #[inline(never)]
-    pub(super) fn finish_message(&mut self) -> bool {
+    pub(super) fn widen_prefixes(&mut self) {
         debug_assert_eq!(self.target, Target::Buffer);
         if !self.wide_prefixes.is_empty() {
             self.widen();
         }
-        !self.large_values.is_empty()
     }
 
     /// Finishes a message, and returns the buffer, which is shrunk if it is mostly empty.
     #[inline(never)]
     pub(super) fn into_vec(mut self) -> Vec<u8> {
-        self.finish_message();
+        self.widen_prefixes();
         if self.buffer.capacity() >= MIN_SHRINK_CAPACITY && self.buffer.capacity() / 2 > self.buffer.len() {
             self.buffer.shrink_to_fit();
         }

@@ -52,19 +52,19 @@ impl Writer<'_> {
         let width = if at_least < 0x80 { 1 } else { varint::len(at_least.min(MAX_LEN) as u64) };
         // SAFETY: a tag and a prefix take at most ten bytes. Both branches below initialise the prefix.
         let out = unsafe { self.ensure_slack_for_body(at_least).write_short(|to| write_tag(to, tag).add(width)) };
-        let body_offset = out.memory.offset_of(out.cursor);
-        let prefix = SkippedPrefix { body_offset, width, unstored_before: out.memory.unstored_len() };
+        let body_offset = out.memory.region.offset_of(out.cursor);
+        let prefix = SkippedPrefix { body_offset, width, unstored_before: out.memory.unstored_len };
 
         // No two writers have the same lifetime, so `write_body` can only return the writer that it received.
         let out = write_body(body, out);
 
         // This is the length of the body if all of the body is stored. For the wrapping, see `fill_in`.
-        let len = out.memory.offset_of(out.cursor).wrapping_sub(prefix.body_offset);
-        if len < 0x80 && prefix.width == 1 && prefix.unstored_before == out.memory.unstored_len() {
+        let len = out.memory.region.offset_of(out.cursor).wrapping_sub(prefix.body_offset);
+        if len < 0x80 && prefix.width == 1 && prefix.unstored_before == out.memory.unstored_len {
             // SAFETY: this writer has skipped the byte before the body, and its memory never shrinks.
             #[expect(clippy::cast_possible_truncation, reason = "less than 128")]
             unsafe {
-                out.memory.base().add(prefix.body_offset - 1).write(len as u8);
+                out.memory.region.base.add(prefix.body_offset - 1).write(len as u8);
             }
         } else {
             cold_path();
@@ -77,7 +77,7 @@ impl Writer<'_> {
     /// Like [`Writer::ensure_slack`]. If the memory has to grow anyway, it also grows for a body of `at_least` bytes.
     #[inline]
     fn ensure_slack_for_body(mut self, at_least: usize) -> Self {
-        if self.memory.is_past_limit(self.cursor) {
+        if self.memory.region.is_past_limit(self.cursor) {
             // SAFETY: the cursor and the memory belong to the same writer.
             self.cursor = unsafe { self.memory.make_room_for_estimate(self.cursor, at_least) };
         }
@@ -95,14 +95,14 @@ impl Writer<'_> {
 unsafe fn fill_in(memory: &mut Memory<'_>, cursor: *mut u8, prefix: &SkippedPrefix) {
     // A writer that only counts bytes reuses its memory: it moves the cursor back, and adds the distance to the
     // unstored bytes. So the cursor may be before the body. Then the subtraction wraps, and the addition wraps back.
-    let stored_len = (memory.offset_of(cursor) as u64).wrapping_sub(prefix.body_offset as u64);
-    let len = stored_len.wrapping_add(memory.unstored_len() - prefix.unstored_before);
+    let stored_len = (memory.region.offset_of(cursor) as u64).wrapping_sub(prefix.body_offset as u64);
+    let len = stored_len.wrapping_add(memory.unstored_len - prefix.unstored_before);
 
     let (width, needed, offset) = (prefix.width, varint::len(len), prefix.body_offset - prefix.width);
     let value = if needed <= width { len } else { 0 };
     // SAFETY: the writer has skipped `width` bytes at this offset, and its memory never shrinks. `value` fits into
     // `width` bytes.
-    unsafe { varint::write_padded(memory.base().add(offset), value, width) };
+    unsafe { varint::write_padded(memory.region.base.add(offset), value, width) };
     if needed > width {
         memory.widen_later(WidePrefix { offset, width, needed, len });
     }

@@ -1,36 +1,34 @@
-//! [`Memory`]: the block of memory that a [`Writer`](super::Writer) writes to, and what happens when it is full.
+//! [`Memory`]: makes room when a [`Writer`](super::Writer) has filled the bytes that it may write to.
 //!
-//! The block is usually the allocation of a `Vec`, the *buffer*. The message is written to its spare capacity:
+//! These bytes are the writer's *region*. They are usually the allocation of a `Vec`, the *buffer*. The message is
+//! written to the buffer's spare capacity, from `start` up to the writer's *cursor*:
 //!
 //! ```text
-//! base               start          cursor       limit
-//! | earlier messages | stored bytes | free bytes | SLACK free bytes |
+//!                    start          cursor
+//! | earlier messages | stored bytes | free bytes |
 //! ```
 //!
-//! When the block is full, [`Memory::make_room`] acts by the [`Target`] of the output:
+//! What happens when the region is full depends on the [`Target`]:
 //!
-//! - `Target::Buffer`: the buffer grows. The block may move, but offsets from `base` stay valid.
-//! - `Target::Count`: only the length of the message is needed, because the caller has asked for no more, or because
-//!   the message is too long to be sent. The cursor goes back to `start`, and the stored bytes are overwritten. So the
-//!   code that writes a field is the same for both targets.
+//! | target | is used | [`Memory::make_room`] |
+//! |--|--|--|
+//! | `Buffer` | to encode a message | grows the buffer, which may move; offsets stay valid |
+//! | `Count` | to get only its length | moves the cursor back to `start`, so that the bytes are overwritten |
 //!
-//! The length of the message so far is `cursor - start`, plus the *unstored* bytes, which are not in the block. For
-//! example, a writer that counts has filled the block with 200 bytes. After `make_room`, it has 0 stored bytes and 200
-//! unstored bytes, so the length is still 200.
+//! So the code that writes a field is the same for both. A message that becomes too long to be sent changes from
+//! `Buffer` to `Count`, so that it takes no more memory, and its error can still state its length.
 //!
-//! Invariant: `base..limit + SLACK` is writable, only one writer uses it, and `start <= limit`. The exception is a
-//! buffer that is not allocated yet. Its block is empty and its limit lies before `base`, so the first write allocates.
+//! The length of the message is the sum of its stored bytes and its *unstored* bytes, which are not in the region. For
+//! example, a writer that counts has stored 200 bytes. After `make_room`, it has 0 stored and 200 unstored bytes.
+//!
+//! Invariant: the region is writable, and only one writer uses it. With the target `Buffer`, it is the whole buffer.
 
 use std::mem::MaybeUninit;
-use std::ptr;
 
+use super::region::{Region, SLACK};
 use crate::Blob;
 use crate::message::MAX_LEN;
 use crate::wire::encode_buffer::{EncodeBuffer, LargeValue, MIN_BORROWED_LEN, Target, WidePrefix};
-
-/// The number of bytes that may be written at the limit without a check: enough for a field with a tag, a length, and
-/// [`MAX_SHORT_COPY`](crate::wire::cursor::MAX_SHORT_COPY) bytes.
-pub(super) const SLACK: usize = 64;
 
 /// The minimum size hint for which a new buffer is allocated in advance. The hint is the size of the message's struct.
 /// A smaller struct most likely has a single field, a list or another message, so that its size says little about its
@@ -43,12 +41,11 @@ const MAX_ESTIMATE: usize = 1 << 20;
 
 /// All state of a writer except its cursor, which the writer keeps in a register.
 pub(super) struct Memory<'w> {
-    limit: *mut u8,
-    base: *mut u8,
-    /// The number of unstored bytes: bytes that were only counted, large blobs that are not copied, and the bytes that
-    /// narrow length prefixes lack. They share one counter, so that the end of a nested message needs only one
-    /// comparison to see that it has none of them.
-    unstored_len: u64,
+    pub(super) region: Region,
+    /// The number of unstored bytes. The last three methods of this file add to it, each for one kind. The kinds share
+    /// a counter, so that the end of a nested message needs only one comparison to see that it has none of them.
+    pub(super) unstored_len: u64,
+    /// Has the buffer and the target.
     output: &'w mut EncodeBuffer,
 }
 
@@ -57,8 +54,7 @@ impl<'w> Memory<'w> {
     #[inline]
     pub(super) fn at_end_of(output: &'w mut EncodeBuffer) -> Self {
         output.buffer.reserve(2 * SLACK);
-        let (base, limit) = base_and_limit(&mut output.buffer);
-        Self { limit, base, unstored_len: 0, output }
+        Self { region: Region::of_vec(&mut output.buffer), unstored_len: 0, output }
     }
 
     /// Creates the memory for a message of about `size_hint` bytes, in a buffer that is not allocated yet.
@@ -66,65 +62,34 @@ impl<'w> Memory<'w> {
     pub(super) fn in_new_buffer(output: &'w mut EncodeBuffer, size_hint: usize) -> Self {
         assert!(output.buffer.capacity() == 0 && output.target == Target::Buffer);
         let capacity = size_hint.saturating_add(SLACK);
-        let (base, limit) = if size_hint < MIN_PREALLOCATED_SIZE {
+        let region = if size_hint < MIN_PREALLOCATED_SIZE {
+            // The first write finds the region full. It then allocates, and knows how many bytes it needs.
             output.initial_capacity = capacity;
-            // An empty block: it begins and ends at the address `SLACK`.
-            (ptr::without_provenance_mut(SLACK), ptr::null_mut())
+            Region::EMPTY
         } else {
             output.buffer.reserve_exact(capacity);
-            base_and_limit(&mut output.buffer)
+            Region::of_vec(&mut output.buffer)
         };
-        Self { limit, base, unstored_len: 0, output }
+        Self { region, unstored_len: 0, output }
     }
 
-    /// Creates the memory for a message that is only counted. The block is `scratch`, and the buffer stays empty.
+    /// Creates the memory for a message that is only counted. The region is `scratch`, and the buffer stays empty.
     #[inline]
-    pub(super) fn in_scratch<const N: usize>(
-        output: &'w mut EncodeBuffer,
-        scratch: &'w mut [MaybeUninit<u8>; N],
-    ) -> Self {
-        const { assert!(N > SLACK) };
+    pub(super) fn in_scratch(output: &'w mut EncodeBuffer, scratch: &'w mut [MaybeUninit<u8>; 4 * SLACK]) -> Self {
         assert!(output.buffer.is_empty() && output.target == Target::Count);
-        let base: *mut u8 = scratch.as_mut_ptr().cast();
-        Self { limit: base.wrapping_add(N - SLACK), base, unstored_len: 0, output }
-    }
-
-    #[inline]
-    pub(super) fn base(&self) -> *mut u8 {
-        self.base
+        Self { region: Region::of_array(scratch), unstored_len: 0, output }
     }
 
     /// Returns the address at which the message begins. The length of the buffer does not include the message.
     #[inline]
     pub(super) fn start(&self) -> *mut u8 {
-        self.base.wrapping_add(self.output.buffer.len())
+        self.region.base.wrapping_add(self.output.buffer.len())
     }
 
-    /// Returns the offset of `cursor` from the base.
-    #[inline]
-    pub(super) fn offset_of(&self, cursor: *mut u8) -> usize {
-        cursor as usize - self.base as usize
-    }
-
-    /// Reports whether fewer than `SLACK` bytes may be written at `cursor`.
-    #[inline]
-    pub(super) fn is_past_limit(&self, cursor: *mut u8) -> bool {
-        cursor > self.limit
-    }
-
-    /// Returns how many bytes may be written at `cursor`.
-    #[inline]
-    pub(super) fn room_at(&self, cursor: *mut u8) -> usize {
-        self.limit as usize + SLACK - cursor as usize
-    }
-
-    #[inline]
-    pub(super) fn unstored_len(&self) -> u64 {
-        self.unstored_len
-    }
-
-    /// Returns the new cursor, which is not past the limit. If the buffer has grown, there is room for `len` bytes and
-    /// `SLACK` more. If bytes are only counted, there may be no room for `len` bytes.
+    /// Returns a new cursor, at which at least `SLACK` bytes may be written.
+    ///
+    /// If the target is `Buffer` afterwards, there is room for `len` bytes more. With `Count`, there may not be. So a
+    /// caller with a long value has to check the room again, and only count the value if it does not fit.
     ///
     /// # Safety
     ///
@@ -132,19 +97,24 @@ impl<'w> Memory<'w> {
     #[cold]
     #[inline(never)]
     pub(super) unsafe fn make_room(&mut self, cursor: *mut u8, len: usize) -> *mut u8 {
-        let offset = self.offset_of(cursor);
+        let offset = self.region.offset_of(cursor);
         let stored_len = offset - self.output.buffer.len();
         // The stored bytes may begin with the header of a frame, which has at most `SLACK` bytes.
-        let is_too_long = stored_len as u64 + self.unstored_len > (MAX_LEN + SLACK) as u64;
-        if is_too_long || self.output.target == Target::Count {
+        if stored_len as u64 + self.unstored_len > (MAX_LEN + SLACK) as u64 {
             self.output.target = Target::Count;
-            self.count_without_storing(stored_len);
-            return self.start();
         }
-        // SAFETY: with `Target::Buffer`, the block is the buffer, so the cursor lies within the buffer's capacity.
-        unsafe { self.output.reserve_after(offset, len + 2 * SLACK) };
-        (self.base, self.limit) = base_and_limit(&mut self.output.buffer);
-        self.base.wrapping_add(offset)
+        match self.output.target {
+            Target::Buffer => {
+                // SAFETY: the region is the whole buffer, so the cursor lies within the buffer's capacity.
+                unsafe { self.output.reserve_after(offset, len + 2 * SLACK) };
+                self.region = Region::of_vec(&mut self.output.buffer);
+                self.region.base.wrapping_add(offset)
+            }
+            Target::Count => {
+                self.count_without_storing(stored_len);
+                self.start()
+            }
+        }
     }
 
     /// Like [`Memory::make_room`], for a nested message that is estimated to have `len` bytes.
@@ -161,39 +131,34 @@ impl<'w> Memory<'w> {
         unsafe { self.make_room(cursor, len.min(max_len)) }
     }
 
-    /// Adds `len` bytes to the length of the message, which are not in the block.
-    #[inline]
-    pub(super) fn count_without_storing(&mut self, len: usize) {
-        self.unstored_len += len as u64;
-    }
-
-    /// Records a length prefix that needs more bytes than it has in the block.
-    #[inline]
-    pub(super) fn widen_later(&mut self, prefix: WidePrefix) {
-        self.count_without_storing(prefix.needed - prefix.width);
-        if self.output.target == Target::Buffer {
-            self.output.wide_prefixes.push(prefix);
-        }
-    }
-
-    /// Reports whether a blob of `len` bytes is to be sent from its own memory, instead of being copied into the block.
+    /// Reports whether a blob of `len` bytes is to be sent from its own memory, instead of being copied.
     #[inline]
     pub(super) fn should_borrow(&self, len: usize) -> bool {
         len >= MIN_BORROWED_LEN && self.output.borrows_large && self.output.target == Target::Buffer
     }
 
-    /// Records that the bytes of `blob` belong at `cursor`, without copying them.
+    // The three kinds of unstored bytes.
+
+    /// Adds `len` bytes that the target `Count` does not keep.
+    #[inline]
+    pub(super) fn count_without_storing(&mut self, len: usize) {
+        self.unstored_len += len as u64;
+    }
+
+    /// Adds a large blob that belongs at `cursor`, and is sent from its own memory.
     #[inline]
     pub(super) fn borrow_blob(&mut self, cursor: *mut u8, blob: &Blob) {
-        let offset = self.offset_of(cursor);
-        self.count_without_storing(blob.len());
+        let offset = self.region.offset_of(cursor);
+        self.unstored_len += blob.len() as u64;
         self.output.large_values.push(LargeValue { offset, blob: blob.clone() });
     }
-}
 
-/// Returns the base and the limit of a buffer whose capacity is at least `SLACK`.
-#[inline]
-fn base_and_limit(buffer: &mut Vec<u8>) -> (*mut u8, *mut u8) {
-    let base = buffer.as_mut_ptr();
-    (base, base.wrapping_add(buffer.capacity() - SLACK))
+    /// Adds the bytes that a length prefix lacks. They are inserted when the whole message has been written.
+    #[inline]
+    pub(super) fn widen_later(&mut self, prefix: WidePrefix) {
+        self.unstored_len += (prefix.needed - prefix.width) as u64;
+        if self.output.target == Target::Buffer {
+            self.output.wide_prefixes.push(prefix);
+        }
+    }
 }

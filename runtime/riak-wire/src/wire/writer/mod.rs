@@ -1,6 +1,6 @@
 //! [`Writer`]: a cursor that writes tags, varints and bytes.
 //!
-//! A writer writes to a block of memory. The last [`SLACK`] (64) bytes of the block are its *slack*, and the *limit* is
+//! A writer writes to a *region* of memory. The last [`SLACK`] (64) bytes of the region are its *slack*, and the *limit* is
 //! the address at which the slack begins:
 //!
 //! ```text
@@ -13,26 +13,30 @@
 //! slack, and then the next write first asks [`Memory`] for more room. Longer writes compare their length with the room
 //! that is left.
 //!
-//! Invariant: the cursor lies within the block, or at its end. The bytes that it has passed are initialised, except for
+//! Invariant: the cursor lies within the region, or at its end. The bytes that it has passed are initialised, except for
 //! the length prefixes of messages that are still being written.
 //!
 //! | module | job |
 //! |--|--|
-//! | [`destination`] | creates a writer for a `Vec`, for a frame, or to count bytes |
+//! | [`append`], [`collect`], [`written`] | run a writer for an existing buffer, for a new `Vec`, or to count bytes |
 //! | [`delimited`] | writes bytes, text and blobs |
 //! | [`length_prefix`] | writes nested messages, whose length is not known in advance |
-//! | [`memory`], [`reallocate`] | make room when the block is full |
+//! | [`region`], [`memory`], [`reallocate`] | know the bounds of the region, and make room when it is full |
 
+mod append;
+mod collect;
 mod delimited;
-mod destination;
 mod length_prefix;
 mod memory;
 mod reallocate;
+mod region;
+mod written;
 
 use std::ptr;
 
-pub(crate) use destination::too_long;
-use memory::{Memory, SLACK};
+pub(crate) use collect::too_long;
+use memory::Memory;
+use region::SLACK;
 
 use super::cursor::write_array;
 use crate::varint::{self, VarintWidth, write_long_varint, write_tag, write_varint};
@@ -83,7 +87,7 @@ impl Writer<'_> {
     /// Ensures that `SLACK` bytes may be written at the cursor.
     #[inline]
     fn ensure_slack(mut self) -> Self {
-        if self.memory.is_past_limit(self.cursor) {
+        if self.memory.region.is_past_limit(self.cursor) {
             // SAFETY: the cursor and the memory belong to the same writer.
             self.cursor = unsafe { self.memory.make_room(self.cursor, 0) };
         }
@@ -123,16 +127,16 @@ impl Writer<'_> {
     #[inline]
     pub fn raw(mut self, bytes: &[u8]) -> Self {
         let len = bytes.len();
-        if len > self.memory.room_at(self.cursor) {
+        if len > self.memory.region.room_at(self.cursor) {
             // SAFETY: the cursor and the memory belong to the same writer.
             self.cursor = unsafe { self.memory.make_room(self.cursor, len) };
-            // The block does not grow if only the length of the message is needed.
-            if len > self.memory.room_at(self.cursor) {
+            // The region does not grow if only the length of the message is needed.
+            if len > self.memory.region.room_at(self.cursor) {
                 self.memory.count_without_storing(len);
                 return self;
             }
         }
-        // SAFETY: there is room for `len` bytes. The shared slice cannot overlap the block, to which this writer has
+        // SAFETY: there is room for `len` bytes. The shared slice cannot overlap the region, to which this writer has
         // exclusive access.
         unsafe {
             ptr::copy_nonoverlapping(bytes.as_ptr(), self.cursor, len);

@@ -28,7 +28,7 @@ const READINESS_TIMEOUT: Duration = Duration::from_millis(10);
 pub(super) struct Batching {
     pause: Pause,
     /// The total number of requests that were taken from the pipeline.
-    pub(super) requests_taken: u64,
+    requests_taken: u64,
     last_round_start: Instant,
     /// Whether the current round has begun [`READINESS_TIMEOUT`] or more after the previous one.
     may_be_stale: bool,
@@ -71,6 +71,11 @@ impl Batching {
         let time_since_round = now.saturating_duration_since(std::mem::replace(&mut self.last_round_start, now));
         // Disabled for loom, whose executions must not depend on the time.
         self.may_be_stale = time_since_round >= READINESS_TIMEOUT && !cfg!(feature = "loom");
+    }
+
+    /// Reports whether any request that has been taken still waits for its response.
+    pub(super) fn has_unanswered_requests(&self, pipeline: &Pipeline) -> bool {
+        pipeline.in_flight.completed != self.requests_taken
     }
 
     pub(super) fn decide(&self, pipeline: &Pipeline) -> Decision {

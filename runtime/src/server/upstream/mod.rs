@@ -11,8 +11,19 @@
 //! that text, it could repeat its request, and the card would be charged twice. So the handler *quotes* the refusal:
 //! the text gets a prefix, and clients conclude nothing from a text with that prefix.
 //!
-//! Invariant: a refusal stays unquoted only if the handler has *forwarded* the served request, which means that its
-//! call stands for the whole request. [`quoting`] makes this decision.
+//! A refusal stays unquoted only if the handler has *forwarded* the served request, which means that its call stands for
+//! the whole request. The first row that applies decides:
+//!
+//! | the handler's call | a refusal is |
+//! |--|--|
+//! | got no response, so that the text is only a description | quoted |
+//! | was retried after an attempt that may have been applied | quoted |
+//! | is passed to [`Failure::forwarded`] | passed on |
+//! | has sent the same code and bytes as the served request | passed on |
+//! | is any other call | quoted |
+//!
+//! [`quoting`] has these rows. But `?` does not know the served request. So for the fourth row, the error keeps a hash of
+//! what the call has sent, and the connection compares it later, in [`ErrorReply::quote_unless_forwarded`].
 
 use super::failure::{ErrorReply, Failure};
 use crate::Frame;
@@ -82,17 +93,17 @@ enum Quoting {
     UnlessServed(RequestDigest),
 }
 
-/// Decides whether the error of a handler's call is quoted.
+/// Decides whether the error of a handler's call is quoted, by the table at the top.
 fn quoting(error: &CallError, forwarding: Forwarding) -> Quoting {
-    // Without a response, the text is a description of the error, which must not be mistaken for a refusal.
     let Some(response) = error.server_error() else { return Quoting::Always };
-    // The call was retried, and its last attempt was refused. But an earlier attempt may have been applied.
-    if error.may_have_been_applied() && !error.cause().may_have_been_applied() {
+    // `error` stands for all attempts, and its cause for the last one.
+    let may_earlier_attempt_be_applied = error.may_have_been_applied() && !error.cause().may_have_been_applied();
+    if may_earlier_attempt_be_applied {
         return Quoting::Always;
     }
     match (forwarding, response.request()) {
         (Forwarding::Declared, _) => Quoting::Never,
-        // The handler has sent an encoded frame, as a proxy does. That may have been the served request.
+        // Only a call with an encoded frame, as a proxy makes it, has a hash of its request.
         (Forwarding::Unknown, Some(request)) => Quoting::UnlessServed(request),
         (Forwarding::Unknown, None) => Quoting::Always,
     }
@@ -117,7 +128,6 @@ impl ErrorReply {
         match quoting(error, forwarding) {
             Quoting::Always => reply.quote_if_refusal(is_retryable),
             Quoting::Never => {}
-            // The served request is not known here. The connection knows it, and calls `quote_unless_forwarded`.
             Quoting::UnlessServed(request) => reply.upstream_call = Some(UpstreamCall { request, is_retryable }),
         }
         reply
@@ -143,66 +153,22 @@ impl ErrorReply {
     }
 
     /// Adds the prefix if the text is a refusal. `is_retryable` says whether a retry of the failed call may help.
+    ///
+    /// The prefix hides all that a client would conclude from the text, so two other parts of the error change with it.
     fn quote_if_refusal(&mut self, is_retryable: bool) {
         // All refusals of Riak count, whichever service has sent the text, because the handler's client may be a client
         // of Riak.
         if !ServerError::reads_as_refusal(&self.text, self.number) {
             return;
         }
-        // The prefix also hides from the client that a retry may help, so a flag says that. The flag is safe: without a
-        // refusal, the client retries only requests that may be applied twice.
+        // A flag now says that a retry may help. That is safe: without a refusal, the client retries only requests that
+        // may be applied twice.
         self.flags.retryable |= is_retryable;
-        // Some refusals also report a crash, after which a client expects the connection to close. The prefix hides the
-        // crash, so the connection stays open.
+        // If the text has reported a crash, the client no longer expects the connection to close, so it stays open.
         self.close &= !ServerError::new(self.text.clone(), self.number).is_crash();
         self.text = [QUOTE_PREFIX, &self.text].concat().into();
     }
 }
 
 #[cfg(test)]
-mod tests {
-    use std::time::Duration;
-
-    use super::*;
-
-    fn passed_on(text: &str, number: u32) -> ErrorReply {
-        let Failure::Error(reply) = CallError::Server(ServerError::new(text, number)).into() else {
-            panic!("it is an error");
-        };
-        reply
-    }
-
-    #[test]
-    fn errors_that_are_no_refusals_are_unchanged() {
-        for text in ["there is no job 7", "timeout", "overload", "{w_val_unsatisfied,2,1}"] {
-            assert_eq!(passed_on(text, 7), ErrorReply::new(text).with_number(7));
-        }
-        assert_eq!(Failure::from(passed_on("Error processing incoming message: a", 0)), Failure::unprocessable("a"));
-        let lost = CallError::Timeout { after: Duration::from_secs(1), sent: true };
-        assert_eq!(Failure::from(lost.clone()), ErrorReply::new(lost.to_string()).into());
-    }
-
-    #[test]
-    fn no_client_takes_a_quoted_refusal_for_a_refusal() {
-        let refusals = [
-            ("Unknown message code: 9", 0),
-            ("Invalid message packet, reason: too long", 0),
-            ("Error processing incoming message: error:function_clause:[{orddict,fetch,", 0),
-            ("match_found", 0),
-            ("{format,modified}", 0),
-            ("{error,all_nodes_down}", 0),
-            ("{r_val_unsatisfied,2,1}", 0),
-            // These two are recognised in any part of a text.
-            ("{n_val_violation,3}", 0),
-            ("`x` is not a supported type", 0),
-            ("t is not an active table.", 1019),
-        ];
-        for (text, number) in refusals {
-            let reply = passed_on(text, number);
-            assert_eq!((reply.text.strip_prefix(QUOTE_PREFIX), reply.number), (Some(text.as_bytes()), number));
-            assert!(!ServerError::reads_as_refusal(&reply.text, number) && !reply.flags.nothing_applied, "{text}");
-            // The next server of a chain adds no second prefix.
-            assert_eq!(passed_on(reply.text.to_str().unwrap(), number).text, reply.text);
-        }
-    }
-}
+mod tests;

@@ -5,7 +5,8 @@
 //!
 //! | file | |
 //! |--|--|
-//! | `inquiry` | a task for each node asks it, and updates its [`Report`] |
+//! | `inquiry` | a task for each node asks it |
+//! | `record` | writes the answers to the node's [`Report`] |
 //! | `election` | decides from all reports which cluster is used |
 //! | `standing` | then decides the standing of each node |
 //! | `without_id` | decides about a node that refuses to name its cluster |
@@ -25,6 +26,7 @@ mod election;
 mod gate;
 mod inquiry;
 mod inquiry_clock;
+mod record;
 mod report;
 mod standing;
 #[cfg(test)]

@@ -1,58 +1,47 @@
-//! The methods of `Decode` that give absent fields their values: zero, `None` or empty.
+//! Emits the methods of `Decode` that give absent fields their values: zero, `None` or empty.
 //!
-//! Decoding begins with `Default`, unless a message overrides these methods to clear what `Default` has set. A derive cannot
-//! see whether `Default` is derived, so all types with `#[derive(RiakMessage)]` override them. A generated message overrides
-//! them only if it contains a type of another crate, whose `Default` may be hand-written.
+//! The decoder starts with the value of `Decode::without_wire_fields()`, and merges the input into it. Unless a type
+//! overrides that method, the value is its `Default`. That is wrong if a hand-written `Default` sets, say, `limit` to
+//! `Some(10)`: a message without `limit` must decode to `None`. So a struct with `limit: Option<u32>` gets:
 //!
-//! After a derived `Default`, the optimiser removes the clearing, as long as no call gets the address of the message
-//! (measured with 80 fields: twice the instructions otherwise). A call of `drop` would get that address. So an old value is
-//! moved out of its field before it is dropped, and the message is in a `ManuallyDrop`, which unwinding does not drop.
+//! ```text
+//! fn without_wire_fields() -> Self {
+//!     let mut message = ManuallyDrop::new(Self::default());
+//!     Self::clear_wire_fields(&mut message);
+//!     ManuallyDrop::into_inner(message)
+//! }
 //!
-//! A field that a user's module converts is the exception. Its `from_wire` may panic for zero, which the program itself never
-//! writes. So such a field is set to zero after the message is read, and only if it was absent: see [`is_zeroed_late`].
+//! fn clear_wire_fields(&mut self) {
+//!     if (&self.limit).is_some() { _ = (&mut self.limit).take(); }
+//! }
+//! ```
 //!
-//! Invariant: members that are not encoded keep their values from `Default`, also in required messages. So do required
-//! scalars, because decoding sets them or fails.
+//! *Wire fields* are the members that are encoded. Other members, those with `#[riak(skip)]`, keep their values from
+//! `Default`, also inside required nested messages.
+//!
+//! # Why the code has this form
+//!
+//! - If `Default` is derived, the clearing changes nothing. The optimiser removes it, but only if no call gets the address
+//!   of the message. Otherwise, a message with 80 fields took twice the instructions. A call of `drop` would get that
+//!   address. So an old value is moved out of its field before it is dropped, and `ManuallyDrop` keeps unwinding from
+//!   dropping the message.
+//! - Receivers are borrowed explicitly, as in `(&mut self.map).clear()`, so that a trait in the user's scope with a method
+//!   of the same name cannot take the call.
 
 use std::collections::BTreeSet;
 
 use proc_macro2::TokenStream;
-use quote::{format_ident, quote};
+use quote::quote;
 
 use super::Emitter;
-use super::field::tag;
+use super::declared::Declared;
 use super::form::{field_codec, member, member_token, unknown_fields_member};
+use super::late_zeros::is_zeroed_late;
 use super::scope::Scope;
-use crate::model::{Field, Message, Presence, Type};
-
-/// The parts of `merge` that set the fields with [`is_zeroed_late`] to zero if the input lacks them.
-#[derive(Default)]
-pub(super) struct LateZeros {
-    /// Declares a flag for each field, such as `is_absent_3` for the field number 3. It has to follow the calls of
-    /// `Context::missing` for required fields, which are numbered in the order in which they are made.
-    pub(super) before_loop: TokenStream,
-    /// Clears the flag of the field whose tag has been read.
-    pub(super) for_each_tag: TokenStream,
-    /// Sets each field whose flag is still set.
-    pub(super) after_loop: TokenStream,
-}
+use crate::model::{Field, Message, Presence, RustPath, Type};
 
 impl Emitter<'_> {
-    pub(super) fn late_zeros(&self, scope: &Scope<'_>, message: &Message) -> LateZeros {
-        let mut parts = LateZeros::default();
-        for field in message.fields.iter().filter(|field| is_zeroed_late(field)) {
-            let (is_absent, tag, member) = (format_ident!("is_absent_{}", field.number), tag(field), member(field));
-            let set = self.with_field_span(message, field, set_to_zero(scope, field, &quote!(self.#member)));
-            // A message can be split into several parts, and a later part must not reset the field. `missing` returns its
-            // argument for the first part, and zero for later ones, since this field is never reported as lacking.
-            parts.before_loop.extend(quote!(let mut #is_absent = ctx.missing(1) != 0;));
-            parts.for_each_tag.extend(quote!(#is_absent &= tag != #tag;));
-            parts.after_loop.extend(quote!(if #is_absent { #set }));
-        }
-        parts
-    }
-
-    /// Emits the methods that a message overrides. `lifetime` is that of the `Decode` impl.
+    /// Emits the overrides for `impl Decode<'a>`, where `lifetime` is `'a`. Returns `None` if the message needs none.
     pub(super) fn absent_field_methods(
         &self,
         scope: &Scope<'_>,
@@ -60,36 +49,29 @@ impl Emitter<'_> {
         lifetime: &TokenStream,
     ) -> Option<TokenStream> {
         match self.declared {
-            Some(declared) => self.declared_methods(scope, message, !declared.skipped.is_empty(), lifetime),
-            None => self.generated_method(scope, message, lifetime),
+            Some(declared) => self.overrides_for_hand_written_type(scope, message, declared, lifetime),
+            None => self.override_for_generated_type(scope, message, lifetime),
         }
     }
 
-    /// Emits both methods for a derived type. For a field `limit: Option<u32>`, `clear_wire_fields` contains
-    /// `if (&self.limit).is_some() { _ = (&mut self.limit).take(); }`.
-    /// [`Emitter::mut_receiver`] says why the receivers are borrowed explicitly.
-    fn declared_methods(
+    /// Emits both methods for a type with `#[derive(RiakMessage)]`. They cover all fields, because the derive cannot see
+    /// whether the type's `Default` is hand-written.
+    fn overrides_for_hand_written_type(
         &self,
         scope: &Scope<'_>,
         message: &Message,
-        has_skipped: bool,
+        declared: &Declared,
         lifetime: &TokenStream,
     ) -> Option<TokenStream> {
-        let fields = message.fields.iter();
-        let fields =
-            fields.map(|field| self.with_field_span(message, field, clear(scope, field, &quote!(self), lifetime)));
-        let oneofs = message.separate_oneofs.iter().map(|oneof| {
-            let member = member_token(&oneof.rust_name);
-            clear_option(&quote!(self.#member))
-        });
-        let unknown = unknown_fields_member(message).map(|member| quote!(_ = ::core::mem::take(&mut self.#member);));
-        let clears: TokenStream = fields.chain(oneofs).chain(unknown).collect();
-        // The provided `clear_wire_fields` would reset the members that keep their values from the enclosing `Default`.
-        if clears.is_empty() && !has_skipped && !message.fields.iter().any(is_zeroed_late) {
+        let clears = self.clear_all_wire_fields(scope, message, lifetime);
+        // A message that contains this one as a required field calls `clear_wire_fields` on it. The trait's own version of
+        // that method replaces the whole value. So a type with members to keep needs an override, even an empty one.
+        let has_members_to_keep = !declared.skipped.is_empty() || message.fields.iter().any(is_zeroed_late);
+        if clears.is_empty() && !has_members_to_keep {
             return None;
         }
         let (decode, default) = (scope.runtime("Decode"), scope.prelude("Default"));
-        // Without optimisation, inlined copies of the message would take stack at each level of nesting.
+        // Not in debug builds, where inlined copies of the message would take stack at each level of nesting.
         let inline = quote!(#[cfg_attr(not(debug_assertions), inline(always))]);
         Some(quote! {
             #inline
@@ -104,34 +86,64 @@ impl Emitter<'_> {
         })
     }
 
-    fn generated_method(&self, scope: &Scope<'_>, message: &Message, lifetime: &TokenStream) -> Option<TokenStream> {
-        let fields = message.fields.iter().filter(|field| self.has_extern_default(field));
-        let clears: TokenStream = fields.map(|field| clear(scope, field, &quote!(message), lifetime)).collect();
-        (!clears.is_empty()).then(|| {
-            let default = scope.prelude("Default");
-            quote! {
-                #[inline]
-                fn without_wire_fields() -> Self {
-                    let mut message = <Self as #default>::default();
-                    #clears
-                    message
-                }
+    /// Emits the statements that clear the fields, the oneofs and the unknown fields of a hand-written `self`.
+    fn clear_all_wire_fields(&self, scope: &Scope<'_>, message: &Message, lifetime: &TokenStream) -> TokenStream {
+        let mut clears = TokenStream::new();
+        for field in &message.fields {
+            clears.extend(self.with_field_span(message, field, clear_field(scope, field, &quote!(self), lifetime)));
+        }
+        for oneof in &message.separate_oneofs {
+            let member = member_token(&oneof.rust_name);
+            clears.extend(set_to_none(&quote!(self.#member)));
+        }
+        clears.extend(unknown_fields_member(message).map(|member| quote!(_ = ::core::mem::take(&mut self.#member);)));
+        clears
+    }
+
+    /// Emits `without_wire_fields` for a type that is generated from a schema. The `Default` of such a type is generated
+    /// too, so the method only clears the fields whose values come from another crate.
+    fn override_for_generated_type(
+        &self,
+        scope: &Scope<'_>,
+        message: &Message,
+        lifetime: &TokenStream,
+    ) -> Option<TokenStream> {
+        let fields = message.fields.iter().filter(|field| self.has_default_from_other_crate(field));
+        let clears: TokenStream = fields.map(|field| clear_field(scope, field, &quote!(message), lifetime)).collect();
+        if clears.is_empty() {
+            return None;
+        }
+        let default = scope.prelude("Default");
+        Some(quote! {
+            #[inline]
+            fn without_wire_fields() -> Self {
+                let mut message = <Self as #default>::default();
+                #clears
+                message
             }
         })
     }
 
-    /// Reports whether an absent field has, or contains, the `Default` of another crate's type, which may be hand-written.
-    fn has_extern_default(&self, field: &Field) -> bool {
-        let (mut seen, mut queue) = (BTreeSet::new(), vec![field]);
-        while let Some(field) = queue.pop() {
+    /// Reports whether the `Default` of a field is, or contains, that of another crate's type, which may be hand-written.
+    ///
+    /// Only implicit enums and required messages can do so. All other enums and messages start as `None` or in an empty
+    /// collection, or are required enums, which decoding always overwrites.
+    fn has_default_from_other_crate(&self, field: &Field) -> bool {
+        let is_in_other_crate = |path: &RustPath| path.root.is_some();
+        let (mut visited, mut pending) = (BTreeSet::new(), vec![field]);
+        while let Some(field) = pending.pop() {
             match (field.presence, field.ty) {
-                (Presence::Implicit, Type::Enum(id)) if self.schema.enumeration(id).path.root.is_some() => return true,
-                (Presence::Required, Type::Message(id) | Type::Group(id)) if seen.insert(id) => {
+                (Presence::Implicit, Type::Enum(id)) if is_in_other_crate(&self.schema.enumeration(id).path) => {
+                    return true;
+                }
+                (Presence::Required, Type::Message(id) | Type::Group(id)) => {
                     let message = self.schema.message(id);
-                    if message.path.root.is_some() {
+                    if is_in_other_crate(&message.path) {
                         return true;
                     }
-                    queue.extend(&message.fields);
+                    if visited.insert(id) {
+                        pending.extend(&message.fields);
+                    }
                 }
                 _ => {}
             }
@@ -140,37 +152,35 @@ impl Emitter<'_> {
     }
 }
 
-/// Emits the statement that makes a field of `message` absent.
-fn clear(scope: &Scope<'_>, field: &Field, message: &TokenStream, lifetime: &TokenStream) -> TokenStream {
+/// Emits the statement that gives a field its absent value. `owner` is the variable that holds the message.
+fn clear_field(scope: &Scope<'_>, field: &Field, owner: &TokenStream, lifetime: &TokenStream) -> TokenStream {
     let member = member(field);
-    let place = quote!(#message.#member);
+    let place = quote!(#owner.#member);
     match field.presence {
+        // The input is merged into the nested message, so the fields of that message have to be cleared.
         Presence::Required if matches!(field.ty, Type::Message(_) | Type::Group(_)) => {
             let decode = scope.runtime("Decode");
             quote!(#decode::<#lifetime>::clear_wire_fields(&mut #place);)
         }
+        // Decoding overwrites a required scalar or fails. A field of a oneof has no member of its own.
         Presence::Required | Presence::Oneof(_) => TokenStream::new(),
+        // The user's conversion of this field may panic for zero. So `merge` sets it afterwards, and only if it is absent.
         Presence::Implicit if is_zeroed_late(field) => TokenStream::new(),
         Presence::Implicit => set_to_zero(scope, field, &place),
-        Presence::Explicit => clear_option(&place),
+        Presence::Explicit => set_to_none(&place),
         Presence::Repeated { .. } => quote!(if !(&#place).is_empty() { _ = ::core::mem::take(&mut #place); }),
-        // A map keeps its hasher, which may have no `Default`.
+        // Not `take`, because the hasher of a map may have no `Default`.
         Presence::Map { .. } => quote!(if !(&#place).is_empty() { (&mut #place).clear(); }),
     }
 }
 
-/// Emits the statement that sets an `Option` to `None`.
-fn clear_option(place: &TokenStream) -> TokenStream {
+/// Emits the statement that sets the `Option` in `place` to `None`.
+fn set_to_none(place: &TokenStream) -> TokenStream {
     quote!(if (&#place).is_some() { _ = (&mut #place).take(); })
 }
 
-/// Reports whether a field is set to zero after the message is read without it, instead of before the message is read.
-fn is_zeroed_late(field: &Field) -> bool {
-    field.presence == Presence::Implicit && field.with.is_some()
-}
-
-/// Emits the statement that sets a field without presence to zero, if its type has such a value.
-fn set_to_zero(scope: &Scope<'_>, field: &Field, place: &TokenStream) -> TokenStream {
+/// Emits the statement that sets the implicit field in `place` to zero, if its type has such a value.
+pub(super) fn set_to_zero(scope: &Scope<'_>, field: &Field, place: &TokenStream) -> TokenStream {
     let (some, codec) = (scope.prelude("Some"), scope.as_trait(field_codec(scope, field), "Reads"));
     quote!(if let #some(zero) = #codec::zero() { _ = ::core::mem::replace(&mut #place, zero); })
 }

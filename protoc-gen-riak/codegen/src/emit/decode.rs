@@ -7,10 +7,10 @@ use proc_macro2::{Literal, TokenStream};
 use quote::{format_ident, quote};
 
 use super::Emitter;
-use super::absent::LateZeros;
 use super::declared::ImplHeader;
 use super::field::{self, by_number, packable};
 use super::form::{Form, member_token};
+use super::late_zeros::LateZeros;
 use super::number::{self, hex};
 use super::oneof::oneof_path;
 use super::read::{OneofTarget, unknown_fields};

@@ -34,6 +34,7 @@ mod field;
 mod file;
 mod flags;
 mod form;
+mod late_zeros;
 mod message;
 #[cfg(feature = "files")]
 mod message_code;

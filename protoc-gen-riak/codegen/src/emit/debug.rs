@@ -36,8 +36,8 @@ use proc_macro2::TokenStream;
 use quote::quote;
 
 use super::Emitter;
-use super::declared::ImplHeader;
 use super::form::{Form, StructMember, member_token, struct_members};
+use super::impl_header::ImplHeader;
 use super::scope::{Scope, ident};
 use crate::ident::strip_raw;
 use crate::model::{BytesType, Field, Kind, Message, Oneof, Presence, Type};

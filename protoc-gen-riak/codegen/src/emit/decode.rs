@@ -7,9 +7,9 @@ use proc_macro2::{Literal, TokenStream};
 use quote::{format_ident, quote};
 
 use super::Emitter;
-use super::declared::ImplHeader;
 use super::field::{self, by_number, packable};
 use super::form::{Form, member_token};
+use super::impl_header::ImplHeader;
 use super::late_zeros::LateZeros;
 use super::number::{self, hex};
 use super::oneof::oneof_path;

@@ -9,9 +9,9 @@ use proc_macro2::TokenStream;
 use quote::quote;
 
 use super::Emitter;
-use super::declared::ImplHeader;
 use super::field::{self, Shape, by_number};
 use super::form::{Form, codec, field_codec, member, member_token, unknown_fields_member};
+use super::impl_header::ImplHeader;
 use super::number::hex;
 use super::oneof::oneof_path;
 use super::scope::{Scope, ident};
@@ -63,7 +63,7 @@ impl Emitter<'_> {
 
     /// Returns the lifetime of the writer. Its name does not occur in a hand-written declaration.
     fn writers_lifetime(&self) -> TokenStream {
-        self.declared.map_or_else(|| quote!('w), |declared| declared.free_lifetime("w"))
+        self.declared.map_or_else(|| quote!('w), |declared| declared.unused_lifetime("w"))
     }
 
     /// Emits the constant `BEHIND`: the heap memory that an empty message uses. Only required message fields contribute

@@ -7,8 +7,8 @@ use proc_macro2::TokenStream;
 use quote::quote;
 
 use super::Emitter;
-use super::declared::ImplHeader;
 use super::form::Form;
+use super::impl_header::ImplHeader;
 use super::operation::stream_end;
 use super::scope::Scope;
 use crate::model::{Direction, Message};

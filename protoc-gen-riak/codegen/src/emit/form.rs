@@ -8,7 +8,7 @@ use proc_macro2::{Literal, TokenStream};
 use quote::{ToTokens, quote};
 
 use super::Emitter;
-use super::declared::ImplHeader;
+use super::impl_header::ImplHeader;
 use super::scope::{Scope, ident, path};
 use crate::model::{BytesType, Field, Kind, Message, MessageId, Oneof, Presence, Type};
 

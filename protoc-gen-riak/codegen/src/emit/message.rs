@@ -11,11 +11,11 @@ use super::Emitter;
 use super::Items;
 use super::accessors::{self, Accessor};
 use super::attributes::REDUNDANT_MESSAGE_DERIVES;
-use super::declared::ImplHeader;
 use super::docs::{code_span, deprecated, docs, docs_or, line, link};
 use super::form::{
     Form, StructMember, member, phantom_member, struct_members, unknown_fields_member, unknown_fields_type,
 };
+use super::impl_header::ImplHeader;
 use super::number;
 use super::oneof::oneof_type;
 use super::scope::{Scope, ident};

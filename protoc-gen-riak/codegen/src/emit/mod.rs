@@ -34,6 +34,7 @@ mod field;
 mod file;
 mod flags;
 mod form;
+mod impl_header;
 mod late_zeros;
 mod message;
 #[cfg(feature = "files")]
@@ -53,6 +54,7 @@ mod scope;
 mod server;
 #[cfg(feature = "files")]
 mod setters;
+mod spans;
 mod table;
 #[cfg(feature = "files")]
 mod well_known;

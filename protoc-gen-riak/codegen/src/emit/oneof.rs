@@ -5,9 +5,9 @@ use quote::quote;
 
 use super::Emitter;
 use super::attributes::REDUNDANT_ONEOF_DERIVES;
-use super::declared::ImplHeader;
 use super::docs::{deprecated, docs, docs_or, line, link};
 use super::form::Form;
+use super::impl_header::ImplHeader;
 use super::scope::{Scope, ident};
 use crate::model::{Message, Oneof};
 

@@ -7,8 +7,9 @@ use proc_macro2::TokenStream;
 use quote::quote;
 
 use crate::emit::Emitter;
-use crate::emit::declared::{Declared, ImplHeader, Pairing};
+use crate::emit::declared::{Declared, Pairing};
 use crate::emit::form::{Form, owned_impl};
+use crate::emit::impl_header::ImplHeader;
 use crate::emit::scope::Scope;
 use crate::model::{Kind, Message};
 

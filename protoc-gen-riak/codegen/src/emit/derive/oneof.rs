@@ -12,8 +12,9 @@ use proc_macro2::{Literal, TokenStream};
 use quote::quote;
 
 use crate::emit::Emitter;
-use crate::emit::declared::{Declared, ImplHeader, Pairing};
+use crate::emit::declared::{Declared, Pairing};
 use crate::emit::form::Form;
+use crate::emit::impl_header::ImplHeader;
 use crate::emit::scope::{Scope, ident};
 use crate::model::{Kind, Message, Type};
 

@@ -14,9 +14,9 @@ use proc_macro2::{Span, TokenStream};
 use quote::quote;
 
 use crate::emit::Emitter;
-use crate::emit::declared::respan;
 use crate::emit::operation::{ResponseExprs, stream_end};
 use crate::emit::scope::Scope;
+use crate::emit::spans::respan;
 use crate::model::Operation;
 
 /// The frames that may answer a request.

@@ -20,10 +20,12 @@ use quote::quote;
 
 use super::operation_literal::Responses;
 use crate::emit::Emitter;
-use crate::emit::declared::{Declared, ImplHeader, Pairing, respan};
+use crate::emit::declared::{Declared, Pairing};
 use crate::emit::form::Form;
+use crate::emit::impl_header::ImplHeader;
 use crate::emit::operation::{as_owned, default_error_flags, error_flags_constant};
 use crate::emit::scope::Scope;
+use crate::emit::spans::respan;
 use crate::model::Operation;
 
 impl Emitter<'_> {
@@ -73,7 +75,7 @@ impl Emitter<'_> {
                 let response_type = responses.regular_type;
                 bounds.push(quote!(#response_type: #owned_trait + #coded_trait));
             }
-            header.bounds = declared.bounds(&scope.runtime("Message"), &bounds);
+            header.bounds = declared.where_clause_with(&scope.runtime("Message"), &bounds);
         }
         header
     }

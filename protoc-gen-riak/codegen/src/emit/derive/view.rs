@@ -28,7 +28,7 @@ impl Emitter<'_> {
         // The type need not be `Clone`. A plain `where Self: Clone` would then be a compile error. With a lifetime in
         // `for<…>`, the compiler accepts the false bound, and the type merely lacks this impl.
         let clone_bound = quote!(for<'view> Self: #clone);
-        header.bounds = declared.bounds(&bound, &[clone_bound]);
+        header.bounds = declared.where_clause_with(&bound, &[clone_bound]);
         view_impl(scope, &header, &quote!(Self), &quote!(#clone::clone(self)))
     }
 

@@ -7,11 +7,11 @@ use quote::quote;
 
 use super::Emitter;
 use super::docs::{deprecated, docs_or, lines};
-use super::encode::put;
 use super::field::{self, Shape, packable};
 use super::form::{Form, field_codec, unknown_fields_member};
 use super::number::hex;
 use super::scope::{Scope, ident};
+use super::write::write_field;
 use crate::model::{Field, Literal, Message, MessageId, Presence, RustPath, Type};
 
 /// The extensions of a schema.
@@ -69,7 +69,7 @@ impl Emitter<'_> {
         let is_repeated = matches!(field.presence, Presence::Repeated { .. });
         let packed_tag = (is_repeated && packable(field.ty)).then(|| hex(field::packed_tag(field)));
         let tags = std::iter::once(hex(field::tag(field))).chain(packed_tag);
-        let (read, write) = (self.extension_read(scope, field, is_repeated), put(scope, field, &quote!(value)));
+        let (read, write) = (self.extension_read(scope, field, is_repeated), write_field(scope, field, &quote!(value)));
         let needs_no_tag = Shape::of(field.ty) == Shape::Scalar && !is_repeated && !self.is_closed_enum(field);
         let tag = if needs_no_tag { quote!(_) } else { quote!(tag) };
         let default = field.default.as_ref().map(|default| self.extension_default(scope, field, default));

@@ -58,6 +58,7 @@ mod spans;
 mod table;
 #[cfg(feature = "files")]
 mod well_known;
+mod write;
 
 pub use declared::{Declared, Pairing};
 pub use derive::{

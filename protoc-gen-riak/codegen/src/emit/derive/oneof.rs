@@ -16,6 +16,7 @@ use crate::emit::declared::{Declared, Pairing};
 use crate::emit::form::Form;
 use crate::emit::impl_header::ImplHeader;
 use crate::emit::scope::{Scope, ident};
+use crate::emit::write::write_own_variant;
 use crate::model::{Kind, Message, Type};
 
 impl Emitter<'_> {
@@ -46,13 +47,14 @@ impl Emitter<'_> {
         let mut numbers: Vec<u32> = message.fields.iter().map(|field| field.number).collect();
         numbers.sort_unstable();
         let numbers = numbers.into_iter().map(Literal::u32_unsuffixed);
-        let (methods, json_table) = (self.variants_encode(scope, message, &message.oneofs[0]), self.json_table);
+        let encode = self.writer_method(scope, "encode", &[write_own_variant(scope, message, &message.oneofs[0])]);
+        let json_table = self.json_table;
         quote! {
             impl #generics #oneof_trait for #name #bounds {
                 const NUMBERS: &'static [::core::primitive::u32] = &[#(#numbers),*];
                 #json_table
 
-                #methods
+                #encode
             }
         }
     }

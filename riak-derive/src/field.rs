@@ -4,7 +4,7 @@
 
 use proc_macro2::Span;
 use quote::ToTokens;
-use riak_codegen::model::{BytesType, Docs, Field, Kind, Literal, Presence, Type};
+use riak_codegen::model::{BytesType, Docs, Field, Kind, Literal, Presence, Schema, Type};
 use syn::ext::IdentExt;
 use syn::spanned::Spanned;
 use syn::{Attribute, Ident, Lit};
@@ -298,6 +298,23 @@ pub(crate) fn names(ty: &syn::Type, attributes: &Attributes, names: &mut Vec<Str
     // Errors in the attribute are reported by the code that emits the conversion.
     let module = attributes.get("with").and_then(|with| with.path("").ok());
     all_names(module.to_token_stream(), names);
+}
+
+/// Returns the default of a field as text, such as `10`, `"guest"` with its quotation marks, or the name of a variant.
+pub(crate) fn default_text(schema: &Schema, field: &Field, default: &Literal) -> String {
+    match default {
+        Literal::Int(value) => value.to_string(),
+        Literal::Uint(value) => value.to_string(),
+        Literal::Bool(value) => value.to_string(),
+        Literal::Float(value) if value.is_nan() => "nan".to_owned(),
+        Literal::Float(value) => format!("{value:?}"),
+        Literal::Text(value) => format!("{value:?}"),
+        Literal::Bytes(value) => format!("\"{}\"", value.escape_ascii()),
+        Literal::Enum(index) => match field.ty {
+            Type::Enum(id) => schema.enumeration(id).values[*index].rust_name.clone(),
+            _ => String::new(),
+        },
+    }
 }
 
 /// Parses the default of a type, given as a literal of that type or as a string.

@@ -81,7 +81,7 @@ fn impls(context: &Context<'_>, fields: &Fields, errors: &mut Errors) -> TokenSt
     if errors.tokens().is_some() {
         return TokenStream::new();
     }
-    derived.items.extend(forms::message(context, &derived, derived_request.as_ref()));
+    derived.items.extend(forms::check_message(context, &derived, derived_request.as_ref()));
     if attributes.get("auto_tags").is_some() && !are_allowed(&context.input.attrs) {
         derived.items.extend(conditional_numbers::field_warnings(&context.input.attrs, fields));
     }

@@ -62,7 +62,7 @@ pub(crate) fn derive(context: &Context<'_>, data: &DataEnum, errors: &mut Errors
     }
     let Requirements { declared, mut items, enums, .. } = requirements;
     let schema = Schema { messages: vec![message, placeholder_message()], enums, ..Schema::default() };
-    items.extend(forms::oneof(context, &schema, &declared.spans, &declared.pairing));
+    items.extend(forms::check_oneof(context, &schema, &declared.spans, &declared.pairing));
     let members = &schema.message(THIS_MESSAGE).fields;
     let table = context.with_table.then(|| table::oneof(context, &declared, members, &types));
     let impls = derive_oneof_with_table(&schema, THIS_MESSAGE, &declared, table.as_ref(), &items, &context.options());

@@ -11,7 +11,7 @@ use riak_codegen::model::{Docs, Enum, EnumValue, Field, Mode, Presence, Schema, 
 use syn::ext::IdentExt;
 
 use crate::context::Context;
-use crate::forms::default_text;
+use crate::field::default_text;
 use crate::message::{DerivedMessage, MemberIndex};
 use crate::operation::DerivedRequest;
 use crate::placeholders::THIS_MESSAGE;

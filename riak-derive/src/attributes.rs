@@ -119,11 +119,15 @@ impl Attributes {
 
     /// Reports whether there is an entry with this name. Records an error if it has a value.
     pub(crate) fn flag(&self, name: &str, errors: &mut Errors) -> bool {
-        let Some(entry) = self.get(name) else { return false };
-        if !matches!(entry.value, Value::None) {
+        self.check_has_no_value(name, errors);
+        self.get(name).is_some()
+    }
+
+    /// Records an error if there is an entry with this name that has a value, as in `skip = true`.
+    pub(crate) fn check_has_no_value(&self, name: &str, errors: &mut Errors) {
+        if let Some(entry) = self.get(name).filter(|entry| !matches!(entry.value, Value::None)) {
             errors.add(entry, format!("`{name}` does not take a value: write `{name}`"));
         }
-        true
     }
 
     /// Returns the path of `riak-client`, for the derives of its traits.

@@ -293,7 +293,7 @@ impl Member<'_> {
 }
 
 /// Collects the names that occur in a member's type, and in the path of the module that converts the member.
-pub(crate) fn names(ty: &syn::Type, attributes: &Attributes, names: &mut Vec<String>) {
+pub(crate) fn collect_names(ty: &syn::Type, attributes: &Attributes, names: &mut Vec<String>) {
     all_names(ty.to_token_stream(), names);
     // Errors in the attribute are reported by the code that emits the conversion.
     let module = attributes.get("with").and_then(|with| with.path("").ok());

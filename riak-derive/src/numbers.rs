@@ -8,7 +8,7 @@ use quote::ToTokens;
 use syn::parse::ParseStream;
 use syn::{LitInt, LitStr, Token};
 
-use crate::attributes::Entry;
+use crate::attributes::{Attributes, Entry};
 use crate::errors::Errors;
 use crate::names::is_name;
 
@@ -193,6 +193,16 @@ impl FieldNumbers {
     fn is_reserved(&self, number: u32) -> bool {
         self.reserved.numbers.iter().any(|range| range.contains(&number))
     }
+}
+
+/// Returns the explicit numbers of all fields, without numbers that do not parse.
+pub(crate) fn explicit_numbers<'f>(fields: impl Iterator<Item = &'f [syn::Attribute]>) -> Vec<u32> {
+    let mut ignored_errors = Errors::default();
+    let numbers = fields.filter_map(|attributes| {
+        let attributes = Attributes::read(attributes, &mut ignored_errors);
+        attributes.get("tag")?.number::<u32>("tag = 3").ok()
+    });
+    numbers.collect()
 }
 
 #[cfg(test)]

@@ -14,11 +14,11 @@ use crate::attributes::Attributes;
 use crate::context::Context;
 use crate::errors::Errors;
 use crate::field::{self, Member};
-use crate::message::{explicit_numbers, value_type};
-use crate::numbers::{FieldNumbers, Reservations};
+use crate::numbers::{FieldNumbers, Reservations, explicit_numbers};
 use crate::placeholders::{THIS_MESSAGE, empty_message, placeholder_message};
 use crate::requirements::Requirements;
 use crate::targets::Target;
+use crate::types::value_type;
 use crate::{forms, schema, table};
 
 /// Emits the impls of a oneof.
@@ -36,7 +36,7 @@ pub(crate) fn derive(context: &Context<'_>, data: &DataEnum, errors: &mut Errors
         attributes.check(Target::Variant, errors);
         Attributes::check_inner(variant, errors);
         let Some(ty) = value_of(variant, errors) else { continue };
-        field::names(ty, &attributes, &mut requirements.declared.names);
+        field::collect_names(ty, &attributes, &mut requirements.declared.names);
         let Some(field) = field(variant, ty, &attributes, &mut requirements, &mut numbers, errors) else { continue };
         let declared = &mut requirements.declared;
         declared.spans.push(ty.span());

@@ -3,6 +3,8 @@
 //! Only the last segment of a path counts. A type with an unknown name is a message, unless an attribute says
 //! otherwise.
 
+use proc_macro2::TokenStream;
+use quote::ToTokens;
 use riak_codegen::model::{Presence, Type};
 use syn::{GenericArgument, PathArguments};
 
@@ -96,6 +98,11 @@ const TYPES_BY_NAME: [(&str, Type, &str); 18] = [
 pub(crate) fn wire_type(name: &str) -> Type {
     let entry = TYPES_BY_NAME.iter().find(|(known, ..)| *known == name);
     entry.map_or(Type::Message(PLACEHOLDER_MESSAGE), |(_, ty, _)| *ty)
+}
+
+/// Returns the type of a member's values, without the container around them.
+pub(crate) fn value_type(ty: &syn::Type, foreign: bool) -> TokenStream {
+    Shape::of(ty, foreign).map_or_else(|_| ty.to_token_stream(), |shape| shape.value.ty.to_token_stream())
 }
 
 /// Returns the name of a protobuf type.

@@ -68,14 +68,14 @@ use syn::{Data, DeriveInput, parse_macro_input};
 use crate::attributes::Attributes;
 use crate::context::Context;
 use crate::errors::Errors;
-use crate::local_names::{OF_MAP, OF_MESSAGE, OF_TERM, with_local_names};
+use crate::local_names::{MAP_VARIABLES, MESSAGE_VARIABLES, TERM_VARIABLES, with_local_names};
 use crate::names::{type_names, with_path, without_lints};
 
 #[doc = include_str!("docs.md")]
 #[proc_macro_derive(RiakMessage, attributes(riak))]
 pub fn riak_message(input: proc_macro::TokenStream) -> proc_macro::TokenStream {
     let impls = |input: &DeriveInput| derive(input, cfg!(feature = "schema"), cfg!(feature = "json"));
-    emit(input, |input| with_local_names(input, OF_MESSAGE.split(' '), &impls(input)))
+    emit(input, |input| with_local_names(input, MESSAGE_VARIABLES.split(' '), &impls(input)))
 }
 
 #[doc = include_str!("object.md")]
@@ -87,13 +87,13 @@ pub fn riak_object(input: proc_macro::TokenStream) -> proc_macro::TokenStream {
 #[doc = include_str!("term.md")]
 #[proc_macro_derive(RiakTerm, attributes(riak))]
 pub fn riak_term(input: proc_macro::TokenStream) -> proc_macro::TokenStream {
-    emit(input, |input| with_local_names(input, OF_TERM.split(' '), &term::derive(input)))
+    emit(input, |input| with_local_names(input, TERM_VARIABLES.split(' '), &term::derive(input)))
 }
 
 #[doc = include_str!("map.md")]
 #[proc_macro_derive(RiakMap, attributes(riak))]
 pub fn riak_map(input: proc_macro::TokenStream) -> proc_macro::TokenStream {
-    emit(input, |input| with_local_names(input, OF_MAP.split(' '), &map::derive(input)))
+    emit(input, |input| with_local_names(input, MAP_VARIABLES.split(' '), &map::derive(input)))
 }
 
 fn emit(input: proc_macro::TokenStream, derive: impl Fn(&DeriveInput) -> TokenStream) -> proc_macro::TokenStream {

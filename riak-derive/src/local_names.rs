@@ -13,17 +13,17 @@ use syn::{Data, DeriveInput, Field};
 use crate::names::type_names;
 
 /// The variables and parameters in the code of `#[derive(RiakMessage)]`.
-pub(crate) const OF_MESSAGE: &str = "add buffer code ctx default f frame input key limits message millis missing \
+pub(crate) const MESSAGE_VARIABLES: &str = "add buffer code ctx default f frame input key limits message millis missing \
                                      number out place schema_name streams tag unknown value zero";
 
 /// The same for `#[derive(RiakObject)]`.
-pub(crate) const OF_OBJECT: &str = "f object objects older range value";
+pub(crate) const OBJECT_VARIABLES: &str = "f object objects older range value";
 
 /// The same for `#[derive(RiakMap)]`.
-pub(crate) const OF_MAP: &str = "changes fields stored update";
+pub(crate) const MAP_VARIABLES: &str = "changes fields stored update";
 
 /// The same for `#[derive(RiakTerm)]`.
-pub(crate) const OF_TERM: &str = "as_declared error name one order other place term variant";
+pub(crate) const TERM_VARIABLES: &str = "as_declared error name one order other place term variant";
 
 /// Wraps the impls for `input` in a block in which these names can be variables, whatever else is in scope.
 pub(crate) fn with_local_names<'n>(

@@ -1,164 +1,146 @@
-//! Emits the impl of `RiakObject`, and the type with a query method for each index.
+//! Emits the impl of `RiakObject`, which converts a struct to a Riak object and back.
+//!
+//! An object has a key and a *value*, which a format such as JSON encodes. It can also have index entries, user metadata,
+//! and parts that Riak sets, such as the vector clock. The value is the whole struct, or the member with `#[riak(value)]`.
+//!
+//! ```text
+//! #[riak(bucket = "users")]
+//! struct User { #[riak(key)] id: u64, #[riak(index)] email: String }
+//!
+//! impl RiakObject for User {
+//!     type Key = u64;
+//!     type Objects<C> = UserObjects<C>;
+//!     const BUCKET: &'static str = "users";
+//!
+//!     fn key(&self) -> &Self::Key { &self.id }
+//!
+//!     fn write_to(&self, object: &mut ObjectWriter<'_>) -> Result<(), ValueFault> {
+//!         object.value::<Json, _>(self)?;
+//!         object.index::<String>("email", &self.email);
+//!         Ok(())
+//!     }
+//!
+//!     fn read_from(object: &ObjectReader<'_>) -> Result<Self, ValueFault> {
+//!         let mut value = object.value::<Json, Self>()?;
+//!         object.correct_key::<u64>(&mut value.id, "id")?;
+//!         Ok(value)
+//!     }
+//! }
+//! ```
+//!
+//! Code for one member gets the span of the member's type, so that the compiler reports an unsuitable type there.
 
-use proc_macro2::{Ident, Span, TokenStream};
+use proc_macro2::{Span, TokenStream};
 use quote::{quote, quote_spanned};
 use syn::{Generics, parse_quote};
 
-use super::{Member, Object, ObjectPart, objects_name, unused_name};
-use crate::local_names::{OF_OBJECT, with_local_names};
+use super::{Member, Object, ObjectPart};
 use crate::names::with_span;
 
 impl Object<'_> {
-    pub(super) fn impls(self) -> TokenStream {
-        let (object, queries) = (self.riak_object(), self.index_queries());
-        let (objects_type, objects_impls) = self.objects_type();
-        // A function of the user that merges a member must stay visible.
-        let merges = self.members.iter().filter_map(|member| Some(member.merge.as_ref()?.to_string()));
-        let merges: Vec<String> = merges.collect();
-        let names = OF_OBJECT.split(' ').filter(|name| !merges.iter().any(|merge| merge == name));
-        let impls = with_local_names(self.input, names, &quote!(#objects_impls #object #queries));
-        quote!(#objects_type #impls)
-    }
-
-    /// Returns the type that the format encodes: the type of the member that is the value, or the whole type.
-    fn value_type(&self) -> TokenStream {
-        if let Some(value) = self.value {
-            return self.members[value].ty.clone();
-        }
-        let (ident, (_, arguments, _)) = (&self.input.ident, self.input.generics.split_for_impl());
-        quote!(#ident #arguments)
-    }
-
-    fn riak_object(&self) -> TokenStream {
+    /// Emits the whole impl. `objects_type` is its item `type Objects<C> = …;`.
+    pub(super) fn riak_object_impl(&self, objects_type: &TokenStream) -> TokenStream {
         let (client, ident, bucket) = (&self.client, &self.input.ident, &self.bucket);
-        let bucket_type = self.bucket_type.iter();
+        let generics = self.generics_with_bounds();
+        let (parameters, arguments, predicates) = generics.split_for_impl();
         let Member { ident: key, ty: key_type, span: key_span, .. } = &self.members[self.key];
-        // Use the span of the key's type, so that the compiler reports there that a private type is the key of a public
-        // type.
+        // With this span, the compiler reports at the member that a private type is the key of a public type.
         let key_type = quote_spanned!(*key_span=> type Key = #key_type;);
-        let vclock = self.members.iter().filter(|member| member.part == ObjectPart::VClock);
-        let vclock = vclock.map(|member| &member.ident);
-        let (write, read, merge) = (self.write(), self.read_back(), self.merge_older());
-        let forget_read = self.forget_read();
-
-        let bounded = self.bounded_generics();
-        let (parameters, arguments, predicates) = bounded.split_for_impl();
-        let (call_param, objects) = (&self.call_param, objects_name(self.input));
-        let with_call_param = self.with_call_param(&self.input.generics);
-        let (_, with_call_param, _) = with_call_param.split_for_impl();
+        let bucket_type = self.bucket_type.as_ref().map(
+            |name| quote!(const BUCKET_TYPE: ::std::option::Option<&'static str> = ::std::option::Option::Some(#name);),
+        );
+        let (write_to, read_from) = (self.write_to_method(), self.read_from_method());
+        let (vclock, forget_read, merge) = (self.vclock_method(), self.forget_read_method(), self.merge_items());
         quote! {
             #[automatically_derived]
             impl #parameters #client::typed::RiakObject for #ident #arguments #predicates {
                 #key_type
-                type Objects<#call_param> = #objects #with_call_param;
-
+                #objects_type
                 const BUCKET: &'static str = #bucket;
-                #(const BUCKET_TYPE: ::std::option::Option<&'static str> =
-                    ::std::option::Option::Some(#bucket_type);)*
+                #bucket_type
 
-                fn key(&self) -> &Self::Key {
-                    &self.#key
-                }
+                fn key(&self) -> &Self::Key { &self.#key }
 
-                #(fn vclock(&self) -> ::std::option::Option<&#client::VClock> {
-                    self.#vclock.as_ref()
-                })*
-
-                fn write_to(
-                    &self,
-                    object: &mut #client::typed::ObjectWriter<'_>,
-                ) -> ::std::result::Result<(), #client::typed::ValueFault> {
-                    #write
-                    ::std::result::Result::Ok(())
-                }
-
-                fn read_from(
-                    object: &#client::typed::ObjectReader<'_>,
-                ) -> ::std::result::Result<Self, #client::typed::ValueFault> {
-                    #read
-                }
-
-                #forget_read
-                #merge
+                #vclock #write_to #read_from #forget_read #merge
             }
         }
     }
 
-    fn write(&self) -> TokenStream {
-        let format = &self.format;
-        let value = if let Some(value) = self.value {
-            let ident = &self.members[value].ident;
-            quote!(&self.#ident)
+    /// Emits `vclock`, if a member holds the vector clock.
+    fn vclock_method(&self) -> Option<TokenStream> {
+        let client = &self.client;
+        let member = &self.members.iter().find(|member| member.part == ObjectPart::VClock)?.ident;
+        Some(quote!(fn vclock(&self) -> ::std::option::Option<&#client::VClock> { self.#member.as_ref() }))
+    }
+
+    /// Emits `write_to`, which writes the value, and then the index entries and metadata of each member.
+    fn write_to_method(&self) -> TokenStream {
+        let (client, format) = (&self.client, &self.format);
+        let value = self.value_member().map_or_else(|| quote!(self), |Member { ident, .. }| quote!(&self.#ident));
+        let mut writes = Vec::new();
+        for Member { ident, ty, span, index, meta, .. } in &self.members {
+            let [index, meta] = [index, meta].map(|stored| stored.as_ref().map(|stored| &stored.name));
+            writes.extend(index.map(|name| quote_spanned!(*span=> object.index::<#ty>(#name, &self.#ident);)));
+            writes.extend(meta.map(|name| quote_spanned!(*span=> object.meta::<#ty>(#name, &self.#ident);)));
+        }
+        quote! {
+            fn write_to(
+                &self,
+                object: &mut #client::typed::ObjectWriter<'_>,
+            ) -> ::std::result::Result<(), #client::typed::ValueFault> {
+                object.value::<#format, _>(#value)?;
+                #(#writes)*
+                ::std::result::Result::Ok(())
+            }
+        }
+    }
+
+    /// Emits `read_from`, which decodes the value, and reads the other members from the other parts of the object.
+    fn read_from_method(&self) -> TokenStream {
+        let (client, format) = (&self.client, &self.format);
+        let others = self.members.iter().filter_map(|member| Some((&member.ident, self.read_outside_value(member)?)));
+        let (other_members, reads): (Vec<_>, Vec<_>) = others.unzip();
+        let body = if let Some(Member { ident, .. }) = self.value_member() {
+            quote!(::std::result::Result::Ok(Self { #ident: object.value::<#format, _>()?, #(#other_members: #reads,)* }))
         } else {
-            quote!(self)
+            // The value may have a copy of the key. If the object is stored under another key, that key wins.
+            let key @ Member { ident, ty, name, span, .. } = &self.members[self.key];
+            let correct_key = quote_spanned!(*span=> object.correct_key::<#ty>(&mut value.#ident, #name)?;);
+            let correct_key = self.is_field_of_value(key).then_some(correct_key);
+            quote! {
+                let mut value = object.value::<#format, Self>()?;
+                #correct_key
+                #(value.#other_members = #reads;)*
+                ::std::result::Result::Ok(value)
+            }
         };
-        let terms = self.members.iter().flat_map(|Member { ident, ty, span, index, meta, .. }| {
-            let index = index.iter().map(|stored| (quote_spanned!(*span=> index), stored));
-            let stored = index.chain(meta.iter().map(|stored| (quote_spanned!(*span=> meta), stored)));
-            stored.map(move |(kind, stored)| {
-                let name = &stored.name;
-                quote_spanned!(*span=> object.#kind::<#ty>(#name, &self.#ident);)
-            })
-        });
         quote! {
-            object.value::<#format, _>(#value)?;
-            #(#terms)*
+            fn read_from(
+                object: &#client::typed::ObjectReader<'_>,
+            ) -> ::std::result::Result<Self, #client::typed::ValueFault> { #body }
         }
     }
 
-    fn read_back(&self) -> TokenStream {
-        let format = &self.format;
-        let key = &self.members[self.key];
-        let is_key_in_value = self.value.is_none() && !key.is_skipped;
-        let correct_key = is_key_in_value.then(|| {
-            let Member { ident, ty, name, span, .. } = key;
-            quote_spanned!(*span=> object.correct_key::<#ty>(&mut value.#ident, #name)?;)
-        });
-        let outside_value = self.members.iter().filter_map(|member| {
-            let read = self.read_outside_value(member)?;
-            Some((&member.ident, read))
-        });
-        let (members, read): (Vec<_>, Vec<_>) = outside_value.unzip();
-        if let Some(value) = self.value {
-            let value = &self.members[value].ident;
-            return quote! {
-                ::std::result::Result::Ok(Self {
-                    #value: object.value::<#format, _>()?,
-                    #(#members: #read,)*
-                })
-            };
-        }
-        quote! {
-            let mut value = object.value::<#format, Self>()?;
-            #correct_key
-            #(value.#members = #read;)*
-            ::std::result::Result::Ok(value)
-        }
-    }
-
-    /// Emits the expression that reads a member from outside the value. Returns `None` if the member is read with the
-    /// value.
+    /// Emits the expression that reads a member from another part of the object than its value. Returns `None` if the
+    /// member comes from decoding the value. The expression has the member's name for error messages.
     fn read_outside_value(&self, member: &Member) -> Option<TokenStream> {
-        let (field, ty, span) = (&member.name, &member.ty, member.span);
-        let is_in_value = self.value.is_none() && !member.is_skipped;
-        Some(match (member.part, &member.index, &member.meta) {
-            (ObjectPart::Key, ..) if !is_in_value => quote_spanned!(span=> object.key::<#ty>(#field)?),
-            (ObjectPart::VClock, ..) => quote_spanned!(span=> object.vclock()),
-            (ObjectPart::LastModified, ..) => quote_spanned!(span=> object.last_modified()),
-            (ObjectPart::VTag, ..) => quote_spanned!(span=> object.vtag(#field)?),
-            (ObjectPart::Field, Some(index), _) if !is_in_value => {
-                let index = &index.name;
-                quote_spanned!(span=> object.index::<#ty>(#index, #field)?)
-            }
-            (ObjectPart::Field, None, Some(meta)) if !is_in_value => {
-                let meta = &meta.name;
-                quote_spanned!(span=> object.meta::<#ty>(#meta, #field)?)
-            }
-            _ => return None,
-        })
+        let Member { name, ty, span, part, index, meta, .. } = member;
+        let [index, meta] = [index, meta].map(|stored| stored.as_ref().map(|stored| &stored.name));
+        match part {
+            ObjectPart::VClock => Some(quote_spanned!(*span=> object.vclock())),
+            ObjectPart::LastModified => Some(quote_spanned!(*span=> object.last_modified())),
+            ObjectPart::VTag => Some(quote_spanned!(*span=> object.vtag(#name)?)),
+            ObjectPart::Value => None,
+            ObjectPart::Key | ObjectPart::Field if self.is_field_of_value(member) => None,
+            ObjectPart::Key => Some(quote_spanned!(*span=> object.key::<#ty>(#name)?)),
+            ObjectPart::Field if index.is_some() => Some(quote_spanned!(*span=> object.index::<#ty>(#index, #name)?)),
+            ObjectPart::Field => meta.map(|meta| quote_spanned!(*span=> object.meta::<#ty>(#meta, #name)?)),
+        }
     }
 
-    fn forget_read(&self) -> Option<TokenStream> {
+    /// Emits `forget_read`, which clears the members that Riak sets, if there are any. The client calls it when these
+    /// describe a value that has been replaced.
+    fn forget_read_method(&self) -> Option<TokenStream> {
         let set_by_riak = self.members.iter().filter(|member| member.part.is_set_by_riak());
         let set_by_riak: Vec<_> = set_by_riak.map(|member| &member.ident).collect();
         (!set_by_riak.is_empty()).then(|| {
@@ -170,143 +152,43 @@ impl Object<'_> {
         })
     }
 
-    fn merge_older(&self) -> Option<TokenStream> {
-        let client = &self.client;
-        let merge = if let Some(span) = self.merge {
-            let span = span.resolved_at(Span::call_site());
-            let client = with_span(span, client);
+    /// Emits `MERGES` and `merge_older`, which resolve siblings: values of one key that were written concurrently.
+    /// Returns `None` if neither the struct nor a member has `#[riak(merge)]`. The newest sibling then wins.
+    fn merge_items(&self) -> Option<TokenStream> {
+        let body = if let Some(attribute_span) = self.merge {
+            // The struct merges itself. If it lacks the impl of `Merge`, the compiler reports that at the attribute.
+            let span = attribute_span.resolved_at(Span::call_site());
+            let client = with_span(span, &self.client);
             quote_spanned!(span=> #client::typed::Merge::merge(self, older);)
         } else {
-            let merges = self.members.iter().filter_map(|Member { ident, merge, .. }| {
-                let merge = merge.as_ref()?;
-                Some(quote!(#merge(&mut self.#ident, older.#ident);))
+            let member_merges = self.members.iter().filter_map(|Member { ident, merge, .. }| {
+                merge.as_ref().map(|function| quote!(#function(&mut self.#ident, older.#ident);))
             });
-            merges.collect()
+            member_merges.collect()
         };
-        (!merge.is_empty()).then(|| {
+        (!body.is_empty()).then(|| {
             quote! {
                 const MERGES: bool = true;
-
-                fn merge_older(&mut self, older: Self) {
-                    #merge
-                }
+                fn merge_older(&mut self, older: Self) { #body }
             }
         })
     }
 
-    /// Emits the type that `Riak::typed` returns, and its impls.
-    fn objects_type(&self) -> (TokenStream, TokenStream) {
-        let (client, ident, vis) = (&self.client, &self.input.ident, &self.input.vis);
-        let (_, arguments, _) = self.input.generics.split_for_impl();
-        let (name, call_param) = (objects_name(self.input), &self.call_param);
-        let typed = quote!(#client::typed::Typed<#ident #arguments, #call_param>);
-        let generics = self.with_call_param(&self.input.generics);
-        let (parameters, with_call_param, predicates) = generics.split_for_impl();
-        let mut clone_generics = generics.clone();
-        clone_generics.make_where_clause().predicates.push(parse_quote!(#call_param: ::std::clone::Clone));
-        let (_, _, clone_predicates) = clone_generics.split_for_impl();
-        let text = name.to_string();
-        let doc = format!(" Objects of the type [`{ident}`]: the methods of `Typed`, and a query for each index.");
-        let declaration = quote! {
-            #[doc = #doc]
-            #vis struct #name #generics (#typed) #predicates;
-        };
-        let impls = quote! {
-            // Not derived, because a derive would add the bound to the type's parameters.
-            #[automatically_derived]
-            impl #parameters ::std::clone::Clone for #name #with_call_param #clone_predicates {
-                fn clone(&self) -> Self {
-                    Self(::std::clone::Clone::clone(&self.0))
-                }
-            }
-
-            #[automatically_derived]
-            impl #parameters ::std::fmt::Debug for #name #with_call_param #predicates {
-                fn fmt(&self, f: &mut ::std::fmt::Formatter<'_>) -> ::std::fmt::Result {
-                    (&mut f.debug_tuple(#text)).field(&self.0).finish()
-                }
-            }
-
-            #[automatically_derived]
-            impl #parameters ::std::convert::From<#typed> for #name #with_call_param #predicates {
-                fn from(objects: #typed) -> Self {
-                    Self(objects)
-                }
-            }
-
-            #[automatically_derived]
-            impl #parameters ::std::ops::Deref for #name #with_call_param #predicates {
-                type Target = #typed;
-
-                fn deref(&self) -> &Self::Target {
-                    &self.0
-                }
-            }
-        };
-        (declaration, impls)
-    }
-
-    /// Emits the methods that query the indexes.
-    fn index_queries(&self) -> Option<TokenStream> {
-        let (client, ident, vis) = (&self.client, &self.input.ident, &self.input.vis);
-        let (_, arguments, _) = self.input.generics.split_for_impl();
-        let (name, call_param) = (objects_name(self.input), &self.call_param);
-        let indexed =
-            self.members.iter().filter_map(|member| Some((member, member.index.as_ref()?, member.query_method()?)));
-        // Not `impl TermRange`, because clippy's `impl_trait_in_params` also applies to code of derives.
-        let range = unused_name(self.input, 'R');
-        let queries = indexed.map(|(Member { ty, span, .. }, index, method)| {
-            let index_name = &index.name;
-            // Use the span of the attribute, so that editors jump from a call to the attribute.
-            let name_span = index.span.resolved_at(Span::call_site());
-            let method = Ident::new(&method, name_span);
-            let client = with_span(*span, client);
-            let term = quote_spanned!(*span=> <#ty as #client::typed::Terms>::Term);
-            let doc = format!(" Queries the index `{index_name}` for a term, or for a range of terms.");
-            quote_spanned! {*span=>
-                #[doc = #doc]
-                #vis fn #method<#range: #client::typed::TermRange<#term>>(
-                    &self,
-                    range: #range,
-                ) -> #client::typed::IndexQuery<#ident #arguments, #term, #call_param> {
-                    self.0.index::<#ty>(#index_name, range)
-                }
-            }
-        });
-        let queries: TokenStream = queries.collect();
-        let mut generics = self.with_call_param(&self.bounded_generics());
-        generics.make_where_clause().predicates.push(parse_quote!(#call_param: #client::Call + ::std::clone::Clone));
-        let (parameters, with_call_param, predicates) = generics.split_for_impl();
-        (!queries.is_empty()).then(|| {
-            quote! {
-                impl #parameters #name #with_call_param #predicates {
-                    #queries
-                }
-            }
-        })
-    }
-
-    fn with_call_param(&self, generics: &Generics) -> Generics {
-        let (client, call_param) = (&self.client, &self.call_param);
-        let mut generics = generics.clone();
-        generics.params.push(parse_quote!(#call_param = #client::Cluster));
-        generics
-    }
-
-    /// Returns the type's parameters, with the bounds that an object needs.
-    fn bounded_generics(&self) -> Generics {
+    /// Returns the struct's generics. If it has type parameters, adds the bounds that the emitted code needs.
+    pub(super) fn generics_with_bounds(&self) -> Generics {
         let (client, format) = (&self.client, &self.format);
         let mut generics = self.input.generics.clone();
-        let names: Vec<_> = generics.type_params().map(|parameter| parameter.ident.clone()).collect();
-        if names.is_empty() {
+        let type_parameters: Vec<_> = generics.type_params().map(|parameter| parameter.ident.clone()).collect();
+        if type_parameters.is_empty() {
             return generics;
         }
         let predicates = &mut generics.make_where_clause().predicates;
-        for name in names {
-            predicates.push(parse_quote!(#name: ::std::marker::Send + 'static));
+        for parameter in type_parameters {
+            predicates.push(parse_quote!(#parameter: ::std::marker::Send + 'static));
         }
-        let value = self.value_type();
-        predicates.push(parse_quote!(#format: #client::typed::Format<#value>));
+        let (ident, (_, arguments, _)) = (&self.input.ident, self.input.generics.split_for_impl());
+        let value_type = self.value_member().map_or_else(|| quote!(#ident #arguments), |member| member.ty.clone());
+        predicates.push(parse_quote!(#format: #client::typed::Format<#value_type>));
         for Member { ty, part, index, meta, .. } in &self.members {
             if *part == ObjectPart::Key {
                 predicates.push(parse_quote!(#ty: #client::typed::RiakTerm));
@@ -316,5 +198,15 @@ impl Object<'_> {
             }
         }
         generics
+    }
+
+    /// Returns the member with `#[riak(value)]`, or `None` if the whole struct is the value.
+    fn value_member(&self) -> Option<&Member> {
+        self.value.map(|index| &self.members[index])
+    }
+
+    /// Reports whether the whole struct is the value, and `serde` does not skip this member of it.
+    fn is_field_of_value(&self, member: &Member) -> bool {
+        self.value.is_none() && !member.is_skipped
     }
 }

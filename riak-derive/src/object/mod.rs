@@ -1,9 +1,11 @@
-//! `#[derive(RiakObject)]`: determines where each member of a type is stored in an object. `impls` emits the code.
+//! `#[derive(RiakObject)]`: determines where each member of a type is stored in an object. `impls` and
+//! `objects_type` emit the code.
 //!
 //! Invariant: unless `serde` skips it, each member is stored in the value, or as key, index or metadata. A member that is
 //! not in the value is read from its key, index or metadata.
 
 mod impls;
+mod objects_type;
 mod warnings;
 
 use std::collections::HashSet;
@@ -16,8 +18,10 @@ use syn::ext::IdentExt;
 use syn::spanned::Spanned;
 use syn::{Data, DeriveInput, Fields, LitStr};
 
+use self::objects_type::ObjectsType;
 use crate::attributes::{Attributes, Entry};
 use crate::errors::Errors;
+use crate::local_names::{OBJECT_VARIABLES, with_local_names};
 use crate::names::{type_names, with_span};
 use crate::targets::Target;
 use crate::types::{has_fractions, is_byte_list};
@@ -27,9 +31,22 @@ pub(crate) fn derive(input: &DeriveInput) -> TokenStream {
     let mut errors = Errors::default();
     let object = Object::read(input, &mut errors);
     match (errors.tokens(), object) {
-        (None, Some(object)) => [warnings::warnings(&object), object.impls()].into_iter().collect(),
+        (None, Some(object)) => emit(&object),
         (errors, _) => errors_with_placeholder(input, &errors.unwrap_or_default()),
     }
+}
+
+/// Emits all code for a declaration without errors.
+fn emit(object: &Object<'_>) -> TokenStream {
+    let objects = ObjectsType::new(object);
+    let object_impl = object.riak_object_impl(&objects.associated_type());
+    let (trait_impls, queries_impl) = (objects.trait_impls(), objects.queries_impl());
+    // The impls go into a block that hides the user's items with the same names as the variables in the impls. A function
+    // of the user that merges a member must stay visible.
+    let merge_functions = || object.members.iter().filter_map(|member| member.merge.as_ref().map(ToString::to_string));
+    let hidden = OBJECT_VARIABLES.split(' ').filter(|name| !merge_functions().any(|function| function == *name));
+    let impls = with_local_names(object.input, hidden, &quote!(#trait_impls #object_impl #queries_impl));
+    [warnings::warnings(object), objects.declaration(), impls].into_iter().collect()
 }
 
 /// Emits the errors of a declaration, and an impl that prevents follow-up errors where the type is used.
@@ -40,7 +57,7 @@ fn errors_with_placeholder(input: &DeriveInput, errors: &TokenStream) -> TokenSt
     let client = Attributes::read(&input.attrs, &mut Errors::default()).client(&mut Errors::default());
     let (ident, vis, objects) = (&input.ident, &input.vis, objects_name(input));
     let (parameters, arguments, predicates) = input.generics.split_for_impl();
-    let call_param = unused_name(input, 'C');
+    let transport = unused_name(input, 'C');
     quote! {
         // The alias has the type of an expression with an error, so that the compiler reports no follow-up errors about
         // it.
@@ -48,7 +65,7 @@ fn errors_with_placeholder(input: &DeriveInput, errors: &TokenStream) -> TokenSt
 
         impl #parameters #client::typed::RiakObject for #ident #arguments #predicates {
             type Key = #objects;
-            type Objects<#call_param> = #objects;
+            type Objects<#transport> = #objects;
 
             const BUCKET: &'static str = "";
 
@@ -82,8 +99,6 @@ struct Object<'i> {
     input: &'i DeriveInput,
     /// The path of `riak-client`.
     client: TokenStream,
-    /// The name of the type parameter for the connection, pool or cluster.
-    call_param: Ident,
     bucket: LitStr,
     bucket_type: Option<LitStr>,
     /// The type that encodes values.
@@ -126,7 +141,7 @@ impl Member {
     }
 
     /// Returns the name of the method that queries the member's index, if it has one.
-    fn query_method(&self) -> Option<String> {
+    fn query_method_name(&self) -> Option<String> {
         let index = self.index.as_ref()?;
         let has_other_stored_name = index.origin == NameOrigin::Rename && matches!(self.ident, syn::Member::Named(_));
         Some(snake_case(&format!("by_{}", if has_other_stored_name { &self.name } else { &index.name })))
@@ -228,7 +243,6 @@ impl<'i> Object<'i> {
             input,
             format: format(&attributes, &client, errors),
             client,
-            call_param: unused_name(input, 'C'),
             bucket: bucket?,
             bucket_type,
             merge,
@@ -405,7 +419,8 @@ fn check_names(members: &[Member], errors: &mut Errors) {
 
 /// Records an error for each index whose query method has the same name as that of another index.
 fn check_query_methods(members: &[Member], errors: &mut Errors) {
-    let queries = members.iter().filter_map(|member| Some((member, member.index.as_ref()?, member.query_method()?)));
+    let queries =
+        members.iter().filter_map(|member| Some((member, member.index.as_ref()?, member.query_method_name()?)));
     for (position, (_, index, method)) in queries.clone().enumerate() {
         let Some((other, other_index, _)) = queries.clone().take(position).find(|(.., other)| *other == method) else {
             continue;

@@ -65,7 +65,7 @@ fn dropped_value(member: &Member) -> Option<TokenStream> {
 
 /// Warns if the query of a member's index hides `Typed::by_key`. The index of the key itself finds the same objects.
 fn hidden_key_query(member: &Member) -> Option<TokenStream> {
-    let hides_query = member.part != ObjectPart::Key && member.query_method()? == "by_key";
+    let hides_query = member.part != ObjectPart::Key && member.query_method_name()? == "by_key";
     let index = member.index.as_ref().filter(|_| hides_query)?;
     let text = format!(
         "`by_key` queries this index, and hides the query for the keys of the objects. To have both, give the member a \

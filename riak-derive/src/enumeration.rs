@@ -17,7 +17,7 @@ use crate::context::Context;
 use crate::errors::Errors;
 use crate::targets::Target;
 use crate::warning::are_allowed;
-use crate::{conditional_numbers, field, schema};
+use crate::{conditional_numbers, description, field};
 
 /// Emits the impls of an enum.
 pub(crate) fn derive(context: &Context<'_>, data: &DataEnum, errors: &mut Errors) -> TokenStream {
@@ -43,7 +43,7 @@ pub(crate) fn derive(context: &Context<'_>, data: &DataEnum, errors: &mut Errors
         let placeholder_impl = placeholder_impl(context);
         return quote!(#errors #placeholder_impl);
     }
-    let description = context.with_description.then(|| schema::enumeration(context, &item, &aliases));
+    let description = context.with_description.then(|| description::enumeration(context, &item, &aliases));
     item.values.extend(aliases);
     let impls = derive_enumeration(&item, other.as_deref(), &context.options());
     let warnings =

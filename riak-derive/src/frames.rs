@@ -9,8 +9,8 @@ use syn::{DataEnum, Fields, Ident, Type};
 
 use crate::attributes::Attributes;
 use crate::context::Context;
+use crate::description;
 use crate::errors::Errors;
-use crate::schema;
 use crate::targets::Target;
 
 /// Emits the impls of a set of frames.
@@ -48,7 +48,7 @@ pub(crate) fn derive(context: &Context<'_>, data: &DataEnum, errors: &mut Errors
     let conversions = conversions(context, &variants);
     let description = context.with_description.then(|| {
         let types = variants.iter().map(|(_, ty)| quote!(#ty));
-        schema::frames(context, &types.collect::<Vec<_>>())
+        description::frames(context, &types.collect::<Vec<_>>())
     });
     quote! {
         const _: () = {

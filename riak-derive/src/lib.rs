@@ -23,8 +23,8 @@
 // `object`, `map` and `term` each have a derive of `riak-client`. The other modules belong to `RiakMessage`:
 // `attributes`, `targets` and `types` parse the declaration. `message`, `oneof`, `enumeration`, `frames` and
 // `operation` fill the model of `riak-codegen`, whose emitter emits the impls. `forms` emits the comparison of the
-// owned and the borrowed form. `schema` emits the schema description, with the feature `schema`, and `table` the table
-// for JSON, with the feature `json`.
+// owned and the borrowed form. `description` emits the schema description, with the feature `schema`, and `table` the
+// table for JSON, with the feature `json`.
 //
 // A derive cannot see the definition of a field's type. Therefore, a path is assumed to be a message unless an
 // attribute says otherwise. A oneof is a separate type that reads its own fields. The compiler looks up the flag for
@@ -34,6 +34,7 @@ mod attributes;
 mod codec_comparison;
 mod conditional_numbers;
 mod context;
+mod description;
 mod enumeration;
 mod errors;
 mod field;
@@ -52,7 +53,6 @@ mod operation;
 mod placeholders;
 mod raw;
 mod requirements;
-mod schema;
 mod table;
 mod targets;
 mod term;

@@ -19,7 +19,7 @@ use crate::placeholders::{THIS_MESSAGE, empty_message, placeholder_message};
 use crate::requirements::Requirements;
 use crate::targets::Target;
 use crate::types::value_type;
-use crate::{forms, schema, table};
+use crate::{description, forms, table};
 
 /// Emits the impls of a oneof.
 pub(crate) fn derive(context: &Context<'_>, data: &DataEnum, errors: &mut Errors) -> TokenStream {
@@ -66,7 +66,7 @@ pub(crate) fn derive(context: &Context<'_>, data: &DataEnum, errors: &mut Errors
     let members = &schema.message(THIS_MESSAGE).fields;
     let table = context.with_table.then(|| table::oneof(context, &declared, members, &types));
     let impls = derive_oneof_with_table(&schema, THIS_MESSAGE, &declared, table.as_ref(), &items, &context.options());
-    let description = context.with_description.then(|| schema::oneof(context, &schema, &declared, &types));
+    let description = context.with_description.then(|| description::oneof(context, &schema, &declared, &types));
     quote!(#impls #description)
 }
 

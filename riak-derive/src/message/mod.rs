@@ -22,7 +22,7 @@ use crate::operation::{self, DerivedRequest};
 use crate::placeholders::THIS_MESSAGE;
 use crate::targets::Target;
 use crate::warning::are_allowed;
-use crate::{conditional_numbers, forms, raw, schema, table};
+use crate::{conditional_numbers, description, forms, raw, table};
 
 /// The kinds of field of which a message may have at most one, each with the attribute that selects it.
 pub(crate) const UNIQUE_KINDS: [(&str, Kind); 3] =
@@ -124,7 +124,7 @@ fn emit_impls(
     let json_table = context.with_table.then(|| table::message(context, derived));
     let (model, declared, options) = (&derived.schema, &derived.declared, context.options());
     let codec = derive_message_with_table(model, THIS_MESSAGE, declared, json_table.as_ref(), &helper_items, &options);
-    let description = context.with_description.then(|| schema::message(context, derived, request));
+    let description = context.with_description.then(|| description::message(context, derived, request));
     quote!(#codec #request_impl #description)
 }
 

@@ -6,6 +6,7 @@
 //! the test cases. Each line after the empty line is a separate test case: a schema that consists of the header and
 //! this line.
 
+use protobuf::descriptor::field_descriptor_proto::Type;
 use protoc_gen_riak::resolve::{Options, resolve};
 use protoc_gen_riak::source::{Sources, load};
 
@@ -152,6 +153,26 @@ message Resp { optional bytes value = 1; }"#;
             "a.proto:3:35: the kind of M.b: 99 is not a kind that this generator knows: riak_options.proto lists them",
         ]
     );
+}
+
+/// `protoc` rejects such a schema, but another program may pass its descriptors to the plugin or to `resolve`.
+#[test]
+fn a_map_with_an_invalid_key_or_value_type_is_an_error() {
+    let files = Files::new(&[("a.proto", "message M { map<int32, int32> m = 1; }")]);
+    let valid = descriptors(files.dir(), &["a.proto"]);
+    for (type_name, expected) in [
+        (".Lost", "a.proto:1:31: the type \".Lost\" of M.m is not known"),
+        (".M.MEntry", "a.proto:1:31: M.m is a map whose key or value is a map"),
+    ] {
+        for key_or_value in 0..2 {
+            let mut set = valid.clone();
+            let field = &mut set.file[0].message_type[0].nested_type[0].field[key_or_value];
+            field.set_type(Type::TYPE_MESSAGE);
+            field.set_type_name(type_name.to_owned());
+            let errors = resolve(&set, &["a.proto".to_owned()], &Options::default()).err();
+            assert_eq!(errors.map(|errors| errors.to_string()).as_deref(), Some(expected));
+        }
+    }
 }
 
 /// This is only a warning, because servers with another implementation may set the field.

@@ -94,8 +94,17 @@ impl<'r> FieldResolver<'r> {
                 };
                 // Values in a map entry never have the `DELIMITED` encoding.
                 let features = Features { delimited: false, ..features };
-                let key = self.value_type(key, features)?;
-                ty = self.value_type(value, features)?;
+                let mut part_type = |part: &FieldDescriptorProto| {
+                    let error = match (self.value_type(part, features), self.decls.symbol(part.type_name())) {
+                        (_, Some(TypeDecl::MapEntry(_))) => format!("{full_name} is a map whose key or value is a map"),
+                        (None, _) => format!("the type \"{}\" of {full_name} is not known", part.type_name()),
+                        (Some(ty), _) => return Some(ty),
+                    };
+                    report.error(&location, error);
+                    None
+                };
+                let key = part_type(key)?;
+                ty = part_type(value)?;
                 Presence::Map { key }
             }
             _ => presence(proto, features, ty, oneofs),

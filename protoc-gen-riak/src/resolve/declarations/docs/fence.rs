@@ -83,7 +83,7 @@ pub(super) fn push_indented(block: &str, out: &mut String) {
     let item_indent = " ".repeat(out.rsplit('\n').next().map_or(0, str::len));
     let block = format!("{item_indent}{CODE_INDENT}{block}");
     let lines: Vec<&str> = block.lines().collect();
-    let lines: Vec<&str> = margins::without_margin(&lines).collect();
+    let lines: Vec<&str> = margins::unindented(&lines).collect();
     for (index, line) in around(&lines).iter().enumerate() {
         if index > 0 {
             out.extend(["\n", if line.is_empty() { "" } else { &item_indent }]);

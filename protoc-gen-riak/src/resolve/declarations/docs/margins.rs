@@ -1,4 +1,17 @@
-//! Removes what belongs to the style of a comment: markers, indentation, decorative lines and blank lines around it.
+//! Separates the text of a comment from its style: markers, indentation, decorative lines and surrounding blank lines.
+//!
+//! The parser of the schema has already removed `//`, `/*` and `*/`, and one `*` from the start of each further line of
+//! a block comment. *Markers* are the characters that other styles, such as Doxygen's, leave at the start of a line:
+//!
+//! | in the schema        | input              | output     | what happens                      |
+//! |----------------------|--------------------|------------|-----------------------------------|
+//! | `/// One.`           | `"/ One.\n"`       | `One.`     | the marker is removed             |
+//! | `//!< One.`          | `"!< One.\n"`      | `One.`     | the markers are removed           |
+//! | `/**One. */`         | `"*One. "`         | `One.`     | the marker is removed             |
+//! | `/*\n** a\n** b\n*/` | `"\n* a\n* b\n"`   | `a\nb`     | the markers are removed           |
+//! | `//* a\n//* b`       | `"* a\n* b\n"`     | `* a\n* b` | the bullets of a list stay        |
+//! | `//*.txt`            | `"*.txt\n"`        | `*.txt`    | a part of a word stays            |
+//! | `// a\n// ---\n// b` | `" a\n ---\n b\n"` | `a\n\nb`   | the decorative line becomes blank |
 
 use riak_codegen::text::is_unprintable;
 
@@ -7,62 +20,86 @@ use riak_codegen::text::is_unprintable;
 pub(super) fn remove(comment: &str) -> Vec<String> {
     // A single carriage return also ends a line, because Rust rejects it in comments.
     let lines = comment.lines().flat_map(|line| line.split('\r'));
-    let lines: Vec<String> = lines.map(|line| line.replace('\t', "    ").replace(is_unprintable, "")).collect();
-    let lines = without_markers(lines.iter().map(|line| line.trim_end()).collect());
-    let mut lines: Vec<&str> = lines.into_iter().map(|line| if is_decoration(line) { "" } else { line }).collect();
-    lines.dedup_by(|line, before| line.is_empty() && before.is_empty());
-    lines.pop_if(|line| line.is_empty());
-    let start = usize::from(lines.first().is_some_and(|line| line.is_empty()));
-    without_margin(&lines[start..]).map(str::to_owned).collect()
+    let printable: Vec<String> = lines.map(|line| line.replace('\t', "    ").replace(is_unprintable, "")).collect();
+    let mut lines: Vec<&str> = printable.iter().map(|line| line.trim_end()).collect();
+
+    remove_markers(&mut lines);
+    // In Markdown, a line such as `-----` would turn the text above it into a heading.
+    edit_each(&mut lines, |line| if is_decoration(line) { "" } else { line });
+    remove_extra_blank_lines(&mut lines);
+    unindented(&lines).map(str::to_owned).collect()
 }
 
-/// Returns lines without their common indentation.
-pub(super) fn without_margin(lines: &[impl AsRef<str>]) -> impl Iterator<Item = &str> {
-    let lines = lines.iter().map(AsRef::as_ref);
-    let indent = |line: &str| line.len() - line.trim_start_matches(' ').len();
-    let margin = lines.clone().filter(|line| !line.is_empty()).map(indent).min().unwrap_or(0);
-    lines.map(move |line| line.get(margin..).unwrap_or_default())
+/// Removes slashes, then asterisks, then `!` and `<`, which is their order in styles such as `///<` and `/**<`.
+fn remove_markers(lines: &mut [&str]) {
+    // The character directly after `//` or `/*` tells the style. In a plain comment, a line may begin with `/a/path`.
+    let style = lines.first().and_then(|line| line.chars().next());
+    if style == Some('/') {
+        edit_each(lines, |line| line.trim_start_matches('/'));
+    }
+    if !are_asterisks_bullets(lines) {
+        if style == Some('*') {
+            lines[0] = without_opening_asterisk(lines[0]);
+        }
+        edit_each(lines, |line| without_markers(line, &['*']));
+    }
+    if matches!(style, Some('/' | '*' | '!' | '<')) {
+        edit_each(lines, |line| without_markers(line, &['!', '<']));
+    }
 }
 
-/// Removes the markers of Doxygen comments (`///`, `//!`, `/**`, and `///<` after a field), and a margin of asterisks.
-fn without_markers(mut lines: Vec<&str>) -> Vec<&str> {
-    let Some(&first) = lines.first() else { return lines };
-    if first.starts_with('/') {
-        lines = lines.into_iter().map(|line| line.trim_start_matches('/')).collect();
-    }
-    if !is_list(&lines) {
-        // `/**Text */`, but not `//*emphasis*` or `//*.txt`.
-        let is_text = |text: &&str| text.starts_with(|c: char| c.is_alphabetic() || c == '<') && !text.contains('*');
-        lines[0] = first.strip_prefix('*').filter(is_text).unwrap_or(lines[0]);
-        lines = lines.into_iter().map(|line| strip_marker(line, &['*'])).collect();
-    }
-    if first.starts_with(['/', '!', '*', '<']) {
-        lines = lines.into_iter().map(|line| strip_marker(line, &['!', '<'])).collect();
-    }
-    lines
+/// Reports whether the asterisks at the start of lines are the bullets of a list.
+///
+/// The list `//* a` and a block comment with lines such as `** a` arrive as the same lines, `* a`. So this guesses: a
+/// block comment usually begins with a blank or decorative line, or has a line with nothing but asterisks.
+fn are_asterisks_bullets(lines: &[&str]) -> bool {
+    let is_block_opening = |line: &&str| line.is_empty() || is_decoration(line.trim_start_matches('*'));
+    let has_line_of_asterisks = lines.iter().any(|line| !line.is_empty() && line.chars().all(|c| c == '*'));
+    let bullet_count = lines.iter().filter(|line| line.starts_with("* ")).count();
+    bullet_count > 1 && !lines.first().is_some_and(is_block_opening) && !has_line_of_asterisks
 }
 
-/// Removes these characters from the start of a line, unless they are a part of the first word.
-fn strip_marker<'l>(line: &'l str, marker: &[char]) -> &'l str {
-    let rest = line.trim_start_matches(marker);
+/// Removes the asterisk that is left of `/**Text` or `/**<`, but not the one in `//*emphasis*` or `//*.txt`.
+fn without_opening_asterisk(first_line: &str) -> &str {
+    let is_text = |rest: &&str| rest.starts_with(|c: char| c.is_alphabetic() || c == '<') && !rest.contains('*');
+    first_line.strip_prefix('*').filter(is_text).unwrap_or(first_line)
+}
+
+/// Removes `markers` from the start of a line, unless they are a part of the first word, as in `**bold**` or `<tag>`.
+fn without_markers<'l>(line: &'l str, markers: &[char]) -> &'l str {
+    let rest = line.trim_start_matches(markers);
     if rest.is_empty() || rest.starts_with(' ') { rest } else { line }
 }
 
-/// Reports whether the asterisks at the start of lines are bullets, as in `//* item`. A descriptor has the same text
-/// for a block comment with the margin `**`, but such a comment has asterisks or an opening on a line of their own.
-fn is_list(lines: &[&str]) -> bool {
-    let opens_block =
-        lines.first().is_some_and(|first| first.is_empty() || is_decoration(first.trim_start_matches('*')));
-    let has_empty_item = lines.iter().any(|line| !line.is_empty() && line.chars().all(|c| c == '*'));
-    !opens_block && !has_empty_item && lines.iter().filter(|line| line.starts_with("* ")).count() > 1
-}
-
-/// Reports whether a line repeats one character, such as `-----`. In Markdown, the text above it would be a heading.
+/// Reports whether a line only repeats one character, such as `-----` or `###`.
 fn is_decoration(line: &str) -> bool {
     let line = line.trim();
-    let Some(first) = line.chars().next() else {
-        return false;
-    };
-    line.chars().all(|c| c == first)
-        && (matches!(first, '-' | '=') || (matches!(first, '*' | '#' | '/' | '_') && line.len() > 2))
+    match line.chars().next() {
+        Some(first @ ('-' | '=')) => line.chars().all(|c| c == first),
+        Some(first @ ('*' | '#' | '/' | '_')) => line.len() >= 3 && line.chars().all(|c| c == first),
+        _ => false,
+    }
+}
+
+/// Leaves one blank line between paragraphs, and none at the start or at the end.
+fn remove_extra_blank_lines(lines: &mut Vec<&str>) {
+    lines.dedup_by(|line, previous| line.is_empty() && previous.is_empty());
+    lines.pop_if(|line| line.is_empty());
+    if lines.first() == Some(&"") {
+        lines.remove(0);
+    }
+}
+
+/// Returns lines without their common indentation.
+pub(super) fn unindented(lines: &[impl AsRef<str>]) -> impl Iterator<Item = &str> {
+    let lines = lines.iter().map(AsRef::as_ref);
+    let indent = |line: &str| line.len() - line.trim_start_matches(' ').len();
+    let common_indent = lines.clone().filter(|line| !line.is_empty()).map(indent).min().unwrap_or(0);
+    lines.map(move |line| line.get(common_indent..).unwrap_or_default())
+}
+
+fn edit_each(lines: &mut [&str], edit: fn(&str) -> &str) {
+    for line in lines {
+        *line = edit(line);
+    }
 }

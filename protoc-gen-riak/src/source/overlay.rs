@@ -45,7 +45,7 @@ pub(crate) fn prune(graph: &mut Graph) -> Vec<Diagnostic> {
             warnings.extend(removals.warnings);
         }
         if !removals.spans.is_empty() {
-            graph.replace_text(index, blank_spans(unit.source.text(), &removals.spans));
+            graph.replace_overlay_text(index, blank_spans(unit.source.text(), &removals.spans));
         }
     }
     warnings

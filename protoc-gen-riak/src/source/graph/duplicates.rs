@@ -14,7 +14,7 @@ use crate::source::files::same_file;
 impl Graph {
     /// Reports each file that is also read under a shorter name. Its importers then import the file with the shorter
     /// name.
-    pub(super) fn unify_names(&mut self) {
+    pub(super) fn merge_duplicates(&mut self) {
         for unit in 0..self.units.len() {
             let Some(other) = self.shorter_name(unit) else { continue };
             // The standard files always have the right name.

@@ -8,12 +8,10 @@ use protobuf::descriptor::EnumValueDescriptorProto;
 use riak_codegen::ident::{Scope, screaming_snake_case, strip_enum_prefix, variant};
 use riak_codegen::model::{Docs, Enum, EnumId, EnumValue, FileId, Message, MessageId, Presence};
 
-use super::cycles;
 use super::fields::FieldResolver;
 use super::locations::Locations;
 use super::names::{MessageNames, Names};
-use super::unused;
-use super::{Decls, EnumDecl};
+use super::{Decls, EnumDecl, cycles, members, unused};
 use crate::path::{child, enumeration, step};
 use crate::resolve::options;
 use crate::resolve::report::Report;
@@ -31,7 +29,7 @@ pub(crate) fn resolve(fields: &mut FieldResolver<'_>, report: &mut Report) -> (V
             used_rules.insert(rule);
             message.unknown = message.unknown.filter(|_| keep);
         }
-        (message.fields, message.oneofs) = fields.resolve(id, report);
+        (message.fields, message.oneofs) = members::of(fields, id, report);
         messages.push(message);
     }
     for (id, field) in cycles::fields_on_cycles(&messages, |_| true) {

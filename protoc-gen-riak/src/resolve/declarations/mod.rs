@@ -2,8 +2,9 @@
 //!
 //! This module has all declarations in flat tables. `files` orders the schema's files and decides for which of them
 //! code is emitted. `names` chooses the Rust names, and `name_conflicts` warns about names that two declarations would
-//! have. `messages` and `fields` resolve the fields, and `kinds` applies their kinds (`riak.kind`). `externs`,
-//! `attributes` and `unused` apply and check the path rules in the options of a run.
+//! have. `messages` creates the messages and enums, `members` the fields and oneofs of a message, and `extensions` the
+//! extensions. `fields` and `field_types` resolve a single field, and `kinds` applies the kinds of fields
+//! (`riak.kind`). `externs`, `attributes` and `unused` apply and check the path rules in the options of a run.
 //!
 //! Invariant: the ids assigned here are also the ids in the finished schema. Messages are in the order of files and
 //! declarations, and an outer message comes before its nested messages. The synthetic entry messages of map fields are
@@ -15,11 +16,13 @@ mod default_value;
 pub(crate) mod docs;
 pub(crate) mod extensions;
 pub(crate) mod externs;
+mod field_types;
 pub(crate) mod fields;
 pub(crate) mod files;
 pub(crate) mod json;
 pub(crate) mod kinds;
 mod locations;
+mod members;
 pub(crate) mod messages;
 pub(crate) mod name_conflicts;
 pub(crate) mod names;
@@ -27,7 +30,7 @@ pub(crate) mod unused;
 
 use std::collections::{HashMap, HashSet};
 
-use protobuf::descriptor::{DescriptorProto, EnumDescriptorProto, FileDescriptorProto};
+use protobuf::descriptor::{DescriptorProto, EnumDescriptorProto, FileDescriptorProto, OneofDescriptorProto};
 use riak_codegen::model::{EnumId, FileId, MessageId};
 use riak_codegen::suggest::nearest;
 
@@ -66,6 +69,12 @@ pub(crate) struct MessageDecl<'a> {
 }
 
 impl MessageDecl<'_> {
+    /// Returns the message as the scope of its fields and extensions.
+    fn scope(&self) -> DeclScope<'_> {
+        let Self { proto, full_name, path, .. } = self;
+        DeclScope { file: self.file, name: full_name, path, features: self.features, oneofs: &proto.oneof_decl }
+    }
+
     /// Returns the path of the field with this name.
     pub(crate) fn field_path(&self, name: &str) -> Vec<i32> {
         let index = self.proto.field.iter().take_while(|field| field.name() != name).count();
@@ -121,7 +130,7 @@ impl<'a> Decls<'a> {
                 report.error(&file.locations.find(&path), error);
                 Features::PROTO2
             });
-            let scope = DeclScope { file: FileId(index), name: proto.package(), path: &[], features };
+            let scope = DeclScope { file: FileId(index), name: proto.package(), path: &[], features, oneofs: &[] };
             (file.messages, file.enums) =
                 decls.declare(&scope, (&proto.message_type, file::MESSAGE), (&proto.enum_type, file::ENUM));
         }
@@ -178,7 +187,7 @@ impl<'a> Decls<'a> {
             messages: Vec::new(),
             enums: Vec::new(),
         });
-        let inside = DeclScope { file: scope.file, name: &full_name, path, features };
+        let inside = DeclScope { file: scope.file, name: &full_name, path, features, oneofs: &proto.oneof_decl };
         let (messages, enums) =
             self.declare(&inside, (&proto.nested_type, message::NESTED), (&proto.enum_type, message::ENUM));
         self.messages[id.0].messages = messages;
@@ -223,6 +232,8 @@ struct DeclScope<'s> {
     name: &'s str,
     path: &'s [i32],
     features: Features,
+    /// Empty for a package.
+    oneofs: &'s [OneofDescriptorProto],
 }
 
 impl DeclScope<'_> {

@@ -6,10 +6,11 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use riak_codegen::model::{Direction, Docs, File, FileId, MessageId, Mode, Schema};
+use riak_codegen::model::{Direction, Docs, File, FileId, MessageId, Schema};
 use riak_codegen::suggest::did_you_mean;
 
 use super::frames::{Claim, CodeRegistry, Role, named_direction};
+use super::inferred_services::{ServiceId, ServiceKey};
 use super::table_rows::{file_named, is_named, messages_named};
 use crate::lookup::last_part;
 use crate::resolve::declarations::messages::empty_message;
@@ -27,9 +28,8 @@ pub(crate) struct Inference<'r> {
     pub(super) report: &'r mut Report,
     /// The additional file for messages that belong to no file, or `None` if it has not been created yet.
     extra_file: Option<FileId>,
-    /// The services that were created. The key consists of a file and the intended name of the service. The file is
-    /// `None` if the table's third column matches no file.
-    pub(super) services: HashMap<(Option<FileId>, String), (FileId, usize)>,
+    /// The services to which operations were added.
+    pub(super) services: HashMap<ServiceKey, ServiceId>,
 }
 
 impl<'r> Inference<'r> {
@@ -81,8 +81,7 @@ impl<'r> Inference<'r> {
             }
         }
         for (row, id) in raw {
-            let operation = self.operation(row, id, (row.code, id), Mode::Unary, true);
-            self.add_operation(row, id, operation);
+            self.add_raw_operation(row, id);
         }
         self.warn_without_requests();
     }

@@ -10,6 +10,8 @@ pub(crate) mod comment_codes;
 pub(crate) mod frames;
 mod ignored_end_flags;
 pub(crate) mod infer;
+mod inferred_names;
+mod inferred_services;
 mod message_codes;
 mod method;
 pub(crate) mod method_names;

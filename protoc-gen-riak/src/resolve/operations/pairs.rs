@@ -1,202 +1,143 @@
-//! Infers operations from a code table: the response to each request, and whether the response is a stream.
+//! Pairs the requests in a code table with their responses, and makes an operation of each pair.
 //!
-//! Invariant: each inferred operation causes a warning, unless Riak's own table has the same request.
+//! A *code table* gives each message the code that identifies it on the wire, but does not say which response answers
+//! which request. That is inferred from the names. A request and its response form an *operation*, which becomes a
+//! method of the client. For example, these two *rows* of `code,name,file` become the operation `ListKeys`:
+//!
+//! ```text
+//! 17,RpbListKeysReq,riak_kv
+//! 18,RpbListKeysResp,riak_kv
+//! ```
+//!
+//! Whether the response is a stream is inferred from two `bool` fields:
+//!
+//! | the response has `done` | the request has `stream` | the response is                   |
+//! |-------------------------|--------------------------|-----------------------------------|
+//! | no                      | either                   | one frame                         |
+//! | yes                     | no                       | a stream                          |
+//! | yes                     | yes                      | a stream if `stream` is set       |
+//!
+//! Each operation is a guess, so it causes a warning, unless Riak's own code table has the same request.
 
-use riak_codegen::ident::{snake_case, upper_camel_case};
-use riak_codegen::model::{Direction, ErrorFrame, Field, FileId, MessageId, Mode, Operation, Service, Type};
-use riak_codegen::text::is_unprintable;
+use riak_codegen::model::{MessageId, Mode, Operation};
 
-use super::frames::{Claim, Role, named_direction};
+use super::frames::{Claim, Role};
 use super::ignored_end_flags::flag_named;
 use super::infer::Inference;
-use super::table_rows::file_named;
+use super::inferred_names::operation_name;
 use crate::lookup::last_part;
-use crate::resolve::declarations::docs;
+use crate::resolve::declarations::externs::is_generated;
 use crate::resolve::options::codes::CodeRow;
-use crate::riak_schema::is_in_riaks_table;
 
 impl Inference<'_> {
-    /// Adds an operation for a request, if there is a matching response.
+    /// Adds an operation for a row whose name ends in `Req`, if there is a matching response.
     pub(super) fn add_paired_operation(&mut self, row: &CodeRow) {
-        let entry = self.registry.entry(row.code).filter(|entry| !entry.request && entry.emit);
-        let Some(request) = entry.and_then(|entry| entry.message) else {
-            return;
-        };
-        let message = self.schema.message(request);
-        // A type of another crate cannot implement `Request` here.
-        if !self.schema.files[message.file.0].emit || message.path.root.is_some() {
-            return;
-        }
+        let Some(request) = self.request_without_operation(row) else { return };
+        // The warnings name the request as `RpbGetReq (9)`, and its counterpart as `RpbGetResp`.
+        let shown_row = format!("{} ({})", row.name, row.code);
         let counterpart = format!("{}Resp", row.name.strip_suffix("Req").unwrap_or(&row.name));
-        let Some((code, response)) = self.find_response(request) else {
-            let text = format!(
-                "no code belongs to a message {counterpart}: {} ({}) gets a type and a code, but no method",
-                row.name, row.code
-            );
-            self.warn(row, text);
+        let Some((response_code, response)) = self.find_response(request) else {
+            let consequence = format!("{shown_row} gets a type and a code, but no method");
+            self.warn(row, format!("no code belongs to a message {counterpart}: {consequence}"));
             return;
         };
-        let may_stream = self.table.rows.iter().any(|row| row.code == code && row.may_stream);
-        let (mode, frames) = self.mode(request, response, may_stream);
-        let text = format!(
-            "{} ({}) gets the response {counterpart} ({code}) in {frames}, according to their names",
-            row.name, row.code
-        );
-        self.warn(row, text);
-        let operation = self.operation(row, request, (code, response), mode, false);
-        self.add_operation(row, request, operation);
+        let mode = self.mode(request, response);
+        let frames = self.describe_frames(mode, response_code);
+        let shown_response = format!("{counterpart} ({response_code}) in {frames}");
+        self.warn(row, format!("{shown_row} gets the response {shown_response}, according to their names"));
+        self.add_operation(row, Operation { response, response_code, mode, ..self.request_half(row, request) });
     }
 
-    /// Finds the response to a request by its name. A response in the scope of the request takes precedence. Otherwise,
-    /// the response may be in another scope, if that scope has no matching request.
+    /// Adds an operation for a row such as `104,TsTtbMsg`, whose body is not protobuf. Its response has the same code.
+    pub(super) fn add_raw_operation(&mut self, row: &CodeRow, message: MessageId) {
+        let request_half = self.request_half(row, message);
+        self.add_operation(row, Operation { response: message, response_code: row.code, raw: true, ..request_half });
+    }
+
+    /// Returns the message with the code of a row, if this crate has yet to generate an operation that sends it.
+    fn request_without_operation(&self, row: &CodeRow) -> Option<MessageId> {
+        // The registry has all that is known about each code, such as whether an operation sends it as a request.
+        let entry = self.registry.entry(row.code)?;
+        let (message, has_operation) = (entry.message?, entry.request);
+        // Rust does not let this crate implement the trait `Request` for a type of another crate.
+        let is_in_this_crate = entry.emit && is_generated(self.schema, self.schema.message(message));
+        (is_in_this_crate && !has_operation).then_some(message)
+    }
+
+    /// Returns the code and the message of the response to a request.
+    ///
+    /// The response to `a.GetReq` is `a.GetResp`. If no such message has a code, it is a `GetResp` in another package
+    /// or message, such as `b.GetResp`, unless that one answers a `b.GetReq`. Of several, the one with the lowest code
+    /// wins.
     fn find_response(&self, request: MessageId) -> Option<(u8, MessageId)> {
-        let messages = &self.schema.messages;
-        let with_code = |full_name: &str| {
-            let found = messages.iter().position(|message| message.full_name == full_name).map(MessageId)?;
-            Some((self.registry.code_of(found)?, found))
+        let expected_name = format!("{}Resp", self.schema.message(request).full_name.strip_suffix("Req")?);
+        if let Some(response) = self.message_with_code(&expected_name) {
+            return Some(response);
+        }
+        let has_own_request = |full_name: &str| {
+            let own_request = full_name.strip_suffix("Resp").map(|stem| format!("{stem}Req"));
+            own_request.is_some_and(|request| self.message_with_code(&request).is_some())
         };
-        let response = format!("{}Resp", messages[request.0].full_name.strip_suffix("Req")?);
-        let is_unpaired = |full_name: &str| {
-            let stem = full_name.strip_suffix("Resp").filter(|_| last_part(full_name) == last_part(&response));
-            stem.is_some_and(|stem| with_code(&format!("{stem}Req")).is_none())
-        };
-        let unpaired = || messages.iter().filter(|message| is_unpaired(&message.full_name));
-        with_code(&response).or_else(|| unpaired().filter_map(|message| with_code(&message.full_name)).min())
+        let full_names = self.schema.messages.iter().map(|message| message.full_name.as_str());
+        full_names
+            .filter(|full_name| last_part(full_name) == last_part(&expected_name) && !has_own_request(full_name))
+            .filter_map(|full_name| self.message_with_code(full_name))
+            .min()
     }
 
-    /// Returns whether the response is a stream, with a description of its frames for the warning.
-    fn mode(&self, request: MessageId, response: MessageId, may_stream: bool) -> (Mode, &'static str) {
-        let flag = |id, name| flag_named(self.schema.message(id), name);
-        match (flag(response, "done"), flag(request, "stream")) {
-            (Some(done), Some(stream_if)) => {
-                (Mode::Conditional { done, stream_if }, "one frame, or several with \"stream\", the last with \"done\"")
-            }
-            (Some(done), None) => (Mode::Stream { done }, "several frames, the last with \"done\""),
-            (None, _) if may_stream => (Mode::Unary, "one frame (several in the table, but no field marks the last)"),
-            (None, _) => (Mode::Unary, "one frame"),
+    /// Returns the code and the id of the message with this name, if it exists and has a code.
+    fn message_with_code(&self, full_name: &str) -> Option<(u8, MessageId)> {
+        let id = MessageId(self.schema.messages.iter().position(|message| message.full_name == full_name)?);
+        Some((self.registry.code_of(id)?, id))
+    }
+
+    /// Decides whether the response is a stream. In the result, `done` and `stream_if` are the indexes of the fields.
+    fn mode(&self, request: MessageId, response: MessageId) -> Mode {
+        let Some(done) = flag_named(self.schema.message(response), "done") else { return Mode::Unary };
+        match flag_named(self.schema.message(request), "stream") {
+            Some(stream_if) => Mode::Conditional { done, stream_if },
+            None => Mode::Stream { done },
         }
     }
 
-    pub(super) fn operation(
-        &self,
-        row: &CodeRow,
-        request: MessageId,
-        (response_code, response): (u8, MessageId),
-        mode: Mode,
-        raw: bool,
-    ) -> Operation {
-        let name = self.method_name(row);
+    /// Describes the frames of a response, for the warning.
+    fn describe_frames(&self, mode: Mode, response_code: u8) -> &'static str {
+        // A table in the comments of a schema can mark a stream, as in `18 - RpbListKeysResp{1,}`.
+        let is_stream_in_table = self.table.rows.iter().any(|row| row.code == response_code && row.may_stream);
+        match mode {
+            Mode::Conditional { .. } => "one frame, or several with \"stream\", the last with \"done\"",
+            Mode::Stream { .. } => "several frames, the last with \"done\"",
+            Mode::Unary if is_stream_in_table => "one frame (several in the table, but no field marks the last)",
+            Mode::Unary => "one frame",
+        }
+    }
+
+    /// Returns an operation with all that follows from its request. The caller has to set the response.
+    fn request_half(&self, row: &CodeRow, request: MessageId) -> Operation {
+        let message = self.schema.message(request);
         Operation {
-            docs: self.schema.message(request).docs.clone(),
-            deprecated: self.schema.message(request).deprecated,
-            name,
+            name: operation_name(self.table, row),
             request,
             request_code: row.code,
-            response,
-            response_code,
-            mode,
-            raw,
+            docs: message.docs.clone(),
+            deprecated: message.deprecated,
             ..Operation::default()
         }
     }
 
-    /// Returns the method name, such as `ListKeys` for `RpbListKeysReq`: without the suffix, and without the first word
-    /// if every request of its file starts with it.
-    fn method_name(&self, row: &CodeRow) -> String {
-        let base_name = |row: &CodeRow| {
-            let name = row.name.strip_suffix("Req").or_else(|| row.name.strip_suffix("Msg"));
-            // The name may also be nested: `Get.Req` is the request of `Get`.
-            let name = name.map(|name| last_part(name.trim_end_matches('.'))).filter(|name| !name.is_empty());
-            snake_case(name.unwrap_or(&row.name)).replace("r#", "")
-        };
-        let is_beside = |other: &&CodeRow| other.file == row.file && named_direction(&other.name) == Direction::Request;
-        let own = base_name(row);
-        let word = own.split('_').next().unwrap_or_default();
-        let shared = self.table.rows.iter().filter(is_beside).all(|other| {
-            base_name(other).strip_prefix(word).is_some_and(|rest| rest.starts_with('_') && rest.len() > 1)
-        });
-        let rest = own.strip_prefix(word).unwrap_or_default().trim_start_matches('_');
-        if shared && !rest.is_empty() { upper_camel_case(rest) } else { upper_camel_case(&own) }
-    }
-
-    /// Adds an operation to the service of the file that its row names, or otherwise to the service of the request's
-    /// file.
-    pub(super) fn add_operation(&mut self, row: &CodeRow, request: MessageId, operation: Operation) {
+    /// Records the two codes of an operation as those of a request and a response, and adds the operation to a service.
+    /// If the codes contradict the schema, the registry reports an error, and the operation is left out.
+    fn add_operation(&mut self, row: &CodeRow, operation: Operation) {
         for (code, message, role) in [
-            (operation.request_code, request, Role::Request),
+            (operation.request_code, operation.request, Role::Request),
             (operation.response_code, operation.response, Role::Response),
         ] {
             let claim = Claim { code, message, role, raw: operation.raw, emit: true, location: row.location.clone() };
-            if !self.registry.claim(&claim, &self.schema.messages, self.report) {
+            let is_accepted = self.registry.claim(&claim, &self.schema.messages, self.report);
+            if !is_accepted {
                 return;
             }
         }
-        let declared = self.schema.message(request).file;
-        let named = row.file.as_deref().and_then(|column| file_named(self.schema, column));
-        let file = named.filter(|file| self.schema.files[file.0].emit).unwrap_or(declared);
-        let service_name = match &row.file {
-            Some(column) => column.clone(),
-            None => self.schema.files[file.0].module.last().cloned().unwrap_or_default(),
-        };
-        let service_name = service_name.rsplit('/').next().unwrap_or(&service_name);
-        let name = upper_camel_case(service_name.trim_start_matches("r#"));
-        // If the third column matches no file, it is the name of a service, whose messages may be in several files.
-        let group = (if row.file.is_some() { named } else { Some(file) }, name);
-        let known = self.services.get(&group).copied().or_else(|| self.declared_service(&group.1, file));
-        let (file, index) = known.unwrap_or_else(|| self.add_service(&group.1, file));
-        self.services.insert(group, (file, index));
-        self.schema.files[file.0].services[index].operations.push(operation);
-    }
-
-    /// Finds a declared service with this name in `file`, or otherwise in another emitted file, such as an overlay.
-    fn declared_service(&self, name: &str, file: FileId) -> Option<(FileId, usize)> {
-        let all = (0..self.schema.files.len()).map(FileId);
-        [file].into_iter().chain(all).filter(|file| self.schema.files[file.0].emit).find_map(|file| {
-            // Skips services that the schema does not declare: they were added for an earlier table.
-            let is_declared = self.names.services[file.0].iter().any(|declared| declared.name == name);
-            let mut services = self.schema.files[file.0].services.iter();
-            let index = services.position(|service| service.name == name).filter(|_| is_declared)?;
-            Some((file, index))
-        })
-    }
-
-    /// Adds a service to a file. If the name is taken, the service gets a similar name.
-    fn add_service(&mut self, name: &str, file: FileId) -> (FileId, usize) {
-        let names = self.names.add_service(file, name);
-        let error = self.error_frame();
-        let service = Service {
-            name: names.name,
-            server_name: names.server,
-            docs: docs::from_comment(&format!(
-                "The operations of {}, inferred from the names of its messages.",
-                self.schema.files[file.0].name.replace(is_unprintable, " ")
-            )),
-            error,
-            ..Service::default()
-        };
-        let services = &mut self.schema.files[file.0].services;
-        services.push(service);
-        (file, services.len() - 1)
-    }
-
-    /// Returns the message with code 0 as the error frame, if it has a field for the text and a field for the number.
-    fn error_frame(&mut self) -> Option<ErrorFrame> {
-        let entry = self.registry.entry(0)?;
-        let (id, location) = (entry.message?, entry.location.clone());
-        let message = self.schema.message(id);
-        let singular = |ty: Type| {
-            let fits = |field: &Field| field.ty == ty && field.presence.is_singular();
-            message.fields.iter().position(fits)
-        };
-        let text = singular(Type::Bytes)?;
-        let number = Some(singular(Type::Uint32)?);
-        if !is_in_riaks_table(0, &message.full_name) {
-            let warning =
-                format!("{} (0) may be sent instead of any response, given its code and fields", message.full_name);
-            self.report.warn(&location, warning);
-        }
-        let claim = Claim { code: 0, message: id, role: Role::Response, raw: false, emit: true, location };
-        let claimed = self.registry.claim(&claim, &self.schema.messages, self.report);
-        claimed.then_some(ErrorFrame { code: 0, message: id, text, number })
+        self.add_to_service(row, operation);
     }
 }

@@ -28,8 +28,8 @@ use declarations::{
     Decls, FileDecl, attributes, extensions, externs, files, json, kinds, messages, name_conflicts, unused,
 };
 use operations::frames::{self, CodeRegistry};
-use operations::services::{self, ServiceResolver};
-use operations::{comment_codes, infer, method_names, omitted_services};
+use operations::services::ServiceResolver;
+use operations::{comment_codes, error_frames, infer, method_names, omitted_services};
 use report::Report;
 
 /// Resolves a set of descriptors to the schema to emit. The set must contain the files to generate and all their
@@ -87,7 +87,7 @@ pub fn resolve_for(
     if emit.client || emit.server {
         omitted_services::report(&omitted, &mut report);
     }
-    services::report_unsent_errors(&schema, &registry, &mut report);
+    error_frames::report_unsent_errors(&schema, &registry, &mut report);
     method_names::apply(&mut schema, &mut names);
     name_conflicts::report_methods(&decls, &schema, &mut report);
     registry.finish(&mut schema);

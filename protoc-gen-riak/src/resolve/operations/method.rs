@@ -7,7 +7,7 @@ use protobuf::descriptor::method_options::IdempotencyLevel;
 use riak_codegen::ident::snake_case;
 use riak_codegen::model::{Field, Kind, MessageId, Mode, Operation, Presence, Retry, Type};
 
-use super::frames::Role;
+use super::frames::{Claim, Role};
 use super::services::{DeclSite, Resolved, ServiceResolver};
 use crate::resolve::declarations::TypeDecl;
 use crate::resolve::options::annotations::{self, EndFlag, operation};
@@ -51,7 +51,8 @@ impl ServiceResolver<'_, '_> {
             (request_code, request, Role::Request, operation::REQUEST),
             (response_code, response, Role::Response, operation::RESPONSE),
         ] {
-            self.claim(site, code, message, role, options.raw, &site.operation_location(field))?;
+            let location = site.operation_location(field);
+            self.claim(&Claim { code, message, role, raw: options.raw, emit: site.file.emit, location })?;
         }
         if options.bodyless {
             self.schema.messages[request.0].bodyless = true;
@@ -204,8 +205,8 @@ impl ServiceResolver<'_, '_> {
                 }
                 Ok(message) => {
                     let Ok(code) = self.code(&location, alternative.code, message) else { continue };
-                    let role = Role::Response;
-                    if self.claim(site, code, message, role, options.raw, &location).is_ok() {
+                    let (role, raw, emit) = (Role::Response, options.raw, site.file.emit);
+                    if self.claim(&Claim { code, message, role, raw, emit, location }).is_ok() {
                         found.push((code, message));
                     }
                 }

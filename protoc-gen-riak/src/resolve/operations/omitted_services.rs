@@ -8,7 +8,8 @@ use std::collections::HashSet;
 use protobuf::descriptor::ServiceDescriptorProto;
 use riak_codegen::model::MessageId;
 
-use super::services::ServiceResolver;
+use super::services::{DeclSite, ServiceResolver};
+use crate::builtin::SERVICES_FILE;
 use crate::resolve::declarations::TypeDecl;
 use crate::resolve::report::{Report, SourceLocation};
 
@@ -62,9 +63,19 @@ impl ServiceResolver<'_, '_> {
         None
     }
 
+    /// Records that a service is left out, if that needs a warning.
+    pub(super) fn omit(&mut self, site: DeclSite<'_>, service: &ServiceDescriptorProto, reason: OmissionReason) {
+        // The overlay's own warning lists the services that have lost all of their methods.
+        let is_reported = site.file.proto.name() == SERVICES_FILE && service.method.is_empty();
+        if site.file.emit && !is_reported && !self.has_replacement(service) {
+            let location = site.name_location();
+            self.omitted.push(OmittedService { full_name: site.full_name, location, reason });
+        }
+    }
+
     /// Reports whether another schema declares the same service with `riak.` options. People do this for published
     /// schemas, which they cannot change.
-    pub(super) fn has_replacement(&self, service: &ServiceDescriptorProto) -> bool {
+    fn has_replacement(&self, service: &ServiceDescriptorProto) -> bool {
         !service.method.is_empty()
             && service.method.iter().all(|method| {
                 let request = self.message(method.input_type()).and_then(|id| self.requests.get(&id));

@@ -1,86 +1,62 @@
-//! Resolves services.
+//! [`ServiceResolver`]: turns each `service` of the `.proto` files into a [`Service`], from which code is emitted.
 //!
-//! A service with one of the options in `riak_options.proto` uses Riak's frames, so missing information in such a
-//! service is an error. A service without these options may be a gRPC service. Such a service is resolved after the
-//! other services, if possible, and otherwise left out with a warning.
+//! On the wire, a *message code* identifies each request and response. An *operation* is a method with these codes:
 //!
-//! An error does not end resolving. A method with an error is left out.
+//! ```proto
+//! service Shop {
+//!   rpc Get(GetReq) returns (GetResp) { option (riak.operation) = { request: 1 response: 2 }; }
+//! }
+//! ```
+//!
+//! The codes may also come from the messages' option `riak.code`, or from a table. What happens if they are missing
+//! depends on whether the service has one of *Riak's options*, which are `riak.operation` and `riak.error`:
+//!
+//! - With such an option, the service is meant for this generator, so a missing code is an error.
+//! - Without, it may be a gRPC service. It is left out with a warning.
+//!
+//! Resolving continues after an error, so that the user sees all errors at once.
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 
 use protobuf::descriptor::{MethodDescriptorProto, ServiceDescriptorProto};
-use riak_codegen::model::{
-    DEFAULT_ERROR_CODE, ErrorFrame, Kind, MessageId, Operation, Presence, Schema, Service, Type,
-};
+use riak_codegen::model::{MessageId, Operation, Schema, Service, Type};
 
-use super::frames::{self, Claim, CodeRegistry, Role};
+use super::frames::{self, Claim, CodeRegistry};
 use super::message_codes::{MessageCode, message_codes};
 use super::method::DeclaredMethod;
 use super::omitted_services::OmittedService;
-use crate::builtin::SERVICES_FILE;
 use crate::lookup::join;
-use crate::path::{child, file, method, service, step};
+use crate::path::{self, child, step};
 use crate::resolve::declarations::fields::field_named;
 use crate::resolve::declarations::names::Names;
 use crate::resolve::declarations::{Decls, FileDecl};
-use crate::resolve::options::annotations::{self, error, number};
+use crate::resolve::options::annotations::{self, number};
 use crate::resolve::options::codes::CodeTable;
 use crate::resolve::report::{Report, SourceLocation};
 
-/// Resolves the services of all files.
+/// Resolves the services of all files. The modules `method`, `error_frames` and `omitted_services` add steps to it.
 pub(crate) struct ServiceResolver<'r, 'd> {
     pub(crate) decls: &'d Decls<'d>,
     pub(crate) names: &'r Names,
     pub(crate) schema: &'r mut Schema,
+    /// The codes that are in use so far. It rejects a second message for a code, and a second code for a message.
     pub(crate) registry: &'r mut CodeRegistry,
     pub(crate) report: &'r mut Report,
+    /// The code that an option or the table gives each message. These codes have not been checked yet.
     pub(super) message_codes: HashMap<MessageId, MessageCode>,
-    /// The full name and the position of the method that sends each request.
+    /// The full name and the position of the method that sends each request, for the methods resolved so far.
     pub(super) requests: HashMap<MessageId, (String, SourceLocation)>,
-    omitted: Vec<OmittedService>,
+    /// The services that were left out and need a warning.
+    pub(super) omitted: Vec<OmittedService>,
 }
 
-/// A service or method, for the positions of errors in it.
-pub(super) struct DeclSite<'s> {
-    pub(super) file: &'s FileDecl<'s>,
-    /// The path of the service or method in the file's descriptor.
-    pub(super) path: Vec<i32>,
-    /// The full name of the service or method.
-    pub(super) full_name: String,
-}
-
-impl DeclSite<'_> {
-    /// Returns the position of a field in an option, or the nearest known position.
-    fn option_location(&self, options: i32, extension: u32, field: u32) -> SourceLocation {
-        let steps = [options, step(extension), step(field)];
-        self.file.locations.find(&child(&self.path, &steps))
-    }
-
-    /// Returns the position of a field in the method's `riak.operation`.
-    pub(super) fn operation_location(&self, field: u32) -> SourceLocation {
-        self.option_location(method::OPTIONS, number::OPERATION, field)
-    }
-
-    pub(super) fn name_location(&self) -> SourceLocation {
-        self.file.locations.name_location(&self.path)
-    }
-
-    /// Adds a warning about the generated code, unless the code is in another crate.
-    pub(super) fn warn(&self, report: &mut Report, location: &SourceLocation, text: String) {
-        if self.file.emit {
-            report.warn(location, text);
-        }
-    }
-}
-
-/// The error for a method that is left out because of an error that has already been reported.
+/// The error of a step that has already added its text to the [`Report`].
 pub(super) struct AlreadyReported;
 
 pub(super) type Resolved<T> = Result<T, AlreadyReported>;
 
 impl<'r, 'd> ServiceResolver<'r, 'd> {
-    /// Resolves all services, and adds them to the schema. `table` has the codes of messages without a code in an
-    /// option. Returns the services that are left out.
+    /// Resolves all services, and adds them to the schema. Returns the services that are left out and need a warning.
     pub(crate) fn resolve(
         decls: &'d Decls<'d>,
         names: &'r Names,
@@ -92,118 +68,107 @@ impl<'r, 'd> ServiceResolver<'r, 'd> {
         let message_codes = message_codes(decls, schema, table);
         let (requests, omitted) = (HashMap::new(), Vec::new());
         let mut resolver = Self { decls, names, schema, registry, report, message_codes, requests, omitted };
-        let services = |file: usize| (0..decls.files[file].proto.service.len()).map(move |index| (file, index));
-        let (with_options, without): (Vec<_>, Vec<_>) = (0..decls.files.len())
-            .flat_map(services)
-            .partition(|&(file, index)| has_options(&decls.files[file].proto.service[index]));
-        let mut indexed_services: Vec<(usize, usize, Service)> = Vec::new();
-        for (file, index) in with_options.into_iter().chain(without) {
-            indexed_services.extend(resolver.service(file, index).map(|service| (file, index, service)));
+
+        // A service is identified by the index of its file, and its index in that file.
+        let services_in = |file: usize| (0..decls.files[file].proto.service.len()).map(move |index| (file, index));
+        let all_services = (0..decls.files.len()).flat_map(services_in);
+        // Only one method may send a request. Services with Riak's options come first, so that they get their requests.
+        let (with_options, without_options): (Vec<_>, Vec<_>) =
+            all_services.partition(|&(file, index)| has_riak_options(&decls.files[file].proto.service[index]));
+        let mut in_declared_order = BTreeMap::new();
+        for (file, index) in with_options.into_iter().chain(without_options) {
+            in_declared_order.insert((file, index), resolver.service(file, index));
         }
-        indexed_services.sort_by_key(|(file, index, _)| (*file, *index));
-        for (file, _, service) in indexed_services {
-            resolver.schema.files[file].services.push(service);
+        for ((file, _), service) in in_declared_order {
+            resolver.schema.files[file].services.extend(service);
         }
         resolver.omitted
     }
 
-    fn service(&mut self, file: usize, index: usize) -> Option<Service> {
-        let decls = self.decls;
-        let decl = &decls.files[file];
-        let proto = &decl.proto.service[index];
-        let site = DeclSite {
-            file: decl,
-            path: vec![file::SERVICE, step(index)],
-            full_name: join(decl.proto.package(), proto.name()),
-        };
-        if !has_options(proto)
+    /// Resolves one service. Returns `None` if it is left out.
+    fn service(&mut self, file_index: usize, index: usize) -> Option<Service> {
+        let file = &self.decls.files[file_index];
+        let proto = &file.proto.service[index];
+        let full_name = join(file.proto.package(), proto.name());
+        let site = DeclSite { file, path: vec![path::file::SERVICE, step(index)], full_name };
+        if !has_riak_options(proto)
             && let Some(reason) = self.omission_reason(proto)
         {
-            // The overlay's own warning lists the services that have lost all of their methods.
-            let is_reported = decl.proto.name() == SERVICES_FILE && proto.method.is_empty();
-            if decl.emit && !is_reported && !self.has_replacement(proto) {
-                let location = site.name_location();
-                self.omitted.push(OmittedService { full_name: site.full_name, location, reason });
-            }
+            self.omit(site, proto, reason);
             return None;
         }
-        let error = annotations::read_error(proto.options.special_fields.unknown_fields());
-        let error = error.and_then(|error| self.error_frame(&site, &error).ok());
-        let mut operations = Vec::new();
-        for (number, proto) in proto.method.iter().enumerate() {
-            let site = DeclSite {
-                file: decl,
-                path: child(&site.path, &[service::METHOD, step(number)]),
-                full_name: join(&site.full_name, proto.name()),
-            };
-            let options = operation_options(proto).unwrap_or_default();
-            operations.extend(self.operation(DeclaredMethod { site, proto, options }));
-        }
-        self.check_extern(&site, &operations);
-        let names = &self.names.services[file][index];
+        let error_option = annotations::read_error(proto.options.special_fields.unknown_fields());
+        let error = error_option.and_then(|option| self.error_frame(&site, &option).ok());
+        let operations = self.operations(&site, &proto.method);
+        self.check_requests_are_local(&site, &operations);
+
+        let names = &self.names.services[file_index][index];
         Some(Service {
             name: names.name.clone(),
             server_name: names.server.clone(),
+            // Chosen later, when all services are known.
             dispatcher_name: String::new(),
-            docs: decl.locations.docs(&site.path),
+            docs: file.locations.docs(&site.path),
             deprecated: proto.options.deprecated(),
             error,
             operations,
         })
     }
 
-    fn error_frame(&mut self, site: &DeclSite<'_>, declared: &annotations::ErrorFrame) -> Resolved<ErrorFrame> {
-        let location = |field| site.option_location(service::OPTIONS, number::ERROR, field);
-        let name = declared.type_name.as_deref().unwrap_or_default();
-        let message = self.decls.message_named(&site.full_name, name);
-        let message = message.or_else(|error| self.report_error(&location(error::TYPE), error))?;
-        let code = self.code(&location(error::CODE), declared.code, message)?;
-        let mut field = |option, name: &str, requirement: &str, fits: fn(Type) -> bool| {
-            self.named_field(&location(option), (message, name), "an error frame", requirement, fits)
-        };
-        let is_text = |ty| matches!(ty, Type::Bytes | Type::String);
-        let is_number = |ty| matches!(ty, Type::Uint32 | Type::Int32);
-        let text = declared.text.as_deref().unwrap_or_default();
-        let text = field(error::TEXT, text, "singular bytes or a singular string", is_text);
-        let number = declared.number.as_deref();
-        let number = number.map(|name| field(error::NUMBER, name, "a singular uint32 or int32", is_number));
-        let flags = declared.flags.as_deref();
-        let flags = flags.map(|name| field(error::FLAGS, name, "a singular uint32 or int32", is_number));
-        self.claim(site, code, message, Role::Response, false, &location(error::CODE))?;
-        let (text, number, flags) = (text?, number.transpose()?, flags.transpose()?);
-        if let Some(flags) = flags {
-            self.schema.messages[message.0].fields[flags].kind = Kind::ErrorFlags;
-        }
-        let body = self.schema.message(message);
-        for (index, field) in body.fields.iter().enumerate() {
-            if field.presence == Presence::Required && index != text && ![number, flags].contains(&Some(index)) {
-                let text = format!(
-                    "{}.{} is required, and a generated server sends errors without it: make it optional",
-                    body.full_name, field.name
-                );
-                site.warn(self.report, &location(error::TYPE), text);
-            }
-        }
-        Ok(ErrorFrame { code, message, text, number })
+    /// Returns an operation for each method that can be resolved.
+    fn operations(&mut self, service: &DeclSite<'_>, methods: &[MethodDescriptorProto]) -> Vec<Operation> {
+        let operations = methods.iter().enumerate().filter_map(|(index, proto)| {
+            let path = child(&service.path, &[path::service::METHOD, step(index)]);
+            let site = DeclSite { file: service.file, path, full_name: join(&service.full_name, proto.name()) };
+            let options = operation_options(proto).unwrap_or_default();
+            self.operation(DeclaredMethod { site, proto, options }).ok()
+        });
+        operations.collect()
     }
 
-    /// Returns the code of a message. `option` is the code in an option at `location`. If it is `None`, the code comes
-    /// from another declaration in the schema.
+    /// Reports a service that is generated in this crate, but sends a request from another crate. The generated code
+    /// would implement the runtime's trait `Request` for that type, which Rust's orphan rule forbids.
+    fn check_requests_are_local(&mut self, service: &DeclSite<'_>, operations: &[Operation]) {
+        let mut requests = operations.iter().map(|operation| self.schema.message(operation.request));
+        if service.file.emit
+            && let Some((request, other_crate)) =
+                requests.find_map(|request| Some((request, request.path.root.as_ref()?)))
+        {
+            let text = format!(
+                "service {} sends {}, which an extern path maps to {other_crate}: only that crate can make it a \
+                 request, so map {} to it as well",
+                service.full_name,
+                request.full_name,
+                service.file.proto.name()
+            );
+            self.report.error(&service.name_location(), text);
+        }
+    }
+}
+
+/// The steps that methods and error frames have in common. Each reports its error at the `location` of the option.
+impl ServiceResolver<'_, '_> {
+    /// Returns the code of a message: the code in the `option`, or otherwise the code that the message has elsewhere.
     pub(super) fn code(&mut self, location: &SourceLocation, option: Option<u64>, message: MessageId) -> Resolved<u8> {
-        let Some(number) = option.or_else(|| self.message_codes.get(&message).map(|code| code.number)) else {
-            let name = &self.schema.message(message).full_name;
+        let name = &self.schema.message(message).full_name;
+        let Some(unchecked) = option.or_else(|| Some(self.message_codes.get(&message)?.number)) else {
             let text = format!("{name} has no message code: add the option riak.code to it, or name the code here");
             return self.report_error(location, text);
         };
-        let name = &self.schema.message(message).full_name;
-        frames::code(number, name).map_err(|error| {
-            self.report.error_once(location, error);
+        frames::code(unchecked, name).map_err(|text| {
+            // The message's own option and each method that uses the message would report the same text.
+            self.report.error_once(location, text);
             AlreadyReported
         })
     }
 
-    /// Finds the message field that the option at `location` names. Checks that the field has the type that the option
-    /// needs.
+    /// Records in the registry that a message has a code. Fails if that contradicts an earlier claim.
+    pub(super) fn claim(&mut self, claim: &Claim) -> Resolved<()> {
+        if self.registry.claim(claim, &self.schema.messages, self.report) { Ok(()) } else { Err(AlreadyReported) }
+    }
+
+    /// Returns the index of the field `name` in `message`. The field must be singular, and `fits` must accept its type.
+    /// `requirement` says so in words, such as "a singular bool".
     pub(super) fn named_field(
         &mut self,
         location: &SourceLocation,
@@ -225,44 +190,40 @@ impl<'r, 'd> ServiceResolver<'r, 'd> {
         Ok(index)
     }
 
-    /// Checks that the requests of a service are in the same crate, because Rust allows only the crate that declares a
-    /// type to implement a foreign trait for that type.
-    fn check_extern(&mut self, site: &DeclSite<'_>, operations: &[Operation]) {
-        if !site.file.emit {
-            return;
-        }
-        let foreign = operations.iter().find_map(|operation| {
-            let message = self.schema.message(operation.request);
-            Some((message, message.path.root.as_ref()?))
-        });
-        if let Some((message, root)) = foreign {
-            let text = format!(
-                "service {} sends {}, which an extern path maps to {root}: only that crate can make it a \
-                 request, so map {} to it as well",
-                site.full_name,
-                message.full_name,
-                site.file.proto.name()
-            );
-            self.report.error(&site.name_location(), text);
-        }
-    }
-
-    pub(super) fn claim(
-        &mut self,
-        site: &DeclSite<'_>,
-        code: u8,
-        message: MessageId,
-        role: Role,
-        raw: bool,
-        location: &SourceLocation,
-    ) -> Resolved<()> {
-        let claim = Claim { code, message, role, raw, emit: site.file.emit, location: location.clone() };
-        if self.registry.claim(&claim, &self.schema.messages, self.report) { Ok(()) } else { Err(AlreadyReported) }
-    }
-
     pub(super) fn report_error<T>(&mut self, location: &SourceLocation, error: impl Into<String>) -> Resolved<T> {
         self.report.error(location, error);
         Err(AlreadyReported)
+    }
+}
+
+/// Where a service or a method is declared, so that errors can point at its name or its options.
+pub(super) struct DeclSite<'s> {
+    pub(super) file: &'s FileDecl<'s>,
+    /// The path of the service or method in the file's descriptor, by which `file` looks up positions and comments.
+    pub(super) path: Vec<i32>,
+    pub(super) full_name: String,
+}
+
+impl DeclSite<'_> {
+    pub(super) fn name_location(&self) -> SourceLocation {
+        self.file.locations.name_location(&self.path)
+    }
+
+    /// Returns the position of a field of a method's `riak.operation`, or the nearest known position.
+    pub(super) fn operation_location(&self, field: u32) -> SourceLocation {
+        self.file.locations.find(&child(&self.path, &[path::method::OPTIONS, step(number::OPERATION), step(field)]))
+    }
+
+    /// Returns the position of a field of a service's `riak.error`, or the nearest known position.
+    pub(super) fn error_location(&self, field: u32) -> SourceLocation {
+        self.file.locations.find(&child(&self.path, &[path::service::OPTIONS, step(number::ERROR), step(field)]))
+    }
+
+    /// Adds a warning about the generated code, unless the code is in another crate.
+    pub(super) fn warn(&self, report: &mut Report, location: &SourceLocation, text: String) {
+        if self.file.emit {
+            report.warn(location, text);
+        }
     }
 }
 
@@ -272,29 +233,7 @@ pub(super) fn operation_options(method: &MethodDescriptorProto) -> Option<annota
 }
 
 /// Reports whether a service or one of its methods has one of Riak's options.
-fn has_options(service: &ServiceDescriptorProto) -> bool {
+fn has_riak_options(service: &ServiceDescriptorProto) -> bool {
     annotations::read_error(service.options.special_fields.unknown_fields()).is_some()
         || service.method.iter().any(|method| operation_options(method).is_some())
-}
-
-/// Adds a warning for each service that cannot send errors, because a response has the code of its error frame.
-pub(crate) fn report_unsent_errors(schema: &Schema, registry: &CodeRegistry, report: &mut Report) {
-    let emitted = schema.files.iter().filter(|file| file.emit).flat_map(|file| &file.services);
-    for service in emitted.filter(|service| !service.sends_errors()) {
-        let (code, rule, step) = match service.error {
-            Some(error) => (error.code, "as errors do", "respond with another message, or name another one"),
-            None => (
-                DEFAULT_ERROR_CODE,
-                "which errors have by default",
-                "give the message another code, or name a frame for errors",
-            ),
-        };
-        let Some(entry) = registry.entry(code) else { continue };
-        let text = format!(
-            "{} has the code {code}, {rule}, so that an error of a handler of {} closes the connection: {step} in the \
-             option riak.error",
-            entry.name, service.name
-        );
-        report.warn(&entry.location, text);
-    }
 }

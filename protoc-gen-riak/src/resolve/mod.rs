@@ -1,10 +1,19 @@
-//! Resolves descriptors to the model from which code is emitted.
+//! Resolves *descriptors*, which are parsed `.proto` files, to the [`Schema`] from which code is emitted.
 //!
-//! `options` has the options of the run and of the schema, `declarations` the messages, enums and fields, and
-//! `operations` the requests and message codes.
+//! There are four phases, and each needs the results of those before it:
 //!
-//! Invariant: the model depends only on the files, the names of the files to generate, and the options. The order of
-//! the descriptors does not matter. All errors of a run are reported, not only the first.
+//! | phase         | result                                                                    | module         |
+//! |---------------|---------------------------------------------------------------------------|----------------|
+//! | 1. names      | an id and a Rust name for each file, message and enum                     | `declarations` |
+//! | 2. types      | the schema with its messages, fields and enums                            | `declarations` |
+//! | 3. operations | its services, and the *code* that identifies each message on the wire     | `operations`   |
+//! | 4. attributes | attributes that the user wants on the types, such as `#[derive(Hash)]`    | `declarations` |
+//!
+//! Each step adds its errors and warnings to a `Report` and continues, so that the user sees all errors at once. The
+//! report sorts them by position. Steps named `check…` and `report…` change nothing but the report.
+//!
+//! Invariant: the schema depends only on the files, the names of the files to generate, and the options. The order of
+//! the descriptors does not matter.
 
 mod declarations;
 mod operations;
@@ -48,7 +57,8 @@ pub fn resolve(
     resolve_for(&mut emit::Options::default(), set, to_generate, options)
 }
 
-/// Like [`resolve`], but also sets the options in `emit` that depend on the schema.
+/// Like [`resolve`], but also sets the options in `emit` that depend on the schema. `emit` configures the later
+/// emission of code, while `options` configures resolving.
 ///
 /// # Errors
 ///
@@ -60,46 +70,57 @@ pub fn resolve_for(
     options: &Options,
 ) -> Result<(Schema, Vec<Diagnostic>), Diagnostics> {
     let mut report = Report::default();
+
+    // Phase 1. `decls` has all declarations, by id. An *extern* path maps some of them to types of another crate.
     let files = files::resolve(set, to_generate, options, &mut report);
     let decls = Decls::new(files, &mut report);
     externs::check(&decls, options, &mut report);
     let mut names = Names::new(&decls, options);
     name_conflicts::report(&decls, &names, emit, &mut report);
-    let mut fields = FieldResolver::new(&decls, &names, options);
-    let (mut messages, enums) = messages::resolve(&mut fields, &mut report);
-    name_conflicts::report_fields(&decls, &messages, emit, &mut report);
-    emit.extensions = extensions::apply(&mut fields, &mut messages, &mut report);
-    let FieldResolver { text_in_bytes, redacted, used_bytes_rules, .. } = fields;
-    emit.redacted = redacted;
-    let kind = "bytes field, and is not the full name of a string field";
-    unused::report("bytes", &options.bytes, &used_bytes_rules, kind, &mut report);
-    let mut schema =
-        Schema { files: model_files(&decls, &names), messages, enums, frames: Vec::new(), ..Schema::default() };
-    externs::check_bytes_rules(&schema, &emit.extensions.declared, options, &used_bytes_rules, &mut report);
-    kinds::apply(&decls, &mut schema, options, &mut report);
-    let mut registry = CodeRegistry::default();
-    frames::claim_declared(&decls, &schema, &mut registry, &mut report);
-    let omitted =
-        ServiceResolver::resolve(&decls, &names, options.codes.as_ref(), &mut schema, &mut registry, &mut report);
-    for table in tables(&decls, options, &registry) {
-        infer::Inference::new(&table, &mut names, &mut schema, &mut registry, &mut report).apply();
-    }
-    if emit.client || emit.server {
-        omitted_services::report(&omitted, &mut report);
-    }
-    error_frames::report_unsent_errors(&schema, &registry, &mut report);
-    method_names::apply(&mut schema, &mut names);
-    name_conflicts::report_methods(&decls, &schema, &mut report);
-    registry.finish(&mut schema);
+
+    let mut schema = resolve_types(&decls, &names, options, emit, &mut report);
+    add_operations(&mut schema, &decls, &mut names, options, emit, &mut report);
+    // Phase 4 comes last, because attributes also apply to the messages that phase 3 has added.
     attributes::apply(options, &mut schema, &mut report);
-    emit.json = emit.json.take().map(|_| json::json(&decls, text_in_bytes, &mut report));
-    let generated_files = to_generate.iter().map(String::as_str);
+
+    // Errors and warnings in the files to generate are listed before those in imports.
     let all_files = decls.files.iter().map(|file| file.proto.name());
-    let warnings = report.finish(generated_files.chain(all_files))?;
+    let warnings = report.finish(to_generate.iter().map(String::as_str).chain(all_files))?;
     Ok((schema, warnings))
 }
 
-fn model_files(decls: &Decls<'_>, names: &Names) -> Vec<File> {
+/// Phase 2: returns a schema with messages and enums, but without services and codes. Sets `emit.extensions`,
+/// `emit.redacted` and `emit.json`.
+fn resolve_types(
+    decls: &Decls<'_>,
+    names: &Names,
+    options: &Options,
+    emit: &mut emit::Options,
+    report: &mut Report,
+) -> Schema {
+    let mut field_resolver = FieldResolver::new(decls, names, options);
+    let (mut messages, enums) = messages::resolve(&mut field_resolver, report);
+    name_conflicts::report_fields(decls, &messages, emit, report);
+    emit.extensions = extensions::apply(&mut field_resolver, &mut messages, report);
+    let mut schema = Schema { files: schema_files(decls, names), messages, enums, ..Schema::default() };
+    // A *kind* says what a field means, such as a quorum. A file may set it for a field of any message.
+    kinds::apply(decls, &mut schema, options, report);
+
+    // The resolver has now seen all fields and extensions, so what it has collected about them is complete.
+    let FieldResolver { text_in_bytes, redacted, used_bytes_rules, .. } = field_resolver;
+    emit.redacted = redacted;
+    if emit.json.is_some() {
+        emit.json = Some(json::json(decls, text_in_bytes, report));
+    }
+    // A rule of the setting `bytes` has no effect if it matches no field, or only fields of another crate.
+    let rule_target = "bytes field, and is not the full name of a string field";
+    unused::report("bytes", &options.bytes, &used_bytes_rules, rule_target, report);
+    externs::check_bytes_rules(&schema, &emit.extensions.declared, options, &used_bytes_rules, report);
+    schema
+}
+
+/// Returns the files of the schema, without their services.
+fn schema_files(decls: &Decls<'_>, names: &Names) -> Vec<File> {
     let files = decls.files.iter().zip(&names.files);
     files
         .map(|(decl, module)| File {
@@ -114,9 +135,41 @@ fn model_files(decls: &Decls<'_>, names: &Names) -> Vec<File> {
         .collect()
 }
 
-/// Returns the code tables to apply in addition to the schema's options. This is the table in `options`, if there is
-/// one. Otherwise, it is the table in the comments of each file in which no message has a code.
-fn tables(decls: &Decls<'_>, options: &Options, registry: &CodeRegistry) -> Vec<CodeTable> {
+/// Phase 3: adds the services and the codes to the schema. A code may come from a *table*, such as a CSV file. If a
+/// table names a message that is not declared, this may add an empty message.
+fn add_operations(
+    schema: &mut Schema,
+    decls: &Decls<'_>,
+    names: &mut Names,
+    options: &Options,
+    emit: &emit::Options,
+    report: &mut Report,
+) {
+    // Codes have three sources: the options of messages, the options of services, and tables. If two disagree, the
+    // registry keeps the earlier code, and reports an error at the later one.
+    let mut registry = CodeRegistry::default();
+    frames::claim_declared(decls, schema, &mut registry, report);
+    let omitted = ServiceResolver::resolve(decls, names, options.codes.as_ref(), schema, &mut registry, report);
+    // Requests that no declared service sends get their operations from the names in a table.
+    for table in code_tables(decls, options, &registry) {
+        infer::Inference::new(&table, names, schema, &mut registry, report).apply();
+    }
+
+    // The remaining steps need all operations, both declared and inferred.
+    method_names::apply(schema, names);
+    name_conflicts::report_methods(decls, schema, report);
+    error_frames::report_unsent_errors(schema, &registry, report);
+    registry.finish(schema);
+
+    // Without clients and servers, the user does not miss a service that was left out.
+    if emit.client || emit.server {
+        omitted_services::report(&omitted, report);
+    }
+}
+
+/// Returns the tables that map codes to messages. This is the table in `options`, if there is one. Otherwise, each file
+/// to emit in which no message has a code yet may have a table in its comments, with lines such as `9 - RpbGetReq`.
+fn code_tables(decls: &Decls<'_>, options: &Options, registry: &CodeRegistry) -> Vec<CodeTable> {
     if let Some(table) = &options.codes {
         return vec![table.clone()];
     }

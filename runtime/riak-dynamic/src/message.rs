@@ -237,7 +237,8 @@ impl Protocol {
             (Type::Int64, Raw::Varint(value)) | (Type::Sfixed64, Raw::Fixed64(value)) => {
                 Value::Int(value.cast_signed())
             }
-            (Type::Sint32 | Type::Sint64, Raw::Varint(value)) => Value::Int(varint::unzigzag64(value)),
+            (Type::Sint32, Raw::Varint(value)) => Value::Int(varint::unzigzag32(value as u32).into()),
+            (Type::Sint64, Raw::Varint(value)) => Value::Int(varint::unzigzag64(value)),
             (Type::Enum(id), Raw::Varint(value)) => {
                 let number = value as i32;
                 let mut values = self.schema.enumeration(id).values.iter();
@@ -269,5 +270,18 @@ fn wire_type(ty: Type) -> u32 {
         Type::Fixed64 | Type::Sfixed64 | Type::Double => 1,
         Type::Fixed32 | Type::Sfixed32 | Type::Float => 5,
         _ => 0,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::protocol::riak;
+
+    #[test]
+    fn a_sint32_is_truncated_as_the_codec_truncates_it() {
+        let number = |ty| riak().number(ty, Kind::Plain, Raw::Varint((1 << 32) + 2));
+        assert!(matches!(number(Type::Sint32), Some(Value::Int(1))));
+        assert!(matches!(number(Type::Sint64), Some(Value::Int(0x8000_0001))));
     }
 }

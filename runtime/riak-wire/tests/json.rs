@@ -440,6 +440,27 @@ fn an_any_may_contain_types_added_by_the_options() {
 }
 
 #[test]
+fn a_sint32_in_an_any_is_truncated_as_the_codec_truncates_it() {
+    #[derive(Default, RiakMessage)]
+    struct Offsets {
+        #[riak(tag = 1, sint32)]
+        last: i32,
+        #[riak(tag = 2, key = sint32)]
+        seen: BTreeMap<i32, bool>,
+    }
+    static TYPES: Types = Types::new(&[table::<Offsets>]);
+    // The field and the key are the varint 2^32 + 2.
+    let value = vec![0x08, 0x82, 0x80, 0x80, 0x80, 0x10, 0x12, 8, 0x08, 0x82, 0x80, 0x80, 0x80, 0x10, 0x10, 1];
+    let decoded = Offsets::decode(&value).unwrap();
+    assert_eq!((decoded.last, decoded.seen), (1, [(1, true)].into()));
+
+    let (options, any) = (ProtoOptions::new().types(&TYPES), Any { type_url: "/Offsets".into(), value });
+    let json = serde_json::to_string(&options.write(&any)).unwrap();
+    assert_eq!(json, r#"{"@type":"/Offsets","last":1,"seen":{"1":true}}"#);
+    assert_eq!(options.write(&any).to_string(), "[/Offsets] { last: 1 seen { key: 1 value: true } }");
+}
+
+#[test]
 fn an_empty_message_in_an_any_may_have_a_value() {
     #[derive(Default, RiakMessage)]
     #[riak(rename = "google.protobuf.Empty")]

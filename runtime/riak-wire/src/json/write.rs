@@ -17,7 +17,7 @@ use crate::table::{
     Count, Cursor, EnumTable, Field, MAX_DEPTH, MessageWriter, ProtoOptions, Raw, SlotSet, SpecialJson, Table, Type,
     TypeRegistry, canonical, entry, fields,
 };
-use crate::varint::unzigzag64;
+use crate::varint::{unzigzag32, unzigzag64};
 use crate::well_known::OutOfRange;
 
 impl<M: Message> Serialize for MessageWriter<'_, M> {
@@ -259,7 +259,7 @@ impl<'a> JsonMessage<'a> {
         match field.ty {
             Type::Int32 => sink.put(input, |input| input.varint().unwrap_or_default() as i32),
             Type::Uint32 => sink.put(input, |input| input.varint().unwrap_or_default() as u32),
-            Type::Sint32 => sink.put(input, |input| unzigzag64(input.varint().unwrap_or_default()) as i32),
+            Type::Sint32 => sink.put(input, |input| unzigzag32(input.varint().unwrap_or_default() as u32)),
             Type::Int64 => sink.put(input, |input| StringNumber(input.varint().unwrap_or_default().cast_signed())),
             Type::Uint64 => sink.put(input, |input| StringNumber(input.varint().unwrap_or_default())),
             Type::Sint64 => sink.put(input, |input| StringNumber(unzigzag64(input.varint().unwrap_or_default()))),

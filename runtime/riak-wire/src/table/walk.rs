@@ -11,7 +11,7 @@ use std::borrow::Cow;
 use std::iter;
 
 use super::{Count, Field, Table, Type, TypeRegistry, put, put_value};
-use crate::varint::{self, unzigzag64, zigzag32, zigzag64};
+use crate::varint::{self, unzigzag32, unzigzag64, zigzag32, zigzag64};
 use crate::wire::{DELIMITED, END_GROUP, FIXED32, FIXED64, GROUP, VARINT};
 
 /// A value of a wire type. Several types of the schema may have this wire type.
@@ -273,7 +273,7 @@ impl Type {
             (Self::Int32 | Self::Enum(_), Raw::Varint(value)) => (value as i32).into(),
             (Self::Uint32, Raw::Varint(value)) => (value as u32).into(),
             (Self::Int64, Raw::Varint(value)) | (Self::Sfixed64, Raw::Fixed64(value)) => value.cast_signed().into(),
-            (Self::Sint32, Raw::Varint(value)) => (unzigzag64(value) as i32).into(),
+            (Self::Sint32, Raw::Varint(value)) => unzigzag32(value as u32).into(),
             (Self::Sint64, Raw::Varint(value)) => unzigzag64(value).into(),
             (Self::Fixed32, Raw::Fixed32(value)) => value.into(),
             (Self::Sfixed32, Raw::Fixed32(value)) => value.cast_signed().into(),

@@ -101,7 +101,7 @@ impl<'a> Cursor<'a> {
     /// Reads a length-delimited value.
     #[inline]
     pub(crate) fn delimited(&mut self) -> Result<&'a [u8], Malformed> {
-        let len = usize::try_from(self.varint()?).map_err(|_| Malformed)?;
+        let len = usize::try_from(self.varint()?).or_else(|_| self.fail())?;
         let Some((bytes, rest)) = self.rest.split_at_checked(len) else { return self.fail() };
         self.rest = rest;
         Ok(bytes)
@@ -127,7 +127,7 @@ impl<'a> Cursor<'a> {
             DELIMITED => Raw::Delimited(self.delimited()?),
             GROUP => Raw::Group(self.group(tag >> 3)?),
             FIXED32 => Raw::Fixed32(u32::from_le_bytes(self.array()?)),
-            _ => return Err(Malformed),
+            _ => return self.fail(),
         })
     }
 
@@ -153,7 +153,7 @@ impl<'a> Cursor<'a> {
                 GROUP => open.push(tag >> 3),
                 END_GROUP => {
                     if open.pop() != Some(tag >> 3) {
-                        return Err(Malformed);
+                        return self.fail();
                     }
                     if open.is_empty() {
                         return Ok(&start[..len]);
@@ -166,7 +166,7 @@ impl<'a> Cursor<'a> {
 
     #[inline]
     pub(crate) fn tag(&mut self) -> Result<u32, Malformed> {
-        u32::try_from(self.varint()?).map_err(|_| Malformed)
+        u32::try_from(self.varint()?).or_else(|_| self.fail())
     }
 
     /// Reads the tag and the value of the next field; `None` at the end.
@@ -420,4 +420,24 @@ pub(crate) fn canonical<'a>(
         }
     }
     Ok(Cow::Owned(merged))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn no_bytes_are_left_after_an_error() {
+        for (fault, bytes) in [
+            ("a tag of more than 32 bits", &[0x80, 0x80, 0x80, 0x80, 0x10][..]),
+            ("an invalid wire type", &[0x0e]),
+            ("an end tag without a group", &[0x0c]),
+            ("the end tag of another group", &[0x0b, 0x14]),
+            ("a length beyond the end", &[0x0a, 0x80, 0x80, 0x80, 0x80, 0x10]),
+        ] {
+            // A valid field follows.
+            let mut cursor = Cursor { rest: &[bytes, &[0x08, 1]].concat() };
+            assert_eq!((cursor.field(), cursor.rest), (Err(Malformed), &[][..]), "{fault}");
+        }
+    }
 }

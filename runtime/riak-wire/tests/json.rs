@@ -518,6 +518,8 @@ fn errors_of_the_text_format_name_the_line_and_the_column() {
         ("weight: 00.5", "1:9: expected a number for shop.Order.weight"),
         ("state: LOST", "1:8: expected a value of shop.State for shop.Order.state"),
         ("prices { name: 1 }", "1:10: expected the key or the value of an entry of shop.Order.prices"),
+        ("prices { key: 'a' key: 'b' }", "1:19: the key of an entry of shop.Order.prices is set twice"),
+        ("prices { value: 1 key: 'a' value: 2 }", "1:28: the value of an entry of shop.Order.prices is set twice"),
         ("[shop.color]: 1", "1:1: shop.Order has no field \"[shop.color]\""),
     ] {
         match text.parse::<ProtoText<Order>>() {

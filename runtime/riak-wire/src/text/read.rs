@@ -145,13 +145,16 @@ impl Scanner<'_> {
     fn value(&mut self, field: &Field, builder: &mut BinaryBuilder<'_>) -> ScanResult<()> {
         let Count::Map(key) = field.count else { return self.single(field.number, field.ty, builder) };
         builder.delimited(field.number, |builder| {
-            let end = self.open(builder)?;
+            let (end, mut seen) = (self.open(builder)?, SlotSet::default());
             while !self.take(end) {
                 let part = match &*self.name()? {
                     "key" => Field::new(1, "key", *key),
                     "value" => Field::new(2, "value", field.ty),
                     _ => return Err(format!("expected the key or the value of an entry of {builder}")),
                 };
+                if !seen.insert(part.number as usize) {
+                    return Err(format!("the {} of an entry of {builder} is set twice", part.name));
+                }
                 self.values(&part, builder)?;
                 let _ = self.take(',') || self.take(';');
             }

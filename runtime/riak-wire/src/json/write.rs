@@ -14,8 +14,8 @@ use serde::{Serialize, Serializer};
 use super::{paths, time};
 use crate::Message;
 use crate::table::{
-    Count, Cursor, EnumTable, Field, MAX_DEPTH, MessageWriter, ProtoOptions, Raw, SlotSet, SpecialJson, Table, Type,
-    TypeRegistry, canonical, entry, fields,
+    Count, Cursor, EnumTable, Field, MAX_DEPTH, MapEntry, MessageWriter, ProtoOptions, Raw, SlotSet, SpecialJson,
+    Table, Type, TypeRegistry, canonical, fields,
 };
 use crate::varint::{unzigzag32, unzigzag64};
 use crate::well_known::OutOfRange;
@@ -115,11 +115,12 @@ impl<'a> JsonMessage<'a> {
                 let is_shown = !(field.secret && options.omits_secrets);
                 // The codec writes all values of a field together. A later occurrence is an unknown field, such as a
                 // map entry whose value is not among the values of a closed enum.
-                is_shown && input.has_known_value(field) && seen.insert(*slot)
+                is_shown && input.is_at_known_value(field) && !seen.contains(*slot)
             }) else {
                 let Ok(_) = input.with_copy(|input| input.value(tag)) else { break };
                 continue;
             };
+            seen.insert(slot);
             next = slot + 1;
             if !self.table.is_ambiguous && is_declared {
                 map.serialize_key(if options.writes_schema_names { field.name } else { field.json })?;
@@ -181,7 +182,10 @@ impl<'a> JsonMessage<'a> {
     fn special<S: Serializer>(&self, special: SpecialJson, serializer: S) -> Result<S::Ok, S::Error> {
         let Self { context, table, bytes, .. } = *self;
         // `entry` can read some of these types, because they have a field 1 and a field 2, as map entries do.
-        let entry = |key, value| entry(key, value, bytes).ok().flatten().unwrap_or([Cursor::ZERO; 2]);
+        let entry = |key, value| {
+            let entry = MapEntry::parse(key, value, bytes).ok().flatten().unwrap_or(MapEntry::EMPTY);
+            [entry.key, entry.value]
+        };
         match special {
             SpecialJson::Any => return self.any(entry(&Type::String, &Type::Bytes), serializer),
             SpecialJson::Timestamp | SpecialJson::Duration => {
@@ -195,9 +199,9 @@ impl<'a> JsonMessage<'a> {
                     .serialize_str(&text.ok_or_else(|| S::Error::custom(OutOfRange::Message { seconds, nanos }))?);
             }
             SpecialJson::FieldMask => {
-                let paths = fields(table, context.registry, bytes).filter(|(_, found, _)| found.is_some());
-                let paths = paths.map(|(.., path)| {
-                    let path = text(path.bytes())?;
+                let paths = fields(table, context.registry, bytes).filter(|path| path.known.is_some());
+                let paths = paths.map(|path| {
+                    let path = text(path.raw.bytes())?;
                     paths::to_json(path).ok_or_else(|| {
                         let text = format!(
                             "the path {path:?} of a `FieldMask` has no JSON: write snake_case, and each path on its own"
@@ -353,9 +357,9 @@ impl<S: Serializer> ValueSink for WholeField<'_, S> {
             Count::Map(key) => {
                 let mut map = serializer.serialize_map(None)?;
                 while has_next {
-                    let entry = entry(key, &field.ty, input.delimited().unwrap_or_default())
+                    let entry = MapEntry::parse(key, &field.ty, input.delimited().unwrap_or_default())
                         .map_err(|_| S::Error::custom("an entry of a map is malformed"))?;
-                    if let Some([mut name, mut value]) = entry {
+                    if let Some(MapEntry { key: mut name, mut value }) = entry {
                         let name = name.value(key.wire_type()).unwrap_or(Raw::Delimited(&[]));
                         map.serialize_key(key_text(key, name, &mut itoa::Buffer::new())?)?;
                         map.serialize_value(&read(&mut value))?;

@@ -10,23 +10,29 @@
 
 mod ambiguity;
 mod build;
+mod canonical;
+mod cursor;
 mod names;
 mod nested_types;
+mod numeric;
 mod options;
+mod slot_set;
 mod special;
 mod walk;
 
 use std::fmt;
 
 pub(crate) use build::{BinaryBuilder, ValueOutcome, put_value, put_varint};
+pub(crate) use canonical::canonical;
 pub use options::{FromWire, MessageReader, MessageWriter, ProtoOptions};
+pub(crate) use slot_set::SlotSet;
 pub(crate) use special::SpecialJson;
-pub(crate) use walk::{SlotSet, canonical, entry, fields};
+pub(crate) use walk::{MapEntry, WireField, fields};
 // For programs that read schemas at run time: riak-dynamic.
 #[doc(hidden)]
 pub use build::put;
 #[doc(hidden)]
-pub use walk::{Cursor, Malformed, Raw};
+pub use cursor::{Cursor, Malformed, Raw};
 
 use crate::Message;
 use crate::wire::DELIMITED;
@@ -242,6 +248,12 @@ impl Field {
     #[must_use]
     pub const fn secret(self) -> Self {
         Self { secret: true, ..self }
+    }
+
+    /// Reports whether the field is a list or a map.
+    #[inline]
+    pub(crate) fn is_repeated(&self) -> bool {
+        matches!(self.count, Count::Repeated | Count::Packed | Count::Map(_))
     }
 
     /// Returns the wire type of a value or entry outside of packed runs.

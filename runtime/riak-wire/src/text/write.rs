@@ -11,7 +11,8 @@ use std::fmt::{self, Write as _};
 use super::{UNKNOWN_TABLE, is_url};
 use crate::Message;
 use crate::table::{
-    Count, Cursor, MessageWriter, ProtoOptions, Raw, SpecialJson, Table, Type, TypeRegistry, canonical, entry, fields,
+    Count, Cursor, MapEntry, MessageWriter, ProtoOptions, Raw, SpecialJson, Table, Type, TypeRegistry, WireField,
+    canonical, fields,
 };
 
 impl<M: Message> fmt::Display for MessageWriter<'_, M> {
@@ -55,8 +56,8 @@ impl TextWriter<'_, '_> {
             return self.message(table, &bytes);
         }
         let options = self.options;
-        for (number, found, raw) in fields(table, self.registry, bytes) {
-            let Some((slot, field)) = found else {
+        for WireField { number, known, raw } in fields(table, self.registry, bytes) {
+            let Some((slot, field)) = known else {
                 self.unknown(number, raw)?;
                 continue;
             };
@@ -70,12 +71,12 @@ impl TextWriter<'_, '_> {
                 field.values(raw).try_for_each(|raw| self.value(&name, field.ty, raw))?;
                 continue;
             };
-            match entry(key, &field.ty, raw.bytes()) {
+            match MapEntry::parse(key, &field.ty, raw.bytes()) {
                 Ok(None) => {}
-                Ok(Some(parts)) => {
+                Ok(Some(entry)) => {
                     self.begin(&name)?;
                     self.block(|writer| {
-                        for ((name, ty), mut part) in [("key", *key), ("value", field.ty)].into_iter().zip(parts) {
+                        for (name, ty, mut part) in [("key", *key, entry.key), ("value", field.ty, entry.value)] {
                             writer.value(name, ty, part.value(ty.wire_type()).map_err(|_| fmt::Error)?)?;
                         }
                         Ok(())
@@ -105,7 +106,7 @@ impl TextWriter<'_, '_> {
     /// be read back.
     fn packed_message<'b>(&self, bytes: &'b [u8]) -> Option<(&'b str, &'static Table, Cow<'b, [u8]>)> {
         // An `Any` has a field 1 and a field 2, as map entries do.
-        let [mut url, mut value] = entry(&Type::String, &Type::Bytes, bytes).ok()??;
+        let MapEntry { key: mut url, mut value } = MapEntry::parse(&Type::String, &Type::Bytes, bytes).ok()??;
         let url = std::str::from_utf8(url.delimited().ok()?).ok().filter(|url| is_url(url))?;
         let table = self.registry.packed_table(url).ok()?;
         Some((url, table, canonical(table, &self.registry.inside(table), value.delimited().ok()?).ok()?))

@@ -64,7 +64,7 @@ impl<'de> DeserializeSeed<'de> for MessageSeed<'_, '_> {
         let Self { table, builder } = self;
         builder.check(table).map_err(D::Error::custom)?;
         builder.message_with_types(table, |builder| match (table.special, table.fields) {
-            (Some(SpecialJson::Field), [field, ..]) => FieldSeed { field, builder }.deserialize(deserializer),
+            (Some(SpecialJson::OnlyField), [field, ..]) => FieldSeed { field, builder }.deserialize(deserializer),
             _ => deserializer.deserialize_any(MessageSeed { table, builder }),
         })
     }

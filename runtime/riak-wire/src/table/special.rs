@@ -14,7 +14,7 @@ pub(crate) enum SpecialJson {
     /// Any JSON.
     Value,
     /// The JSON of the message's only field: for wrappers, `Struct` and `ListValue`.
-    Field,
+    OnlyField,
     /// No JSON, because the type has no table of its fields.
     Missing,
 }
@@ -30,7 +30,7 @@ impl SpecialJson {
             b"FieldMask" => Self::FieldMask,
             b"Value" => Self::Value,
             b"Struct" | b"ListValue" | b"DoubleValue" | b"FloatValue" | b"Int64Value" | b"UInt64Value"
-            | b"Int32Value" | b"UInt32Value" | b"BoolValue" | b"StringValue" | b"BytesValue" => Self::Field,
+            | b"Int32Value" | b"UInt32Value" | b"BoolValue" | b"StringValue" | b"BytesValue" => Self::OnlyField,
             _ => return None,
         })
     }

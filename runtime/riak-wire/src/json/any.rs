@@ -24,7 +24,7 @@ pub(super) enum Json {
 }
 
 /// Reads all entries of an object.
-pub(super) fn object<'de, A: MapAccess<'de>>(mut map: A) -> Result<Object, A::Error> {
+pub(super) fn read_object<'de, A: MapAccess<'de>>(mut map: A) -> Result<Object, A::Error> {
     iter::from_fn(|| map.next_entry().transpose()).collect()
 }
 
@@ -85,7 +85,7 @@ impl<'de> Visitor<'de> for AnyJson {
     }
 
     fn visit_map<A: MapAccess<'de>>(self, map: A) -> Result<Json, A::Error> {
-        object(map).map(Json::Object)
+        read_object(map).map(Json::Object)
     }
 }
 

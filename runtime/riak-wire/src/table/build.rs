@@ -17,23 +17,10 @@ pub(crate) struct BinaryBuilder<'o> {
     /// Whether that field, or a field around its message, is a secret, whose values errors must not quote.
     pub(crate) is_in_secret: bool,
     pub(crate) bytes: Vec<u8>,
-    /// The outcome of the last value. The caller resets it with [`take`](std::mem::take).
-    pub(crate) outcome: ValueOutcome,
     /// Whether the current message is inside an `Any` or an extension, where its bytes are visible to programs.
     pub(crate) has_visible_bytes: bool,
     /// Whether the current message has extensions, which are among its unknown fields.
     has_extensions: bool,
-}
-
-/// The outcome of reading a value.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) enum ValueOutcome {
-    #[default]
-    Written,
-    /// The value was `null`, which stands for an absent field.
-    Null,
-    /// The value was an unknown name of an enum value, and the options ignore unknown names.
-    Skipped,
 }
 
 impl<'o> BinaryBuilder<'o> {
@@ -46,7 +33,6 @@ impl<'o> BinaryBuilder<'o> {
             current: (M::TABLE, None),
             is_in_secret: false,
             bytes,
-            outcome: ValueOutcome::Written,
             has_visible_bytes: false,
             has_extensions: false,
         }
@@ -87,26 +73,26 @@ impl<'o> BinaryBuilder<'o> {
     }
 
     /// Writes a nested message.
-    pub(crate) fn message<E>(
+    pub(crate) fn message<T, E>(
         &mut self,
         table: &'static Table,
-        write: impl FnOnce(&mut Self) -> Result<(), E>,
-    ) -> Result<(), E> {
+        write: impl FnOnce(&mut Self) -> Result<T, E>,
+    ) -> Result<T, E> {
         self.depth += 1;
-        self.fields(table, write)?;
+        let written = self.fields(table, write)?;
         self.depth -= 1;
-        Ok(())
+        Ok(written)
     }
 
     /// Writes the fields of a message. If programs can see the bytes, converts them to [`canonical`] form, so that a
     /// message that was written as JSON or text is read back with the same bytes.
-    pub(crate) fn fields<E>(
+    pub(crate) fn fields<T, E>(
         &mut self,
         table: &'static Table,
-        write: impl FnOnce(&mut Self) -> Result<(), E>,
-    ) -> Result<(), E> {
+        write: impl FnOnce(&mut Self) -> Result<T, E>,
+    ) -> Result<T, E> {
         let (start, outer_has_extensions) = (self.bytes.len(), replace(&mut self.has_extensions, false));
-        write(self)?;
+        let written = write(self)?;
         let has_extensions = replace(&mut self.has_extensions, outer_has_extensions);
         if (self.has_visible_bytes || has_extensions)
             && let Ok(Cow::Owned(fields)) = canonical(table, &self.registry, &self.bytes[start..])
@@ -114,7 +100,7 @@ impl<'o> BinaryBuilder<'o> {
             self.bytes.truncate(start);
             self.bytes.extend(fields);
         }
-        Ok(())
+        Ok(written)
     }
 
     /// Writes the value of an extension.

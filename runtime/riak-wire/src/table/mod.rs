@@ -22,7 +22,7 @@ mod walk;
 
 use std::fmt;
 
-pub(crate) use build::{BinaryBuilder, ValueOutcome, put_value, put_varint};
+pub(crate) use build::{BinaryBuilder, put_value, put_varint};
 pub(crate) use canonical::canonical;
 pub use options::{FromWire, MessageReader, MessageWriter, ProtoOptions};
 pub(crate) use slot_set::SlotSet;

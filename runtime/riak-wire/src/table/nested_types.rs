@@ -26,15 +26,15 @@ impl<'o> TypeRegistry<'o> {
 impl BinaryBuilder<'_> {
     /// Writes a nested message as [`message`](Self::message) does, with the registry for the fields of that message.
     #[inline]
-    pub(crate) fn message_with_types<E>(
+    pub(crate) fn message_with_types<T, E>(
         &mut self,
         table: &'static Table,
-        write: impl FnOnce(&mut Self) -> Result<(), E>,
-    ) -> Result<(), E> {
+        write: impl FnOnce(&mut Self) -> Result<T, E>,
+    ) -> Result<T, E> {
         let inner = self.registry.inside(table);
         let outer = replace(&mut self.registry, inner);
-        self.message(table, write)?;
+        let written = self.message(table, write)?;
         self.registry = outer;
-        Ok(())
+        Ok(written)
     }
 }

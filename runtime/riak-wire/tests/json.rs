@@ -515,6 +515,7 @@ fn errors_of_the_text_format_name_the_line_and_the_column() {
         ("items { name: a }", "1:15: expected a text for shop.Item.name"),
         ("items { name: 'a'", "1:18: expected the name of a field"),
         ("steps: [1, 2 3]", "1:14: expected a comma, or the end of the list"),
+        ("steps: 0x-5", "1:8: expected a whole number of 32 bits for shop.Order.steps"),
         ("weight: 00.5", "1:9: expected a number for shop.Order.weight"),
         ("state: LOST", "1:8: expected a value of shop.State for shop.Order.state"),
         ("prices { name: 1 }", "1:10: expected the key or the value of an entry of shop.Order.prices"),

@@ -31,6 +31,8 @@
 //!
 //! Invariant: a written message is read back unchanged, except for its unknown fields, and such bytes and strings.
 
+mod error;
+mod number;
 mod read;
 mod scan;
 mod write;
@@ -38,7 +40,7 @@ mod write;
 use std::fmt;
 use std::str::FromStr;
 
-pub use read::TextError;
+pub use error::TextError;
 
 use crate::Message;
 use crate::table::{FromWire, ProtoOptions, Table, Types};

@@ -2,6 +2,8 @@
 //!
 //! Invariant: white space and comments are skipped before each token, and `start` is the offset of the last token.
 
+use super::TextError;
+
 /// A result, or the text of an error at the last token.
 pub(super) type ScanResult<T> = Result<T, String>;
 
@@ -20,11 +22,11 @@ impl<'t> Scanner<'t> {
         Self { text, rest: text.strip_prefix('\u{feff}').unwrap_or(text), start: 0, non_utf8_errors: Vec::new() }
     }
 
-    /// Returns the line and column of an offset, counted from 1.
-    pub(super) fn position(&self, offset: usize) -> (usize, usize) {
+    /// Returns an error with the line and column of an offset, counted from 1.
+    pub(super) fn error_at(&self, offset: usize, fault: String) -> TextError {
         let preceding = &self.text[..offset];
         let line = preceding.rsplit('\n').next().unwrap_or_default();
-        (preceding.matches('\n').count() + 1, line.chars().count() + 1)
+        TextError::Text { line: preceding.matches('\n').count() + 1, column: line.chars().count() + 1, fault }
     }
 
     /// Advances to the next token, and returns the rest of the text.

@@ -93,6 +93,23 @@ async fn a_job_updates_each_object_with_siblings_of_different_tags_once() {
     check_job(|riak| riak.typed::<Member>().by_tags(..)).await;
 }
 
+/// The entries of the siblings that have lost are more than a page normally lists, and they all come first.
+#[tokio::test]
+async fn a_job_that_always_takes_the_first_page_reaches_each_object() {
+    let riak = connect().await;
+    let members = riak.typed::<Member>();
+    let names: Vec<_> = (0..25).map(|number| format!("m{number:02}")).collect();
+    for (age, name) in (1..).zip(&names) {
+        save_ages(&riak, &[(name, age), (name, 100 + age), (name, 1000 + age)]).await;
+    }
+    assert_eq!(pages(|| members.by_age(1..), 2).await.concat(), names);
+    for name in names {
+        let page = members.by_age(1..).page(1).await.unwrap();
+        assert!(matches!(&page.objects[..], [first] if first.name == name), "{name}: {page:?}");
+        members.update(name, |member| member.age = 0).await.unwrap();
+    }
+}
+
 #[tokio::test]
 async fn a_stream_after_a_page_returns_the_objects_of_the_following_pages() {
     let riak = connect().await;

@@ -75,7 +75,7 @@ fn entries_for_next_round(page_size: usize, results: usize, entries_requested: u
         return 0;
     }
     let (missing, without_result) = (page_size - results, entries_requested.saturating_sub(results));
-    let allowed = page_size.saturating_mul(MAX_ENTRIES_PER_OBJECT) - entries_requested;
+    let allowed = page_size.saturating_mul(MAX_ENTRIES_PER_OBJECT).saturating_sub(entries_requested);
     (missing + without_result).min(allowed)
 }
 
@@ -109,8 +109,8 @@ struct PageReader<'q, T, I, C> {
     range: &'q IndexRange<I>,
     request: RpbIndexReq,
     selection: Selection<T, I, C>,
-    /// The keys of the entries so far, so that an object with several entries is read once. A page has few keys, so it
-    /// can remember them all.
+    /// The keys of the entries so far, so that an object with several entries is read once. A page normally has few keys,
+    /// so it can remember them all.
     listed_keys: HashSet<Blob>,
     /// How many results a full page has.
     size: usize,
@@ -125,7 +125,8 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> PageReader<'_, T, I, C> {
     async fn fill(&mut self, mut next: Option<Blob>) -> Result<Option<Blob>, CallError> {
         let (mut count, mut entries_requested) = (self.size, 0);
         loop {
-            let listing = self.list(next, count).await?;
+            let round_start = next;
+            let listing = self.list(round_start.clone(), count).await?;
             if listing.entries.len() > count {
                 // Before Riak 1.4, a node sends all entries and knows no continuations, so the page must take them all.
                 self.size = self.size.max(listing.entries.len());
@@ -137,7 +138,13 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> PageReader<'_, T, I, C> {
             }
             count = entries_for_next_round(self.size, self.results.len(), entries_requested);
             if count == 0 {
-                return Ok(next);
+                // An empty page goes on beyond its limit until it reaches an object that it holds back. Otherwise, a
+                // caller that always asks for the first page would never get that object. It does not go on at a node
+                // that ignores continuations.
+                if !self.results.is_empty() || self.held_back.is_empty() || next == round_start {
+                    return Ok(next);
+                }
+                count = self.size.saturating_mul(MAX_ENTRIES_PER_OBJECT);
             }
         }
     }
@@ -228,6 +235,8 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> PageReader<'_, T, I, C> {
         let page_entry = Candidate::new(self.range, &read).page_entry(self.objects);
         if self.range.compare(&page_entry, &position).is_gt() {
             self.held_back.insert(self.count_held_up_to(&page_entry), Placed { position: page_entry, result });
+            // The page ends before it reaches any further ones.
+            self.held_back.truncate(self.size.saturating_add(1));
         } else {
             self.results.push(Placed { position, result });
         }

@@ -193,7 +193,9 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
     /// another page. To bound its reads, a page also ends after twenty times `size` entries in the range. So it can be
     /// short where nearly all entries belong to deleted objects, or to objects of other pages. Entries outside of the
     /// range do not count: if Riak does not sort the terms in the [order](RiakTerm::order) of their values, the client
-    /// filters the entries, and one page may list the whole index.
+    /// filters the entries, and one page may list the whole index. Nor does a page end empty once it has read an object
+    /// that belongs at a later entry, because of its siblings. It then reads on until it has a result, however many such
+    /// objects come first.
     ///
     /// An object with several terms in the range is on the page of its first term. An object with siblings is on the
     /// page of its merged value. So a job that updates each result meets each object once, except in these cases:

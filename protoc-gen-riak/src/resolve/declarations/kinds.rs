@@ -78,7 +78,7 @@ fn other_crate_warning(
     }
     Some(format!(
         "{message_name} is not generated here, so its field {name} is {} only if that kind is also set where the Rust \
-         type is generated or derived: move this option there",
+         type is generated or derived: move this option there, or remove it",
         kind_name(*kind)
     ))
 }

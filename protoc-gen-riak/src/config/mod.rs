@@ -119,7 +119,8 @@ impl Config {
     /// its lifetime. Then derive a type `UuidRef<'a>` that borrows, with `#[riak(owned = Uuid)]`.
     ///
     /// JSON and text have the names that a derived type declares, not those in the schema. So give each value of a
-    /// derived enum its name from the schema: `#[riak(rename = "SIZE_LARGE")] Large`.
+    /// derived enum its name from the schema: `#[riak(rename = "SIZE_LARGE")] Large`. If a field declares a value as its
+    /// default, the variant also needs the Rust name that the generator would give it, as `Large` is here.
     ///
     /// The schema's options do not apply to a derived type, even if they are in the file of its message. So a secret
     /// field needs `#[riak(secret)]` in the derived type.

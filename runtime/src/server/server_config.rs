@@ -69,6 +69,9 @@ settings! {
         ///
         /// Without flags, as with Riak's requests, such a request gets no response. Then choose a longer time than
         /// clients keep unused connections.
+        ///
+        /// This time also limits the setup of a connection in [`Server::serve_opened`](super::Server::serve_opened),
+        /// such as a login.
         pub idle_timeout: Option<Duration> = None,
         /// How long the socket of a client may accept no bytes that wait to be written, before the connection is closed
         /// and the handler of its request is dropped. The time starts anew with each byte that the socket accepts. A

@@ -167,7 +167,7 @@ impl ServiceResolver<'_, '_> {
         let message = self.schema.message(request);
         if retry == Retry::IfContext && !message.fields.iter().any(is_context) {
             let text = format!(
-                "{} is retried only with a causal context, and {} has none: mark the field that contains it with \
+                "{} has retry: IF_CONTEXT, but {} has no causal context: mark the field that contains it with \
                  [(riak.kind) = VCLOCK] or CONTEXT, or choose another \"retry\"",
                 site.full_name, message.full_name
             );

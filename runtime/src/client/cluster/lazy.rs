@@ -59,7 +59,7 @@ impl Cluster {
     /// use riak_runtime::client::{Cluster, ClusterConfig, ConnectionConfig, Node, PoolConfig, TcpConnector};
     ///
     /// let config = ClusterConfig::new()
-    ///     .timeout(Duration::from_secs(10)) // for each call that is not a stream
+    ///     .timeout(Duration::from_secs(10)) // except for streams and long calls
     ///     .pool(PoolConfig::new().max_streams(256)); // at the same time
     /// // Streams may be idle for any time.
     /// let connector = TcpConnector::new(ConnectionConfig::new().stream_idle_timeout(None));

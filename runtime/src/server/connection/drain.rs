@@ -12,7 +12,8 @@
 //! | 10 ms | a request arrives and is handled; its caller waits for the response | `HoldingBack` |
 //! | 60 ms | the client was silent for 50 ms: the response is written, and the connection is closed | |
 //!
-//! A client that sends even without responses is cut off by [`MAX_HELD_BACK_WAIT`] or [`MAX_DRAIN_TIME`].
+//! A client that sends even without responses is cut off by [`MAX_HELD_BACK_WAIT`] or [`MAX_DRAIN_TIME`], but not
+//! in the middle of a long request.
 
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};

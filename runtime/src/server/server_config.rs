@@ -65,7 +65,8 @@ settings! {
         /// If the errors of the service have [flags](crate::operation::ErrorFlags), as they have by default in a service
         /// of your own, a request that is in transit during the close is refused, and its client can repeat it. Then
         /// choose a short time, such as a second, so that idle connections do not keep other clients waiting at
-        /// [`max_connections`](Self::max_connections) or at the limit of open files.
+        /// [`max_connections`](Self::max_connections) or at the limit of open files. That helps only if clients pause
+        /// for that long.
         ///
         /// Without flags, as with Riak's requests, such a request gets no response. Then choose a longer time than
         /// clients keep unused connections.

@@ -26,7 +26,9 @@ pub fn put_message<'w, M: Message>(tag: u32, message: &M, out: Writer<'w>) -> Wr
 #[inline]
 pub fn put_optional_message<'w, M: Message>(tag: u32, message: &Option<M>, out: Writer<'w>) -> Writer<'w> {
     match message {
-        Some(message) => put_message(tag, message, out),
+        // `put_message` would always be inlined here, and take registers even if the field is absent (measured: 2.5 %
+        // of the instructions of a message with few fields).
+        Some(message) => put_messages(tag, std::slice::from_ref(message), out),
         None => out,
     }
 }

@@ -40,7 +40,8 @@ impl Writer<'_> {
     ///
     /// The bound is computed here, because in the enclosing message its code would take registers even if the field is
     /// absent (measured: 1.5 % of the instructions of a message with few fields).
-    #[inline]
+    #[expect(clippy::inline_always, reason = "otherwise, recursive messages take up to 8 % more instructions")]
+    #[inline(always)]
     pub(in crate::wire) fn length_prefixed<B: Copy>(
         self,
         tag: u32,

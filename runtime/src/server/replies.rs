@@ -38,6 +38,8 @@ pub struct Replies<'o, A> {
 }
 
 /// What the request asks for, and what the method has sent so far.
+// An explicit tag, because `send` tests the state twice, and a tag in the buffer's niche takes longer to decode.
+#[repr(u8)]
 enum State {
     /// No response of the stream had the end flag.
     StreamOpen,

@@ -92,7 +92,7 @@ pub const PARAMETERS: &[Parameter] = &[
     option!("stream_idle_timeout", TIME_OR_OFF, "2m", time_or_off => connection.stream_idle_timeout,
         "how long a stream may wait for its next response"),
     option!("attempt_timeout", TIME_OR_OFF, "10s", time_or_off => cluster.retry.attempt_timeout,
-        "how long an attempt may take if another can follow, for a get also at a single node; once sent, long calls and writes without Retry::Safe are exempt"),
+        "how long an attempt may take if another can follow, for a get also at a single node; once sent, writes without Retry::Safe are exempt, and long calls unless a node fails"),
     option!("connect_timeout", TIME, "5s", time_above_zero => connection.connect_timeout,
         "how long a TCP connect may take"),
     option!("wait_timeout", TIME, "10s", set: set_wait_timeout,

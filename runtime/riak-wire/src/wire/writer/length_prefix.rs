@@ -37,9 +37,6 @@ struct SkippedPrefix {
 impl Writer<'_> {
     /// Writes a tag, a prefix, and `body`. `lower_bound` returns the lower bound of the body's length, and `write_body`
     /// writes the body.
-    ///
-    /// The bound is computed here, because in the enclosing message its code would take registers even if the field is
-    /// absent (measured: 1.5 % of the instructions of a message with few fields).
     #[expect(clippy::inline_always, reason = "otherwise, recursive messages take up to 8 % more instructions")]
     #[inline(always)]
     pub(in crate::wire) fn length_prefixed<B: Copy>(

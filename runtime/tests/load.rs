@@ -5,13 +5,13 @@
 
 use std::future::Future;
 use std::pin::pin;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Arc, Mutex};
 use std::task::Poll;
 use std::time::{Duration, Instant};
 
 use riak_runtime::Blob;
-use riak_runtime::client::{Call, CallExt, CallOptions, With};
+use riak_runtime::client::{Call, CallError, CallExt, CallOptions, With};
 
 use crate::HANG_TIMEOUT;
 use crate::echo::{EchoReq, FoldReq, ListReq};
@@ -34,20 +34,31 @@ pub async fn give_up_after<F: Future>(polls: u32, call: F) -> Option<F::Output> 
     .await
 }
 
+/// How the calls of a load have ended.
+#[derive(Default)]
+pub struct Outcomes {
+    pub counts: Counts,
+    /// The nonces of the calls whose errors say that they were not applied.
+    pub not_applied: Mutex<Vec<Blob>>,
+}
+
 /// The numbers of calls by outcome.
 #[derive(Debug, Default)]
-pub struct Outcomes {
+pub struct Counts {
     pub succeeded: AtomicUsize,
     pub failed: AtomicUsize,
     pub given_up: AtomicUsize,
 }
 
 impl Outcomes {
-    fn record<T, E>(&self, result: Option<&Result<T, E>>) {
+    fn record<T>(&self, nonce: &Blob, result: Option<&Result<T, CallError>>) {
+        if matches!(result, Some(Err(error)) if !error.may_have_been_applied()) {
+            self.not_applied.lock().unwrap().push(nonce.clone());
+        }
         let count = match result {
-            Some(Ok(_)) => &self.succeeded,
-            Some(Err(_)) => &self.failed,
-            None => &self.given_up,
+            Some(Ok(_)) => &self.counts.succeeded,
+            Some(Err(_)) => &self.counts.failed,
+            None => &self.counts.given_up,
         };
         count.fetch_add(1, Ordering::Relaxed);
     }
@@ -55,7 +66,7 @@ impl Outcomes {
 
 /// Makes one call of a random kind, which ends in a random way.
 pub async fn make_random_call<C: Call + Clone + Send + Sync + 'static>(call: C, outcomes: &Outcomes) {
-    let nonce = Blob::from(format!("a nonce of more than twenty-three bytes {}", fastrand::u32(..)));
+    let nonce = Blob::from(format!("a nonce of more than twenty-three bytes {}", fastrand::u128(..)));
     let timeout = ms(fastrand::u64(20..170));
     let start = Instant::now();
     let with = With::new(call, CallOptions::new().timeout(timeout));
@@ -65,7 +76,7 @@ pub async fn make_random_call<C: Call + Clone + Send + Sync + 'static>(call: C, 
             0..14 => {
                 let request = EchoReq { nonce: nonce.clone(), ..EchoReq::default() };
                 let result = give_up_after(polls, with.call(&request)).await;
-                outcomes.record(result.as_ref());
+                outcomes.record(&nonce, result.as_ref());
                 if let Some(Ok(response)) = result {
                     assert_eq!(response.nonce, nonce);
                 }
@@ -73,7 +84,7 @@ pub async fn make_random_call<C: Call + Clone + Send + Sync + 'static>(call: C, 
             14 => {
                 let request = FoldReq { nonce: nonce.clone(), ..FoldReq::default() };
                 let result = give_up_after(polls, with.call(&request)).await;
-                outcomes.record(result.as_ref());
+                outcomes.record(&nonce, result.as_ref());
                 if let Some(Ok(response)) = result {
                     assert_eq!(response.nonce, nonce);
                 }
@@ -93,7 +104,7 @@ pub async fn make_random_call<C: Call + Clone + Send + Sync + 'static>(call: C, 
             _ => {
                 let request = ListReq { nonce: nonce.clone(), count: Some(fastrand::u32(1..=40)), flag: None };
                 let result = give_up_after(polls, with.call_stream(&request)).await;
-                outcomes.record(result.as_ref());
+                outcomes.record(&nonce, result.as_ref());
                 let Some(Ok(mut stream)) = result else { return };
                 let mut expected = 0;
                 let stop = fastrand::u32(..60);

@@ -1,5 +1,5 @@
 //! Calls from many threads to a misbehaving server, some of them dropped at any time: each call ends, no call gets
-//! the response to another call, and no connection is left open.
+//! the response to another call, no call runs that is reported as not applied, and no connection is left open.
 //!
 //! `THREADS_MILLIS` sets the duration of each load.
 #![cfg(all(feature = "client", feature = "server"))]
@@ -85,7 +85,8 @@ fn a_connection_serves_many_threads() {
                 drop(connection);
             }
             server.wait_until_closed().await;
-            eprintln!("{threads} threads: {outcomes:?}");
+            server.check_not_applied(&outcomes);
+            eprintln!("{threads} threads: {:?}", outcomes.counts);
         });
     }
 }
@@ -120,7 +121,8 @@ async fn check_pool_under_load(config: PoolConfig, connections: ConnectionConfig
     }
     tokio::time::timeout(HANG_TIMEOUT, pool.close()).await.expect("nothing is in flight");
     server.wait_until_closed().await;
-    eprintln!("{outcomes:?}: {stats:?}");
+    server.check_not_applied(&outcomes);
+    eprintln!("{:?}: {stats:?}", outcomes.counts);
 }
 
 #[test]
@@ -164,6 +166,7 @@ where
         result.unwrap();
     }
     server.wait_until_closed().await;
+    server.check_not_applied(&outcomes);
 }
 
 #[test]

@@ -89,17 +89,25 @@ pub(in crate::client) async fn poll_once_and_drop(call: impl Future) {
     .await;
 }
 
-/// Explores all interleavings with at most two preemptive thread switches, or as many as `LOOM_MAX_PREEMPTIONS` says.
-/// The driver's thread runs `drive`.
+/// Returns a model with at most two preemptive thread switches, or as many as `LOOM_MAX_PREEMPTIONS` says.
+fn model() -> loom::model::Builder {
+    let mut model = loom::model::Builder::new();
+    model.preemption_bound = model.preemption_bound.or(Some(2));
+    model
+}
+
+fn without_timers(config: ConnectionConfig) -> ConnectionConfig {
+    config.wait_timeout(None).call_timeout(None).long_call_timeout(None).stream_idle_timeout(None)
+}
+
+/// Explores all interleavings of the [`model`]. The driver's thread runs `drive`.
 pub(in crate::client) fn explore(
     config: ConnectionConfig,
     drive: fn(Driver<Scripted>),
     scenario: impl Fn(Connection) + Send + Sync + 'static,
 ) {
-    let config = config.wait_timeout(None).call_timeout(None).long_call_timeout(None).stream_idle_timeout(None);
-    let mut model = loom::model::Builder::new();
-    model.preemption_bound = model.preemption_bound.or(Some(2));
-    model.check(move || {
+    let config = without_timers(config);
+    model().check(move || {
         let (connection, driver) = Connection::new(mirror(), config.clone());
         let driver = thread::spawn(move || drive(driver));
         scenario(connection);
@@ -222,5 +230,29 @@ fn dropping_the_driver_fails_all_waiting_calls() {
                 Err(error) => panic!("{error}"),
             }
         }
+    });
+}
+
+#[test]
+fn a_stream_that_is_given_up_counts_as_sent_if_its_request_is_written() {
+    model().check(|| {
+        let (writes, written) = std::sync::mpsc::channel();
+        let frozen = Scripted(Box::new(move |step, _| match step {
+            Step::Write(bytes) => {
+                writes.send(()).unwrap();
+                Poll::Ready(Ok(bytes.len()))
+            }
+            Step::Read(_) => Poll::Pending,
+            Step::Flush => Poll::Ready(Ok(0)),
+        }));
+        let (connection, driver) = Connection::new(frozen, without_timers(ConnectionConfig::new()));
+        let driver = thread::spawn(move || drive(driver));
+        let body = body(1);
+        let mut call = pin!(async { client::frames(&connection, &LIST, &body).await?.next().await.unwrap() });
+        block_on(poll_once_and_drop(call.as_mut()));
+        connection.give_up(client::clock::now(), |_| true);
+        let error = block_on(call).unwrap_err();
+        driver.join().unwrap();
+        assert_eq!(error.may_have_been_applied(), written.try_recv().is_ok(), "{error:?}");
     });
 }

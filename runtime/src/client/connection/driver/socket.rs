@@ -90,6 +90,9 @@ impl<IO: AsyncRead + AsyncWrite + Unpin> BufferedSocket<IO> {
         }
         if is_partial && pipeline.paused_stream().is_none() {
             pipeline.receive_partial(now);
+        } else if self.reader.is_within_frame() {
+            // The next frame has begun in the same read in which the last one has ended.
+            pipeline.forget_crash();
         }
         Ok(())
     }

@@ -178,3 +178,78 @@ async fn a_request_written_just_before_the_deadline_may_have_been_applied() {
         assert_eq!(error.may_have_been_applied(), sent, "{error:?}");
     }
 }
+
+/// The pool gives a call up from outside of the driver, which may be in the middle of its I/O just then. A stream that
+/// buffers still delivers the request when it is shut down.
+#[tokio::test(start_paused = true)]
+async fn a_call_that_is_given_up_while_it_is_written_may_have_been_applied() {
+    #[derive(Clone, Copy, Debug)]
+    enum Moment {
+        BeforeWrite,
+        AfterWrite,
+        WhileFlushIsPending,
+    }
+    for moment in [Moment::BeforeWrite, Moment::AfterWrite, Moment::WhileFlushIsPending] {
+        let give_up = |connection: &Connection| connection.give_up(crate::client::clock::now(), |_| true);
+        let (sender, receiver) = std::sync::mpsc::channel();
+        let stream = Scripted(Box::new(move |step, _| {
+            if matches!((&step, moment), (Step::Write(_), Moment::BeforeWrite) | (Step::Flush, Moment::AfterWrite)) {
+                give_up(&receiver.try_recv().unwrap());
+            }
+            match (step, moment) {
+                (Step::Write(bytes), _) => Poll::Ready(Ok(bytes.len())),
+                (Step::Read(_), _) | (Step::Flush, Moment::WhileFlushIsPending) => Poll::Pending,
+                (Step::Flush, _) => Poll::Ready(Ok(0)),
+            }
+        }));
+        let (connection, driver) = Connection::new(stream, ConnectionConfig::new());
+        sender.send(connection.clone()).unwrap();
+        // A task of its own, so that the timer below does not poll the driver.
+        tokio::spawn(driver);
+        let give_up_later = async {
+            tokio::time::sleep(Duration::from_secs(1)).await;
+            give_up(&connection);
+        };
+        let body = Blob::from("job");
+        let (result, ()) = tokio::join!(frame(&connection, &FOLD, &body), give_up_later);
+        assert!(matches!(result, Err(CallError::Timeout { sent: true, .. })), "{moment:?}: {result:?}");
+    }
+}
+
+/// Makes three calls, to which the server sends these reads before it resets the connection. Returns the error of the
+/// third call.
+async fn third_call_after(reads: [&[u8]; 2]) -> CallError {
+    let mut reads: Vec<_> = reads.iter().rev().filter(|bytes| !bytes.is_empty()).map(|bytes| bytes.to_vec()).collect();
+    // Each request has five bytes.
+    let mut unwritten = 3 * 5;
+    let stream = Scripted(Box::new(move |step, _| match step {
+        Step::Write(bytes) => {
+            unwritten -= bytes.len();
+            Poll::Ready(Ok(bytes.len()))
+        }
+        Step::Read(_) if unwritten > 0 => Poll::Pending,
+        Step::Read(buffer) => {
+            buffer.put_slice(&reads.pop().ok_or(io::ErrorKind::ConnectionReset)?);
+            Poll::Ready(Ok(0))
+        }
+        Step::Flush => Poll::Ready(Ok(0)),
+    }));
+    let (connection, driver) = Connection::new(stream, ConnectionConfig::new().max_frame(50));
+    let call = async || frame(&connection, &GET, &Blob::new()).await;
+    tokio::join!(biased; call(), call(), call(), driver).2.unwrap_err()
+}
+
+/// A proxy may forward the report of a crash, and go on with the next requests.
+#[tokio::test(start_paused = true)]
+async fn any_byte_after_the_report_of_a_crash_shows_that_later_requests_may_have_run() {
+    let report = b"\0\0\0\x27\0\x0a\x24Error processing incoming message: x";
+    for next_length in [3, 51] {
+        let bytes = [&report[..], &[0, 0, 0, next_length], &vec![10; next_length.into()]].concat();
+        for end in report.len()..=bytes.len() {
+            for cut in 0..end {
+                let error = third_call_after([&bytes[..cut], &bytes[cut..end]]).await;
+                assert_eq!(error.may_have_been_applied(), end > report.len(), "{next_length}, {cut}, {end}: {error:?}");
+            }
+        }
+    }
+}

@@ -71,10 +71,8 @@ impl Pipeline {
 
     /// Like [`Pipeline::fail_all`], when the program closes the connection.
     pub(crate) fn stop(&mut self) {
-        // Another thread may be writing right now, ahead of `bytes_written`. So all bytes that have left the output
-        // count.
-        let bytes_taken = self.bytes_encoded - self.output.len() as u64;
-        self.finish(&ConnectionError::Stopped, bytes_taken);
+        self.count_taken_bytes_as_written();
+        self.finish(&ConnectionError::Stopped, self.bytes_written);
     }
 
     /// Fails all calls, given that the server has processed at most the first `bytes_seen` bytes of the connection.
@@ -117,6 +115,11 @@ impl Pipeline {
     pub(super) fn record_crash(&mut self, operation: &'static Operation, now: Instant) {
         self.crash = Some(Crash { operation, reported_at: now });
         self.close(&ConnectionError::Crashed { operation: operation.name });
+    }
+
+    /// Forgets a [`Crash`] because a byte has followed its report, which shows that the server goes on.
+    pub(crate) fn forget_crash(&mut self) {
+        self.crash = None;
     }
 
     /// Forgets a [`Crash`] after which the server has kept the connection open for too long.

@@ -57,7 +57,8 @@ impl Kind {
 enum Event {
     /// A caller makes a call.
     Call(Kind),
-    /// The driver writes all encoded requests, and the server receives them.
+    /// The driver writes all encoded requests, and the server receives them. The pipeline learns of that only with the
+    /// driver's next event.
     Write,
     /// The server responds to its oldest request with the only or the last response.
     Last,
@@ -73,6 +74,8 @@ enum Event {
     Close,
     /// All calls reach their deadlines.
     Expire,
+    /// The pool gives up all calls in flight, between two rounds of the driver.
+    GiveUp,
 }
 
 /// An outcome that a caller observes. Numbers are nonces of requests.
@@ -219,6 +222,7 @@ fn is_possible(event: Event, model: &Model) -> bool {
         Event::Drop(call) => model.calls.get(call).is_some_and(|call| call.unobserved.is_some()),
         Event::Close => !model.closed,
         Event::Expire => !model.waiting.is_empty() || model.in_flight.iter().any(|request| request.is_awaited),
+        Event::GiveUp => model.in_flight.iter().any(|request| request.is_awaited),
     }
 }
 
@@ -282,9 +286,12 @@ fn apply(event: Event, system: &mut System, model: &mut Model) {
             system.pipeline.sync_driver(system.bytes_written);
             system.pipeline.expire(system.now);
         }
+        Event::GiveUp => {
+            model.time_out_in_flight();
+            system.pipeline.give_up(system.now, |_| true);
+        }
     }
     model.settle();
-    system.pipeline.sync_driver(system.bytes_written);
     assert_eq!(system.pipeline.finished().is_some(), model.closed, "closed if and only if the model is");
     for call in 0..model.calls.len() {
         let ModelCall { kind, unobserved } = &mut model.calls[call];
@@ -322,7 +329,7 @@ fn explore(path: &mut Vec<Event>, depth: usize, sequences: &mut usize) {
         .into_iter()
         .chain((0..CALLS).map(Event::Drop))
         .chain([Event::Write, Event::Last, Event::Chunk, Event::Error, Event::Wrong])
-        .chain([Event::Close, Event::Expire]);
+        .chain([Event::Close, Event::Expire, Event::GiveUp]);
     // A pipeline cannot be cloned, so each sequence is replayed from the start.
     let replay = |path: &[Event]| {
         let (mut system, mut model) = (System::new(config()), Model::default());

@@ -125,6 +125,10 @@ impl Model {
             self.expect_outcome(call, Outcome::Timeout(false));
         }
         self.waiting.clear();
+        self.time_out_in_flight();
+    }
+
+    pub(super) fn time_out_in_flight(&mut self) {
         for ModelRequest { call, is_awaited, is_written } in self.in_flight.clone() {
             if is_awaited {
                 // The request will still be written, unless its timeout closes the connection.

@@ -1,6 +1,6 @@
 //! Maps whose field names are data: a `BTreeMap` or `HashMap` in place of a struct.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, HashMap, HashSet};
 
 use riak_client::typed::check_map_round_trip;
 use riak_client::{Counter, DataType, MapUpdate};
@@ -61,4 +61,24 @@ async fn a_field_of_another_type_is_an_error() {
 fn the_values_can_be_structs() {
     let home = Address { street: "Main Street".into(), floor: Some(0), ..Address::default() };
     check_map_round_trip([BTreeMap::from([("home".to_owned(), home)]), BTreeMap::new()]).unwrap();
+}
+
+#[tokio::test]
+async fn an_edit_without_a_change_creates_no_map_whatever_the_order_of_its_default() {
+    #[derive(Debug, PartialEq, riak_client::RiakMap)]
+    struct Rooms {
+        open: HashSet<u8>,
+        seats: HashMap<u8, HashSet<u8>>,
+    }
+    impl Default for Rooms {
+        fn default() -> Self {
+            Self { open: (0..20).collect(), seats: (0..20).map(|room| (room, (0..20).collect())).collect() }
+        }
+    }
+    let riak = connect().await;
+    let rooms = riak.typed_map::<Rooms>("rooms", "first-floor");
+    rooms.edit(|_| ()).await.unwrap();
+    assert_eq!(rooms.get().await.unwrap(), None);
+    rooms.edit(|rooms| _ = rooms.open.insert(20)).await.unwrap();
+    assert_eq!(rooms.get().await.unwrap(), Some(Rooms { open: (0..21).collect(), ..Rooms::default() }));
 }

@@ -144,6 +144,9 @@ impl<'r, I: RiakTerm> Candidate<'r, I> {
         let mut content = RpbContent { indexes: self.terms_of_entries().map(pair).collect(), ..RpbContent::default() };
         let mut writer = ObjectWriter { content: &mut content, purpose: Purpose::Terms };
         object.write_to(&mut writer).map_err(|fault| objects.fault(self.key, None, fault))?;
-        Ok(stored_terms(&content, &self.range.index).cloned().collect())
+        let mut terms: Vec<Blob> = stored_terms(&content, &self.range.index).cloned().collect();
+        // Sorted so that two results can be compared: equal `HashSet`s yield their values in different orders.
+        terms.sort_unstable();
+        Ok(terms)
     }
 }

@@ -206,6 +206,7 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
     /// - Riak has no entry in the range for the merged value, because the newest sibling has no terms, or because the
     ///   merge computes a new term. The object is then on the page of its first entry. An update stores the term of the
     ///   merged value, at which the object can be returned again.
+    /// - A sibling without terms is written between two pages. An object with siblings can then be missed.
     ///
     /// ```no_run
     /// # use riak_client::{Blob, ObjectError, RiakObject};

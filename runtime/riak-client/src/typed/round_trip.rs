@@ -1,6 +1,7 @@
 //! [`check_round_trip`]: a test helper that finds values which change when they are stored and read back.
 //!
-//! Invariant: a value that is read back unchanged is not reported. This includes a `NaN` in a format that supports it.
+//! Invariant: a value that is read back unchanged is not reported. This includes a `NaN` in a format that supports it,
+//! if the value is printed in the same way each time.
 
 use std::fmt;
 
@@ -46,7 +47,8 @@ use crate::riak_kv::RpbContent;
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
 ///
-/// Members that Riak sets, such as a member with `vclock`, are not compared.
+/// Members that Riak sets, such as a member with `vclock`, are not compared. An object with a `NaN` is compared by its
+/// `Debug` text, so it can be reported just because a `HashSet` or `HashMap` in it has another order.
 ///
 /// # Errors
 ///

@@ -1,7 +1,7 @@
 //! [`Order`]: an object with each kind of member, term and merge.
 
 use std::cmp::Ordering;
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashSet};
 
 use chrono::{DateTime, NaiveDate, NaiveDateTime, Utc};
 use fastrand::Rng;
@@ -48,6 +48,9 @@ pub(super) struct Order {
     #[serde(skip)]
     #[riak(meta)]
     pub(super) source: Option<String>,
+    /// Yields its terms in another order each time that it is read.
+    #[riak(index)]
+    pub(super) labels: HashSet<String>,
     #[riak(index, merge = union)]
     pub(super) tags: BTreeSet<String>,
     #[riak(index, merge = max)]
@@ -117,6 +120,7 @@ impl Order {
             rank: Rank(random.u8(8..12)),
             shelves: (0..random.u8(..3)).map(|_| random.u16(8..12)).collect(),
             source: random.bool().then(|| "web".to_owned()),
+            labels: (0..random.u8(..5)).map(|_| text(random)).collect(),
             tags: (0..random.u8(..3)).map(|_| text(random)).collect(),
             views: random.u32(7..13),
             flags: 1 << random.u8(..4),

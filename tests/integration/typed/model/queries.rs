@@ -25,7 +25,7 @@ pub(super) async fn check_some<const MERGES: bool>(
     for _ in 0..QUERIES {
         let queries = Queries { riak, orders, model, page_size: random.u32(1..4) };
         let random = &mut random.fork();
-        match random.u8(..20) {
+        match random.u8(..21) {
             0 => queries.of_random_range("cents", |order| &order.cents, random),
             1 => queries.of_random_range("customer", |order| &order.customer, random),
             2 => queries.of_random_range("token", |order| &order.token, random),
@@ -48,6 +48,7 @@ pub(super) async fn check_some<const MERGES: bool>(
                 queries.check(Case::new("tags", |order| &order.tags, query, |tag: &String| tag.starts_with('a')))
             }
             18 => queries.of_random_range("größe", |order| &order.cents, random),
+            19 => queries.of_random_range("labels", |order| &order.labels, random),
             _ => queries.check(Case::new("$bucket", |order| &order.id, || orders.all(), |_| true)),
         }
         .await;

@@ -161,6 +161,8 @@ macro_rules! sets {
                     current.insert(element);
                 }
                 op.adds.extend(self.difference(&current).map(RiakTerm::to_term));
+                // Equal values have to give equal updates, because `changes::difference` compares updates.
+                op.adds.sort_unstable();
                 let is_needed = stored.is_none() || op != SetOp::default();
                 is_needed.then(|| MapUpdate { set_op: Some(op), ..update })
             }
@@ -205,11 +207,12 @@ macro_rules! maps {
                         changes.field(&entry.field.name, Some(entry), value);
                     }
                 }
-                for (key, value) in self {
-                    let name = key.to_term();
-                    if !current.contains(&name) {
-                        changes.field(&name, None, Some(value));
-                    }
+                let fields = self.iter().map(|(key, value)| (key.to_term(), value));
+                let mut new_fields: Vec<_> = fields.filter(|(name, _)| !current.contains(name)).collect();
+                // Equal values have to give equal updates, because `changes::difference` compares updates.
+                new_fields.sort_by(|(one, _), (other, _)| one.cmp(other));
+                for (name, value) in new_fields {
+                    changes.field(&name, None, Some(value));
                 }
                 changes.end(update)
             }

@@ -20,6 +20,7 @@ mod client;
 mod client_streams;
 mod closing;
 mod deadlines;
+mod distance;
 mod faults;
 mod observed;
 mod queued_calls;

@@ -26,6 +26,9 @@ settings! {
         /// request of a connection at a time, so it takes several connections to make it work in parallel. Further
         /// calls are queued; they are pipelined only where that costs no time. More connections help if the node waits
         /// for its disks. They slow down a node that responds at once, because fewer requests share a system call.
+        ///
+        /// The pool tells a distant node from a slow one by the time that connecting takes. So if a nearby proxy accepts
+        /// the connections, calls that take 100 ms or more are not pipelined.
         pub max_connections: usize = 16,
         /// The number of unary calls per connection above which another connection is opened, if calls would otherwise
         /// wait for longer than connecting takes. Default 1; 0 counts as 1. A higher value keeps the number of

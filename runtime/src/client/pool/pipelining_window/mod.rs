@@ -26,7 +26,7 @@ use self::backoff::Backoff;
 use self::server_speed::ServerSpeed;
 use super::pool_time::PoolTime;
 
-/// A round that takes this long is assumed to contain a request that was slow on the server.
+/// A round that takes this much longer than the round trip is assumed to contain a request that was slow on the server.
 const MIN_STALL_TIME: Duration = Duration::from_millis(100);
 
 /// The greatest `max_calls` for batching.
@@ -98,8 +98,16 @@ impl PipeliningWindow {
     }
 
     /// Records `count` responses that have arrived together, after which `in_flight` requests are left.
-    /// `has_queued_calls` says whether calls are waiting that would use a larger window.
-    pub(super) fn record_responses(&mut self, count: usize, in_flight: usize, has_queued_calls: bool, now: PoolTime) {
+    /// `has_queued_calls` says whether calls are waiting that would use a larger window. `round_trip` is the pool's
+    /// estimate of the time that a call spends on the network.
+    pub(super) fn record_responses(
+        &mut self,
+        count: usize,
+        in_flight: usize,
+        has_queued_calls: bool,
+        round_trip: Duration,
+        now: PoolTime,
+    ) {
         self.speed.record_read(count);
         self.round.responses += count;
         if self.round.responses < self.round.requests {
@@ -107,13 +115,13 @@ impl PipeliningWindow {
         }
         let took = now.since(self.round.started_at);
         self.speed.record_round(self.round, took);
-        self.resize(self.outcome_of_round(took), has_queued_calls, now);
+        self.resize(self.outcome_of_round(took, round_trip), has_queued_calls, now);
         self.max_silence = 2 * self.speed.max_round_time();
         self.round = Round { started_at: now, requests: in_flight, responses: 0 };
     }
 
-    fn outcome_of_round(&self, took: Duration) -> Outcome {
-        if took >= MIN_STALL_TIME {
+    fn outcome_of_round(&self, took: Duration, round_trip: Duration) -> Outcome {
+        if took >= round_trip + MIN_STALL_TIME {
             Outcome::Stalled
         } else if self.round.requests > 1 && took > self.speed.max_round_time() {
             Outcome::Delayed

@@ -10,7 +10,7 @@ fn sizes(callers: usize, rounds: usize, mut server: impl FnMut(usize) -> Duratio
         let requests = window.size.min(callers);
         (0..requests).for_each(|others| window.record_request(others, now));
         now = now + server(requests);
-        window.record_responses(requests, 0, callers > requests, now);
+        window.record_responses(requests, 0, callers > requests, Duration::ZERO, now);
         window.size
     };
     let sizes = (0..rounds).map(|_| round()).collect();

@@ -39,6 +39,10 @@ impl<C: Clone, W> PoolState<C, W> {
         }
         if self.connections.is_empty() {
             self.generation += 1;
+            // The node's name may lead to another place by now.
+            self.round_trip = connect_time;
+        } else {
+            self.round_trip = self.round_trip.min(connect_time);
         }
         self.connections.push(opened);
         // A connection past its lifetime stays open until it has a replacement, which may be this one.
@@ -103,9 +107,11 @@ impl<C: Clone, W> PoolState<C, W> {
         if !connection.has_responded {
             self.connect_attempts.new_connection_responded();
         }
+        // No request in flight was sent before `busy_since`, so at least one round trip has passed since then.
+        self.round_trip = self.round_trip.min(now.since(connection.busy_since));
         // The connection may take more calls at a time from now on, if there are calls that would use the room.
         let has_queued_calls = self.queues.count(Lane::Unary) > 0;
-        connection.record_responses(count, has_queued_calls, now)
+        connection.record_responses(count, has_queued_calls, self.round_trip, now)
     }
 
     /// Handles a connection that takes no more calls. Removing it ends all its leases.

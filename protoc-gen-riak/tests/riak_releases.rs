@@ -8,7 +8,7 @@ use protoc_gen_riak::Config;
 
 use crate::generating::{Schemas, Settings, assert_same, by_library, command, protoc, riak_schemas, run};
 use crate::resolving::codes_path;
-use crate::source::Files;
+use crate::source::{Files, fixtures};
 
 const OVERLAY: Settings<'_> = &[("overlay", "riak_services.proto")];
 
@@ -314,4 +314,59 @@ fn the_command_says_when_an_input_is_built_in() {
     assert!(says_so(&["codes", "riak_services.proto"]));
     assert!(!says_so(&["generate", "-o", "out", "-I", "proto", "riak_kv.proto"]));
     assert!(!says_so(&["codes", "-I", "proto", "riak_services.proto"]));
+}
+
+/// Returns files with the declarations of `OpenRiak` 3.4.1 in `riak_pb/src`, and a user's schema that imports them.
+fn openriak_3_4() -> (Files, Schemas) {
+    let read = |name| std::fs::read_to_string(fixtures("openriak_3_4").join(name)).unwrap();
+    let own = "syntax = \"proto2\"; import \"riak.proto\"; message Plan { optional RpbBucketProps props = 1; }";
+    let files = Files::new(&[
+        ("riak_pb/src/riak.proto", read("riak.proto")),
+        ("riak_pb/src/riak_kv.proto", read("riak_kv.proto")),
+        ("riak_pb/src/own.proto", own.to_owned()),
+    ]);
+    let schemas = Schemas::in_dir(files.dir().join("riak_pb/src"));
+    (files, schemas)
+}
+
+#[test]
+fn the_files_of_openriak_3_4_are_accepted_although_they_declare_backend_twice() {
+    let table = codes_path();
+    let codes = ("codes", table.to_str().unwrap());
+    for inputs in [&["riak.proto", "riak_kv.proto"][..], &["own.proto"]] {
+        for settings in [&[], OVERLAY, &[codes], &[codes, OVERLAY[0], ("json", "true")]] {
+            let (_files, schemas) = openriak_3_4();
+            let code = &run(command, &schemas.only(inputs), settings).0["riak.rs"];
+            assert!(code.contains("pub backend: Option<Blob>") && code.contains("Backend = 0"), "{settings:?}");
+        }
+    }
+}
+
+#[test]
+fn any_other_value_with_the_name_of_a_field_is_an_error() {
+    for text in [
+        "message Props { optional bytes backend = 1; enum SyncOnWrite { backend = 0; } }",
+        "package a; message RpbBucketProps { optional bytes backend = 1; enum SyncOnWrite { backend = 0; } }",
+        "message RpbBucketProps { optional bytes backend = 1; enum Other { backend = 0; } }",
+        "message RpbBucketProps { optional bytes one = 1; enum SyncOnWrite { one = 0; } }",
+        "message RpbBucketProps { message backend {} enum SyncOnWrite { backend = 0; } }",
+        "message RpbBucketProps { optional bytes backend = 1; enum SyncOnWrite { backend = 0; backend = 1; } }",
+    ] {
+        let errors = Files::new(&[("a.proto", format!("syntax = \"proto2\"; {text}"))]).errors();
+        assert!(errors.iter().any(|error| error.contains("is already a")), "{text}: {errors:?}");
+    }
+}
+
+#[cfg(unix)]
+#[test]
+fn protoc_accepts_the_files_of_openriak_3_4_after_the_line_in_the_manual() {
+    let (files, schemas) = openriak_3_4();
+    let refusal = protoc(&schemas, OVERLAY, files.dir());
+    assert!(String::from_utf8_lossy(&refusal.stderr).contains("\"backend\" is already defined"), "{refusal:?}");
+
+    let line = include_str!("../../docs/generating.md").lines().find(|line| line.starts_with("sed ")).unwrap();
+    assert!(Command::new("sh").args(["-c", line]).current_dir(files.dir()).status().unwrap().success());
+    let (code, _) = run(protoc, &schemas, OVERLAY);
+    assert!(code["riak.rs"].contains("pub backend: Option<Blob>") && code["riak.rs"].contains("Backend = 0"));
+    assert!(code["riak_services.rs"].contains("pub fn set_props<"));
 }

@@ -23,8 +23,12 @@ const FILES: [&str; 10] = [
 /// The directory of the schemas for the tests of attributes.
 const ATTRIBUTES: &str = "../../../protoc-gen-riak/tests/fixtures/attributes";
 
+/// The directory of the schemas with the declarations of `OpenRiak` 3.4.1.
+const OPENRIAK: &str = "../../../protoc-gen-riak/tests/fixtures/openriak_3_4";
+
 fn main() -> Result<(), Box<dyn Error>> {
     println!("cargo::rerun-if-changed={SCHEMAS}");
+    println!("cargo::rerun-if-changed={OPENRIAK}");
     println!("cargo::rerun-if-changed=json.proto");
     println!("cargo::rerun-if-changed=account.proto");
     let out = PathBuf::from(env::var("OUT_DIR")?);
@@ -35,12 +39,13 @@ fn main() -> Result<(), Box<dyn Error>> {
         .bytes(".json.Note.body", BytesType::Vec)
         .bytes(".json.Note.labels", BytesType::Vec)
         .generate(&["json.proto", "google/protobuf/any.proto"], &[".", SCHEMAS])?;
-    for (directory, file) in
-        foreign.into_iter().map(|file| ("", file)).chain(json.into_iter().map(|file| ("json", file)))
-    {
-        let path = out.join(directory).join(file.name);
-        fs::create_dir_all(path.parent().ok_or("a file is in a directory")?)?;
-        fs::write(path, file.text)?;
+    let openriak = Config::new().setters(true).json(true).generate(&["riak_services.proto"], &[OPENRIAK])?;
+    for (directory, files) in [("", foreign), ("json", json), ("openriak", openriak)] {
+        for file in files {
+            let path = out.join(directory).join(file.name);
+            fs::create_dir_all(path.parent().ok_or("a file is in a directory")?)?;
+            fs::write(path, file.text)?;
+        }
     }
     Config::new()
         .json(true)

@@ -165,8 +165,17 @@ impl<'g> Collector<'_, 'g> {
         self.types.declared_at.insert((self.unit, declared.name.span.start), kind);
         let full_name = self.insert(scope, &declared.name, kind);
         for value in &declared.values {
+            let scope = if self.is_riaks_duplicate(&full_name, &value.name) { &full_name } else { scope };
             self.insert_member(&full_name, scope, &value.name, SymbolKind::EnumValue);
         }
+    }
+
+    /// Reports whether this is the one enum value in `OpenRiak` 3.4.1 that has the name of a field. Erlang's compiler
+    /// accepts that, so this value is declared in its enum, and not beside it as protobuf requires.
+    fn is_riaks_duplicate(&self, enum_name: &str, value: &Name) -> bool {
+        enum_name == "RpbBucketProps.SyncOnWrite"
+            && value.text == "backend"
+            && matches!(self.types.kind_of("RpbBucketProps.backend"), Some(SymbolKind::Field(_)))
     }
 
     fn extension(&mut self, scope: &str, extension: &'g Field) {

@@ -9,6 +9,7 @@ mod errors;
 mod extensions;
 mod forms;
 mod json;
+mod openriak;
 mod presence;
 mod reports;
 #[allow(unreachable_pub, reason = "also a module of a library")]

@@ -101,7 +101,7 @@ fn a_table_has_the_codes_of_a_service() {
         "shop.Shop.Order returns a single shop.Receipt, whose field \"done\" ends a stream",
         "the field \"done\" of shop.Change does not end the stream of shop.Shop.Watch",
         "service shop.Closed is left out: the request of Order is a stream",
-        "CountReq (7) gets the response CountResp (8) in one frame",
+        "CountReq (7) gets the response shop.CountResp (8) in one frame",
     ];
     assert_eq!(found.len(), expected.len(), "{found:?}");
     for text in expected {

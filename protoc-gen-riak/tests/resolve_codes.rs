@@ -132,7 +132,9 @@ fn options_take_precedence_over_the_table() {
     let clone = operation(&schema, 35);
     assert_eq!((clone.rust_name.as_str(), clone.response_code), ("clone", 36));
     assert_eq!(schema.services().filter(|service| service.name == "RiakKv").count(), 1);
-    assert_eq!(warnings.len(), 3);
+    assert_eq!(warnings.len(), 4);
+    let hides_clone = |warning: &String| warning.contains("the method of RpbCloneReq hides the method `clone`");
+    assert!(warnings.iter().any(hides_clone), "{warnings:?}");
 }
 
 #[test]
@@ -336,4 +338,95 @@ fn numbers_in_comments_are_not_always_codes() {
     let text = "// Levels:\n// 0 - none\n// 1 - GetReq of others\n// 2 - FooReq\nmessage A {}";
     let (schema, warnings) = resolved_one("a.proto", text, &Options::default());
     assert!(schema.frames.is_empty() && warnings.is_empty());
+}
+
+/// Resolves schemas, which are named `f0.proto` and so on, with rows that spaces separate. Returns the codes of each
+/// request and its response, and the warnings; or the errors.
+fn pairs(schemas: &[&str], rows: &str) -> Result<(Vec<(u8, u8)>, String), String> {
+    let names: Vec<String> = (0..schemas.len()).map(|index| format!("f{index}.proto")).collect();
+    let files = Files::new(&names.iter().zip(schemas).collect::<Vec<_>>());
+    let set = descriptors(files.dir(), &names.iter().map(String::as_str).collect::<Vec<_>>());
+    let (schema, warnings) =
+        resolve(&set, &names, &with_codes(&rows.replace(' ', "\n"))).map_err(|errors| errors.to_string())?;
+    let operations = schema.services().flat_map(|service| &service.operations);
+    let pairs = operations.map(|operation| (operation.request_code, operation.response_code)).collect();
+    Ok((pairs, warnings.iter().map(ToString::to_string).collect()))
+}
+
+#[test]
+fn a_nested_request_does_not_get_the_response_in_another_message() {
+    for other in ["message Other { message Resp {} }", ""] {
+        let (pairs, warnings) = pairs(&["message Get { message Req {} }", other], "1,Get.Req 2,Other.Resp").unwrap();
+        assert_eq!(pairs, []);
+        assert!(warnings.contains("no code belongs to a message Get.Resp: Get.Req (1) gets a type"), "{warnings}");
+    }
+}
+
+#[test]
+fn responses_without_a_message_are_paired_by_their_names_in_the_table() {
+    let nested = "package p; message Put { message Req {} } message Del { message Req {} }";
+    for rows in ["1,Put.Req 2,Put.Resp 3,Del.Req 4,Del.Resp", "1,p.Put.Req 2,Put.Resp 3,Del.Req 4,p.Del.Resp"] {
+        assert_eq!(pairs(&[nested], rows).unwrap().0, [(1, 2), (3, 4)], "{rows}");
+    }
+    let versions = ["package p.v1; message PutReq {}", "package p.v2; message PutReq {}"];
+    assert_eq!(pairs(&versions, "1,v1.PutReq 2,v1.PutResp 3,v2.PutReq 4,v2.PutResp").unwrap().0, [(1, 2), (3, 4)]);
+    assert_eq!(pairs(&versions, "1,v1.PutReq 3,v2.PutReq 4,v2.PutResp").unwrap().0, [(3, 4)]);
+}
+
+#[test]
+fn none_of_several_possible_responses_is_chosen() {
+    let schemas = [
+        "package v1.req; message GetReq {}",
+        "package v1.resp; message GetResp {}",
+        "package v2.req; message GetReq {}",
+        "package v2.resp; message GetResp {}",
+    ];
+    let rows = "1,v1.req.GetReq 2,v1.resp.GetResp 3,v2.req.GetReq 4,v2.resp.GetResp";
+    let (pairs, warnings) = pairs(&schemas, rows).unwrap();
+    assert_eq!(pairs, []);
+    assert!(warnings.contains("could be v1.resp.GetResp (2) or v2.resp.GetResp (4)"), "{warnings}");
+}
+
+#[test]
+fn the_only_possible_response_is_chosen_and_named_in_full() {
+    for (request, response, rows, full_name) in [
+        ("package req; message GetReq {}", "package resp; message GetResp {}", "1,GetReq 2,GetResp", "resp.GetResp"),
+        ("package a; message GetReq {}", "package b; message GetResp {}", "1,a.GetReq 2,b.GetResp", "b.GetResp"),
+        ("package req; message Req {}", "package resp; message Resp {}", "1,req.Req 2,resp.Resp", "resp.Resp"),
+        ("message In { message GetReq {} }", "message Out { message GetResp {} }", "1,GetReq 2,GetResp", "Out.GetResp"),
+        ("message Get { message Req {} }", "package b; message Get { message Resp {} }", "1,Req 2,Resp", "b.Get.Resp"),
+        ("message Get { message Req {} }", "", "1,Req 2,Resp", "Resp"),
+        ("package a; message GetReq {}", "", "1,GetReq 2,GetResp 3,b.GetResp", "GetResp"),
+    ] {
+        let (pairs, warnings) = pairs(&[request, response], rows).unwrap();
+        assert_eq!(pairs, [(1, 2)], "{rows}");
+        assert!(warnings.contains(&format!("gets the response {full_name} (2)")), "{warnings}");
+    }
+}
+
+#[test]
+fn a_row_contradicts_the_code_of_another_message_with_the_same_last_name() {
+    let nested = "import \"riak_options.proto\";
+        message Get { message Req { option (riak.code) = 3; } } message Put { message Req { option (riak.code) = 1; } }";
+    for rows in ["1,Get.Req 2,Get.Resp 3,Put.Req 4,Put.Resp", "1,Del.Req"] {
+        let errors = pairs(&[nested], rows).unwrap_err();
+        assert!(errors.contains("code 1 belongs to Put.Req in the schema"), "{errors}");
+    }
+    let packages = [
+        "package a; import \"riak_options.proto\"; message GetReq { option (riak.code) = 1; } message GetResp {}",
+        "package b; message GetReq {}",
+    ];
+    for rows in ["1,b.GetReq", "1,GetReq,f1"] {
+        assert!(pairs(&packages, rows).unwrap_err().contains("code 1 belongs to a.GetReq in the schema"), "{rows}");
+    }
+    for rows in ["1,GetReq 2,GetResp", "1,GetReq,f0 2,GetResp,f0", "1,earlier_package.GetReq 2,GetResp"] {
+        assert_eq!(pairs(&packages, rows).unwrap().0, [(1, 2)], "{rows}");
+    }
+}
+
+#[test]
+fn a_row_that_names_several_nested_messages_is_an_error() {
+    let schemas = ["package a; message Get { message Req {} }", "package b; message Get { message Req {} }"];
+    let errors = pairs(&schemas, "1,Get.Req").unwrap_err();
+    assert!(errors.contains("several messages are called Get.Req (a.Get.Req, b.Get.Req)"), "{errors}");
 }

@@ -11,7 +11,7 @@ use riak_codegen::suggest::did_you_mean;
 
 use super::frames::{Claim, CodeRegistry, Role, named_direction};
 use super::inferred_services::{ServiceId, ServiceKey};
-use super::table_rows::{file_named, is_named, messages_named};
+use super::table_rows::{can_refer_to, file_named, is_named, messages_named};
 use crate::lookup::last_part;
 use crate::resolve::declarations::messages::empty_message;
 use crate::resolve::declarations::names::Names;
@@ -26,6 +26,8 @@ pub(crate) struct Inference<'r> {
     pub(super) schema: &'r mut Schema,
     pub(super) registry: &'r mut CodeRegistry,
     pub(super) report: &'r mut Report,
+    /// How many messages the schema had before this table. The empty messages of its rows follow them.
+    pub(super) declared_messages: usize,
     /// The additional file for messages that belong to no file, or `None` if it has not been created yet.
     extra_file: Option<FileId>,
     /// The services to which operations were added.
@@ -40,7 +42,8 @@ impl<'r> Inference<'r> {
         registry: &'r mut CodeRegistry,
         report: &'r mut Report,
     ) -> Self {
-        Self { table, names, schema, registry, report, extra_file: None, services: HashMap::new() }
+        let declared_messages = schema.messages.len();
+        Self { table, names, schema, registry, report, declared_messages, extra_file: None, services: HashMap::new() }
     }
 
     pub(crate) fn apply(mut self) {
@@ -100,13 +103,13 @@ impl<'r> Inference<'r> {
     /// Finds the message that a row refers to.
     fn find_message(&mut self, row: &CodeRow) -> RowMessage {
         if let Some(entry) = self.registry.entry(row.code) {
-            if entry.name == last_part(&row.name) {
+            if entry.message.map_or(entry.name == last_part(&row.name), |id| can_refer_to(self.schema, row, id)) {
                 return entry.message.map_or(RowMessage::Extern, RowMessage::Message);
             }
             let text = format!(
                 "code {} belongs to {} in the schema ({}), and to {} here",
                 row.code,
-                entry.name,
+                entry.message.map_or(&entry.name, |id| &self.schema.message(id).full_name),
                 entry.location.short(),
                 row.name
             );
@@ -122,8 +125,9 @@ impl<'r> Inference<'r> {
             ([], Some(Some(_))) => RowMessage::Extern,
             ([], Some(None)) => RowMessage::NotRead(row.file.clone().unwrap_or_default()),
             _ => {
-                let text =
-                    format!("several messages are called {}: write its name with the package, or its file", row.name);
+                let names: Vec<&str> = candidates.iter().map(|id| &*self.schema.message(*id).full_name).collect();
+                let (name, names) = (&row.name, names.join(", "));
+                let text = format!("several messages are called {name} ({names}): write its full name, or its file");
                 self.report.error(&row.location, text);
                 RowMessage::Contradiction
             }

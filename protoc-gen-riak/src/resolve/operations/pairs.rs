@@ -25,6 +25,8 @@ use super::frames::{Claim, Role};
 use super::ignored_end_flags::flag_named;
 use super::infer::Inference;
 use super::inferred_names::operation_name;
+use super::method_names::hidden_clone_warning;
+use super::table_rows::{is_named, is_top_level, short_name};
 use crate::lookup::last_part;
 use crate::resolve::declarations::externs::is_generated;
 use crate::resolve::options::codes::CodeRow;
@@ -33,18 +35,25 @@ impl Inference<'_> {
     /// Adds an operation for a row whose name ends in `Req`, if there is a matching response.
     pub(super) fn add_paired_operation(&mut self, row: &CodeRow) {
         let Some(request) = self.request_without_operation(row) else { return };
-        // The warnings name the request as `RpbGetReq (9)`, and its counterpart as `RpbGetResp`.
         let shown_row = format!("{} ({})", row.name, row.code);
-        let counterpart = format!("{}Resp", row.name.strip_suffix("Req").unwrap_or(&row.name));
-        let Some((response_code, response)) = self.find_response(request) else {
-            let consequence = format!("{shown_row} gets a type and a code, but no method");
-            self.warn(row, format!("no code belongs to a message {counterpart}: {consequence}"));
+        let responses = self.possible_responses(row, request);
+        let show = |&(code, id): &(u8, MessageId)| format!("{} ({code})", self.schema.message(id).full_name);
+        let shown_responses = responses.iter().map(show).collect::<Vec<_>>().join(" or ");
+        let [(response_code, response)] = responses[..] else {
+            let reason = if responses.is_empty() {
+                format!("no code belongs to a message {}", response_name(&row.name))
+            } else {
+                format!("the response could be {shown_responses}, and no rpc says which")
+            };
+            self.warn(row, format!("{reason}: {shown_row} gets a type and a code, but no method"));
             return;
         };
         let mode = self.mode(request, response);
         let frames = self.describe_frames(mode, response_code);
-        let shown_response = format!("{counterpart} ({response_code}) in {frames}");
-        self.warn(row, format!("{shown_row} gets the response {shown_response}, according to their names"));
+        self.warn(
+            row,
+            format!("{shown_row} gets the response {shown_responses} in {frames}, according to their names"),
+        );
         self.add_operation(row, Operation { response, response_code, mode, ..self.request_half(row, request) });
     }
 
@@ -64,25 +73,49 @@ impl Inference<'_> {
         (is_in_this_crate && !has_operation).then_some(message)
     }
 
-    /// Returns the code and the message of the response to a request.
+    /// Returns the code and the id of each message that could be the response to `request`, the message of `row`.
     ///
     /// The response to `a.GetReq` is `a.GetResp`. If no such message has a code, it is a `GetResp` in another package
-    /// or message, such as `b.GetResp`, unless that one answers a `b.GetReq`. Of several, the one with the lowest code
-    /// wins.
-    fn find_response(&self, request: MessageId) -> Option<(u8, MessageId)> {
-        let expected_name = format!("{}Resp", self.schema.message(request).full_name.strip_suffix("Req")?);
+    /// or message, such as `b.GetResp`, unless that one answers a `b.GetReq`. Of several, those are preferred whose row
+    /// differs from `row` only in its suffix.
+    fn possible_responses(&self, row: &CodeRow, request: MessageId) -> Vec<(u8, MessageId)> {
+        let expected_name = response_name(&self.schema.message(request).full_name);
         if let Some(response) = self.message_with_code(&expected_name) {
-            return Some(response);
+            return vec![response];
         }
-        let has_own_request = |full_name: &str| {
-            let own_request = full_name.strip_suffix("Resp").map(|stem| format!("{stem}Req"));
-            own_request.is_some_and(|request| self.message_with_code(&request).is_some())
+        let mut responses: Vec<_> = (0..=u8::MAX)
+            .filter_map(|code| Some((code, self.registry.entry(code)?.message?)))
+            .filter(|&(code, id)| self.is_named_like(id, &expected_name) && !self.has_other_request(code, id, request))
+            .collect();
+        let has_matching_row =
+            |&(code, _): &(u8, MessageId)| self.name_in_table(code) == Some(&response_name(&row.name));
+        if responses.iter().any(has_matching_row) {
+            responses.retain(has_matching_row);
+        }
+        responses
+    }
+
+    /// Reports whether a message has this name, apart from its package. For example, `b.Get.Resp` is named like
+    /// `a.Get.Resp`, and so is a plain `Resp`. `Put.Resp` is not.
+    fn is_named_like(&self, id: MessageId, name: &str) -> bool {
+        let full_name = &self.schema.message(id).full_name;
+        // The empty message of a row such as `Put.Resp` is at the top level too, although `Put` is no package.
+        let is_directly_in_package = id.0 < self.declared_messages && is_top_level(self.schema, id);
+        let own_name = if is_directly_in_package { last_part(full_name) } else { short_name(full_name) };
+        own_name == short_name(name) || own_name == last_part(name)
+    }
+
+    /// Reports whether a response belongs to another request than `request`, by its name in the schema or in the table.
+    fn has_other_request(&self, code: u8, response: MessageId, request: MessageId) -> bool {
+        let is_other_row = |name: String| {
+            !is_named(self.schema.message(request), &name) && self.table.rows.iter().any(|row| row.name == name)
         };
-        let full_names = self.schema.messages.iter().map(|message| message.full_name.as_str());
-        full_names
-            .filter(|full_name| last_part(full_name) == last_part(&expected_name) && !has_own_request(full_name))
-            .filter_map(|full_name| self.message_with_code(full_name))
-            .min()
+        self.message_with_code(&request_name(&self.schema.message(response).full_name)).is_some()
+            || self.name_in_table(code).map(request_name).is_some_and(is_other_row)
+    }
+
+    fn name_in_table(&self, code: u8) -> Option<&str> {
+        self.table.rows.iter().find(|row| row.code == code).map(|row| row.name.as_str())
     }
 
     /// Returns the code and the id of the message with this name, if it exists and has a code.
@@ -138,6 +171,17 @@ impl Inference<'_> {
                 return;
             }
         }
+        if let Some(text) = hidden_clone_warning(&operation.name, &row.name, "declare an rpc with another name") {
+            self.warn(row, text);
+        }
         self.add_to_service(row, operation);
     }
+}
+
+fn response_name(request: &str) -> String {
+    format!("{}Resp", request.strip_suffix("Req").unwrap_or(request))
+}
+
+fn request_name(response: &str) -> String {
+    format!("{}Req", response.strip_suffix("Resp").unwrap_or(response))
 }

@@ -134,3 +134,13 @@ fn a_path_to_unknown_fields_that_no_message_keeps_is_an_error() {
         assert!(error.starts_with(&format!("field_attribute={path}: no field with this name")), "{error}");
     }
 }
+
+/// The manual's recipe for `serde` has this path.
+#[test]
+fn the_path_to_all_unknown_fields_may_match_nothing() {
+    for (schema, config) in
+        [("message A {}", Config::new().unknown_fields(".", false)), ("enum E { A = 0; }", Config::new())]
+    {
+        assert_eq!(reached_members(&[schema], config, ".unknown_fields").unwrap(), [""; 0]);
+    }
+}

@@ -220,3 +220,28 @@ fn a_method_that_hides_the_clone_of_its_client_causes_a_warning() {
                     with `Clone::clone(&client)`, or rename the rpc";
     assert_eq!(warnings, [expected]);
 }
+
+#[test]
+fn an_option_whose_field_has_an_invalid_number_causes_the_error_about_that_number() {
+    for number in ["0", "536870912", "1234567890"] {
+        for (declaration, option) in [
+            ("extend google.protobuf.FileOptions { optional int32 o = NUMBER; }", "option (o) = 1;"),
+            (
+                "extend google.protobuf.FileOptions { optional M o = NUMBER; } message M { optional int32 a = 1; }",
+                "option (o).a = 1;",
+            ),
+            (
+                "extend google.protobuf.FileOptions { optional M o = 5000; } message M { optional int32 a = NUMBER; }",
+                "option (o) = { a: 1 };",
+            ),
+        ] {
+            let errors = |option| {
+                let text =
+                    format!("syntax = \"proto2\"; import \"google/protobuf/descriptor.proto\"; {declaration} {option}");
+                Files::new(&[("a.proto", text.replace("NUMBER", number))]).errors()
+            };
+            assert!(matches!(&errors("")[..], [error] if error.contains("number")), "{:?}", errors(""));
+            assert_eq!(errors(option), errors(""));
+        }
+    }
+}

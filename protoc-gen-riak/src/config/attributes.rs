@@ -58,6 +58,7 @@ impl Config {
     /// The member `unknown_fields` gets attributes only from a path that ends in its name. `.unknown_fields`,
     /// `.pkg.unknown_fields` and `.pkg.Message.unknown_fields` select this member in all messages at or below the rest of
     /// the path. If the schema itself declares fields or values at or below the whole path, only these are selected.
+    /// `.unknown_fields` may match nothing.
     ///
     /// ```
     /// # fn main() -> Result<(), protoc_gen_riak::Error> {

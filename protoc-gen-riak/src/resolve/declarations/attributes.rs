@@ -1,6 +1,7 @@
 //! Attributes that the generator's settings add to generated declarations.
 //!
 //! A rule whose path matches no declaration is an error, because code that relies on the attributes would not compile.
+//! Only `.` and `.unknown_fields` may match nothing, because they name no part of the schema.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -71,7 +72,8 @@ pub(crate) fn apply(options: &Options, schema: &mut Schema, report: &mut Report)
             if matching_names.is_empty() {
                 matching_names = unknown_fields_members(path, with_unknown_fields);
             }
-            if matching_names.is_empty() && path != "." {
+            let is_for_any_schema = path == "." || (kind == "field" && without_dot(path) == UNKNOWN_FIELDS);
+            if matching_names.is_empty() && !is_for_any_schema {
                 let path = without_dot(path);
                 let hint = did_you_mean(path, names.iter().map(String::as_str));
                 let text =

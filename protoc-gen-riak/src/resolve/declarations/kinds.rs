@@ -76,9 +76,12 @@ fn other_crate_warning(
     if is_generated(schema, message) || other_crate_has_option || riak_client_has_kind() {
         return None;
     }
+    // The other crate may read the same overlay, so removing the option could expose the secret there.
+    let advice =
+        if *kind == Kind::Secret { "make sure that it is set there" } else { "move this option there, or remove it" };
     Some(format!(
         "{message_name} is not generated here, so its field {name} is {} only if that kind is also set where the Rust \
-         type is generated or derived: move this option there, or remove it",
+         type is generated or derived: {advice}",
         kind_name(*kind)
     ))
 }

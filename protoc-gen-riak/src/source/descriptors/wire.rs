@@ -6,6 +6,7 @@ use protobuf::descriptor::field_descriptor_proto::Type;
 use protobuf::rt::WireType;
 use protobuf::{CodedOutputStream, UnknownValue};
 
+use super::MAX_FIELD_NUMBER;
 use crate::source::ast::{Value, ValueKind};
 
 /// An encoded field: its number and its value.
@@ -62,6 +63,8 @@ fn encode_with(write: impl FnOnce(&mut CodedOutputStream<'_>) -> protobuf::Resul
 }
 
 fn write_records(mut records: Vec<Record>, out: &mut CodedOutputStream<'_>) -> protobuf::Result<()> {
+    // The stream panics on a number that no tag can hold. An invalid number is reported where its field is declared.
+    records.retain(|(number, _)| (1..=MAX_FIELD_NUMBER).contains(&i64::from(*number)));
     records.sort_by_key(|(number, _)| *number);
     let mut records = records.into_iter().peekable();
     while let Some((number, value)) = records.next() {

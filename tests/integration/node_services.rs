@@ -184,7 +184,7 @@ fn node_types_are_send_and_sync() {
     assert_send_sync(&Store::new());
 }
 
-/// Releases up to 3.4 ignore these properties.
+/// Riak 3.2.3 ignores these properties.
 #[tokio::test]
 async fn the_newest_properties_are_stored() {
     let (_node, riak) = start_and_connect(Node::builder()).await;

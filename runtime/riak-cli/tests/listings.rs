@@ -117,6 +117,17 @@ async fn printed_properties_are_valid_arguments() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn the_values_of_enums_may_be_in_any_letter_case() {
+    let node = node().await;
+    for (name, value) in [("sync_on_write", "all"), ("sync_on_write", "ONE"), ("repl", "Realtime"), ("repl", "true")] {
+        riak(&node, &["props", "users", &format!("{name}={value}")]).text();
+        let props = riak(&node, &["props", "users"]);
+        assert!(props.text().contains(&format!("{name}={}\n", value.to_uppercase())), "{}", props.text());
+    }
+    riak(&node, &["props", "users", "sync_on_write=some"]).assert_fails(2, "BACKEND or ONE or ALL");
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_raised_n_val_gets_a_warning() {
     let node = node().await;
     let messages = |assignment| {

@@ -5,7 +5,9 @@ use std::process::Command;
 
 use riak_client::Frame;
 use riak_client::operation::ErrorFrame;
-use riak_client::server::{ErrorReply, Failure, Outbox, Server, Service};
+use riak_client::riak_kv::{RpbPutReq, RpbPutResp};
+use riak_client::server::{ErrorReply, Failure, Outbox, Server, Service, unary};
+use riak_testkit::Node;
 use serde_json::{Value, json};
 
 use crate::{PROGRAM, node, riak, riak_with_input, run};
@@ -142,4 +144,26 @@ async fn a_service_of_another_schema_may_respond_with_a_stream() {
     };
     assert_eq!(call("watch").text(), "{\"celsius\":20}\n{\"celsius\":21}\n");
     call("set").assert_fails(1, "the target has to be from 5 to 30 °C");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn sync_on_write_is_sent_as_a_number_with_the_built_in_schema_and_with_that_of_the_release() {
+    let release =
+        concat!(env!("CARGO_MANIFEST_DIR"), "/../../protoc-gen-riak/tests/fixtures/openriak_3_4/riak_kv.proto");
+    let put = r#"{"bucket":"b","key":"k","content":{"value":"v"},"sync_on_write":"all"}"#;
+    let (sender, received) = std::sync::mpsc::channel();
+    let record = unary(move |put: RpbPutReq| {
+        sender.send(put).unwrap();
+        std::future::ready(Ok(RpbPutResp::default()))
+    });
+    let recorder = Node::builder().with_service(record).start().await.unwrap();
+    for args in [&["call", "RpbPutReq", put][..], &["call", "--proto", release, "RpbPutReq", put]] {
+        riak(&recorder, args).text();
+        let sent = received.try_recv().unwrap();
+        assert_eq!((sent.sync_on_write, sent.unknown_fields.as_bytes()), (None, &[0x90, 0x01, 2][..]));
+
+        let node = node().await;
+        riak(&node, args).text();
+        assert_eq!(riak(&node, &["get", "b", "k"]).text(), "v");
+    }
 }

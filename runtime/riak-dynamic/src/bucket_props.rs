@@ -58,6 +58,13 @@ fn put_property(property: &str, value: &str, out: &mut Vec<u8>) -> Result<(), St
         let hint = did_you_mean(value, DATA_TYPES);
         return Err(format!("{property} is counter, set, map, gset or hll, not {value}{hint}"));
     }
+    // Riak itself spells the values in lower case, as in `repl=realtime`.
+    if let Type::Enum(id) = field.ty
+        && let Some(known) =
+            riak.schema.enumeration(id).values.iter().find(|known| known.name.eq_ignore_ascii_case(value))
+    {
+        return riak.put_field(field, &known.number.into(), out);
+    }
     let text = Json::from(value);
     // Values such as `true` and `3` are JSON. A value that is not JSON, such as the quorum `one`, is a text.
     // Of bytes, only the form `{"base64":"…"}` is JSON.

@@ -2068,9 +2068,10 @@ pub struct RpbBucketProps {
     /// How many different physical nodes must take part in a read or write. A
     /// plain number; 0 asks for none.
     ///
-    /// Newer than release 3.4 of October 2024, which ignores it, like the next
-    /// two. Releases for time series up to 2.3 take this number for the time to
-    /// live of objects, in seconds: do not set it there.
+    /// OpenRiak 3.4.1 declares this field and the next two; 3.2.3 and the builds
+    /// of 3.4 from October 2024 ignore them. Releases for time series up to 2.3
+    /// take this number for the time to live of objects, in seconds: do not set
+    /// it there.
     pub node_confirms: Option<u32>,
     /// Which replicas write an object to disk before they confirm it.
     pub sync_on_write: Option<rpb_bucket_props::SyncOnWrite>,

@@ -1509,8 +1509,14 @@ pub struct RpbPutReq {
     /// it, and report success with fewer nodes.
     pub node_confirms: Option<u32>,
     /// Which replicas write the object to disk before they confirm it: the text
-    /// `backend`, `one` or `all`, as the bucket's property of this name. Newer
-    /// than release 3.4 of October 2024, which ignores it.
+    /// `backend`, `one` or `all`, as the bucket's property of this name.
+    /// OpenRiak 3.4.1 declares the field; 3.2.3 and the builds of 3.4 from
+    /// October 2024 ignore it.
+    ///
+    /// Riak expects an enum here, and skips a text without an error. The client
+    /// of `riak-client` converts the text. Generated code on a bare connection
+    /// does not, so there the field has no effect: generate that code from the
+    /// files of your release, or set the bucket's property.
     pub sync_on_write: Option<Blob>,
     /// Fields that the schema does not declare, kept byte for byte.
     pub unknown_fields: wire::UnknownFields,

@@ -41,7 +41,7 @@
 //!
 //! # How it differs from a real node
 //!
-//! - It has secondary indexes, as Riak has with the storage backends `leveldb`, `leveled` and `memory`. With `bitcask`,
+//! - It has secondary indexes, as Riak has with the storage backends `leveled`, `leveldb` and `memory`. With `bitcask`,
 //!   Riak's default, all index queries fail. To test that, pass the error
 //!   `{indexes_not_supported,riak_kv_bitcask_backend}` to [`Node::fail_next`].
 //! - Scans and preference lists for a bucket type that does not exist are refused with `no_type`. Riak closes the

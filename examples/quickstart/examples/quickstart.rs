@@ -44,7 +44,7 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
     match kv.index(adults).await {
         Ok(found) => println!("Found by an index, with an age from 18 to 99: {:?}", found.keys),
         Err(error) if error.is(ServerErrorKind::NoIndexes) => {
-            println!("Skipped the query, because this node's storage backend has no indexes: leveldb has them.");
+            println!("Skipped the query, because this node's storage backend has no indexes: leveled has them.");
         }
         Err(error) => return Err(error.into()),
     }

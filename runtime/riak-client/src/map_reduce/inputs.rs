@@ -102,7 +102,7 @@ impl Inputs {
     }
 
     /// Selects all objects of a bucket, found by its index `$bucket`, which backends with secondary indexes have
-    /// (`leveldb`, `leveled`, `memory`).
+    /// (`leveled`, `leveldb`, `memory`).
     pub fn bucket(bucket: impl Into<Blob>) -> Self {
         let bucket = bucket.into();
         let terms = to_json_text(&bucket).map(|name| [name.clone(), name]);

@@ -52,6 +52,7 @@ struct Phase {
 
 impl<C: Call> Riak<C> {
     /// Begins a map-reduce job over these inputs. Riak runs its Erlang functions on the nodes that store the objects.
+    /// `OpenRiak` 4.0 is to remove map-reduce: see "Releases of Riak" in `docs/operating.md`.
     ///
     /// ```no_run
     /// # async fn example(riak: riak_client::Riak) -> Result<(), riak_client::MapReduceError> {

@@ -16,14 +16,15 @@ pub enum ConcurrentWrites {
     Kept,
     /// The first write succeeds, and the other writes fail.
     ///
-    /// The bucket type is strongly consistent.
+    /// The bucket type is strongly consistent. `OpenRiak` 4.0 is to remove such types: see "Releases of Riak" in
+    /// `docs/operating.md`.
     Refused,
     /// All writes succeed, but only the last value is kept.
     ///
     /// The default bucket type does this. On `OpenRiak` 3.4, an operator can protect conditional writes, such as
     /// [`Objects::update`](crate::Objects::update), with the setting `conditional_put_mode = prefer_token`. Clients
     /// cannot see this setting, and it protects only while three different nodes of the object's preference list are
-    /// up.
+    /// up. It may keep these writes out of real-time replication; we do not know which releases are affected.
     Overwritten,
 }
 

@@ -152,7 +152,7 @@ impl ServerErrorKind {
                 "read the object, and store one value with the vector clock of that read, as `objects().update` does"
             }
             Self::NoIndexes => {
-                "keep the bucket in a storage backend with indexes, such as leveldb, or since Riak 2.9 leveled"
+                "keep the bucket in a storage backend with indexes, such as leveled, or before Riak 2.9 leveldb"
             }
             Self::NotServed => "wait until the server has started, or check that its release serves this request",
             Self::NoSuchBucketType => {

@@ -69,6 +69,11 @@ const fn crashed_denial(pattern: &'static str) -> KnownText {
     known(pattern, Kind::PermissionDenied, "").with(Detail::CrashedOnRefusal)
 }
 
+/// Returns the text of a crash in the lookup of a service, which comes before the request is decoded.
+const fn crashed_on_start(pattern: &'static str) -> KnownText {
+    known(pattern, Kind::NotServed, "").with(Detail::CrashedOnStart)
+}
+
 const KNOWN_TEXTS: &[KnownText] = &[
     // Sent by servers of this crate. First, because some of the patterns below match any part of a text.
     known("a call to another server has failed: *", Kind::Other, "").with(Detail::OfAnotherCall),
@@ -178,8 +183,21 @@ const KNOWN_TEXTS: &[KnownText] = &[
     crashed_denial(
         "Error processing incoming message: error:badarg:[{unicode,characters_to_binary,[[\"Permission denied: User *",
     ),
-    known("Error processing incoming message: error:function_clause:[{orddict,fetch,*", Kind::NotServed, "")
-        .with(Detail::CrashedOnStart),
+    crashed_on_start("Error processing incoming message: error:function_clause:[{orddict,fetch,*"),
+    // Sent instead by nodes that keep their services in a map. Any other key may be missing in a handler that has run.
+    crashed_on_start("Error processing incoming message: error:{badkey,riak_api_basic_pb_service}:*"),
+    crashed_on_start("Error processing incoming message: error:{badkey,riak_core_pb_bucket}:*"),
+    crashed_on_start("Error processing incoming message: error:{badkey,riak_core_pb_bucket_type}:*"),
+    crashed_on_start("Error processing incoming message: error:{badkey,riak_kv_pb_aaefold}:*"),
+    crashed_on_start("Error processing incoming message: error:{badkey,riak_kv_pb_bucket}:*"),
+    crashed_on_start("Error processing incoming message: error:{badkey,riak_kv_pb_bucket_key_apl}:*"),
+    crashed_on_start("Error processing incoming message: error:{badkey,riak_kv_pb_counter}:*"),
+    crashed_on_start("Error processing incoming message: error:{badkey,riak_kv_pb_crdt}:*"),
+    crashed_on_start("Error processing incoming message: error:{badkey,riak_kv_pb_csbucket}:*"),
+    crashed_on_start("Error processing incoming message: error:{badkey,riak_kv_pb_index}:*"),
+    crashed_on_start("Error processing incoming message: error:{badkey,riak_kv_pb_mapred}:*"),
+    crashed_on_start("Error processing incoming message: error:{badkey,riak_kv_pb_object}:*"),
+    crashed_on_start("Error processing incoming message: error:{badkey,riak_repl_pb_get}:*"),
     known("Operation '{*}' is not enabled", Kind::Disabled, "the operator has disabled this kind of request"),
     known(
         "Error processing *decode_continuation*",

@@ -100,7 +100,7 @@ fn an_error_advises_how_to_change_the_request() {
         ("no_type", "`riak-admin bucket-type` in Riak 2"),
         ("Security not enabled; STARTTLS not allowed.", "`riak-admin` in Riak 2"),
         ("{too_many_siblings,101}", "objects().update"),
-        ("{indexes_not_supported,riak_kv_bitcask_backend}", "leveldb, or since Riak 2.9 leveled"),
+        ("{indexes_not_supported,riak_kv_bitcask_backend}", "leveled, or before Riak 2.9 leveldb"),
         ("Error no bucket type `<<\"gsets\">>`", "`gset` since 2.2.5"),
         (
             "Error processing incoming message: error:function_clause:[{riak_pb_dt_codec,\n    decode_operation,\n    []}]",
@@ -201,6 +201,27 @@ fn a_crash_of_a_starting_node_is_a_refusal() {
     }
     let other = CallError::Server(ServerError::new(text.replace("orddict,fetch", "riak_index,fetch"), 0));
     assert!(other.is(Kind::Crashed) && other.may_have_been_applied(), "{other}");
+}
+
+#[test]
+fn a_missing_key_is_a_refusal_only_if_it_is_one_of_riaks_services() {
+    let crash = |stage: &str, key: &str| {
+        ServerError::new(format!("Error processing {stage} message: error:{{badkey,{key}}}:[{{erlang,map_get,[]}}]"), 0)
+    };
+    for service in ["riak_kv_pb_object", "\n      riak_api_basic_pb_service", "riak_core_pb_bucket_type"] {
+        assert!(crash("incoming", service).is_crash());
+        let error = CallError::Server(crash("incoming", service));
+        assert!(error.means(Kind::NotServed) && error.is_retryable() && !error.may_have_been_applied(), "{error}");
+    }
+    for (stage, key) in [
+        ("incoming", "n_val"),
+        ("incoming", "riak_kv_pb_object_cache"),
+        ("incoming", "<<\"riak_kv_pb_object\">>"),
+        ("stream", "riak_kv_pb_object"),
+    ] {
+        let error = CallError::Server(crash(stage, key));
+        assert!(error.is(Kind::Crashed) && error.may_have_been_applied(), "{error}");
+    }
 }
 
 /// A fetch from a replication queue removes the object from the queue, and then reads it.

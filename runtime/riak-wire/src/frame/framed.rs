@@ -74,15 +74,21 @@ impl<M: Owned> Framed<M> {
     ///
     /// If the body is not a valid message of this type, or exceeds the limits.
     pub fn decode_within(body: Blob, limits: &DecodeLimits) -> Result<Self, DecodeError> {
-        let body = body.into_heap();
-        // SAFETY: the bytes of a heap blob stay at their address, unchanged, until the blob is dropped. `body` is
-        // stored beside the view, which is dropped first, and `get` returns a reference that lives no longer than
-        // `self`, so no reference outlives the bytes.
-        let bytes: &'static [u8] = unsafe { std::slice::from_raw_parts(body.as_ptr(), body.len()) };
-        let with_body = |view| Self { view: MaybeUninit::new(view), body };
-        // SAFETY: `with_body` has initialised the view. `decode_part` only decodes into the view, and keeps none of its
-        // references, which claim to be `'static` but must not outlive the body.
-        decode_part(bytes, None, limits, with_body, |framed| unsafe { framed.view.assume_init_mut() })
+        decode_part(
+            body.into_heap(),
+            // SAFETY: the bytes of a heap blob stay at their address, unchanged, until the blob is dropped. After a
+            // failure, `decode_part` drops the body last. Otherwise the body is stored beside the view, which is dropped
+            // first, and `get` returns a reference that lives no longer than `self`. So no reference outlives the bytes.
+            |body| unsafe { std::slice::from_raw_parts(body.as_ptr(), body.len()) },
+            None,
+            limits,
+            |view| Self { view: MaybeUninit::new(view), body: Blob::new() },
+            // SAFETY: the closure above has initialised the view. `decode_part` only decodes into the view, and keeps
+            // none of its references, which claim to be `'static` but must not outlive the body.
+            |framed| unsafe { framed.view.assume_init_mut() },
+            // The empty blob owns no memory, so its `Drop` would only cost time.
+            |framed, body| std::mem::forget(std::mem::replace(&mut framed.body, body)),
+        )
     }
 
     /// Returns the message in its borrowed form.
@@ -230,6 +236,18 @@ mod tests {
             let unshared = Vec::from(body);
             assert_eq!(unshared, bytes);
             assert_eq!(unshared.as_ptr(), start, "something else still refers to the body");
+        }
+    }
+
+    /// Only Miri reports a body that is freed while a function still has its bytes as an argument. `AddressSanitizer`
+    /// reports one that is freed before the view, whose `Drop` reads it, or that is never freed.
+    #[test]
+    fn a_body_without_another_owner_outlives_a_decoding_that_fails_or_panics() {
+        let whole = Values(vec![Blob::from([2; 2]), Blob::from([40; 40])]).encode_to_vec();
+        let cut_off = whole[..whole.len() - 1].to_vec();
+        for (bytes, panics) in [(vec![0; 24], false), (vec![0; 3], false), (cut_off, false), (whole, true)] {
+            let decoded = std::panic::catch_unwind(|| Framed::<PanicsInMerge<Values>>::decode(bytes.into()).is_ok());
+            assert_eq!(decoded.ok(), (!panics).then_some(false));
         }
     }
 }

@@ -25,51 +25,64 @@ pub(crate) fn decode<'a, M: Decode<'a>>(
     source: Option<&'a Blob>,
     limits: &DecodeLimits,
 ) -> Result<M, DecodeError> {
-    decode_part(bytes, source, limits, |message| message, |message| message)
+    decode_part(bytes, |bytes| *bytes, source, limits, |message| message, |message| message, |_, _| ())
 }
 
 /// Decodes a message that is part of a larger value. `wrap` creates the value from an empty message, and `message_in`
 /// returns the message in the value.
+///
+/// `bytes_of` returns the bytes of `body`. If they are decoded, `add_body` gets the value and the body. After an error or
+/// a panic, the body is dropped last, when nothing borrows its bytes any more. For that reason, the bytes are not an
+/// argument: an argument has to stay valid until its function returns.
 ///
 /// # Errors
 ///
 /// The errors of [`decode`].
 // Not inlined, because an inlined function would move the result.
 #[inline(never)]
-pub(crate) fn decode_part<'a, W, M: Decode<'a>>(
-    bytes: &'a [u8],
+pub(crate) fn decode_part<'a, B, W, M: Decode<'a>>(
+    body: B,
+    bytes_of: impl FnOnce(&B) -> &'a [u8],
     source: Option<&'a Blob>,
     limits: &DecodeLimits,
     wrap: impl FnOnce(M) -> W,
     message_in: impl Fn(&mut W) -> &mut M,
+    add_body: impl FnOnce(&mut W, B),
 ) -> Result<W, DecodeError> {
     let mut target = MaybeUninit::uninit();
-    decode_into(&mut target, bytes, source, limits, wrap, message_in);
+    decode_into(&mut target, body, bytes_of, source, limits, wrap, message_in, add_body);
     // SAFETY: `decode_into` has initialised `target`, by this module's invariant.
     unsafe { target.assume_init() }
 }
 
-/// Initialises `target` with the result of decoding `bytes`. If this panics, `target` is uninitialised.
+/// Initialises `target` with the result of decoding `body`. If this panics, `target` is uninitialised.
 #[inline(never)]
-fn decode_into<'a, W, M: Decode<'a>>(
+#[expect(clippy::too_many_arguments, reason = "those of `decode_part`, and its result")]
+fn decode_into<'a, B, W, M: Decode<'a>>(
     target: &mut MaybeUninit<Result<W, DecodeError>>,
-    bytes: &'a [u8],
+    body: B,
+    bytes_of: impl FnOnce(&B) -> &'a [u8],
     source: Option<&'a Blob>,
     limits: &DecodeLimits,
     wrap: impl FnOnce(M) -> W,
     message_in: impl Fn(&mut W) -> &mut M,
+    add_body: impl FnOnce(&mut W, B),
 ) {
     let decoded = DropOnPanic(target.write(Ok(wrap(M::without_wire_fields()))));
-    let (mut ctx, input) = Context::new(bytes, source, limits);
+    let (mut ctx, input) = Context::new(bytes_of(&body), source, limits);
     while let Ok(value) = &mut *decoded.0 {
         let message = message_in(value);
         let merged = message.merge(input.clone(), &mut ctx);
         if merged.is_ok() && ctx.is_first_pass() {
             ctx.drop_after_first_pass();
+            add_body(value, body);
             break;
         }
         match ctx.end_pass(merged, limits) {
-            Ok(PassOutcome::Complete) => break,
+            Ok(PassOutcome::Complete) => {
+                add_body(value, body);
+                break;
+            }
             Ok(PassOutcome::NeedsSecondPass) => *message = M::without_wire_fields(),
             Err(error) => *decoded.0 = Err(error.in_message(M::NAME)),
         }

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, HashMap};
 use std::hash::{BuildHasher, Hash};
 
 use super::missing_fields::ELEMENT_TAG;
-use super::nested::{charge_heap, merge, put_message, read_message};
+use super::nested::{charge_heap, merge, put_message, read_message, read_optional_message};
 use super::unknown::keep;
 use super::{Context, Enum, Enumeration, KeepUnknown, Nested, Reader, Reads, Writer, Writes};
 use crate::error::DecodeError;
@@ -70,6 +70,12 @@ impl<'a, M: Decode<'a>> Reads<'a, M> for Nested {
     #[inline]
     fn set(target: &mut M, input: &mut Reader<'a>, ctx: &mut Context<'a>) -> Result<(), DecodeError> {
         read_message(MESSAGE_VALUE_TAG, target, true, input, ctx)
+    }
+
+    /// Decodes the message in place, so that no copy of it is on the stack while deeper levels are read.
+    #[inline]
+    fn set_optional(target: &mut Option<M>, input: &mut Reader<'a>, ctx: &mut Context<'a>) -> Result<(), DecodeError> {
+        read_optional_message(MESSAGE_VALUE_TAG, target, input, ctx)
     }
 
     /// Decodes a message without fields, which fails if the message has required fields.
@@ -154,26 +160,32 @@ fn read_entry<'a, KeyType: Reads<'a, K> + Writes<K>, ValueType: Reads<'a, V>, K:
 ) -> Result<(), DecodeError> {
     ctx.charge(entry_size(map), &entry)?;
     ctx.enter_entry();
-    let (mut key, mut value) = (KeyType::zero().unwrap_or_default(), None);
+    let mut key = KeyType::zero().unwrap_or_default();
+    let mut value = None;
     while let Some(tag) = entry.tag(ctx)? {
         if tag == key_tag {
             key = KeyType::read(&mut entry, ctx)?;
         } else if tag == value_tag {
             match &mut value {
                 Some(value) => ValueType::set(value, &mut entry, ctx)?,
-                None => value = Some(ValueType::read(&mut entry, ctx)?),
+                None => ValueType::set_optional(&mut value, &mut entry, ctx)?,
             }
         } else {
             entry.skip_value(tag, ctx)?;
         }
     }
-    let value = match value {
-        Some(value) => value,
-        None => ValueType::absent(entry, ctx)?,
+    // A closure, because without optimisation each move of the value takes stack for a copy. The closure's frame exists
+    // only after the deeper levels have been read.
+    let insert = || {
+        let value = match value.take() {
+            Some(value) => value,
+            None => ValueType::absent(entry, ctx)?,
+        };
+        ctx.leave_entry::<KeyType, K>(map_tag, key_tag, &key)?;
+        map.put_entry(key, value);
+        Ok(())
     };
-    ctx.leave_entry::<KeyType, K>(map_tag, key_tag, &key)?;
-    map.put_entry(key, value);
-    Ok(())
+    insert()
 }
 
 /// Reads one entry of a map whose values are a closed enum. If the enum does not know the number, the whole entry is

@@ -583,3 +583,68 @@ fn a_group_has_the_name_of_its_message_if_that_is_declared_beside_it() {
         assert_eq!(text.parse::<ProtoText<Parcel>>().unwrap().0, parcel);
     }
 }
+
+#[test]
+fn null_in_an_any_is_an_error_unless_it_is_a_value() {
+    #[derive(Default, RiakMessage)]
+    #[riak(rename = "google.protobuf.Int64Value")]
+    struct Int64Value(#[riak(tag = 1, implicit)] i64);
+    #[derive(Default, RiakMessage)]
+    #[riak(rename = "google.protobuf.Duration")]
+    struct Duration(#[riak(tag = 1, implicit)] i64, #[riak(tag = 2, implicit)] i32);
+    #[derive(Default, RiakMessage)]
+    #[riak(rename = "google.protobuf.Empty")]
+    struct Empty;
+    #[derive(Default, RiakMessage)]
+    #[riak(rename = "google.protobuf.Value")]
+    struct Value(#[riak(tag = 1)] Option<i32>);
+    #[derive(Default, RiakMessage)]
+    struct Event {
+        #[riak(tag = 1)]
+        detail: Option<Any>,
+    }
+    static TYPES: Types =
+        Types::new(&[table::<Int64Value>, table::<Duration>, table::<Empty>, table::<Value>, table::<Any>]);
+    let read = |name: &str| {
+        let text = format!(r#"{{"detail":{{"@type":"/google.protobuf.{name}","value":null}}}}"#);
+        let event = ProtoOptions::new()
+            .types(&TYPES)
+            .read::<Event>()
+            .deserialize(&mut serde_json::Deserializer::from_str(&text));
+        event.map(|event| event.detail.map(|any| any.value))
+    };
+    for name in ["Int64Value", "Duration", "Empty", "Any"] {
+        let error = read(name).unwrap_err().to_string();
+        assert!(
+            error.contains(&format!(
+                "Event.detail: the \"value\" of an `Any` with a google.protobuf.{name} cannot be null"
+            )),
+            "{error}"
+        );
+    }
+    assert_eq!(read("Value").unwrap(), Some(vec![0x08, 0]));
+}
+
+#[test]
+fn an_integer_below_the_range_of_int64_is_not_rounded_into_it() {
+    let price =
+        |number: &str| read(&format!(r#"{{"orderId":1,"prices":{{"a":{number}}}}}"#)).map(|order| order.prices["a"]);
+    for number in ["-9223372036854775809", "-9223372036854776832", "9223372036854775808"] {
+        assert!(price(number).is_err(), "{number}");
+    }
+    assert_eq!(price("-9223372036854775808"), Ok(i64::MIN));
+    assert_eq!(price("-9e18"), Ok(-9_000_000_000_000_000_000));
+    assert!(read(r#"{"orderId":1,"weight":-9223372036854775809}"#).unwrap().weight < -9e18);
+}
+
+#[test]
+fn text_refuses_a_value_beside_an_expanded_any() {
+    static TYPES: Types = Types::new(&[table::<Item>]);
+    let expanded = r#"[type.googleapis.com/shop.Item] { name: "a" }"#;
+    let read = |text: &str| ProtoOptions::new().types(&TYPES).read::<Any>().text(text).map(|any| any.value);
+    assert_eq!(read(expanded).unwrap(), b"\x0a\x01a");
+    for text in [format!(r#"{expanded} value: """#), format!(r#"value: "x" {expanded}"#)] {
+        let error = read(&text).unwrap_err().to_string();
+        assert!(error.contains("google.protobuf.Any.value is set twice"), "{error}");
+    }
+}

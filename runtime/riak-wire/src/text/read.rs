@@ -94,8 +94,9 @@ impl Scanner<'_> {
                     }
                 }
                 Name::TypeUrl(url) => {
-                    // This sets field 1 of the `Any`, which is `type_url`.
+                    // This sets both fields of the `Any`: `type_url` and `value`.
                     table.by_number(1).map_or(Ok(()), &mut set_once)?;
+                    table.by_number(2).map_or(Ok(()), &mut set_once)?;
                     self.read_packed_message(url, builder)?;
                 }
                 Name::Ignored => {

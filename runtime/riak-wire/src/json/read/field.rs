@@ -26,6 +26,9 @@ use crate::wire::{END_GROUP, GROUP};
 /// Replaces a field's tag for the elements of a packed list, which are written without tags. No real tag is 0.
 const NO_TAG: u32 = 0;
 
+/// The float to which `serde_json` rounds the integers just below `i64::MIN`. It passes `i64::MIN` itself as an integer.
+const ROUNDED_I64_MIN: f64 = -9_223_372_036_854_775_808.0;
+
 /// Appends a field to `builder`. Appends nothing unless the outcome is [`Outcome::Written`].
 pub(super) struct FieldSeed<'b, 'o> {
     pub(super) field: &'b Field,
@@ -99,7 +102,8 @@ impl<'de> Visitor<'de> for FieldSeed<'_, '_> {
 
     #[inline]
     fn visit_f64<E: Error>(self, value: f64) -> Result<Outcome, E> {
-        self.read_scalar(|ty| ty.encode_float(value), Unexpected::Float(value))
+        let may_fit = |ty| matches!(ty, Type::Double | Type::Float) || value > ROUNDED_I64_MIN;
+        self.read_scalar(|ty| if may_fit(ty) { ty.encode_float(value) } else { None }, Unexpected::Float(value))
     }
 
     #[inline]

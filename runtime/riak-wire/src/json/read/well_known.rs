@@ -93,6 +93,9 @@ impl MessageSeed<'_, '_> {
             _ if table.special.is_none() => Json::Object(members),
             _ => return Err(error(&format!("an `Any` with a {} has a \"value\" and nothing else", table.name))),
         };
+        if matches!(json, Json::Null) && table.special != Some(SpecialJson::Value) {
+            return Err(error(&format!("the \"value\" of an `Any` with a {} cannot be null", table.name)));
+        }
         builder.any(&url, |builder| MessageSeed { table, builder }.deserialize(json)).map_err(A::Error::custom)
     }
 

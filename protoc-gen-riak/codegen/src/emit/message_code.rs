@@ -49,7 +49,8 @@ impl Emitter<'_> {
             pub enum MessageCode { #(#variants)* }
 
             impl MessageCode {
-                /// All codes, in ascending order.
+                /// All codes, in ascending order. Do not name the length of this array,
+                /// because it grows when codes are added.
                 pub const ALL: [Self; #count] = [#(Self::#all_variants),*];
 
                 /// Returns the name that the schema gives the code's message.

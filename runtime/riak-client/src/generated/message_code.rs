@@ -209,7 +209,8 @@ pub enum MessageCode {
 }
 
 impl MessageCode {
-    /// All codes, in ascending order.
+    /// All codes, in ascending order. Do not name the length of this array,
+    /// because it grows when codes are added.
     pub const ALL: [Self; 99] = [
         Self::RpbErrorResp,
         Self::RpbPingReq,

@@ -3341,6 +3341,10 @@ impl<C: Call + Clone> RiakDt<C> {
     /// client has removed in the meantime. An application may retry an update if
     /// neither is a problem.
     ///
+    /// Riak accepts an empty key here (tried on 3.2.3) but refuses to read it as
+    /// an object, so exports and deletes that read first fail for it: remove it
+    /// with an `RpbDelReq` without a vector clock.
+    ///
     /// Sends [`DtUpdateReq`] (code 82) and receives [`DtUpdateResp`] (code 83).
     /// Retried automatically only if it cannot have been applied: it was not sent,
     /// or the server refused it. Since 2.0.0. Served by `kv`.
@@ -3379,6 +3383,10 @@ pub trait RiakDtServer: Send + Sync + 'static {
     /// A retry counts an increment twice, and restores elements that another
     /// client has removed in the meantime. An application may retry an update if
     /// neither is a problem.
+    ///
+    /// Riak accepts an empty key here (tried on 3.2.3) but refuses to read it as
+    /// an object, so exports and deletes that read first fail for it: remove it
+    /// with an `RpbDelReq` without a vector clock.
     fn update(
         &self,
         request: DtUpdateReq,

@@ -92,8 +92,8 @@ impl SecurityArgs {
     #[cfg(not(any(feature = "tls", feature = "tls-ring")))]
     #[expect(clippy::unused_self, reason = "as with the feature")]
     pub(crate) fn start_proxy(&self, _: TcpListener, _: &Network, _: SocketAddr) -> Result<SecurityProxy, String> {
-        Err("this riak-node was built without TLS, which needs a C compiler; build it again, in the directory of \
-             the repository: cargo install --path tests --locked --features tls"
+        Err("this riak-node was built without TLS, which needs a C compiler; build it again, in your clone: \
+             cargo install --path tests --locked --features tls"
             .to_owned())
     }
 

@@ -78,7 +78,7 @@ async fn a_counter_with_a_plain_sibling_fails_to_be_exported() {
     assert_eq!(riak(&node, &["get", "b", "mixed"]).text(), "5\n");
 }
 
-/// The steps of CHANGELOG.md for a key that `export` fails for.
+/// The steps of `docs/cli.md` for a key that `export` fails for.
 #[tokio::test(flavor = "multi_thread")]
 async fn either_value_of_a_mixed_key_can_be_kept() {
     for (bucket_type, removed, kept) in [

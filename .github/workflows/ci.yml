@@ -23,6 +23,7 @@ jobs:
       matrix:
         steps:
           - tests
+          - address_sanitizer missing_features fuzz_targets
           - windows_clone generated_code
           - long_tests interleavings
           - pressure

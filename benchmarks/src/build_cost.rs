@@ -45,8 +45,7 @@ pub(crate) fn measure_and_print(turns: usize, tsv: bool) -> Result<(), String> {
     let crate_dir = Path::new(env!("CARGO_MANIFEST_DIR"));
     let scratch = crate_dir.join("target/build-cost");
     let schemas = scratch.join("schemas");
-    copy_schemas(&crate_dir.join("../proto"), &schemas)
-        .map_err(|error| format!("cannot copy the schemas: {error}"))?;
+    copy_schemas(&crate_dir.join("../proto"), &schemas).map_err(|error| format!("cannot copy the schemas: {error}"))?;
     let report = scratch.join("report");
     let mut costs: Vec<Cost> = Vec::new();
     for package in &PACKAGES {

@@ -48,12 +48,16 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     without_client(&out.join("without_client"))
 }
 
-/// Does what the README's build script does, and copies the README's programs that call `get`.
+/// Does what the README's build script does, and copies the README's programs.
 fn readme(out: &Path) -> Result<(), Box<dyn std::error::Error>> {
     code_block(README, "rust", r#"Config::new().compile(&["riak_services.proto"], &["."])?;"#)?;
     protoc_gen_riak::Config::new().out_dir(out).compile(&["riak_services.proto"], &["."])?;
 
-    for [part, file] in [["RiakKv::new", "generated_program.rs"], ["RiakMessage", "derived_program.rs"]] {
+    for [part, file] in [
+        ["RiakKv::new", "generated_program.rs"],
+        ["RiakMessage", "derived_program.rs"],
+        ["RiakObject", "client_program.rs"],
+    ] {
         let program = code_block(README, "rust", part)?.replace("/mod.rs", "/readme/mod.rs");
         fs::write(out.join(file), for_test(&program))?;
     }
@@ -80,6 +84,9 @@ fn without_client(out: &Path) -> Result<(), Box<dyn std::error::Error>> {
 /// Makes a program use the node of a test, which listens on a free port, and pass its output to the test.
 fn for_test(program: &str) -> String {
     let program = program.replace(r#""127.0.0.1:8087""#, "crate::programs::node_address()");
+    let url = r#"format!("riak://{}?timeout=5s", crate::programs::node_address()).as_str()"#;
+    let program = program.replace(r#""riak://127.0.0.1:8087?timeout=5s""#, url);
+    assert!(!program.contains(":8087"), "this program would not use the node of its test:\n{program}");
     program.replace("println!", "crate::programs::capture_line!")
 }
 

@@ -1,4 +1,4 @@
-//! Tests the README's section about the generator: its excerpts, and its programs that call `get`.
+//! Tests the README's programs, and its excerpts of schemas and generated code.
 //!
 //! The build script copies the programs from the page. `protoc-gen-riak/tests/protocol_page.rs` tests that the commands
 //! for `protoc` generate the same code as the build script.
@@ -17,6 +17,17 @@ mod generated_program {
 mod derived_program {
     include!(concat!(env!("OUT_DIR"), "/readme/derived_program.rs"));
     pub(super) const MAIN: super::Main = main;
+}
+
+mod client_program {
+    include!(concat!(env!("OUT_DIR"), "/readme/client_program.rs"));
+    pub(super) const MAIN: super::Main = main;
+}
+
+#[test]
+fn the_program_with_the_client_prints_what_the_readme_says() {
+    let output = TestNode::start().run(client_program::MAIN).concat();
+    assert!(README.contains(&format!("`cargo run` prints `{output}`. The stored value")), "{output}");
 }
 
 /// Runs a program with an empty node, and again after the node has got the object.

@@ -235,7 +235,7 @@ async fn the_order_of_a_hash_set_does_not_hide_the_terms_that_another_program_ha
         views: u32,
     }
     let riak = connect().await;
-    let (posts, ids) = (riak.typed::<Post>(), Vec::from_iter(10..50));
+    let (posts, ids) = (riak.typed::<Post>(), (10..50).collect::<Vec<_>>());
     for (id, views) in ids.iter().flat_map(|id| [(*id, 2), (*id, 1)]) {
         let post = Post { id, tags: ["Riak".into(), "Rust".into()].into(), views };
         let indexes = post.tags.iter().map(|tag| RpbPair::new("tags_bin").with_value(tag.to_lowercase())).collect();

@@ -301,3 +301,15 @@ async fn values_round_trip_in_each_format() {
     let error = other.get(u64::MAX).await.unwrap();
     assert_eq!(error, None);
 }
+
+#[tokio::test]
+async fn a_message_is_stored_as_protobufs_json() {
+    #[derive(Debug, PartialEq, RiakObject)]
+    #[riak(bucket = "json-links", format = proto_json)]
+    struct JsonLink(#[riak(key)] String, #[riak(value)] RpbLink);
+
+    let riak = connect().await;
+    let link = JsonLink("ada".into(), RpbLink::default().with_bucket("users"));
+    assert_eq!(round_trip(&riak, &link, "ada").await, "application/json");
+    assert_eq!(stored_content(&riak, "default", "json-links", "ada").await.value, r#"{"bucket":"dXNlcnM="}"#);
+}

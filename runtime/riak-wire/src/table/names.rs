@@ -163,18 +163,26 @@ mod tests {
     /// A group whose message is declared in `shop.Parcel`.
     const GROUP: Type = Type::Group(|| &const { Table::new("shop.Parcel.Weight", &Types::NONE, &[]) });
 
+    /// Makes a value `'static`, as tables need. It stays reachable, so that memory checkers report no leak.
+    fn keep<T: Sync>(value: T) -> &'static T {
+        static KEPT: std::sync::Mutex<Vec<&dyn Sync>> = std::sync::Mutex::new(Vec::new());
+        let value = Box::leak(Box::new(value));
+        KEPT.lock().unwrap().push(value);
+        value
+    }
+
     /// Creates a table of up to eight fields, some of them in oneofs, with the builders that generated or derived code
     /// calls.
     fn random_table(rng: &mut Rng, is_derived: bool) -> Table {
         let mut lists = [const { Vec::new() }; 3];
         for number in 1..=1 + u32::try_from(rng.usize(..8)).unwrap() {
             let name = rng.one_of(&NAMES);
-            let json = if is_derived || rng.bool() { json_name(name).leak() } else { rng.one_of(&NAMES) };
+            let json = if is_derived || rng.bool() { keep(json_name(name)).as_str() } else { rng.one_of(&NAMES) };
             let ty = if rng.usize(..4) == 0 { GROUP } else { Type::Int32 };
             lists[rng.usize(..3)].push(Field::new(number, name, ty).json(json));
         }
-        let [fields, first, second] = lists.map(|fields| &*fields.leak());
-        let oneofs = vec![first, second].leak();
+        let [fields, first, second] = lists.map(|fields| keep(fields).as_slice());
+        let oneofs = keep(vec![first, second]);
         let table = Table::new("shop.Parcel", &Types::NONE, fields);
         let names = |fields: &[Field]| {
             have_common_name(fields.iter().map(|field| [field.name.to_owned(), field.json.to_owned()]))
@@ -193,7 +201,7 @@ mod tests {
     fn the_first_field_with_a_name_keeps_it() {
         for (names, expected) in [(["line1", "line_1"], ["line1", "line_1"]), (["line_1", "line1"], ["line1", "2"])] {
             let [first, second] = names.map(|name| Field::new(1, name, Type::Int32).json("line1"));
-            let fields = vec![first, Field { number: 2, ..second }].leak();
+            let fields = keep(vec![first, Field { number: 2, ..second }]);
             let table = Table::new("", &Types::NONE, fields).ambiguous();
             let written = [0, 1].map(|slot| table.unique_json_name(slot, &table.fields[slot], false));
             assert_eq!(written, expected, "{names:?}");
@@ -204,7 +212,7 @@ mod tests {
     #[test]
     fn a_group_has_the_name_of_its_message_unless_a_field_has_it() {
         for (other, expected) in [("size", ["Weight", "size"]), ("Weight", ["weight", "Weight"])] {
-            let fields = vec![Field::new(1, "weight", GROUP), Field::new(2, other, Type::Int32)].leak();
+            let fields = keep(vec![Field::new(1, "weight", GROUP), Field::new(2, other, Type::Int32)]);
             let table = Table::new("shop.Parcel", &Types::NONE, fields);
             let written = [0, 1].map(|slot| table.unique_text_name(slot, &table.fields[slot]));
             assert_eq!(written, expected, "{other}");

@@ -388,6 +388,15 @@ fn none_of_several_possible_responses_is_chosen() {
 }
 
 #[test]
+fn two_requests_share_a_response_unless_it_is_closer_to_one_of_them() {
+    for (package, expected) in [("shared", &[(1, 2), (3, 2)][..]), ("v1.resp", &[(1, 2)])] {
+        let response = format!("package {package}; message GetResp {{}}");
+        let schemas = ["package v1.req; message GetReq {}", "package v2.req; message GetReq {}", &response];
+        assert_eq!(pairs(&schemas, "1,v1.req.GetReq 2,GetResp 3,v2.req.GetReq").unwrap().0, expected);
+    }
+}
+
+#[test]
 fn the_only_possible_response_is_chosen_and_named_in_full() {
     for (request, response, rows, full_name) in [
         ("package req; message GetReq {}", "package resp; message GetResp {}", "1,GetReq 2,GetResp", "resp.GetResp"),
@@ -395,6 +404,7 @@ fn the_only_possible_response_is_chosen_and_named_in_full() {
         ("package req; message Req {}", "package resp; message Resp {}", "1,req.Req 2,resp.Resp", "resp.Resp"),
         ("message In { message GetReq {} }", "message Out { message GetResp {} }", "1,GetReq 2,GetResp", "Out.GetResp"),
         ("message Get { message Req {} }", "package b; message Get { message Resp {} }", "1,Req 2,Resp", "b.Get.Resp"),
+        ("message In { message Req {} }", "message Out { message Resp {} }", "1,Req 2,Resp", "Out.Resp"),
         ("message Get { message Req {} }", "", "1,Req 2,Resp", "Resp"),
         ("package a; message GetReq {}", "", "1,GetReq 2,GetResp 3,b.GetResp", "GetResp"),
     ] {

@@ -86,7 +86,7 @@ fn a_secret_in_a_message_of_another_crate_causes_a_warning() {
         assert_eq!(
             warnings_beside_another_crate("", &own, &settings),
             ["own.proto:2:9: types.Login is not generated here, so its field token is SECRET only if that kind is \
-              also set where the Rust type is generated or derived: make sure that it is set there"]
+              also set where the Rust type is generated or derived: make sure that the kind is set there"]
         );
         // The other crate has read this option, so the field is hidden.
         let in_types = "option (riak.field) = { path: \"Login.token\" kind: SECRET };";
@@ -131,7 +131,7 @@ fn moving_the_option_to_the_other_crate_hides_the_secret_and_keeps_the_service()
         run(command, &files.schemas().only(&["app.proto"]), &settings)
     };
     let (_, warnings) = generate_app(marking("app.proto", "types.Login.token"));
-    assert!(matches!(&warnings[..], [it] if it.ends_with(": make sure that it is set there")), "{warnings:?}");
+    assert!(matches!(&warnings[..], [it] if it.ends_with(": make sure that the kind is set there")), "{warnings:?}");
 
     let (code, warnings) =
         generate_app("syntax = \"proto2\"; import \"app.proto\"; import \"riak_options.proto\";".to_owned());

@@ -77,8 +77,11 @@ fn other_crate_warning(
         return None;
     }
     // The other crate may read the same overlay, so removing the option could expose the secret there.
-    let advice =
-        if *kind == Kind::Secret { "make sure that it is set there" } else { "move this option there, or remove it" };
+    let advice = if *kind == Kind::Secret {
+        "make sure that the kind is set there"
+    } else {
+        "move this option there, or remove it"
+    };
     Some(format!(
         "{message_name} is not generated here, so its field {name} is {} only if that kind is also set where the Rust \
          type is generated or derived: {advice}",

@@ -127,7 +127,8 @@ impl<'r> Inference<'r> {
             _ => {
                 let names: Vec<&str> = candidates.iter().map(|id| &*self.schema.message(*id).full_name).collect();
                 let (name, names) = (&row.name, names.join(", "));
-                let text = format!("several messages are called {name} ({names}): write its full name, or its file");
+                let text =
+                    format!("several messages are called {name} ({names}): write the full name of one, or its file");
                 self.report.error(&row.location, text);
                 RowMessage::Contradiction
             }

@@ -27,7 +27,7 @@ use super::infer::Inference;
 use super::inferred_names::operation_name;
 use super::method_names::hidden_clone_warning;
 use super::table_rows::{is_named, is_top_level, short_name};
-use crate::lookup::last_part;
+use crate::lookup::{is_within, last_part, scopes};
 use crate::resolve::declarations::externs::is_generated;
 use crate::resolve::options::codes::CodeRow;
 
@@ -83,14 +83,16 @@ impl Inference<'_> {
         if let Some(response) = self.message_with_code(&expected_name) {
             return vec![response];
         }
-        let mut responses: Vec<_> = (0..=u8::MAX)
-            .filter_map(|code| Some((code, self.registry.entry(code)?.message?)))
-            .filter(|&(code, id)| self.is_named_like(id, &expected_name) && !self.has_other_request(code, id, request))
+        let has_matching_row = |code| self.name_in_table(code) == Some(&response_name(&row.name));
+        let mut responses: Vec<_> = self
+            .messages_with_codes()
+            .filter(|&(code, id)| has_matching_row(code) || self.is_named_like(id, &expected_name))
+            .filter(|&(code, id)| !self.has_other_request(code, id, request))
             .collect();
-        let has_matching_row =
-            |&(code, _): &(u8, MessageId)| self.name_in_table(code) == Some(&response_name(&row.name));
-        if responses.iter().any(has_matching_row) {
-            responses.retain(has_matching_row);
+        if responses.iter().any(|&(code, _)| has_matching_row(code)) {
+            responses.retain(|&(code, _)| has_matching_row(code));
+        } else if matches!(responses[..], [(_, only)] if self.has_closer_request(only, request)) {
+            responses.clear();
         }
         responses
     }
@@ -112,6 +114,20 @@ impl Inference<'_> {
         };
         self.message_with_code(&request_name(&self.schema.message(response).full_name)).is_some()
             || self.name_in_table(code).map(request_name).is_some_and(is_other_row)
+    }
+
+    /// Reports whether a request with the same name as `request` has more packages in common with the response. For
+    /// example, `v1.resp.GetResp` is closer to `v1.req.GetReq` than to `v2.req.GetReq`.
+    fn has_closer_request(&self, response: MessageId, request: MessageId) -> bool {
+        let name = |id| self.schema.message(id).full_name.as_str();
+        let common_scopes = |id| scopes(name(id)).filter(|scope| is_within(name(response), scope)).count();
+        self.messages_with_codes().any(|(_, other)| {
+            short_name(name(other)) == short_name(name(request)) && common_scopes(other) > common_scopes(request)
+        })
+    }
+
+    fn messages_with_codes(&self) -> impl Iterator<Item = (u8, MessageId)> {
+        (0..=u8::MAX).filter_map(|code| Some((code, self.registry.entry(code)?.message?)))
     }
 
     fn name_in_table(&self, code: u8) -> Option<&str> {

@@ -1,4 +1,4 @@
-//! A pool pipelines calls to hide a long round trip, but does not take a slow server or a slow login for one.
+//! A pool pipelines calls to hide a long round trip, but not to a slow server that it knows to be near.
 //!
 //! The clock is paused, so the rates do not depend on the machine.
 #![cfg(all(feature = "client", feature = "server"))]
@@ -121,16 +121,16 @@ async fn a_slow_server_works_on_all_connections() {
 /// Connecting takes long with a slow login, or after a lost packet. One quick response shows that the node is near, also
 /// for connections that have only had slow calls.
 #[tokio::test(start_paused = true)]
-async fn no_call_to_a_near_node_is_sent_behind_a_slow_one_however_long_connecting_takes() {
-    for connect_time in [1, 150, 1000] {
-        let pool = Link { round_trip: ms(1), connect_time: ms(connect_time) }.into_pool();
+async fn after_one_quick_response_slow_calls_are_not_pipelined_however_long_connecting_takes() {
+    for (round_trip, connect_time, server_time) in [(1, 1, 120), (1, 150, 120), (1, 1000, 120), (30, 150, 80)] {
+        let pool = Link { round_trip: ms(round_trip), connect_time: ms(connect_time) }.into_pool();
         pool.call(Work(0)).await.unwrap();
         let mut callers = JoinSet::<()>::new();
         for _ in 0..32 {
             let pool = pool.clone();
             callers.spawn(async move {
                 loop {
-                    _ = pool.call(Work(120)).await;
+                    _ = pool.call(Work(server_time)).await;
                 }
             });
         }

@@ -128,7 +128,8 @@ impl FaultyServer {
     /// Checks that no call has run whose error says that it was not applied. All connections have to be closed.
     pub fn check_not_applied(&self, outcomes: &Outcomes) {
         let handled = self.handled.lock().unwrap();
-        let untrue = outcomes.not_applied.lock().unwrap().iter().filter(|nonce| handled.contains(*nonce)).count();
-        assert_eq!(untrue, 0, "calls have run although they were reported as not applied");
+        let wrongly_reported =
+            outcomes.not_applied.lock().unwrap().iter().filter(|nonce| handled.contains(*nonce)).count();
+        assert_eq!(wrongly_reported, 0, "calls have run although they were reported as not applied");
     }
 }

@@ -51,9 +51,15 @@ pub struct Counts {
 }
 
 impl Outcomes {
-    fn record<T>(&self, nonce: &Blob, result: Option<&Result<T, CallError>>) {
-        if matches!(result, Some(Err(error)) if !error.may_have_been_applied()) {
+    fn record_error(&self, nonce: &Blob, error: &CallError) {
+        if !error.may_have_been_applied() {
             self.not_applied.lock().unwrap().push(nonce.clone());
+        }
+    }
+
+    fn record<T>(&self, nonce: &Blob, result: Option<&Result<T, CallError>>) {
+        if let Some(Err(error)) = result {
+            self.record_error(nonce, error);
         }
         let count = match result {
             Some(Ok(_)) => &self.counts.succeeded,
@@ -93,11 +99,10 @@ pub async fn make_random_call<C: Call + Clone + Send + Sync + 'static>(call: C, 
                 let request = EchoReq { nonce: nonce.clone(), ..EchoReq::default() };
                 let soon = Duration::from_micros(fastrand::u64(..3000));
                 tokio::select! {
-                    result = with.call(&request) => {
-                        if let Ok(response) = result {
-                            assert_eq!(response.nonce, nonce);
-                        }
-                    }
+                    result = with.call(&request) => match result {
+                        Ok(response) => assert_eq!(response.nonce, nonce),
+                        Err(error) => outcomes.record_error(&nonce, &error),
+                    },
                     () = tokio::time::sleep(soon) => {}
                 }
             }
@@ -109,7 +114,9 @@ pub async fn make_random_call<C: Call + Clone + Send + Sync + 'static>(call: C, 
                 let mut expected = 0;
                 let stop = fastrand::u32(..60);
                 while let Some(response) = stream.next().await {
-                    let Ok(response) = response else { break };
+                    let Ok(response) = response.inspect_err(|error| outcomes.record_error(&nonce, error)) else {
+                        break;
+                    };
                     assert_eq!((response.nonce, response.count), (nonce.clone(), Some(expected)));
                     expected += 1;
                     if expected == stop {

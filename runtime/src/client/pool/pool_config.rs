@@ -24,11 +24,18 @@ settings! {
         pub min_connections: usize = 1,
         /// The maximum number of connections for unary calls. Default 16; 0 counts as 1. A Riak node works on one
         /// request of a connection at a time, so it takes several connections to make it work in parallel. Further
-        /// calls are queued; they are pipelined only where that costs no time. More connections help if the node waits
-        /// for its disks. They slow down a node that responds at once, because fewer requests share a system call.
+        /// calls are queued; they are pipelined only where that has cost no time lately. More connections help if the
+        /// node waits for its disks. They slow down a node that responds at once, because fewer requests share a system
+        /// call.
         ///
-        /// The pool tells a distant node from a slow one by the time that connecting takes. So if a nearby proxy accepts
-        /// the connections, calls that take 100 ms or more are not pipelined.
+        /// Pipelining hides the round trip to a distant node, but an occasional slow call then delays the calls behind
+        /// it. The pool takes the shortest time of connecting or of a call for the round trip, until it has no
+        /// connection left. That estimate has two limits:
+        ///
+        /// - It is too short if a nearby proxy accepts the connections, or if the route gets longer. Calls that take
+        ///   100 ms or more may then not be pipelined.
+        /// - It is too long if logins are slow, and no call has been quick yet. Calls to a near node can then be
+        ///   pipelined like those to a distant one.
         pub max_connections: usize = 16,
         /// The number of unary calls per connection above which another connection is opened, if calls would otherwise
         /// wait for longer than connecting takes. Default 1; 0 counts as 1. A higher value keeps the number of

@@ -117,7 +117,7 @@ impl Pipeline {
         self.close(&ConnectionError::Crashed { operation: operation.name });
     }
 
-    /// Forgets a [`Crash`] because a byte has followed its report, which shows that the server goes on.
+    /// Forgets a [`Crash`] because a byte has followed its report, which shows that the server still responds.
     pub(crate) fn forget_crash(&mut self) {
         self.crash = None;
     }

@@ -26,7 +26,8 @@ use self::backoff::Backoff;
 use self::server_speed::ServerSpeed;
 use super::pool_time::PoolTime;
 
-/// A round that takes this much longer than the round trip is assumed to contain a request that was slow on the server.
+/// A round that takes this long, and at least two round trips, is assumed to contain a request that was slow on the
+/// server.
 const MIN_STALL_TIME: Duration = Duration::from_millis(100);
 
 /// The greatest `max_calls` for batching.
@@ -121,7 +122,7 @@ impl PipeliningWindow {
     }
 
     fn outcome_of_round(&self, took: Duration, round_trip: Duration) -> Outcome {
-        if took >= round_trip + MIN_STALL_TIME {
+        if took >= MIN_STALL_TIME.max(2 * round_trip) {
             Outcome::Stalled
         } else if self.round.requests > 1 && took > self.speed.max_round_time() {
             Outcome::Delayed

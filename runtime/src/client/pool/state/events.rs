@@ -39,7 +39,7 @@ impl<C: Clone, W> PoolState<C, W> {
         }
         if self.connections.is_empty() {
             self.generation += 1;
-            // The node's name may lead to another place by now.
+            // The node's name may resolve to another address by now.
             self.round_trip = connect_time;
         } else {
             self.round_trip = self.round_trip.min(connect_time);

@@ -53,8 +53,8 @@ pub(super) fn check(request: &Outgoing<'_>) -> Result<Option<Blob>, NotSent> {
     Ok(Some(put.encode_to_vec().into()))
 }
 
-/// Encodes `sync_on_write` as the enum that `OpenRiak` 3.4.1 declares. The built-in schema declares bytes, which
-/// programs rely on.
+/// Encodes `sync_on_write` as the enum that `OpenRiak` 3.4.1 declares. The built-in schema keeps `bytes` for
+/// compatibility.
 fn sync_on_write_field(text: &[u8]) -> Result<[u8; 3], NotSent> {
     let number = match &text.to_ascii_lowercase()[..] {
         b"backend" => 0,

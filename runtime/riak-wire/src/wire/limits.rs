@@ -40,9 +40,9 @@ pub struct DecodeLimits {
     ///
     /// Each level takes stack, not only in decoding: encoding, comparing, cloning, printing and dropping a message are
     /// recursive as well. A hundred levels fit into the 2 MiB that Rust gives a thread, unless the recursive
-    /// message is very large, because a level takes more stack with each field. Without optimisation, 100 optional
-    /// strings (a struct of 2.4 KiB) fit, and from about 125 (3 KiB) they do not. For larger messages or a higher limit,
-    /// give the threads that handle them a larger stack in proportion.
+    /// message is large: from about 75 fields, or 1.8 KiB for its struct, they may not fit in a build without
+    /// optimisation. For example, 100 optional strings still fit, but 100 maps do not. For such messages or a higher
+    /// limit, give the threads that handle them a larger stack in proportion.
     pub depth: u32,
     /// How many bytes of memory decoding a message may allocate, whatever the length of its input. The bytes of
     /// [`Blob`](crate::Blob)s are not counted; they take no more memory than the input. `None`, the default, is half of

@@ -31,7 +31,7 @@ pub(crate) fn decode<'a, M: Decode<'a>>(
 /// Decodes a message that is part of a larger value. `wrap` creates the value from an empty message, and `message_in`
 /// returns the message in the value.
 ///
-/// `bytes_of` returns the bytes of `body`. If they are decoded, `add_body` gets the value and the body. After an error or
+/// `bytes_of` returns the bytes of `body`. If decoding succeeds, `add_body` gets the value and the body. After an error or
 /// a panic, the body is dropped last, when nothing borrows its bytes any more. For that reason, the bytes are not an
 /// argument: an argument has to stay valid until its function returns.
 ///
@@ -57,7 +57,7 @@ pub(crate) fn decode_part<'a, B, W, M: Decode<'a>>(
 
 /// Initialises `target` with the result of decoding `body`. If this panics, `target` is uninitialised.
 #[inline(never)]
-#[expect(clippy::too_many_arguments, reason = "those of `decode_part`, and its result")]
+#[expect(clippy::too_many_arguments, reason = "takes the arguments of `decode_part`, and the target")]
 fn decode_into<'a, B, W, M: Decode<'a>>(
     target: &mut MaybeUninit<Result<W, DecodeError>>,
     body: B,

@@ -394,6 +394,10 @@ fn two_requests_share_a_response_unless_it_is_closer_to_one_of_them() {
         let schemas = ["package v1.req; message GetReq {}", "package v2.req; message GetReq {}", &response];
         assert_eq!(pairs(&schemas, "1,v1.req.GetReq 2,GetResp 3,v2.req.GetReq").unwrap().0, expected);
     }
+    let admin = "package app.admin; message GetReq {} message GetResp {}";
+    let schemas = ["package client; message GetReq {}", "package app.resp; message GetResp {}", admin];
+    let rows = "1,client.GetReq 2,resp.GetResp 3,admin.GetReq 4,admin.GetResp";
+    assert_eq!(pairs(&schemas, rows).unwrap().0, [(1, 2), (3, 4)]);
 }
 
 #[test]

@@ -76,8 +76,8 @@ impl Inference<'_> {
     /// Returns the code and the id of each message that could be the response to `request`, the message of `row`.
     ///
     /// The response to `a.GetReq` is `a.GetResp`. If no such message has a code, it is a `GetResp` in another package
-    /// or message, such as `b.GetResp`, unless that one answers a `b.GetReq`. Of several, those are preferred whose row
-    /// differs from `row` only in its suffix.
+    /// or message, such as `b.GetResp`, unless that one answers a `b.GetReq`. A message whose row differs from `row` only
+    /// in its suffix takes precedence. Any other single candidate is left to a request that is closer to it.
     fn possible_responses(&self, row: &CodeRow, request: MessageId) -> Vec<(u8, MessageId)> {
         let expected_name = response_name(&self.schema.message(request).full_name);
         if let Some(response) = self.message_with_code(&expected_name) {
@@ -117,12 +117,15 @@ impl Inference<'_> {
     }
 
     /// Reports whether a request with the same name as `request` has more packages in common with the response. For
-    /// example, `v1.resp.GetResp` is closer to `v1.req.GetReq` than to `v2.req.GetReq`.
+    /// example, `v1.resp.GetResp` is closer to `v1.req.GetReq` than to `v2.req.GetReq`. A request with a response in
+    /// its own package does not count.
     fn has_closer_request(&self, response: MessageId, request: MessageId) -> bool {
         let name = |id| self.schema.message(id).full_name.as_str();
         let common_scopes = |id| scopes(name(id)).filter(|scope| is_within(name(response), scope)).count();
         self.messages_with_codes().any(|(_, other)| {
-            short_name(name(other)) == short_name(name(request)) && common_scopes(other) > common_scopes(request)
+            short_name(name(other)) == short_name(name(request))
+                && common_scopes(other) > common_scopes(request)
+                && self.message_with_code(&response_name(name(other))).is_none()
         })
     }
 

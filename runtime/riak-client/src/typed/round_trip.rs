@@ -121,7 +121,7 @@ fn check_same_terms(stored: &[RpbPair], read: &[RpbPair]) -> Result<(), ValueFau
 /// # Errors
 ///
 /// Fails with the first map that cannot be read, or that comes back changed. A `NaN` is compared as in
-/// [`check_round_trip`], with the same limit.
+/// [`check_round_trip`], with the same limitation.
 pub fn check_map_round_trip<T: RiakMap + PartialEq + fmt::Debug>(
     maps: impl IntoIterator<Item = T>,
 ) -> Result<(), ValueFault> {

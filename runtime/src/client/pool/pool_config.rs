@@ -29,13 +29,13 @@ settings! {
         /// call.
         ///
         /// Pipelining hides the round trip to a distant node, but an occasional slow call then delays the calls behind
-        /// it. The pool takes the shortest time of connecting or of a call for the round trip, until it has no
+        /// it. The pool estimates the round trip as the shortest time of connecting or of a call, until it has no
         /// connection left. That estimate has two limits:
         ///
         /// - It is too short if a nearby proxy accepts the connections, or if the route gets longer. Calls that take
         ///   100 ms or more may then not be pipelined.
-        /// - It is too long if logins are slow, and no call has been quick yet. Calls to a near node can then be
-        ///   pipelined like those to a distant one.
+        /// - It is too long if logins are slow, and no call has ended within 50 ms yet. Calls to a near node can then
+        ///   be pipelined like those to a distant one.
         pub max_connections: usize = 16,
         /// The number of unary calls per connection above which another connection is opened, if calls would otherwise
         /// wait for longer than connecting takes. Default 1; 0 counts as 1. A higher value keeps the number of

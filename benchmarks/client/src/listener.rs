@@ -49,7 +49,7 @@ impl Listener {
     }
 }
 
-#[cfg(test)]
+#[cfg(all(test, target_os = "linux"))]
 mod tests {
     use std::net::TcpListener;
     use std::time::Instant;
@@ -61,7 +61,8 @@ mod tests {
         let socket = TcpListener::bind("127.0.0.1:0").unwrap();
         let address = socket.local_addr().unwrap();
         let listener = Listener::of(address).unwrap();
-        assert_eq!(listener.process, PathBuf::from(format!("/proc/{}", std::process::id())));
+        // A process finds itself as `/proc/self`.
+        assert_eq!(listener.process.canonicalize().unwrap(), PathBuf::from(format!("/proc/{}", std::process::id())));
         let (start, initial_time) = (Instant::now(), listener.cpu_time().unwrap());
         while listener.cpu_time().unwrap() == initial_time {
             assert!(start.elapsed() < Duration::from_secs(60));

@@ -77,7 +77,7 @@ impl Inference<'_> {
     ///
     /// The response to `a.GetReq` is `a.GetResp`. If no such message has a code, it is a `GetResp` in another package
     /// or message, such as `b.GetResp`, unless that one answers a `b.GetReq`. A message whose row differs from `row` only
-    /// in its suffix takes precedence. Any other single candidate is left to a request that is closer to it.
+    /// in its suffix takes precedence. Otherwise, a single candidate is rejected if `has_closer_request` is true.
     fn possible_responses(&self, row: &CodeRow, request: MessageId) -> Vec<(u8, MessageId)> {
         let expected_name = response_name(&self.schema.message(request).full_name);
         if let Some(response) = self.message_with_code(&expected_name) {
@@ -116,9 +116,9 @@ impl Inference<'_> {
             || self.name_in_table(code).map(request_name).is_some_and(is_other_row)
     }
 
-    /// Reports whether a request with the same name as `request` has more packages in common with the response. For
-    /// example, `v1.resp.GetResp` is closer to `v1.req.GetReq` than to `v2.req.GetReq`. A request with a response in
-    /// its own package does not count.
+    /// Reports whether a request with the same name as `request` shares a longer package prefix with the response.
+    /// For example, `v1.resp.GetResp` is closer to `v1.req.GetReq` than to `v2.req.GetReq`. A request with a response
+    /// in its own package does not count.
     fn has_closer_request(&self, response: MessageId, request: MessageId) -> bool {
         let name = |id| self.schema.message(id).full_name.as_str();
         let common_scopes = |id| scopes(name(id)).filter(|scope| is_within(name(response), scope)).count();

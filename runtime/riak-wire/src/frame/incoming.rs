@@ -217,7 +217,7 @@ mod tests {
         let mut stream = 50_000u32.to_be_bytes().to_vec();
         stream.extend(vec![9; 50_000]);
         stream.extend([0, 0, 0, 2, 7, 8]);
-        for piece in [3, 5000, 1 << 20] {
+        for piece in [if cfg!(miri) { 301 } else { 3 }, 5000, 1 << 20] {
             let mut reader = FrameReader::new(100);
             let mut frames = Vec::new();
             for bytes in stream.chunks(piece) {

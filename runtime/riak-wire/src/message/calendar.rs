@@ -104,7 +104,7 @@ mod tests {
 
     #[test]
     fn days_round_trip() {
-        for number in -719_000..2_900_000 {
+        for number in (-719_000..2_900_000).step_by(if cfg!(miri) { 10_007 } else { 1 }) {
             assert_eq!(day(date(number)), Some(number));
         }
         assert_eq!(date(0), [1970, 1, 1]);

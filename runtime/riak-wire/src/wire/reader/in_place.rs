@@ -273,6 +273,7 @@ mod tests {
     /// The capacity of a short run is exact, and the capacity of a long run is at most an eighth too large, also while
     /// missing fields are recorded.
     #[test]
+    #[cfg_attr(miri, ignore = "takes minutes under Miri")]
     fn the_second_pass_reserves_as_much_as_the_first() {
         let short = [&[0x0a, 2, 0x08, 1].repeat(20)[..], &NODE_WITH_SPLIT_FIELD].concat();
         // Each node is longer on the wire than an eighth of its size in memory, as [`growth`](crate::wire::growth)

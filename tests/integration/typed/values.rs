@@ -5,6 +5,7 @@ use std::time::{Duration, SystemTime};
 
 use riak_client::riak::RpbPair;
 use riak_client::riak_kv::{RpbContent, RpbGetReq, RpbLink, RpbPutReq};
+use riak_client::typed::{Cbor, Format, MessagePack, ProtoJson};
 use riak_client::{Blob, Riak, RiakObject, RiakTerm, VClock};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -312,4 +313,53 @@ async fn a_message_is_stored_as_protobufs_json() {
     let link = JsonLink("ada".into(), RpbLink::default().with_bucket("users"));
     assert_eq!(round_trip(&riak, &link, "ada").await, "application/json");
     assert_eq!(stored_content(&riak, "default", "json-links", "ada").await.value, r#"{"bucket":"dXNlcnM="}"#);
+}
+
+#[test]
+fn the_error_about_a_new_field_in_protobufs_json_says_what_to_do() {
+    let error = <ProtoJson as Format<RpbLink>>::decode(&r#"{"weight":1}"#.into()).unwrap_err().to_string();
+    assert!(error.contains(r#"no field "weight""#) && error.contains("add it to this program's message"), "{error}");
+}
+
+#[tokio::test]
+async fn a_value_with_trailing_bytes_is_neither_read_nor_updated() {
+    #[derive(Debug, RiakObject)]
+    #[riak(bucket = "users", bucket_type = "siblings", format = cbor)]
+    struct InCbor(#[riak(key)] String, #[riak(value)] u32);
+
+    #[derive(Debug, RiakObject)]
+    #[riak(bucket = "users", bucket_type = "siblings", format = msgpack)]
+    struct InMessagePack(#[riak(key)] String, #[riak(value)] u32);
+
+    async fn check<T: RiakObject<Key = String> + std::fmt::Debug>(content_type: &'static str) {
+        let riak = connect().await;
+        put(&riak, content_of_type(content_type, [1, 2, 3])).await;
+        let objects = riak.typed::<T>();
+        for error in [objects.get("ada").await.unwrap_err(), objects.update("ada", |_| ()).await.unwrap_err()] {
+            assert!(error.to_string().contains("trailing bytes after byte 1 of 3"), "{error}");
+        }
+        assert_eq!(stored_content(&riak, "siblings", "users", "ada").await.value.as_slice(), [1, 2, 3]);
+    }
+
+    check::<InCbor>("application/cbor").await;
+    check::<InMessagePack>("application/vnd.msgpack").await;
+}
+
+#[test]
+fn any_byte_after_a_value_is_an_error() {
+    fn check<F: Format<(u8, u8)>>(pair: &[u8]) {
+        assert_eq!(F::decode(&Blob::copy_from_slice(pair)).unwrap(), (1, 2));
+        for byte in 0..=u8::MAX {
+            let error = F::decode(&[pair, &[byte]].concat().into()).unwrap_err().to_string();
+            assert!(error.contains("trailing bytes"), "{byte}: {error}");
+        }
+    }
+
+    check::<MessagePack>(&[0x92, 1, 2]);
+    check::<Cbor>(&[0x82, 1, 2]);
+    // An array of indefinite length.
+    check::<Cbor>(&[0x9f, 1, 2, 0xff]);
+    for triple in [&[0x83, 1, 2, 3][..], &[0x9f, 1, 2, 3, 0xff]] {
+        assert!(<Cbor as Format<(u8, u8)>>::decode(&Blob::copy_from_slice(triple)).is_err());
+    }
 }

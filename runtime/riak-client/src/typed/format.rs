@@ -276,6 +276,16 @@ impl<T: Serialize + DeserializeOwned> Format<T> for Json {
 #[cfg(any(feature = "cbor", feature = "msgpack"))]
 const MAX_DEPTH: usize = 128;
 
+/// Fails if decoding has left bytes of a value unread, because an update would erase them.
+#[cfg(any(feature = "cbor", feature = "msgpack"))]
+fn check_end(bytes: &[u8], unread: &[u8]) -> Result<(), ValueFault> {
+    if unread.is_empty() {
+        return Ok(());
+    }
+    let (read, all) = (bytes.len() - unread.len(), bytes.len());
+    Err(ValueFault::new(format!("trailing bytes after byte {read} of {all}: read the value with objects()")))
+}
+
 /// CBOR, by `serde`: `application/cbor`.
 #[cfg(feature = "cbor")]
 #[derive(Clone, Copy, Debug)]
@@ -293,7 +303,7 @@ impl<T: Serialize + DeserializeOwned> Format<T> for Cbor {
     }
 
     fn decode(bytes: &Blob) -> Result<T, ValueFault> {
-        use serde::de::{Deserialize, Deserializer};
+        use serde::de::{Deserialize, Deserializer, IgnoredAny};
 
         /// The fault that is found by decoding a `T`. `ciborium` has no public deserializer, and passes one only to a
         /// type that it decodes.
@@ -306,10 +316,18 @@ impl<T: Serialize + DeserializeOwned> Format<T> for Cbor {
             }
         }
 
-        ciborium::de::from_reader_with_recursion_limit(bytes.as_slice(), MAX_DEPTH).map_err(|error| {
+        let mut unread = bytes.as_slice();
+        let value = ciborium::de::from_reader_with_recursion_limit(&mut unread, MAX_DEPTH).map_err(|error| {
             let located = ciborium::de::from_reader_with_recursion_limit::<Located<T>, _>(bytes.as_slice(), MAX_DEPTH);
             explain(located.ok().and_then(|Located(fault, _)| fault), error)
-        })
+        })?;
+        // The byte 0xff ends an array of indefinite length. `ciborium` leaves it unread if the Rust type has a fixed
+        // length, as a tuple has. Skipping the whole value shows whether such bytes belong to it.
+        if !unread.is_empty() && unread.iter().all(|byte| *byte == 0xff) {
+            unread = bytes;
+            let IgnoredAny = ciborium::de::from_reader_with_recursion_limit(&mut unread, MAX_DEPTH)?;
+        }
+        check_end(bytes, unread).map(|()| value)
     }
 }
 
@@ -336,13 +354,24 @@ impl<T: Serialize + DeserializeOwned> Format<T> for MessagePack {
     }
 
     fn decode(bytes: &Blob) -> Result<T, ValueFault> {
+        use serde::de::{Deserialize, IgnoredAny};
+
         let deserializer = || {
             let mut deserializer = rmp_serde::Deserializer::from_read_ref(bytes.as_slice());
             deserializer.set_max_depth(MAX_DEPTH);
             deserializer
         };
-        T::deserialize(&mut deserializer())
-            .map_err(|error| explain(locate(serde_path_to_error::deserialize::<_, T>(&mut deserializer())), error))
+        let mut input = deserializer();
+        let value = T::deserialize(&mut input)
+            .map_err(|error| explain(locate(serde_path_to_error::deserialize::<_, T>(&mut deserializer())), error))?;
+        // The deserializer that borrows strings does not report its position, but fails like this only at the end.
+        if matches!(u8::deserialize(&mut input), Err(rmp_serde::decode::Error::InvalidMarkerRead(_))) {
+            return Ok(value);
+        }
+        let mut input = rmp_serde::Deserializer::new(bytes.as_slice());
+        input.set_max_depth(MAX_DEPTH);
+        IgnoredAny::deserialize(&mut input)?;
+        check_end(bytes, input.into_inner()).map(|()| value)
     }
 }
 
@@ -387,6 +416,9 @@ impl<T: Owned> Format<T> for Protobuf {
 /// A protobuf message as protobuf's JSON, which programs in other languages read: `application/json`. Its type needs a
 /// [table](riak_runtime::table).
 ///
+/// A stored field that the message lacks is an error, because an update would drop it. So add a new field to all programs
+/// before any of them sets it, and keep a field in the message while stored objects have it.
+///
 /// ```
 /// use riak_client::RiakObject;
 /// # use riak_client::riak_kv::RpbLink as Address; // any message
@@ -418,7 +450,12 @@ impl<T: Owned> Format<T> for ProtoJson {
     }
 
     fn decode(bytes: &Blob) -> Result<T, ValueFault> {
-        <Json as Format<riak_runtime::json::ProtoJson<T>>>::decode(bytes).map(|read| read.0)
+        <Json as Format<riak_runtime::json::ProtoJson<T>>>::decode(bytes).map(|read| read.0).map_err(|mut fault| {
+            if fault.reason.contains(" has no field \"") {
+                fault.reason += " (an update would drop the field: add it to this program's message)";
+            }
+            fault
+        })
     }
 }
 

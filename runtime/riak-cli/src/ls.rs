@@ -20,9 +20,12 @@ use crate::text;
 Examples:
   riak-cli ls                                       buckets; those of Riak Search 1.x are left out
   riak-cli ls users | sort > keys
-  riak-cli ls users --index age_int=18..30          from 18 to 30, both included; 18.. has no end
+  riak-cli ls users --index age_int=18..30          from 18 to 30, both included; 18.. is an open range
   riak-cli ls users --index email_bin=ada@example.com
   riak-cli ls files --index path_bin=src/../lib --exact
+
+An open range includes all terms of up to 512 bits: it ends at -10^155 or 10^155, or at 64 bytes of 0xff. For terms \
+beyond that, write both ends.
 
 An object with several terms in a range is listed once for each. Deleted objects may be listed for a while.")]
 pub(crate) struct LsArgs {
@@ -73,18 +76,19 @@ fn parse_term(index: &str, text: &str) -> Result<Blob, String> {
     index_type(index, &term).map(|_| term)
 }
 
-/// Parses the ends of a range. An open end becomes a bound that no term of the index is beyond.
+/// Parses the ends of a range. An open end becomes a bound that includes all terms of up to 512 bits, because Riak
+/// has no open ranges.
 fn parse_range(index: &str, first: &str, last: &str) -> Result<[Blob; 2], String> {
     let [first_term, last_term] = [parse_term(index, first)?, parse_term(index, last)?];
     let (lowest, highest, is_reversed, advice) = match index_type(index, &first_term)? {
         IndexType::Int => {
             let numbers = first.parse::<i128>().ok().zip(last.parse::<i128>().ok());
-            let bound = |sign: &str| Blob::from(format!("{sign}1{:039}", 0));
+            let bound = |sign: &str| Blob::from(format!("{sign}1{:0155}", 0));
             (bound("-"), bound(""), numbers.is_some_and(|(first, last)| first > last), "")
         }
         IndexType::Bin => {
             let is_reversed = !last.is_empty() && first_term > last_term;
-            (Blob::new(), [0xff; 32].into(), is_reversed, "; for one term with two dots, add --exact")
+            (Blob::new(), [0xff; 64].into(), is_reversed, "; for one term with two dots, add --exact")
         }
     };
     if is_reversed {
@@ -154,7 +158,7 @@ mod tests {
     fn a_range_includes_its_ends_and_may_be_open() {
         let range = |text: &str| IndexArg::parse(text, false).unwrap().range;
         assert_eq!(range("age_int=18..30"), ["18", "30"]);
-        assert_eq!(range("name_bin=a.."), [&b"a"[..], &[0xff; 32]]);
+        assert_eq!(range("name_bin=a.."), [&b"a"[..], &[0xff; 64]]);
         assert_eq!(range("age_int=..30")[1], "30");
         assert_eq!(range("age_int=18"), ["18", "18"]);
         for wrong in ["age=18", "age_int"] {

@@ -226,3 +226,18 @@ async fn a_closed_output_is_not_reported() {
         assert_eq!((output.status.code(), String::from_utf8(output.stderr).unwrap()), (Some(141), String::new()));
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn open_ranges_include_terms_of_512_bits() {
+    let node = node().await;
+    // 2^512 has 155 digits.
+    let (number, bytes) = ("9".repeat(155), format!(r#"{{"base64":"{}w=="}}"#, "/".repeat(85)));
+    for (key, term, range) in [
+        ("high", format!("h_int={number}"), "h_int=0.."),
+        ("low", format!("h_int=-{number}"), "h_int=..0"),
+        ("bytes", format!("h_bin={bytes}"), "h_bin=~.."),
+    ] {
+        riak(&node, &["put", "hashes", key, "x", "--index", &term]).text();
+        assert_eq!(riak(&node, &["ls", "hashes", "--index", range]).text(), format!("{key}\n"));
+    }
+}

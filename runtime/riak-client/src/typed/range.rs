@@ -12,6 +12,9 @@ use super::term::{IntoTerm, RiakTerm, TermKind};
 /// A range selects the values between its bounds in Rust's order. If Riak sorts the terms differently, such as the
 /// names of an enum's variants, the client queries the whole index and filters the entries: [`RiakTerm::order`].
 ///
+/// Riak has no open ranges. So an open range of bytes ends at 32 bytes of `0xff`, and misses longer terms that begin with
+/// them, which text never does. An open range of numbers ends at ±10^39, beyond all integers of 128 bits.
+///
 /// For all strings that are greater than `text`, use the range `format!("{text}\0")..`.
 #[diagnostic::on_unimplemented(
     message = "an index with terms of the type `{T}` cannot be queried for a `{Self}`",
@@ -142,7 +145,8 @@ integers! { i8 i16 i32 i64 i128 isize u8 u16 u32 u64 u128 usize }
 #[derive(Clone, Debug)]
 pub struct Prefix(Blob);
 
-/// Selects all terms or keys that start with `text`.
+/// Selects all terms or keys that start with `text`. Like an [open range](TermRange), it misses a binary term in which
+/// `text` is followed by 32 bytes of `0xff` and further bytes.
 ///
 /// ```no_run
 /// use riak_client::starting_with;

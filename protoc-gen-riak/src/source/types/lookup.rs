@@ -170,15 +170,15 @@ impl Types<'_> {
         }
     }
 
-    /// Returns the error for a name that no file of this run declares.
+    /// Returns the error for a name that refers to no declaration in this scope.
     fn unknown_name_error(&self, unit: usize, scope: &str, name: &str) -> String {
         let builtin = self.builtin_index.get_or_init(|| BuiltinTypes::new(self.builtin)).find(name);
         match (self.suggestions.search(|| self.nearest_type(unit, scope, name)), builtin) {
-            (_, Some((file, full_name))) if full_name == name.trim_start_matches('.') => not_imported(name, file),
-            (Some(similar), _) if similar.strip_prefix('.') == Some(name) => format!(
+            _ if self.visible_symbol(unit, name).is_some_and(|symbol| symbol.kind.is_type()) => format!(
                 "`{name}` is looked up in an inner `{}`, which has no such type: write `.{name}`",
                 name.split('.').next().unwrap_or(name)
             ),
+            (_, Some((file, full_name))) if full_name == name.trim_start_matches('.') => not_imported(name, file),
             (Some(similar), _) => format!("there is no type `{name}`: did you mean `{similar}`?"),
             (None, Some((file, full_name))) => {
                 format!("there is no type `{name}`: did you mean `{full_name}`? Then add `import \"{file}\";` as well")

@@ -57,8 +57,8 @@ pub(crate) fn methods_warning(schema: &Schema, set: &FileDescriptorSet, inputs: 
     let without_method = riaks.filter(|frame| !has_method(schema, frame));
     let names: Vec<&str> = without_method.map(|frame| frame.name.as_str()).collect();
     let text = format!(
-        "these requests get no method, because the table of codes does not name their responses: {}. For Riak's \
-         methods, {}",
+        "these requests get no method, because the table of codes does not name their responses: {}. An rpc gives \
+         a request a method. For Riak's methods, {}",
         names.join(", "),
         advice(file)
     );

@@ -212,7 +212,8 @@ fn nested_requests_are_paired_and_named_after_their_parents() {
         [
             "codes.csv:1:3: Get.Req (1) gets the response Get.Resp (2) in one frame, according to their names",
             "codes.csv:3:3: Put.Req (3) gets the response Put.Resp (4) in one frame, according to their names",
-            "codes.csv:5:3: no code belongs to a message Ping.Resp: Ping.Req (5) gets a type and a code, but no method",
+            "codes.csv:5:3: no code belongs to a message Ping.Resp: Ping.Req (5) gets a type and a code, but no \
+             method; declare an rpc to give it one",
         ]
     );
 }
@@ -239,7 +240,7 @@ fn a_table_without_requests_causes_a_warning() {
     assert_eq!(
         warnings,
         ["codes.csv:1:3: this table has no request, such as GetReq with the response GetResp: its messages get \
-          codes, but no methods"]
+          codes, but no methods; declare an rpc for each request to give it one"]
     );
 }
 
@@ -443,4 +444,19 @@ fn a_row_that_names_several_nested_messages_is_an_error() {
     let schemas = ["package a; message Get { message Req {} }", "package b; message Get { message Req {} }"];
     let errors = pairs(&schemas, "1,Get.Req").unwrap_err();
     assert!(errors.contains("several messages are called Get.Req (a.Get.Req, b.Get.Req)"), "{errors}");
+}
+
+#[test]
+fn the_file_of_a_row_may_be_any_of_several_with_that_name() {
+    let with_code = "import \"riak_options.proto\"; message GetReq { option (riak.code) = 200; }";
+    for (v1, v2) in [("message GetReq {}", with_code), ("", "message GetReq {}")] {
+        let files = Files::new(&[
+            ("other.proto", "package other; message GetReq {}".to_owned()),
+            ("v1/shop.proto", format!("package v1; {v1}")),
+            ("v2/shop.proto", format!("package v2; {v2}")),
+        ]);
+        let names = ["other.proto", "v1/shop.proto", "v2/shop.proto"];
+        let (schema, _) = resolved(files.dir(), &names, &with_codes("200,GetReq,shop\n"));
+        assert_eq!(schema.message(schema.frames[0].message.unwrap()).full_name, "v2.GetReq");
+    }
 }

@@ -11,7 +11,7 @@ use riak_codegen::suggest::did_you_mean;
 
 use super::frames::{Claim, CodeRegistry, Role, named_direction};
 use super::inferred_services::{ServiceId, ServiceKey};
-use super::table_rows::{can_refer_to, file_named, is_named, messages_named};
+use super::table_rows::{can_refer_to, files_named, is_named, messages_named};
 use crate::lookup::last_part;
 use crate::resolve::declarations::messages::empty_message;
 use crate::resolve::declarations::names::Names;
@@ -95,7 +95,7 @@ impl<'r> Inference<'r> {
         let has_request = self.table.rows.iter().any(|row| named_direction(&row.name) == Direction::Request);
         if let Some(first) = self.table.rows.first().filter(|_| !has_operations && !has_request) {
             let text = "this table has no request, such as GetReq with the response GetResp: its messages get codes, \
-                        but no methods";
+                        but no methods; declare an rpc for each request to give it one";
             self.report.warn(&first.location, text);
         }
     }
@@ -117,7 +117,7 @@ impl<'r> Inference<'r> {
             return RowMessage::Contradiction;
         }
         let candidates = messages_named(self.schema, row);
-        let file = row.file.as_deref().map(|column| file_named(self.schema, column));
+        let file = row.file.is_some().then(|| files_named(self.schema, row).first().copied());
         match (candidates.as_slice(), file) {
             (&[id], _) => RowMessage::Message(id),
             ([], None) => RowMessage::Empty(self.counterpart_file(row)),
@@ -193,7 +193,7 @@ impl<'r> Inference<'r> {
         let consequence = if raw {
             "its body is treated as bytes that are not protobuf, and it gets the response in a frame of the same code"
         } else if named_direction(&row.name) == Direction::Both {
-            "it is treated as a frame without a body, and gets no method"
+            "it is treated as a frame without a body, and gets no method unless you declare the message and an rpc"
         } else {
             "it is treated as a frame without a body"
         };

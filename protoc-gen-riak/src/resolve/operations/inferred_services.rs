@@ -17,7 +17,7 @@ use riak_codegen::text::is_unprintable;
 
 use super::frames::{Claim, Role};
 use super::infer::Inference;
-use super::table_rows::file_named;
+use super::table_rows::files_named;
 use crate::resolve::declarations::docs;
 use crate::resolve::options::codes::CodeRow;
 use crate::riak_schema::is_in_riaks_table;
@@ -54,7 +54,7 @@ impl Inference<'_> {
 
     fn service_key(&self, row: &CodeRow, request_file: FileId) -> ServiceKey {
         let (file, name) = match row.file.as_deref() {
-            Some(column) => (file_named(self.schema, column), column),
+            Some(column) => (files_named(self.schema, row).first().copied(), column),
             None => (Some(request_file), self.schema.files[request_file.0].module.last().map_or("", String::as_str)),
         };
         // The column may have directories, as in `acme/shop`. The name of a Rust module may be escaped, as in `r#type`.

@@ -45,7 +45,8 @@ impl Inference<'_> {
             } else {
                 format!("the response could be {shown_responses}, and no rpc says which")
             };
-            self.warn(row, format!("{reason}: {shown_row} gets a type and a code, but no method"));
+            let consequence = "gets a type and a code, but no method; declare an rpc to give it one";
+            self.warn(row, format!("{reason}: {shown_row} {consequence}"));
             return;
         };
         let mode = self.mode(request, response);

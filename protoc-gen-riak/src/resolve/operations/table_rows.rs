@@ -10,10 +10,10 @@ pub(super) fn messages_named(schema: &Schema, row: &CodeRow) -> Vec<MessageId> {
     let all = schema.messages.iter().enumerate();
     let mut candidates: Vec<MessageId> =
         all.filter(|(_, message)| is_named(message, &row.name)).map(|(index, _)| MessageId(index)).collect();
-    if candidates.len() > 1
-        && let Some(file) = row.file.as_deref().and_then(|column| file_named(schema, column))
-    {
-        candidates.retain(|id| schema.message(*id).file == file);
+    let files = files_named(schema, row);
+    if candidates.len() > 1 && !files.is_empty() {
+        let first_file = candidates.iter().map(|id| schema.message(*id).file).find(|file| files.contains(file));
+        candidates.retain(|id| Some(schema.message(*id).file) == first_file);
     }
     // A message whose full name matches exactly takes precedence.
     if let Some(&exact_match) = candidates.iter().find(|id| schema.message(**id).full_name == row.name) {
@@ -32,9 +32,8 @@ pub(super) fn can_refer_to(schema: &Schema, row: &CodeRow, id: MessageId) -> boo
         // The row may have another package than the schema, as long as no message is in that package.
         return named.is_empty() && short_name(&message.full_name) == short_name(&row.name);
     }
-    let other_file =
-        row.file.as_deref().and_then(|column| file_named(schema, column)).filter(|file| *file != message.file);
-    !named.iter().any(|other| Some(schema.message(*other).file) == other_file)
+    let files = files_named(schema, row);
+    files.contains(&message.file) || !named.iter().any(|other| files.contains(&schema.message(*other).file))
 }
 
 /// Reports whether a message is not nested in another one.
@@ -51,13 +50,15 @@ pub(super) fn short_name(name: &str) -> &str {
     }
 }
 
-/// Returns the file for a value in the table's third column.
-pub(super) fn file_named(schema: &Schema, column: &str) -> Option<FileId> {
-    let stem = |name: &str| name.strip_suffix(".proto").unwrap_or(name).to_owned();
-    let base = |name: &str| name.rsplit('/').next().unwrap_or(name).to_owned();
-    let exact = schema.files.iter().position(|file| stem(&file.name) == column);
-    let same_base = || schema.files.iter().position(|file| base(&stem(&file.name)) == column);
-    exact.or_else(same_base).map(FileId)
+/// Returns the files that the third column of a row can refer to. For `shop`, that is `shop.proto`. If there is no such
+/// file, they are all files with that name in a directory, such as `v1/shop.proto` and `v2/shop.proto`.
+pub(super) fn files_named(schema: &Schema, row: &CodeRow) -> Vec<FileId> {
+    let stems = || schema.files.iter().map(|file| file.name.strip_suffix(".proto").unwrap_or(&file.name));
+    if let Some(exact) = stems().position(|stem| Some(stem) == row.file.as_deref()) {
+        return vec![FileId(exact)];
+    }
+    let in_directories = stems().enumerate().filter(|(_, stem)| stem.rsplit('/').next() == row.file.as_deref());
+    in_directories.map(|(index, _)| FileId(index)).collect()
 }
 
 /// Reports whether a name in a row refers to a message. The name may lack the package and the outer messages.

@@ -13,6 +13,14 @@ pub(crate) const ENUM_VISIBILITY: u32 = 6;
 
 /// `FieldOptions.debug_redact`.
 pub(crate) const FIELD_DEBUG_REDACT: u32 = 16;
+/// `FieldOptions.retention`, and its value `RETENTION_SOURCE`.
+pub(crate) const FIELD_RETENTION: u32 = 17;
+pub(crate) const RETENTION_SOURCE: u64 = 2;
+/// `EnumValueOptions.debug_redact`.
+pub(crate) const ENUM_VALUE_DEBUG_REDACT: u32 = 3;
+/// The extension `pb.enumvalue.json` of `EnumValueOptions`, and its field `string`.
+pub(crate) const ENUM_VALUE_JSON: u32 = 998;
+pub(crate) const ENUM_VALUE_JSON_STRING: u32 = 1;
 
 /// `features` in the options of each kind of declaration.
 pub(crate) const FILE_FEATURES: u32 = 50;

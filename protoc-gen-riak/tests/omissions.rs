@@ -245,3 +245,39 @@ fn a_bytes_rule_for_a_string_field_changes_only_this_field() {
     let settings = [("bytes", ".p.M.name=blob"), ("bytes", ".p.M.other=blob")];
     assert_eq!(notices(&files, &settings), [""; 0]);
 }
+
+#[test]
+fn an_extension_of_a_message_set_causes_a_notice() {
+    let text = "syntax = \"proto2\"; message Set { option message_set_wire_format = true; extensions 4 to max; }
+        message Item { extend Set { optional Item item = 4; } }";
+    let found = notices(&Files::new(&[("a.proto", text)]), &[]);
+    let expected = "a.proto:2:51: `message_set_wire_format` is not supported";
+    assert!(matches!(&found[..], [it] if it.starts_with(expected)), "{found:?}");
+}
+
+#[test]
+fn strings_without_utf8_validation_cause_one_notice_unless_they_are_stored_as_bytes() {
+    let text = "edition = \"2023\"; option features.utf8_validation = NONE;
+        message A { string a = 1; map<int32, string> b = 2; string c = 3 [features.utf8_validation = VERIFY]; }";
+    let files =
+        Files::new(&[("a.proto", text), ("b.proto", "syntax = \"proto2\"; message B { optional string b = 1; }")]);
+    let found = notices(&files, &[]);
+    assert!(matches!(&found[..], [it] if it.starts_with("a.proto:2:28: Rust strings have to be UTF-8")), "{found:?}");
+    assert_eq!(notices(&files, &[("bytes", ".A.a=vec"), ("bytes", ".A.b=vec")]), [""; 0]);
+}
+
+#[test]
+fn a_json_name_that_another_enum_value_has_causes_a_notice() {
+    let text = r#"edition = "2026"; import option "google/protobuf/json_options.proto"; enum E {
+        A = 0 [(pb.enumvalue.json).string = "C"];
+        B = 1 [(pb.enumvalue.json).string = "b"];
+        C = 2 [(pb.enumvalue.json).string = "b"]; }"#;
+    let files = Files::new(&[("a.proto", text)]);
+    let expected = [(2, "C"), (4, "b")].map(|(line, name)| {
+        format!(
+            "a.proto:{line}:9: the JSON name {name:?} is ignored, because another value has it: choose another name"
+        )
+    });
+    assert_eq!(notices(&files, &[("json", "true")]), expected);
+    assert!(by_library(&files.schemas(), &Config::new().json(true)).unwrap()["a.rs"].contains(r#".json(&[("b", 1)])"#));
+}

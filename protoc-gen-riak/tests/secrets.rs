@@ -179,3 +179,65 @@ fn the_plugin_applies_an_edited_overlay_that_is_passed_like_a_schema() {
         assert!(hides(&run(protoc, &files.schemas(), settings).0, "riak.rs", "user"));
     }
 }
+
+/// Returns a schema with these fields in the message `Login`, and one with these custom options.
+fn with_levels(options: &str, fields: &str) -> Files {
+    let levels = format!(
+        "syntax = \"proto2\"; import \"google/protobuf/descriptor.proto\";
+        enum Level {{ PRIVATE = 0 [debug_redact = true]; PUBLIC = 1 [debug_redact = false]; TOP = -1 [debug_redact = true]; }}
+        message Rule {{
+          optional Level level = 1; repeated Rule rules = 2; map<int32, Level> by_id = 3; optional int32 rank = 4;
+          optional group Old = 5 {{ optional Level level = 1; }}
+          extensions 10 to 20;
+          extend Rule {{ optional Level added = 10; }}
+        }}
+        extend google.protobuf.FieldOptions {{ {options} }}"
+    );
+    let login = format!("syntax = \"proto3\"; import \"levels.proto\"; message Login {{ {fields} }}");
+    Files::new(&[("levels.proto", levels), ("login.proto", login)])
+}
+
+#[test]
+fn a_redacted_enum_value_anywhere_in_the_options_of_a_field_hides_it() {
+    let options = "optional Level level = 50000; repeated Level levels = 50001; optional Rule rule = 50002;
+        repeated Level packed_levels = 50003 [packed = true];";
+    let places = [
+        "(level) = $",
+        "(levels) = PUBLIC, (levels) = $, (levels) = PUBLIC",
+        "(packed_levels) = PUBLIC, (packed_levels) = $",
+        "(rule).rank = 0, (rule).level = $",
+        "(rule) = { rules: [{}, { rules { level: $ } }] }",
+        "(rule) = { by_id { key: 0 value: $ } }",
+        "(rule) = { Old { level: $ } }",
+        "(rule) = { Old {} [Rule.added]: $ }",
+    ];
+    for value in ["PRIVATE", "TOP", "PUBLIC"] {
+        let fields: Vec<_> = places.iter().zip(1..).map(|(place, n)| format!("string f{n} = {n} [{place}];")).collect();
+        let files = with_levels(options, &(fields.concat().replace('$', value) + "Rule plain = 20;"));
+        for program in [command, protoc] {
+            let (code, warnings) = run(program, &files.schemas(), &[("json", "true")]);
+            assert_eq!(warnings, [""; 0]);
+            for (place, n) in places.iter().zip(1..) {
+                assert_eq!(hides(&code, "login.rs", &format!("f{n}")), value != "PUBLIC", "{value} in {place}");
+            }
+            let secrets = if value == "PUBLIC" { 0 } else { places.len() };
+            assert_eq!(code["login.rs"].matches(".secret()").count(), secrets);
+            assert!(code["login.rs"].contains("pub f1: String,"));
+        }
+    }
+}
+
+#[test]
+fn a_redacting_option_that_descriptors_may_lack_causes_a_warning() {
+    for (option, count) in [
+        ("optional group Policy = 50000 { optional Rule rule = 1; }", 1),
+        ("optional Level level = 50000 [retention = RETENTION_SOURCE];", 1),
+        ("optional group Policy = 50000 [retention = RETENTION_SOURCE] { optional int32 rank = 1; }", 0),
+    ] {
+        for program in [command, protoc] {
+            let (_, warnings) = run(program, &with_levels(option, "Rule rule = 1;").schemas(), &[]);
+            assert_eq!(warnings.len(), count, "{option}: {warnings:?}");
+            assert!(warnings.iter().all(|it| it.contains("may not make a field a secret")), "{warnings:?}");
+        }
+    }
+}

@@ -80,7 +80,8 @@ impl Loaded {
 ///
 /// Returns all errors of all files. Each statement has at most one syntax error. These are the files that `protoc`
 /// rejects, except that the rules of editions 2024 and 2026 for the style of names, and for the number of fields, values
-/// and oneofs, are not checked.
+/// and oneofs, are not checked. Nor are those for the JSON names of enum values, and for `debug_redact` in a file that
+/// is read with `import option`.
 pub fn load(sources: &Sources<'_>) -> Result<Loaded, Diagnostics> {
     read(sources).map_err(|failed| failed.errors)
 }

@@ -30,6 +30,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     println!("cargo::rerun-if-changed={SCHEMAS}");
     println!("cargo::rerun-if-changed={OPENRIAK}");
     println!("cargo::rerun-if-changed=json.proto");
+    println!("cargo::rerun-if-changed=sizes.proto");
     println!("cargo::rerun-if-changed=account.proto");
     let out = PathBuf::from(env::var("OUT_DIR")?);
     // `compile` would print the warnings that these schemas cause.
@@ -38,7 +39,7 @@ fn main() -> Result<(), Box<dyn Error>> {
         .json(true)
         .bytes(".json.Note.body", BytesType::Vec)
         .bytes(".json.Note.labels", BytesType::Vec)
-        .generate(&["json.proto", "google/protobuf/any.proto"], &[".", SCHEMAS])?;
+        .generate(&["json.proto", "sizes.proto", "google/protobuf/any.proto"], &[".", SCHEMAS])?;
     let openriak = Config::new().setters(true).json(true).generate(&["riak_services.proto"], &[OPENRIAK])?;
     for (directory, files) in [("", foreign), ("json", json), ("openriak", openriak)] {
         for file in files {

@@ -59,7 +59,7 @@ fn table_type(module: &TokenStream, ty: Type, target: &TokenStream) -> TokenStre
 
 /// Emits the constant with the table of an enum, if the options ask for it.
 pub(super) fn enum_table(options: &Options, scope: &Scope<'_>, item: &Enum) -> TokenStream {
-    gated_by_json_feature(options, scope, |_, module| {
+    gated_by_json_feature(options, scope, |json, module| {
         let kind = if item.closed { quote!(closed) } else { quote!(open) };
         let mut names = BTreeSet::new();
         let values = item.values.iter().map(|value| {
@@ -69,8 +69,12 @@ pub(super) fn enum_table(options: &Options, scope: &Scope<'_>, item: &Enum) -> T
             quote!((#name, #number))
         });
         let name = &item.full_name;
+        let json_names = json.enum_names.get(name).map(|values| {
+            let (names, numbers): (Vec<_>, Vec<_>) = values.iter().map(|(name, n)| (name, number::int(*n))).unzip();
+            quote!(.json(&[#((#names, #numbers)),*]))
+        });
         quote! {
-            const TABLE: &'static #module::EnumTable = &#module::EnumTable::#kind(#name, &[#(#values),*]);
+            const TABLE: &'static #module::EnumTable = &#module::EnumTable::#kind(#name, &[#(#values),*]) #json_names;
         }
     })
 }
@@ -95,6 +99,9 @@ fn gated_by_json_feature(
 pub struct Json {
     /// The JSON names that a schema sets with `json_name`, by the full names of the fields.
     pub names: BTreeMap<String, String>,
+    /// The JSON names that a schema sets with `(pb.enumvalue.json).string`, each with the number of its value, by the full
+    /// names of the enums.
+    pub enum_names: BTreeMap<String, Vec<(String, i32)>>,
     /// The reserved names of messages, by their full names.
     pub reserved: BTreeMap<String, Vec<String>>,
     /// The full names of the `string` fields that are stored as bytes, and are [`Type::Bytes`] in the model.

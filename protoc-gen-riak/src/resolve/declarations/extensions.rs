@@ -20,11 +20,13 @@ use riak_codegen::model::{EnumId, FileId, Message, MessageId, Presence, RustPath
 
 use super::fields::{FieldDecl, FieldResolver};
 use super::names::Names;
+use super::redaction::FIELD_OPTIONS;
 use super::{DeclScope, Decls, TypeDecl};
 use crate::builtin::is_options_or_feature_set;
 use crate::features::Features;
 use crate::new_fields;
 use crate::path::{self, step};
+use crate::resolve::options::wire;
 use crate::resolve::report::Report;
 
 /// A file or a message, with the extensions that it declares.
@@ -47,6 +49,7 @@ pub(crate) fn apply(resolver: &mut FieldResolver<'_>, messages: &mut [Message], 
     let decls = resolver.decls;
     let scopes = scopes(decls, resolver.names);
     record_utf8_extensions(&scopes, resolver, messages);
+    warn_about_unreadable_options(&scopes, resolver, report);
 
     let mut extensions = Extensions::default();
     for mut scope in scopes.into_iter().filter(|scope| decls.files[scope.decl.file.0].emit) {
@@ -113,6 +116,22 @@ fn record_utf8_extensions(scopes: &[ExtensionScope<'_>], resolver: &FieldResolve
     }
 }
 
+/// Warns about each custom option that can make a field a secret, if its values may be missing from the descriptors. The
+/// crate `protobuf` drops an option that is a group, and `protoc` drops an option with `RETENTION_SOURCE`.
+fn warn_about_unreadable_options(scopes: &[ExtensionScope<'_>], resolver: &FieldResolver<'_>, report: &mut Report) {
+    for ExtensionDecl { field, .. } in scopes.iter().flat_map(|scope| &scope.extensions) {
+        let (proto, ty) = (field.proto, field.proto.type_());
+        let is_group = ty == Type::TYPE_GROUP || ty == Type::TYPE_MESSAGE && field.features.delimited;
+        let retention = wire::integer(proto.options.special_fields.unknown_fields(), new_fields::FIELD_RETENTION);
+        let may_be_missing = is_group || retention == Some(new_fields::RETENTION_SOURCE);
+        if may_be_missing && proto.extendee() == FIELD_OPTIONS && resolver.redaction.is_possible_with(proto) {
+            let text = "an option that is encoded as a group, or has RETENTION_SOURCE, may not make a field a secret: \
+                        change this option, or set `debug_redact` on the fields themselves";
+            report.warn(&field.name_location(), text);
+        }
+    }
+}
+
 /// Warns once for each extendee that keeps no unknown fields, because its decoder drops the values of `extensions`.
 fn warn_about_dropped_values(extensions: &[ExtensionDecl<'_>], messages: &[Message], report: &mut Report) {
     let mut seen_extendees = HashSet::new();
@@ -135,6 +154,11 @@ fn constants(scope: &ExtensionScope<'_>, resolver: &mut FieldResolver<'_>, repor
     let mut constants = Vec::new();
     for extension in &scope.extensions {
         let Some(mut field) = resolver.resolve(&extension.field, None, report) else { continue };
+        if resolver.decls.messages[extension.extendee.0].proto.options.message_set_wire_format() {
+            let text = "`message_set_wire_format` is not supported, so this extension gets no constant, and JSON and \
+                        the text format leave it out: its value is an unknown field";
+            report.warn(&extension.field.name_location(), text);
+        }
         let name = unique_names.take(&screaming_snake_case(&field.name));
         field.name.clone_from(&extension.field.full_name);
         // A singular extension is either set or absent, even in proto3.

@@ -15,17 +15,18 @@
 use std::collections::{BTreeSet, HashSet};
 
 use protobuf::descriptor::{EnumValueDescriptorProto, FieldDescriptorProto as Descriptor};
-use riak_codegen::model::{BytesType, Field, Kind, Literal, Message, Type};
+use riak_codegen::model::{BytesType, Field, FileId, Kind, Literal, Message, Presence, Type};
 use riak_codegen::suggest::did_you_mean;
 
 use super::locations::Locations;
 use super::names::Names;
+use super::redaction::Redaction;
 use super::{DeclScope, Decls, default_value, field_types};
 use crate::features::Features;
 use crate::lookup::without_dot;
 use crate::new_fields;
 use crate::path::{self, child, step};
-use crate::resolve::options::{self, Options, annotations, wire};
+use crate::resolve::options::{self, Options, annotations};
 use crate::resolve::report::{Report, SourceLocation};
 
 /// The declaration of a field or an extension.
@@ -34,6 +35,7 @@ pub(super) struct FieldDecl<'a> {
     pub(super) full_name: String,
     /// Protobuf's features, such as `field_presence`: the field's own, or else those of its oneof, message or file.
     pub(super) features: Features,
+    file: FileId,
     /// The positions and comments of the file, and the path under which they have this field.
     locations: &'a Locations<'a>,
     path: Vec<i32>,
@@ -49,8 +51,15 @@ impl<'a> FieldDecl<'a> {
             features = features.overridden_in(options, new_fields::ONEOF_FEATURES);
         }
         features = features.overridden_in(proto.options.special_fields.unknown_fields(), new_fields::FIELD_FEATURES);
-        let locations = &decls.files[scope.file.0].locations;
-        Self { proto, full_name: scope.member(proto.name()), features, locations, path: child(scope.path, &steps) }
+        let (file, locations) = (scope.file, &decls.files[scope.file.0].locations);
+        Self {
+            proto,
+            full_name: scope.member(proto.name()),
+            features,
+            file,
+            locations,
+            path: child(scope.path, &steps),
+        }
     }
 
     pub(super) fn name_location(&self) -> SourceLocation {
@@ -63,18 +72,21 @@ pub(crate) struct FieldResolver<'r> {
     pub(crate) decls: &'r Decls<'r>,
     pub(crate) names: &'r Names,
     pub(crate) options: &'r Options,
+    pub(super) redaction: Redaction<'r>,
     /// The full names of the `string` fields that are stored as bytes, because a `bytes` rule names the field itself.
     pub(crate) text_in_bytes: BTreeSet<String>,
-    /// The full names of the fields with the option `debug_redact`.
+    /// The full names of the fields that the option `debug_redact` makes secrets.
     pub(crate) redacted: BTreeSet<String>,
     /// The indexes of the `bytes` rules that apply to at least one field.
     pub(crate) used_bytes_rules: HashSet<usize>,
+    files_with_utf8_warning: HashSet<FileId>,
 }
 
 impl<'r> FieldResolver<'r> {
     pub(crate) fn new(decls: &'r Decls<'r>, names: &'r Names, options: &'r Options) -> Self {
         let (text_in_bytes, redacted, used_bytes_rules) = (BTreeSet::new(), BTreeSet::new(), HashSet::new());
-        Self { decls, names, options, text_in_bytes, redacted, used_bytes_rules }
+        let (redaction, files_with_utf8_warning) = (Redaction::new(decls), HashSet::new());
+        Self { decls, names, options, redaction, text_in_bytes, redacted, used_bytes_rules, files_with_utf8_warning }
     }
 
     /// Resolves a field, except for its `rust_name`, which depends on the fields beside it. `oneof` is the index of the
@@ -86,8 +98,8 @@ impl<'r> FieldResolver<'r> {
         // The default is parsed for the declared type, so this comes before a rule can turn a string into bytes.
         field.default = self.default(decl, field.ty, report);
         self.apply_bytes_rules(&decl.full_name, &mut field);
-        let options = decl.proto.options.special_fields.unknown_fields();
-        if wire::integer(options, new_fields::FIELD_DEBUG_REDACT) == Some(1) {
+        self.warn_about_utf8_validation(decl, &field, report);
+        if self.redaction.applies_to(decl.proto) {
             self.redacted.insert(decl.full_name.clone());
         }
         Some(field)
@@ -155,6 +167,19 @@ impl<'r> FieldResolver<'r> {
         {
             field.bytes = rust_type;
             self.used_bytes_rules.insert(rule_index);
+        }
+    }
+
+    /// Warns if the schema turns off `utf8_validation` for a Rust string. A file gets only one warning, because the feature
+    /// is usually set for all of its fields. In proto2, it is off without the schema asking for that.
+    fn warn_about_utf8_validation(&mut self, decl: &FieldDecl<'_>, field: &Field, report: &mut Report) {
+        let file = &self.decls.files[decl.file.0];
+        let has_strings = field.ty == Type::String || field.presence == Presence::Map { key: Type::String };
+        let is_turned_off = !decl.features.utf8_strings && file.proto.syntax() == "editions";
+        if file.emit && has_strings && is_turned_off && self.files_with_utf8_warning.insert(decl.file) {
+            let text = "Rust strings have to be UTF-8 in spite of `utf8_validation = NONE`: name each field whose \
+                        values may have other bytes in the setting `bytes`, and set VERIFY for the others";
+            report.warn(&decl.name_location(), text);
         }
     }
 

@@ -23,12 +23,19 @@ impl Entry {
         }
     }
 
+    /// Reports whether an enum field has this number, as its single value or as one of its packed values.
+    pub(crate) fn has_enum_number(&self, number: i32) -> bool {
+        let mut packed = CodedInputStream::from_bytes(self.bytes().unwrap_or_default());
+        let mut values = iter::from_fn(|| packed.read_raw_varint64().ok()).chain(self.integer());
+        values.any(|value| value.cast_signed() == i64::from(number))
+    }
+
     /// Returns the value of a string field.
     pub(crate) fn text(&self) -> Option<String> {
         self.bytes().map(|bytes| String::from_utf8_lossy(bytes).into_owned())
     }
 
-    /// Returns the value of a message, string or bytes field.
+    /// Returns the value of a message, group, string or bytes field.
     pub(crate) fn bytes(&self) -> Option<&[u8]> {
         match &self.value {
             UnknownValue::LengthDelimited(bytes) => Some(bytes),
@@ -67,12 +74,17 @@ pub(crate) fn integer(unknown: &UnknownFields, number: u32) -> Option<u64> {
         .last()
 }
 
-/// Returns the fields of an encoded message, up to the first malformed field.
+/// Returns the fields of an encoded message or group, up to the first malformed field or the end tag of the group.
 pub(crate) fn entries(bytes: &[u8]) -> impl Iterator<Item = Entry> {
     let mut input = CodedInputStream::from_bytes(bytes);
     iter::from_fn(move || {
         let tag = input.read_raw_tag_or_eof().ok()??;
-        let value = input.read_unknown(WireType::new(tag & 7)?).ok()?;
+        let (wire_type, start) = (WireType::new(tag & 7)?, usize::try_from(input.pos()).ok()?);
+        let mut value = input.read_unknown(wire_type).ok()?;
+        // `read_unknown` skips the fields of a group.
+        if wire_type == WireType::StartGroup {
+            value = UnknownValue::LengthDelimited(bytes[start..usize::try_from(input.pos()).ok()?].to_vec());
+        }
         Some(Entry { number: tag >> 3, value })
     })
 }

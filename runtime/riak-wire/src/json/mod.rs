@@ -38,6 +38,7 @@
 //! A name that an enum does not declare is an error, and so is a number that a closed enum does not declare.
 //! [`ProtoOptions::ignore_unknown`] skips both. An enum that was generated without the setting `json` is written as a
 //! number, and reading any name for it is an error. A number in quotes, such as `"1"`, is read as that number.
+//! A value with the option `(pb.enumvalue.json).string` is written as that string, and also read by its declared name.
 //!
 //! JSON is converted from and to the binary form of messages, so that messages need no generated code for JSON.
 //! Invariant: JSON that was written is read back as the same message, except for unknown fields, which JSON does not

@@ -326,19 +326,35 @@ pub struct EnumTable {
     pub(crate) closed: bool,
     /// The names and numbers. A name is empty if a value before it has the same name.
     pub(crate) values: &'static [(&'static str, i32)],
+    /// The names and numbers of the values that have another name in JSON.
+    pub(crate) json_names: &'static [(&'static str, i32)],
 }
 
 impl EnumTable {
     /// Creates the table of an enum that keeps unknown numbers.
     #[must_use]
     pub const fn open(name: &'static str, values: &'static [(&'static str, i32)]) -> Self {
-        Self { name, closed: false, values }
+        Self { name, closed: false, values, json_names: &[] }
     }
 
     /// Creates the table of an enum that has no other numbers than these.
     #[must_use]
     pub const fn closed(name: &'static str, values: &'static [(&'static str, i32)]) -> Self {
-        Self { name, closed: true, values }
+        Self { name, closed: true, values, json_names: &[] }
+    }
+
+    /// Gives the values with these numbers other names in JSON. Their declared names are still read, and the text format
+    /// has only those.
+    ///
+    /// ```
+    /// # extern crate riak_wire as riak_runtime;
+    /// use riak_runtime::table::EnumTable;
+    ///
+    /// const SIZE: EnumTable = EnumTable::open("Size", &[("SIZE_SMALL", 0), ("SIZE_LARGE", 1)]).json(&[("xl", 1)]);
+    /// ```
+    #[must_use]
+    pub const fn json(self, json_names: &'static [(&'static str, i32)]) -> Self {
+        Self { json_names, ..self }
     }
 }
 

@@ -3,6 +3,7 @@
 use account::account::Account;
 use generated::google::protobuf::any::Any;
 use generated::json::{CARD, Event, Login, Note, RECOVERY_CODE, Term, login};
+use generated::sizes::{Cut, Shirt, Size};
 use riak_runtime::json::ProtoJson;
 use riak_runtime::table::ProtoOptions;
 use riak_runtime::text::{ProtoText, TextError};
@@ -214,4 +215,19 @@ fn a_string_that_is_stored_as_bytes_round_trips_as_text() {
         let error = text.parse::<ProtoText<Note>>().unwrap_err().to_string();
         assert!(error.contains("json.Note.title"), "{text}: {error}");
     }
+}
+
+#[test]
+fn the_json_name_of_an_enum_value_applies_only_to_json() {
+    let (others, cuts) = (vec![Size::SMALL, Size::NONE, Size(7)], [("a".to_owned(), Cut::Slim)].into());
+    let shirt = Shirt { size: Some(Size::LARGE), others, cuts, ..Shirt::default() };
+    let json = r#"{"size":"xl","others":["SIZE_SMALL","",7],"cuts":{"a":"\"slim\""}}"#;
+    assert_eq!(serde_json::to_string(&ProtoJson(&shirt)).unwrap(), json);
+    let declared = r#"{"size":"SIZE_LARGE","others":["SIZE_SMALL","SIZE_NONE",7],"cuts":{"a":"CUT_NARROW"}}"#;
+    for (json, ignore) in [(json, false), (json, true), (declared, false)] {
+        let options = ProtoOptions::new().ignore_unknown(ignore);
+        assert_eq!(options.read::<Shirt>().deserialize(&mut serde_json::Deserializer::from_str(json)).unwrap(), shirt);
+    }
+    assert!(ProtoText(&shirt).to_string().starts_with("size: SIZE_LARGE "));
+    assert!("size: xl".parse::<ProtoText<Shirt>>().is_err());
 }

@@ -164,7 +164,8 @@ impl FieldSeed<'_, '_> {
 
     /// Reads the name of an enum value, or else its number in quotes.
     fn read_enum_string<E: Error>(self, table: &EnumTable, text: &str) -> Result<Outcome, E> {
-        if let Some(number) = table.number_of(text) {
+        let by_json_name = || table.json_names.iter().find(|(name, _)| *name == text).map(|(_, number)| *number);
+        if let Some(number) = table.number_of(text).or_else(by_json_name) {
             return Ok(self.write(Raw::Varint(i64::from(number).cast_unsigned())));
         }
         if number::is_json_number(text) {

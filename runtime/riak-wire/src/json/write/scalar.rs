@@ -52,7 +52,8 @@ impl Serialize for EnumValue<'_> {
         if self.table.name == "google.protobuf.NullValue" && self.number == 0 {
             return serializer.serialize_unit();
         }
-        match self.table.name_of(self.number) {
+        let json_name = self.table.json_names.iter().find(|(_, number)| *number == self.number);
+        match json_name.map(|(name, _)| *name).or_else(|| self.table.name_of(self.number)) {
             Some(name) if !self.options.writes_enum_numbers => serializer.serialize_str(name),
             _ => serializer.serialize_i32(self.number),
         }

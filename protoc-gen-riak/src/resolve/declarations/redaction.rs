@@ -1,0 +1,89 @@
+//! [`Redaction`]: finds the fields that protobuf's option `debug_redact` makes secrets.
+//!
+//! The option is set on the field itself, or on an enum value that occurs anywhere in the field's custom options:
+//!
+//! ```text
+//! enum Level { PUBLIC = 0; PRIVATE = 1 [debug_redact = true]; }
+//! extend google.protobuf.FieldOptions { Level level = 50000; }
+//! message Login { string password = 1 [debug_redact = true]; string pin = 2 [(level) = PRIVATE]; }
+//! ```
+//!
+//! A descriptor has custom options only in encoded form, so they are decoded with the declarations of the schema.
+
+use std::collections::{HashMap, HashSet};
+
+use protobuf::descriptor::{EnumValueDescriptorProto, FieldDescriptorProto};
+
+use super::{Decls, TypeDecl};
+use crate::new_fields::{ENUM_VALUE_DEBUG_REDACT, FIELD_DEBUG_REDACT};
+use crate::resolve::options::wire;
+
+/// The message that the custom options of fields extend.
+pub(super) const FIELD_OPTIONS: &str = ".google.protobuf.FieldOptions";
+
+/// The declarations with which custom options are decoded. Names of types are full names with a leading dot.
+pub(super) struct Redaction<'a> {
+    decls: &'a Decls<'a>,
+    /// The extensions of all files, by the name of the message that they extend.
+    extensions: HashMap<&'a str, Vec<&'a FieldDescriptorProto>>,
+}
+
+impl<'a> Redaction<'a> {
+    pub(super) fn new(decls: &'a Decls<'a>) -> Self {
+        let mut extensions: HashMap<_, Vec<_>> = HashMap::new();
+        let nested = decls.messages.iter().flat_map(|message| &message.proto.extension);
+        for extension in decls.files.iter().flat_map(|file| &file.proto.extension).chain(nested) {
+            extensions.entry(extension.extendee()).or_default().push(extension);
+        }
+        Self { decls, extensions }
+    }
+
+    /// Reports whether the options of a field make it a secret.
+    pub(super) fn applies_to(&self, field: &FieldDescriptorProto) -> bool {
+        let options = field.options.special_fields.unknown_fields();
+        // The messages that have yet to be searched: the name of each type, and the encoded value.
+        let mut pending = vec![(FIELD_OPTIONS, options.write_to_bytes())];
+        while let Some((message, encoded)) = pending.pop() {
+            for entry in wire::entries(&encoded) {
+                let declared = self.fields_of(message).find(|it| it.number().cast_unsigned() == entry.number);
+                let Some(ty) = declared.and_then(|declared| declared.type_name.as_deref()) else { continue };
+                if self.redacted_values(ty).any(|value| entry.has_enum_number(value.number())) {
+                    return true;
+                }
+                pending.extend(entry.bytes().map(|bytes| (ty, bytes.to_vec())));
+            }
+        }
+        wire::integer(options, FIELD_DEBUG_REDACT) == Some(1)
+    }
+
+    /// Reports whether any value of a custom option would make a field a secret.
+    pub(super) fn is_possible_with(&self, option: &FieldDescriptorProto) -> bool {
+        let (mut pending, mut reachable_types) = (vec![option.type_name()], HashSet::new());
+        while let Some(ty) = pending.pop() {
+            if reachable_types.insert(ty) {
+                pending.extend(self.fields_of(ty).map(FieldDescriptorProto::type_name));
+            }
+        }
+        reachable_types.iter().any(|ty| self.redacted_values(ty).next().is_some())
+    }
+
+    /// Returns the fields and extensions of a message. Other types have none.
+    fn fields_of(&self, ty: &str) -> impl Iterator<Item = &FieldDescriptorProto> {
+        let fields = match self.decls.symbol(ty) {
+            Some(TypeDecl::Message(id)) => self.decls.messages[id.0].proto.field.as_slice(),
+            Some(TypeDecl::MapEntry(entry)) => &entry.field,
+            _ => &[],
+        };
+        fields.iter().chain(self.extensions.get(ty).into_iter().flatten().copied())
+    }
+
+    /// Returns the values of an enum that have `debug_redact`. Other types have none.
+    fn redacted_values(&self, ty: &str) -> impl Iterator<Item = &EnumValueDescriptorProto> {
+        let values = match self.decls.symbol(ty) {
+            Some(TypeDecl::Enum(id)) => self.decls.enums[id.0].proto.value.iter(),
+            _ => [].iter(),
+        };
+        values
+            .filter(|it| wire::integer(it.options.special_fields.unknown_fields(), ENUM_VALUE_DEBUG_REDACT) == Some(1))
+    }
+}

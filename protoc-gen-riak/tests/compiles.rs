@@ -67,7 +67,8 @@ fn compiles_with_every_lint_and_futures_are_send() {
     scratch.write("src/derived.rs", include_str!("fixtures/derived.rs"));
     let mut library = "//! A crate.\n\n/// Derived.\npub mod derived;\n#[expect(warnings)]\nmod calls;\n".to_owned();
     // As code of a build script.
-    library += "\n/// Included.\npub mod plain {\n    include!(\"plain/mod.rs\");\n}\n";
+    library += "\n/// Included.\npub mod included;\n";
+    scratch.write("src/included.rs", "include!(\"plain/mod.rs\");\n");
     // In a small schema, a single construct has to be enough for the `#[allow]` of a lint.
     let small_schemas = [
         ("numbers", "message A { oneof o { bool yes = 1; uint32 no = 2; } }"),
@@ -121,10 +122,28 @@ fn compiles_in_a_crate_that_forbids_lints() {
     scratch.write_generated("src/foreign", &by_command(&schemas_with_usual_names(), &settings));
     let library = "#![deny(warnings, single_use_lifetimes)]\n\
                    #![forbid(dead_code, deprecated, missing_docs, unreachable_pub, unused_imports, unused_variables)]\n\
-                   #![forbid(non_camel_case_types, unused_qualifications, unsafe_code)]\n\
+                   #![forbid(non_camel_case_types, unknown_lints, unused_qualifications, unsafe_code)]\n\
                    //! A crate.\n\n/// Generated.\npub mod foreign;\n/// Generated.\npub mod riak;\n";
     scratch.write("src/lib.rs", library);
     scratch.check(&[]).unwrap_or_else(|error| panic!("{error}"));
+}
+
+/// An `#[allow]` of a lint in a forbidden group is only a warning, but a future Rust is to reject it.
+#[test]
+fn passes_clippy_in_a_crate_that_forbids_its_default_lints() {
+    let runtime_features = &["client", "server", "bytes", "json"];
+    let scratch = Scratch::new(&Setup { name: "forbidden-group", runtime_features, ..Setup::PLAIN });
+    let settings = [("lints", "true"), ("setters", "true"), ("json", "true")];
+    scratch.write_generated("src/riak", &by_command(&riak_schemas(), &settings));
+    scratch.write("proto/shop/shop.proto", include_str!("fixtures/clippy.proto"));
+    let schemas = Schemas::in_dir(scratch.path("proto"));
+    scratch.write_generated("src/shop", &by_command(&schemas, &settings));
+    let boxed = [("lints", "true"), ("boxed", "."), ("bytes", "bytes"), ("unknown_fields", "false")];
+    scratch.write_generated("src/boxed", &by_command(&schemas, &boxed));
+    let library = "#![forbid(clippy::all)]\n#![warn(clippy::nursery, clippy::pedantic)]\n\
+                   pub mod boxed;\npub mod riak;\npub mod shop {\n    include!(\"shop/mod.rs\");\n}\n";
+    scratch.write("src/lib.rs", library);
+    scratch.clippy().unwrap_or_else(|error| panic!("{error}"));
 }
 
 /// Without the setting `lints`, the root module allows only those of these lints that the schema triggers. Many crates

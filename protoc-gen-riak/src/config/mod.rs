@@ -261,6 +261,11 @@ impl Config {
     ///
     /// With `true`, no item is marked as deprecated, and each item has documentation. The compiler reports unused items
     /// if the modules are private or part of a program. To avoid this, put the modules into a library.
+    ///
+    /// `clippy::all` then applies too, so a crate may forbid it. It can report what comes from the schema, such as the
+    /// indentation of a list in a comment, or a constructor for more than seven required fields. Change the schema or
+    /// `clippy.toml`, or allow the lint at your module, for which the crate has to use `deny` in place of `forbid`. Some
+    /// lints of clippy's other groups stay allowed, so these groups can only be denied.
     #[must_use]
     pub fn lints(mut self, apply: bool) -> Self {
         self.settings.emit.lints = apply;

@@ -94,7 +94,7 @@ pub(crate) const SETTINGS: &[Setting] = &[
     setting(
         "lints",
         "BOOL",
-        "let the compiler's lints check the generated code (default false, which adds an `#[allow(…)]`); set this to true if your crate has, for example, `#![forbid(dead_code)]`, because the compiler then rejects `#[allow(dead_code)]`",
+        "let the compiler's lints and `clippy::all` check the generated code (default false, which adds an `#[allow(…)]`); set this to true if your crate has, for example, `#![forbid(dead_code)]`, because the compiler then rejects `#[allow(dead_code)]`",
     ),
     setting(
         "codes",

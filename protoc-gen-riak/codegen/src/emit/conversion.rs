@@ -52,6 +52,10 @@ fn member_to_owned(scope: &Scope<'_>, field: &Field, borrowed: &TokenStream) -> 
     let borrows_data = is_message || matches!(field.ty, Type::String | Type::Bytes);
     let convert = conversion(scope, field);
     match field.presence {
+        Presence::Required | Presence::Implicit if is_message && field.boxed => {
+            let (boxed, view) = (scope.prelude("Box"), scope.runtime("View"));
+            quote!(#boxed::new(#view::owned(&*#borrowed)))
+        }
         Presence::Required | Presence::Implicit if is_message => message_to_owned(scope, field, &quote!(&#borrowed)),
         Presence::Required | Presence::Implicit => value_to_owned(scope, field, borrowed),
         Presence::Explicit if !borrows_data => borrowed.clone(),
@@ -110,6 +114,7 @@ fn reference_to_owned(scope: &Scope<'_>, field: &Field) -> TokenStream {
     match field.ty {
         Type::Message(_) | Type::Group(_) => message_to_owned(scope, field, &quote!(value)),
         Type::Bytes if field.bytes != BytesType::Bytes => quote!((*value).into()),
+        Type::Bytes => value_to_owned(scope, field, &quote!(value)),
         _ => value_to_owned(scope, field, &quote!(*value)),
     }
 }

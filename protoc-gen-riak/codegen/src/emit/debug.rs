@@ -141,7 +141,9 @@ impl Emitter<'_> {
         let fields = members.chain(separate_oneofs).chain(last).map(|(rust_name, style)| {
             // A derived `Debug` does not print the prefix of raw identifiers either.
             let (name, member) = (strip_raw(rust_name), member_token(rust_name));
-            let argument = style.argument(scope, &quote!(&self.#member));
+            // `Length` takes a slice, which the member of the borrowed form already is.
+            let borrow = (style != Style::Length || form == Form::Owned).then(|| quote!(&));
+            let argument = style.argument(scope, &quote!(#borrow self.#member));
             quote!(.field(#name, #argument))
         });
         let (title, fmt) = (form.name(message).to_string(), scope.std("::core", "fmt"));

@@ -48,7 +48,7 @@ impl Emitter<'_> {
         items.add(self.foreign_message_checks(&scope, file));
         items.add_imports(scope.imports());
         self.nested_modules(&file.module, &file.messages, items);
-        items.add(submodules.declarations());
+        self.declare_modules(submodules, file.module.last(), items);
     }
 
     /// Emits compile-time checks that the messages that a file uses from other crates have the expected names. The path
@@ -120,8 +120,8 @@ impl Emitter<'_> {
         for message in messages.filter(|message| self.has_nested(message)) {
             let name = ident(&message.nested_module);
             let docs = line(&format!("Types declared inside the message `{}`.", message.full_name));
-            items.add_module(quote!(#docs pub mod #name), &mut |items| {
-                self.nested_module(parent, message, items);
+            self.submodule(parent.last(), &message.nested_module, items, &mut |items| {
+                items.add_module(quote!(#docs pub mod #name), &mut |items| self.nested_module(parent, message, items));
             });
         }
     }

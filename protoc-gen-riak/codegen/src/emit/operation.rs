@@ -32,12 +32,13 @@ impl Emitter<'_> {
         let response = self.message_type(scope, operation.response, Form::Owned);
         let constant = self.operation_constant(scope, service, operation);
         let operation_type = scope.runtime("Operation");
-        let (as_owned, methods) = (as_owned(scope), self.request_methods(scope, operation));
+        let (as_owned, methods) = (as_owned(scope), self.request_methods(scope, operation, false));
         let constants = self.request_constants(scope, operation);
         let error_flags = self.error_flags(scope, service).map(|field| error_flags_constant(scope, &field));
         let borrowed = self.options.borrowed.then(|| {
             let message = self.schema.message(operation.request);
             let view = scope.sibling_path(&message.path, &message.ref_name);
+            let methods = self.request_methods(scope, operation, true);
             quote! {
                 impl #request for #view<'_> {
                     type Owned = #owned;
@@ -112,8 +113,9 @@ impl Emitter<'_> {
         is_true_by_default(&self.schema.message(operation.request).fields[stream_if])
     }
 
-    /// Emits the methods of `Request` that depend on the request's fields.
-    pub(super) fn request_methods(&self, scope: &Scope<'_>, operation: &Operation) -> TokenStream {
+    /// Emits the methods of `Request` that depend on the request's fields. `has_slices` says that the members for
+    /// `bytes` fields are known to be `&[u8]`.
+    pub(super) fn request_methods(&self, scope: &Scope<'_>, operation: &Operation, has_slices: bool) -> TokenStream {
         let request = self.schema.message(operation.request);
         let mut methods = TokenStream::new();
         if let Mode::Conditional { stream_if, .. } = operation.mode {
@@ -125,7 +127,7 @@ impl Emitter<'_> {
         if operation.retry == Retry::IfContext {
             methods.extend(has_context(request));
         }
-        methods.extend(bucket_type(scope, request));
+        methods.extend(bucket_type(scope, request, has_slices));
         methods
     }
 
@@ -348,6 +350,9 @@ fn server_timeout(scope: &Scope<'_>, field: &Field) -> TokenStream {
         }
     };
     let value = match field.presence {
+        Presence::Explicit if matches!(field.ty, Type::Uint64 | Type::Fixed64) => {
+            quote!(self.#member.map(#duration::from_millis))
+        }
         Presence::Explicit => quote!(self.#member.map(|millis| #convert)),
         Presence::Implicit => quote!({ let millis = self.#member; (millis != 0).then(|| #convert) }),
         _ => quote!({ let millis = self.#member; #some(#convert) }),
@@ -372,12 +377,15 @@ fn has_context(request: &Message) -> Option<TokenStream> {
 }
 
 /// Emits `Request::bucket_type`. Returns `None` if the request has no singular field for the bucket type.
-fn bucket_type(scope: &Scope<'_>, request: &Message) -> Option<TokenStream> {
+fn bucket_type(scope: &Scope<'_>, request: &Message, has_slices: bool) -> Option<TokenStream> {
     let is_bucket_type = |field: &&Field| field.kind == Kind::BucketType && field.ty == Type::Bytes;
     let field = request.fields.iter().find(is_bucket_type)?;
     let (option, some) = (scope.prelude("Option"), scope.prelude("Some"));
     let member = member(field);
     let value = match field.presence {
+        Presence::Explicit if has_slices => quote!(self.#member),
+        Presence::Required if has_slices => quote!(#some(self.#member)),
+        Presence::Implicit if has_slices => quote!((!self.#member.is_empty()).then_some(self.#member)),
         Presence::Explicit => quote!(self.#member.as_deref()),
         Presence::Required => quote!(#some(&self.#member)),
         Presence::Implicit => quote!((!self.#member.is_empty()).then(|| &*self.#member)),

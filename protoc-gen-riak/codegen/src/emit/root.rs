@@ -17,6 +17,9 @@ use crate::model::{Docs, Field, Message, Mode, Oneof, Schema, Service, Type};
 /// `GENERATED_CODE_VERSION`.
 const GENERATED_CODE_VERSION: u32 = 1;
 
+/// A function that emits items.
+type Emit<'a> = dyn FnMut(&mut dyn Items) + 'a;
+
 /// A module and its submodules: the module of a schema file, or a directory of modules.
 #[derive(Default)]
 pub(super) struct ModuleTree {
@@ -29,19 +32,17 @@ impl Emitter<'_> {
     /// Emits the root module.
     pub(super) fn root(&self, tree: &ModuleTree, items: &mut dyn Items) {
         items.add(self.allow_lints());
-        items.add_module(quote!(_allow_lints!), &mut |items| {
-            let tables = [
-                ("any_message", "AnyMessage", self.has_any_message()),
-                ("message_code", "MessageCode", self.has_frames()),
-            ];
-            let tables = tables.into_iter().filter(|(.., is_emitted)| *is_emitted);
-            let (modules, names): (Vec<_>, Vec<_>) =
-                tables.map(|(module, name, _)| (ident(module), ident(name))).unzip();
-            let allow_unused = (!self.options.lints).then(|| quote!(#[allow(unused_imports)]));
-            items.add(tree.declarations());
-            items.add(quote!(#(mod #modules;)* #(#allow_unused pub use #modules::#names;)*));
-            items.add(self.types(tree.children.keys()));
-        });
+        items.add_module(quote!(_allow_lints!), &mut |items| self.declare_modules(tree, None, items));
+        let tables =
+            [("any_message", "AnyMessage", self.has_any_message()), ("message_code", "MessageCode", self.has_frames())];
+        let tables = tables.into_iter().filter(|(.., is_emitted)| *is_emitted);
+        let (modules, names): (Vec<_>, Vec<_>) = tables.map(|(module, name, _)| (ident(module), ident(name))).unzip();
+        let allow_unused = (!self.options.lints).then(|| quote!(#[allow(unused_imports)]));
+        let types = self.types(tree.children.keys());
+        let tables = quote!(#(mod #modules;)* #(#allow_unused pub use #modules::#names;)* #types);
+        if !tables.is_empty() {
+            items.add_module(quote!(_allow_lints!), &mut |items| items.add(tables.clone()));
+        }
         let runtime = path(&self.options.runtime);
         let version = Literal::u32_unsuffixed(GENERATED_CODE_VERSION);
         let text = "this code was generated for another version of riak-runtime: \
@@ -80,7 +81,8 @@ impl Emitter<'_> {
         let mut enums = files().flat_map(|file| &file.enums).chain(messages().flat_map(|message| &message.enums));
         let has_closed_enums = enums.any(|&id| self.schema.enumeration(id).closed);
         let has_oneofs = messages().any(|message| !message.oneofs.is_empty());
-        let mut lints = CLIPPY_LINTS.to_vec();
+        let clippy_lints = if self.options.lints { PEDANTIC_AND_NURSERY_LINTS } else { CLIPPY_GROUPS };
+        let mut lints = [clippy_lints, RESTRICTION_LINTS].concat();
         // An `#[allow]` of a lint that the crate forbids is an error, so these lints are allowed only where it is necessary.
         lints.extend((self.has_frames() || has_closed_enums).then_some("clippy::as_conversions"));
         lints.extend(self.has_frames().then_some("clippy::wildcard_enum_match_arm"));
@@ -100,11 +102,48 @@ impl Emitter<'_> {
         lints.extend(has_messages.then_some("single_use_lifetimes"));
         lints.extend(has_double_underscores.then_some("non_snake_case"));
         let lints = lints.into_iter().map(path);
+        // The minimum version of Rust lacks these lints. Only clippy sees them, so that a crate that forbids
+        // `unknown_lints` or `warnings` still builds.
+        let newer_lints = quote!(unknown_lints, clippy::inline_modules, clippy::inline_trait_bounds);
+        let allow = quote!(#[allow(#(#lints),*)] #[cfg_attr(clippy, allow(#newer_lints))]);
+        // Clippy's `module_inception` is in `clippy::all`, but skips a module whose `pub mod` comes from a macro.
+        let modules_rule = self.options.lints.then_some(quote! {
+            ($($(#[$docs:meta])* pub mod $name:ident $body:tt)*) => { $(#allow $(#[$docs])* pub mod $name $body)* };
+        });
         quote! {
             /// Allows the lints that generated code triggers.
             macro_rules! _allow_lints {
-                ($($item:item)*) => { $(#[allow(#(#lints),*)] $item)* };
+                #modules_rule
+                ($($item:item)*) => { $(#allow $item)* };
             }
+        }
+    }
+
+    /// Emits the declarations of the submodules of `tree`, whose own name is `parent`.
+    pub(super) fn declare_modules(&self, tree: &ModuleTree, parent: Option<&String>, items: &mut dyn Items) {
+        for (name, child) in &tree.children {
+            let module = ident(name);
+            self.submodule(parent, name, items, &mut |items| {
+                if let Some((source, comment)) = &child.source {
+                    let title = line(&format!("Messages, enums and services of {}.", code_span(source)));
+                    let (blank, comment) = ((!comment.lines.is_empty()).then(|| line("")), docs(comment));
+                    return items.add(quote!(#title #blank #comment pub mod #module;));
+                }
+                let docs = line("A package or directory of the schema.");
+                items.add_module(quote!(#docs pub mod #module), &mut |items| {
+                    self.declare_modules(child, Some(name), items)
+                });
+            });
+        }
+    }
+
+    /// Emits the module `name` with `emit`. If clippy would report that it is named like its parent, the module is passed
+    /// through the macro of [`allow_lints`](Self::allow_lints).
+    pub(super) fn submodule(&self, parent: Option<&String>, name: &String, items: &mut dyn Items, emit: &mut Emit<'_>) {
+        if self.options.lints && parent == Some(name) {
+            items.add_module(quote!(_allow_lints!), emit);
+        } else {
+            emit(items);
         }
     }
 
@@ -136,25 +175,6 @@ impl ModuleTree {
     /// Returns the submodules of a file's module, for example if there are both `a.proto` and `a/b.proto`.
     pub(super) fn submodules_of(&self, module: &[String]) -> Option<&Self> {
         module.iter().try_fold(self, |tree, segment| tree.children.get(segment))
-    }
-
-    /// Emits the declarations of these modules.
-    pub(super) fn declarations(&self) -> TokenStream {
-        self.children
-            .iter()
-            .map(|(name, child)| {
-                let name = ident(name);
-                if let Some((source, comment)) = &child.source {
-                    let docs = line(&format!("Messages, enums and services of {}.", code_span(source)));
-                    let blank = (!comment.lines.is_empty()).then(|| line(""));
-                    let comment = self::docs(comment);
-                    return quote!(#docs #blank #comment pub mod #name;);
-                }
-                let inner = child.declarations();
-                let docs = line("A package or directory of the schema.");
-                quote!(#docs pub mod #name { #inner })
-            })
-            .collect()
     }
 }
 
@@ -188,14 +208,36 @@ fn has_copy_values(field: &Field) -> bool {
     !matches!(field.ty, Type::String | Type::Bytes | Type::Message(_) | Type::Group(_))
 }
 
-/// The lints of clippy that generated code triggers. Those of the group `clippy::restriction` have to be named, because
-/// an `#[allow]` of the group is an error in a crate that forbids any of them, such as `clippy::unwrap_used`.
-///
-/// A lint that the minimum version of Rust does not have needs `unknown_lints` in front of it.
-const CLIPPY_LINTS: [&str; 24] = [
-    "clippy::all",
-    "clippy::nursery",
-    "clippy::pedantic",
+/// The groups of clippy that are allowed without the setting `lints`.
+const CLIPPY_GROUPS: &[&str] = &["clippy::all", "clippy::nursery", "clippy::pedantic"];
+
+/// The lints that are allowed in place of these groups with the setting `lints`. None of them may be in `clippy::all`,
+/// because a crate that forbids a group must not allow any of its lints.
+const PEDANTIC_AND_NURSERY_LINTS: &[&str] = &[
+    "clippy::derive_partial_eq_without_eq",
+    "clippy::doc_link_with_quotes",
+    "clippy::doc_markdown",
+    "clippy::fn_params_excessive_bools",
+    "clippy::manual_string_new",
+    "clippy::many_single_char_names",
+    "clippy::match_same_arms",
+    "clippy::missing_const_for_fn",
+    "clippy::pub_underscore_fields",
+    "clippy::semicolon_if_nothing_returned",
+    "clippy::similar_names",
+    "clippy::struct_excessive_bools",
+    "clippy::struct_field_names",
+    "clippy::too_long_first_doc_paragraph",
+    "clippy::too_many_lines",
+    "clippy::unreadable_literal",
+    "clippy::use_self",
+    "clippy::used_underscore_binding",
+    "clippy::used_underscore_items",
+];
+
+/// The lints of the group `clippy::restriction` that generated code triggers. They have to be named, because an
+/// `#[allow]` of the group is an error in a crate that forbids any of them, such as `clippy::unwrap_used`.
+const RESTRICTION_LINTS: &[&str] = &[
     "clippy::absolute_paths",
     "clippy::allow_attributes",
     "clippy::allow_attributes_without_reason",

@@ -248,7 +248,6 @@ fn in_prelude(name: &str) -> Option<&'static str> {
         "String" => "::std::string::String",
         "Vec" => "::std::vec::Vec",
         "str" => "::core::primitive::str",
-        "drop" => "::core::mem::drop",
         _ => return None,
     })
 }

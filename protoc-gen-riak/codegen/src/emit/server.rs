@@ -82,14 +82,13 @@ impl Emitter<'_> {
         let [failure, unserved] = ["Failure", "unserved"].map(|name| scope.item("server", name));
         let future = scope.std("::core::future", "Future");
         let future = quote!(impl #future);
-        let drop = scope.prelude("drop");
         let unary_method = |name: &str| {
             let name = ident(name);
             let response = self.response_type(scope, operation);
             quote! {
                 #docs
                 fn #name(&self, request: #request) -> #future<Output = #result<#response, #failure>> + #send {
-                    #drop(request);
+                    let _ = request;
                     #unserved(#code)
                 }
             }
@@ -118,7 +117,7 @@ impl Emitter<'_> {
             Mode::Stream { .. } => stream_method(
                 name,
                 &quote! {
-                    #drop((request, replies));
+                    let _ = (&request, replies);
                     #unserved(#code)
                 },
             ),
@@ -176,16 +175,6 @@ impl Emitter<'_> {
         let [frame, error_frame] = [scope.runtime("Frame"), scope.item("operation", "ErrorFrame")];
         let [result, option] = ["Result", "Option"].map(|name| scope.prelude(name));
         let codes = service.operations.iter().map(|operation| Literal::u8_unsuffixed(operation.request_code));
-        let has_no_operations = service.operations.is_empty();
-        let serves_code = if has_no_operations {
-            quote!({
-                let _ = code;
-                false
-            })
-        } else {
-            quote!(::core::matches!(code, #(#codes)|*))
-        };
-        let unused = has_no_operations.then(|| quote!(let _ = outbox;));
         let error = operation::option_expr(scope, self.error_frame(scope, service));
         let error_flags = self.error_flags(scope, service).map(|field| {
             let some = scope.prelude("Some");
@@ -196,6 +185,11 @@ impl Emitter<'_> {
             }
         });
         let arms = service.operations.iter().map(|operation| self.dispatch_arm(scope, &server, operation));
+        let dispatch = if service.operations.is_empty() {
+            quote!(let _ = outbox; #unserved(request.code).await)
+        } else {
+            quote!(match request.code { #(#arms)* code => #unserved(code).await, })
+        };
         let docs = line(&format!(
             "Serves a [`{}`]: passes each request to its method by message code.",
             self.trait_name(service)
@@ -209,7 +203,7 @@ impl Emitter<'_> {
             #gate
             impl<#handler: #server> #service_trait for #name<#handler> {
                 fn serves(&self, code: u8) -> bool {
-                    #serves_code
+                    [#(#codes),*].contains(&code)
                 }
 
                 fn error_frame(&self, _: #option<u8>) -> #option<#error_frame> {
@@ -219,11 +213,7 @@ impl Emitter<'_> {
                 #error_flags
 
                 async fn call(&self, request: #frame, outbox: &mut #outbox) -> #result<(), #failure> {
-                    #unused
-                    match request.code {
-                        #(#arms)*
-                        code => #unserved(code).await,
-                    }
+                    #dispatch
                 }
             }
         }

@@ -18,7 +18,8 @@ macro_rules! _allow_lints {
         clippy::exhaustive_enums, clippy::let_underscore_untyped,
         clippy::missing_docs_in_private_items, clippy::pub_use, dead_code, deprecated,
         missing_docs, unreachable_pub, variant_size_differences, single_use_lifetimes)]
-        $item)*
+        #[cfg_attr(clippy, allow(unknown_lints, clippy::inline_modules,
+        clippy::inline_trait_bounds))] $item)*
     };
 }
 _allow_lints! {
@@ -109,6 +110,8 @@ _allow_lints! {
     /// Riak's messages that administer the indexes and schemas of Yokozuna, the
     /// search of releases 2.0 to 2.9. No later release serves them.
     pub mod riak_yokozuna;
+}
+_allow_lints! {
     mod any_message;
     mod message_code;
     #[allow(unused_imports)]

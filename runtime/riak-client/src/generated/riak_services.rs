@@ -1214,7 +1214,7 @@ impl Message for TsTtbMsgRef<'_> {
 
     #[inline]
     fn encode<'w>(&self, out: wire::Writer<'w>) -> wire::Writer<'w> {
-        out.raw(&self.body)
+        out.raw(self.body)
     }
 }
 
@@ -1439,7 +1439,7 @@ pub trait RiakServerHandler: Send + Sync + 'static {
         &self,
         request: RpbPingReq,
     ) -> impl Future<Output = Result<RpbPingResp, Failure>> + Send {
-        drop(request);
+        let _ = request;
         unserved(1)
     }
 
@@ -1450,7 +1450,7 @@ pub trait RiakServerHandler: Send + Sync + 'static {
         &self,
         request: RpbGetServerInfoReq,
     ) -> impl Future<Output = Result<RpbGetServerInfoResp, Failure>> + Send {
-        drop(request);
+        let _ = request;
         unserved(7)
     }
 
@@ -1462,7 +1462,7 @@ pub trait RiakServerHandler: Send + Sync + 'static {
         &self,
         request: RpbGetClientIdReq,
     ) -> impl Future<Output = Result<RpbGetClientIdResp, Failure>> + Send {
-        drop(request);
+        let _ = request;
         unserved(3)
     }
 
@@ -1474,7 +1474,7 @@ pub trait RiakServerHandler: Send + Sync + 'static {
         &self,
         request: RpbSetClientIdReq,
     ) -> impl Future<Output = Result<RpbSetClientIdResp, Failure>> + Send {
-        drop(request);
+        let _ = request;
         unserved(5)
     }
 }
@@ -1492,7 +1492,7 @@ pub struct RiakServerService<S>(pub S);
 #[cfg(feature = "server")]
 impl<S: RiakServerHandler> Service for RiakServerService<S> {
     fn serves(&self, code: u8) -> bool {
-        ::core::matches!(code, 1 | 7 | 3 | 5)
+        [1, 7, 3, 5].contains(&code)
     }
 
     fn error_frame(&self, _: Option<u8>) -> Option<ErrorFrame> {
@@ -1657,7 +1657,7 @@ pub trait RiakSecurityServer: Send + Sync + 'static {
         &self,
         request: RpbStartTls,
     ) -> impl Future<Output = Result<RpbStartTls, Failure>> + Send {
-        drop(request);
+        let _ = request;
         unserved(255)
     }
 
@@ -1672,7 +1672,7 @@ pub trait RiakSecurityServer: Send + Sync + 'static {
         &self,
         request: RpbAuthReq,
     ) -> impl Future<Output = Result<RpbAuthResp, Failure>> + Send {
-        drop(request);
+        let _ = request;
         unserved(253)
     }
 }
@@ -1684,7 +1684,7 @@ pub struct RiakSecurityService<S>(pub S);
 #[cfg(feature = "server")]
 impl<S: RiakSecurityServer> Service for RiakSecurityService<S> {
     fn serves(&self, code: u8) -> bool {
-        ::core::matches!(code, 255 | 253)
+        [255, 253].contains(&code)
     }
 
     fn error_frame(&self, _: Option<u8>) -> Option<ErrorFrame> {
@@ -1734,7 +1734,7 @@ impl Request for RpbGetBucketReqRef<'_> {
     const OPERATION: &'static Operation = RpbGetBucketReq::OPERATION;
 
     fn bucket_type(&self) -> Option<&[u8]> {
-        self.r#type.as_deref()
+        self.r#type
     }
 }
 
@@ -1765,7 +1765,7 @@ impl Request for RpbSetBucketReqRef<'_> {
     const OPERATION: &'static Operation = RpbSetBucketReq::OPERATION;
 
     fn bucket_type(&self) -> Option<&[u8]> {
-        self.r#type.as_deref()
+        self.r#type
     }
 }
 
@@ -1796,7 +1796,7 @@ impl Request for RpbResetBucketReqRef<'_> {
     const OPERATION: &'static Operation = RpbResetBucketReq::OPERATION;
 
     fn bucket_type(&self) -> Option<&[u8]> {
-        self.r#type.as_deref()
+        self.r#type
     }
 }
 
@@ -1826,7 +1826,7 @@ impl Request for RpbGetBucketTypeReqRef<'_> {
     const OPERATION: &'static Operation = RpbGetBucketTypeReq::OPERATION;
 
     fn bucket_type(&self) -> Option<&[u8]> {
-        Some(&self.r#type)
+        Some(self.r#type)
     }
 }
 
@@ -1857,7 +1857,7 @@ impl Request for RpbSetBucketTypeReqRef<'_> {
     const OPERATION: &'static Operation = RpbSetBucketTypeReq::OPERATION;
 
     fn bucket_type(&self) -> Option<&[u8]> {
-        Some(&self.r#type)
+        Some(self.r#type)
     }
 }
 
@@ -1979,7 +1979,7 @@ pub trait RiakBucketServer: Send + Sync + 'static {
         &self,
         request: RpbGetBucketReq,
     ) -> impl Future<Output = Result<RpbGetBucketResp, Failure>> + Send {
-        drop(request);
+        let _ = request;
         unserved(19)
     }
 
@@ -1991,7 +1991,7 @@ pub trait RiakBucketServer: Send + Sync + 'static {
         &self,
         request: RpbSetBucketReq,
     ) -> impl Future<Output = Result<RpbSetBucketResp, Failure>> + Send {
-        drop(request);
+        let _ = request;
         unserved(21)
     }
 
@@ -2003,7 +2003,7 @@ pub trait RiakBucketServer: Send + Sync + 'static {
         &self,
         request: RpbResetBucketReq,
     ) -> impl Future<Output = Result<RpbResetBucketResp, Failure>> + Send {
-        drop(request);
+        let _ = request;
         unserved(29)
     }
 
@@ -2014,7 +2014,7 @@ pub trait RiakBucketServer: Send + Sync + 'static {
         &self,
         request: RpbGetBucketTypeReq,
     ) -> impl Future<Output = Result<RpbGetBucketResp, Failure>> + Send {
-        drop(request);
+        let _ = request;
         unserved(31)
     }
 
@@ -2025,7 +2025,7 @@ pub trait RiakBucketServer: Send + Sync + 'static {
         &self,
         request: RpbSetBucketTypeReq,
     ) -> impl Future<Output = Result<RpbSetBucketResp, Failure>> + Send {
-        drop(request);
+        let _ = request;
         unserved(32)
     }
 }
@@ -2037,7 +2037,7 @@ pub struct RiakBucketService<S>(pub S);
 #[cfg(feature = "server")]
 impl<S: RiakBucketServer> Service for RiakBucketService<S> {
     fn serves(&self, code: u8) -> bool {
-        ::core::matches!(code, 19 | 21 | 29 | 31 | 32)
+        [19, 21, 29, 31, 32].contains(&code)
     }
 
     fn error_frame(&self, _: Option<u8>) -> Option<ErrorFrame> {
@@ -2112,7 +2112,7 @@ impl Request for RpbGetReqRef<'_> {
     }
 
     fn bucket_type(&self) -> Option<&[u8]> {
-        self.r#type.as_deref()
+        self.r#type
     }
 }
 
@@ -2152,7 +2152,7 @@ impl Request for RpbPutReqRef<'_> {
     }
 
     fn bucket_type(&self) -> Option<&[u8]> {
-        self.r#type.as_deref()
+        self.r#type
     }
 }
 
@@ -2192,7 +2192,7 @@ impl Request for RpbDelReqRef<'_> {
     }
 
     fn bucket_type(&self) -> Option<&[u8]> {
-        self.r#type.as_deref()
+        self.r#type
     }
 }
 
@@ -2248,7 +2248,7 @@ impl Request for RpbListBucketsReqRef<'_> {
     }
 
     fn bucket_type(&self) -> Option<&[u8]> {
-        self.r#type.as_deref()
+        self.r#type
     }
 }
 
@@ -2291,7 +2291,7 @@ impl Request for RpbListKeysReqRef<'_> {
     }
 
     fn bucket_type(&self) -> Option<&[u8]> {
-        self.r#type.as_deref()
+        self.r#type
     }
 }
 
@@ -2356,7 +2356,7 @@ impl Request for RpbIndexReqRef<'_> {
     }
 
     fn bucket_type(&self) -> Option<&[u8]> {
-        self.r#type.as_deref()
+        self.r#type
     }
 }
 
@@ -2399,7 +2399,7 @@ impl Request for RpbCSBucketReqRef<'_> {
     }
 
     fn bucket_type(&self) -> Option<&[u8]> {
-        self.r#type.as_deref()
+        self.r#type
     }
 }
 
@@ -2474,7 +2474,7 @@ impl Request for RpbGetBucketKeyPreflistReqRef<'_> {
     const OPERATION: &'static Operation = RpbGetBucketKeyPreflistReq::OPERATION;
 
     fn bucket_type(&self) -> Option<&[u8]> {
-        self.r#type.as_deref()
+        self.r#type
     }
 }
 
@@ -2505,7 +2505,7 @@ impl Request for RpbCoverageReqRef<'_> {
     const OPERATION: &'static Operation = RpbCoverageReq::OPERATION;
 
     fn bucket_type(&self) -> Option<&[u8]> {
-        self.r#type.as_deref()
+        self.r#type
     }
 }
 
@@ -2535,7 +2535,7 @@ impl Request for RpbRTEReqRef<'_> {
     const OPERATION: &'static Operation = RpbRTEReq::OPERATION;
 
     fn bucket_type(&self) -> Option<&[u8]> {
-        self.r#type.as_deref()
+        self.r#type
     }
 }
 
@@ -2937,7 +2937,7 @@ pub trait RiakKvServer: Send + Sync + 'static {
         &self,
         request: RpbGetReq,
     ) -> impl Future<Output = Result<RpbGetResp, Failure>> + Send {
-        drop(request);
+        let _ = request;
         unserved(9)
     }
 
@@ -2950,7 +2950,7 @@ pub trait RiakKvServer: Send + Sync + 'static {
         &self,
         request: RpbPutReq,
     ) -> impl Future<Output = Result<RpbPutResp, Failure>> + Send {
-        drop(request);
+        let _ = request;
         unserved(11)
     }
 
@@ -2965,7 +2965,7 @@ pub trait RiakKvServer: Send + Sync + 'static {
         &self,
         request: RpbDelReq,
     ) -> impl Future<Output = Result<RpbDelResp, Failure>> + Send {
-        drop(request);
+        let _ = request;
         unserved(13)
     }
 
@@ -2977,7 +2977,7 @@ pub trait RiakKvServer: Send + Sync + 'static {
         &self,
         request: RpbListBucketsReq,
     ) -> impl Future<Output = Result<RpbListBucketsResp, Failure>> + Send {
-        drop(request);
+        let _ = request;
         unserved(15)
     }
 
@@ -3010,7 +3010,7 @@ pub trait RiakKvServer: Send + Sync + 'static {
         request: RpbListKeysReq,
         replies: &mut Replies<'_, RpbListKeysResp>,
     ) -> impl Future<Output = Result<(), Failure>> + Send {
-        drop((request, replies));
+        let _ = (&request, replies);
         unserved(17)
     }
 
@@ -3024,7 +3024,7 @@ pub trait RiakKvServer: Send + Sync + 'static {
         &self,
         request: RpbIndexReq,
     ) -> impl Future<Output = Result<RiakKvIndexAnswer, Failure>> + Send {
-        drop(request);
+        let _ = request;
         unserved(25)
     }
 
@@ -3064,7 +3064,7 @@ pub trait RiakKvServer: Send + Sync + 'static {
         request: RpbCSBucketReq,
         replies: &mut Replies<'_, RpbCSBucketResp>,
     ) -> impl Future<Output = Result<(), Failure>> + Send {
-        drop((request, replies));
+        let _ = (&request, replies);
         unserved(40)
     }
 
@@ -3075,7 +3075,7 @@ pub trait RiakKvServer: Send + Sync + 'static {
         &self,
         request: RpbCounterUpdateReq,
     ) -> impl Future<Output = Result<RpbCounterUpdateResp, Failure>> + Send {
-        drop(request);
+        let _ = request;
         unserved(50)
     }
 
@@ -3086,7 +3086,7 @@ pub trait RiakKvServer: Send + Sync + 'static {
         &self,
         request: RpbCounterGetReq,
     ) -> impl Future<Output = Result<RpbCounterGetResp, Failure>> + Send {
-        drop(request);
+        let _ = request;
         unserved(52)
     }
 
@@ -3097,7 +3097,7 @@ pub trait RiakKvServer: Send + Sync + 'static {
         &self,
         request: RpbGetBucketKeyPreflistReq,
     ) -> impl Future<Output = Result<RpbGetBucketKeyPreflistResp, Failure>> + Send {
-        drop(request);
+        let _ = request;
         unserved(33)
     }
 
@@ -3109,7 +3109,7 @@ pub trait RiakKvServer: Send + Sync + 'static {
         &self,
         request: RpbCoverageReq,
     ) -> impl Future<Output = Result<RpbCoverageResp, Failure>> + Send {
-        drop(request);
+        let _ = request;
         unserved(70)
     }
 
@@ -3121,7 +3121,7 @@ pub trait RiakKvServer: Send + Sync + 'static {
         &self,
         request: RpbRTEReq,
     ) -> impl Future<Output = Result<RpbRTEResp, Failure>> + Send {
-        drop(request);
+        let _ = request;
         unserved(200)
     }
 }
@@ -3133,7 +3133,7 @@ pub struct RiakKvService<S>(pub S);
 #[cfg(feature = "server")]
 impl<S: RiakKvServer> Service for RiakKvService<S> {
     fn serves(&self, code: u8) -> bool {
-        ::core::matches!(code, 9 | 11 | 13 | 15 | 17 | 25 | 40 | 50 | 52 | 33 | 70 | 200)
+        [9, 11, 13, 15, 17, 25, 40, 50, 52, 33, 70, 200].contains(&code)
     }
 
     fn error_frame(&self, _: Option<u8>) -> Option<ErrorFrame> {
@@ -3258,7 +3258,7 @@ impl Request for DtFetchReqRef<'_> {
     const OPERATION: &'static Operation = DtFetchReq::OPERATION;
 
     fn bucket_type(&self) -> Option<&[u8]> {
-        Some(&self.r#type)
+        Some(self.r#type)
     }
 }
 
@@ -3297,7 +3297,7 @@ impl Request for DtUpdateReqRef<'_> {
     }
 
     fn bucket_type(&self) -> Option<&[u8]> {
-        Some(&self.r#type)
+        Some(self.r#type)
     }
 }
 
@@ -3374,7 +3374,7 @@ pub trait RiakDtServer: Send + Sync + 'static {
         &self,
         request: DtFetchReq,
     ) -> impl Future<Output = Result<DtFetchResp, Failure>> + Send {
-        drop(request);
+        let _ = request;
         unserved(80)
     }
 
@@ -3391,7 +3391,7 @@ pub trait RiakDtServer: Send + Sync + 'static {
         &self,
         request: DtUpdateReq,
     ) -> impl Future<Output = Result<DtUpdateResp, Failure>> + Send {
-        drop(request);
+        let _ = request;
         unserved(82)
     }
 }
@@ -3403,7 +3403,7 @@ pub struct RiakDtService<S>(pub S);
 #[cfg(feature = "server")]
 impl<S: RiakDtServer> Service for RiakDtService<S> {
     fn serves(&self, code: u8) -> bool {
-        ::core::matches!(code, 80 | 82)
+        [80, 82].contains(&code)
     }
 
     fn error_frame(&self, _: Option<u8>) -> Option<ErrorFrame> {
@@ -3508,7 +3508,7 @@ pub trait RiakMapReduceServer: Send + Sync + 'static {
         request: RpbMapRedReq,
         replies: &mut Replies<'_, RpbMapRedResp>,
     ) -> impl Future<Output = Result<(), Failure>> + Send {
-        drop((request, replies));
+        let _ = (&request, replies);
         unserved(23)
     }
 }
@@ -3520,7 +3520,7 @@ pub struct RiakMapReduceService<S>(pub S);
 #[cfg(feature = "server")]
 impl<S: RiakMapReduceServer> Service for RiakMapReduceService<S> {
     fn serves(&self, code: u8) -> bool {
-        ::core::matches!(code, 23)
+        [23].contains(&code)
     }
 
     fn error_frame(&self, _: Option<u8>) -> Option<ErrorFrame> {
@@ -3827,7 +3827,7 @@ pub trait RiakSearchServer: Send + Sync + 'static {
         &self,
         request: RpbSearchQueryReq,
     ) -> impl Future<Output = Result<RpbSearchQueryResp, Failure>> + Send {
-        drop(request);
+        let _ = request;
         unserved(27)
     }
 
@@ -3838,7 +3838,7 @@ pub trait RiakSearchServer: Send + Sync + 'static {
         &self,
         request: RpbYokozunaIndexGetReq,
     ) -> impl Future<Output = Result<RpbYokozunaIndexGetResp, Failure>> + Send {
-        drop(request);
+        let _ = request;
         unserved(54)
     }
 
@@ -3850,7 +3850,7 @@ pub trait RiakSearchServer: Send + Sync + 'static {
         &self,
         request: RpbYokozunaIndexPutReq,
     ) -> impl Future<Output = Result<RpbPutResp, Failure>> + Send {
-        drop(request);
+        let _ = request;
         unserved(56)
     }
 
@@ -3862,7 +3862,7 @@ pub trait RiakSearchServer: Send + Sync + 'static {
         &self,
         request: RpbYokozunaIndexDeleteReq,
     ) -> impl Future<Output = Result<RpbDelResp, Failure>> + Send {
-        drop(request);
+        let _ = request;
         unserved(57)
     }
 
@@ -3873,7 +3873,7 @@ pub trait RiakSearchServer: Send + Sync + 'static {
         &self,
         request: RpbYokozunaSchemaGetReq,
     ) -> impl Future<Output = Result<RpbYokozunaSchemaGetResp, Failure>> + Send {
-        drop(request);
+        let _ = request;
         unserved(58)
     }
 
@@ -3885,7 +3885,7 @@ pub trait RiakSearchServer: Send + Sync + 'static {
         &self,
         request: RpbYokozunaSchemaPutReq,
     ) -> impl Future<Output = Result<RpbPutResp, Failure>> + Send {
-        drop(request);
+        let _ = request;
         unserved(60)
     }
 }
@@ -3897,7 +3897,7 @@ pub struct RiakSearchService<S>(pub S);
 #[cfg(feature = "server")]
 impl<S: RiakSearchServer> Service for RiakSearchService<S> {
     fn serves(&self, code: u8) -> bool {
-        ::core::matches!(code, 27 | 54 | 56 | 57 | 58 | 60)
+        [27, 54, 56, 57, 58, 60].contains(&code)
     }
 
     fn error_frame(&self, _: Option<u8>) -> Option<ErrorFrame> {
@@ -4339,7 +4339,7 @@ pub trait RiakTsServer: Send + Sync + 'static {
         &self,
         request: TsQueryReq,
     ) -> impl Future<Output = Result<TsQueryResp, Failure>> + Send {
-        drop(request);
+        let _ = request;
         unserved(90)
     }
 
@@ -4369,7 +4369,7 @@ pub trait RiakTsServer: Send + Sync + 'static {
         &self,
         request: TsPutReq,
     ) -> impl Future<Output = Result<TsPutResp, Failure>> + Send {
-        drop(request);
+        let _ = request;
         unserved(92)
     }
 
@@ -4381,7 +4381,7 @@ pub trait RiakTsServer: Send + Sync + 'static {
         &self,
         request: TsGetReq,
     ) -> impl Future<Output = Result<TsGetResp, Failure>> + Send {
-        drop(request);
+        let _ = request;
         unserved(96)
     }
 
@@ -4393,7 +4393,7 @@ pub trait RiakTsServer: Send + Sync + 'static {
         &self,
         request: TsDelReq,
     ) -> impl Future<Output = Result<TsDelResp, Failure>> + Send {
-        drop(request);
+        let _ = request;
         unserved(94)
     }
 
@@ -4409,7 +4409,7 @@ pub trait RiakTsServer: Send + Sync + 'static {
         request: TsListKeysReq,
         replies: &mut Replies<'_, TsListKeysResp>,
     ) -> impl Future<Output = Result<(), Failure>> + Send {
-        drop((request, replies));
+        let _ = (&request, replies);
         unserved(98)
     }
 
@@ -4420,7 +4420,7 @@ pub trait RiakTsServer: Send + Sync + 'static {
         &self,
         request: TsCoverageReq,
     ) -> impl Future<Output = Result<TsCoverageResp, Failure>> + Send {
-        drop(request);
+        let _ = request;
         unserved(100)
     }
 
@@ -4434,7 +4434,7 @@ pub trait RiakTsServer: Send + Sync + 'static {
         &self,
         request: TsTtbMsg,
     ) -> impl Future<Output = Result<TsTtbMsg, Failure>> + Send {
-        drop(request);
+        let _ = request;
         unserved(104)
     }
 }
@@ -4446,7 +4446,7 @@ pub struct RiakTsService<S>(pub S);
 #[cfg(feature = "server")]
 impl<S: RiakTsServer> Service for RiakTsService<S> {
     fn serves(&self, code: u8) -> bool {
-        ::core::matches!(code, 90 | 92 | 96 | 94 | 98 | 100 | 104)
+        [90, 92, 96, 94, 98, 100, 104].contains(&code)
     }
 
     fn error_frame(&self, _: Option<u8>) -> Option<ErrorFrame> {
@@ -4734,7 +4734,7 @@ pub trait RiakReplServer: Send + Sync + 'static {
         &self,
         request: RpbMembershipReq,
     ) -> impl Future<Output = Result<RpbMembershipResp, Failure>> + Send {
-        drop(request);
+        let _ = request;
         unserved(206)
     }
 
@@ -4746,7 +4746,7 @@ pub trait RiakReplServer: Send + Sync + 'static {
         &self,
         request: RpbFetchReq,
     ) -> impl Future<Output = Result<RpbFetchResp, Failure>> + Send {
-        drop(request);
+        let _ = request;
         unserved(202)
     }
 
@@ -4757,7 +4757,7 @@ pub trait RiakReplServer: Send + Sync + 'static {
         &self,
         request: RpbPushReq,
     ) -> impl Future<Output = Result<RpbPushResp, Failure>> + Send {
-        drop(request);
+        let _ = request;
         unserved(204)
     }
 
@@ -4769,7 +4769,7 @@ pub trait RiakReplServer: Send + Sync + 'static {
         &self,
         request: RpbReplGetReq,
     ) -> impl Future<Output = Result<RpbGetResp, Failure>> + Send {
-        drop(request);
+        let _ = request;
         unserved(128)
     }
 
@@ -4781,7 +4781,7 @@ pub trait RiakReplServer: Send + Sync + 'static {
         &self,
         request: RpbReplGetClusterIdReq,
     ) -> impl Future<Output = Result<RpbReplGetClusterIdResp, Failure>> + Send {
-        drop(request);
+        let _ = request;
         unserved(129)
     }
 }
@@ -4793,7 +4793,7 @@ pub struct RiakReplService<S>(pub S);
 #[cfg(feature = "server")]
 impl<S: RiakReplServer> Service for RiakReplService<S> {
     fn serves(&self, code: u8) -> bool {
-        ::core::matches!(code, 206 | 202 | 204 | 128 | 129)
+        [206, 202, 204, 128, 129].contains(&code)
     }
 
     fn error_frame(&self, _: Option<u8>) -> Option<ErrorFrame> {
@@ -4928,7 +4928,7 @@ impl Request for RpbAaeFoldMergeTreesRangeReqRef<'_> {
     const OPERATION: &'static Operation = RpbAaeFoldMergeTreesRangeReq::OPERATION;
 
     fn bucket_type(&self) -> Option<&[u8]> {
-        self.r#type.as_deref()
+        self.r#type
     }
 }
 
@@ -4959,7 +4959,7 @@ impl Request for RpbAaeFoldFetchClocksRangeReqRef<'_> {
     const OPERATION: &'static Operation = RpbAaeFoldFetchClocksRangeReq::OPERATION;
 
     fn bucket_type(&self) -> Option<&[u8]> {
-        self.r#type.as_deref()
+        self.r#type
     }
 }
 
@@ -4990,7 +4990,7 @@ impl Request for RpbAaeFoldFindKeysReqRef<'_> {
     const OPERATION: &'static Operation = RpbAaeFoldFindKeysReq::OPERATION;
 
     fn bucket_type(&self) -> Option<&[u8]> {
-        self.r#type.as_deref()
+        self.r#type
     }
 }
 
@@ -5021,7 +5021,7 @@ impl Request for RpbAaeFoldObjectStatsReqRef<'_> {
     const OPERATION: &'static Operation = RpbAaeFoldObjectStatsReq::OPERATION;
 
     fn bucket_type(&self) -> Option<&[u8]> {
-        self.r#type.as_deref()
+        self.r#type
     }
 }
 
@@ -5052,7 +5052,7 @@ impl Request for RpbAaeFoldReplKeysReqRef<'_> {
     const OPERATION: &'static Operation = RpbAaeFoldReplKeysReq::OPERATION;
 
     fn bucket_type(&self) -> Option<&[u8]> {
-        self.r#type.as_deref()
+        self.r#type
     }
 }
 
@@ -5083,7 +5083,7 @@ impl Request for RpbAaeFoldFindTombsReqRef<'_> {
     const OPERATION: &'static Operation = RpbAaeFoldFindTombsReq::OPERATION;
 
     fn bucket_type(&self) -> Option<&[u8]> {
-        self.r#type.as_deref()
+        self.r#type
     }
 }
 
@@ -5114,7 +5114,7 @@ impl Request for RpbAaeFoldRepairKeysReqRef<'_> {
     const OPERATION: &'static Operation = RpbAaeFoldRepairKeysReq::OPERATION;
 
     fn bucket_type(&self) -> Option<&[u8]> {
-        self.r#type.as_deref()
+        self.r#type
     }
 }
 
@@ -5169,7 +5169,7 @@ impl Request for RpbAaeFoldReapTombsReqRef<'_> {
     const OPERATION: &'static Operation = RpbAaeFoldReapTombsReq::OPERATION;
 
     fn bucket_type(&self) -> Option<&[u8]> {
-        self.r#type.as_deref()
+        self.r#type
     }
 }
 
@@ -5200,7 +5200,7 @@ impl Request for RpbAaeFoldEraseKeysReqRef<'_> {
     const OPERATION: &'static Operation = RpbAaeFoldEraseKeysReq::OPERATION;
 
     fn bucket_type(&self) -> Option<&[u8]> {
-        self.r#type.as_deref()
+        self.r#type
     }
 }
 
@@ -5481,7 +5481,7 @@ pub trait RiakAaeServer: Send + Sync + 'static {
         &self,
         request: RpbAaeFoldMergeRootNValReq,
     ) -> impl Future<Output = Result<RpbAaeFoldTreeResp, Failure>> + Send {
-        drop(request);
+        let _ = request;
         unserved(210)
     }
 
@@ -5493,7 +5493,7 @@ pub trait RiakAaeServer: Send + Sync + 'static {
         &self,
         request: RpbAaeFoldMergeBranchNValReq,
     ) -> impl Future<Output = Result<RpbAaeFoldTreeResp, Failure>> + Send {
-        drop(request);
+        let _ = request;
         unserved(211)
     }
 
@@ -5505,7 +5505,7 @@ pub trait RiakAaeServer: Send + Sync + 'static {
         &self,
         request: RpbAaeFoldFetchClocksNValReq,
     ) -> impl Future<Output = Result<RpbAaeFoldKeyValueResp, Failure>> + Send {
-        drop(request);
+        let _ = request;
         unserved(212)
     }
 
@@ -5516,7 +5516,7 @@ pub trait RiakAaeServer: Send + Sync + 'static {
         &self,
         request: RpbAaeFoldMergeTreesRangeReq,
     ) -> impl Future<Output = Result<RpbAaeFoldTreeResp, Failure>> + Send {
-        drop(request);
+        let _ = request;
         unserved(213)
     }
 
@@ -5527,7 +5527,7 @@ pub trait RiakAaeServer: Send + Sync + 'static {
         &self,
         request: RpbAaeFoldFetchClocksRangeReq,
     ) -> impl Future<Output = Result<RpbAaeFoldKeyValueResp, Failure>> + Send {
-        drop(request);
+        let _ = request;
         unserved(214)
     }
 
@@ -5538,7 +5538,7 @@ pub trait RiakAaeServer: Send + Sync + 'static {
         &self,
         request: RpbAaeFoldFindKeysReq,
     ) -> impl Future<Output = Result<RpbAaeFoldKeyCountResp, Failure>> + Send {
-        drop(request);
+        let _ = request;
         unserved(215)
     }
 
@@ -5549,7 +5549,7 @@ pub trait RiakAaeServer: Send + Sync + 'static {
         &self,
         request: RpbAaeFoldObjectStatsReq,
     ) -> impl Future<Output = Result<RpbAaeFoldKeyCountResp, Failure>> + Send {
-        drop(request);
+        let _ = request;
         unserved(216)
     }
 
@@ -5560,7 +5560,7 @@ pub trait RiakAaeServer: Send + Sync + 'static {
         &self,
         request: RpbAaeFoldReplKeysReq,
     ) -> impl Future<Output = Result<RpbAaeFoldKeyCountResp, Failure>> + Send {
-        drop(request);
+        let _ = request;
         unserved(217)
     }
 
@@ -5574,7 +5574,7 @@ pub trait RiakAaeServer: Send + Sync + 'static {
         &self,
         request: RpbAaeFoldFindTombsReq,
     ) -> impl Future<Output = Result<RpbAaeFoldKeyValueResp, Failure>> + Send {
-        drop(request);
+        let _ = request;
         unserved(218)
     }
 
@@ -5585,7 +5585,7 @@ pub trait RiakAaeServer: Send + Sync + 'static {
         &self,
         request: RpbAaeFoldRepairKeysReq,
     ) -> impl Future<Output = Result<RpbAaeFoldKeyCountResp, Failure>> + Send {
-        drop(request);
+        let _ = request;
         unserved(219)
     }
 
@@ -5596,7 +5596,7 @@ pub trait RiakAaeServer: Send + Sync + 'static {
         &self,
         request: RpbAaeFoldListBucketsReq,
     ) -> impl Future<Output = Result<RpbAaeFoldListBucketsResp, Failure>> + Send {
-        drop(request);
+        let _ = request;
         unserved(223)
     }
 
@@ -5608,7 +5608,7 @@ pub trait RiakAaeServer: Send + Sync + 'static {
         &self,
         request: RpbAaeFoldReapTombsReq,
     ) -> impl Future<Output = Result<RpbAaeFoldKeyCountResp, Failure>> + Send {
-        drop(request);
+        let _ = request;
         unserved(230)
     }
 
@@ -5619,7 +5619,7 @@ pub trait RiakAaeServer: Send + Sync + 'static {
         &self,
         request: RpbAaeFoldEraseKeysReq,
     ) -> impl Future<Output = Result<RpbAaeFoldKeyCountResp, Failure>> + Send {
-        drop(request);
+        let _ = request;
         unserved(231)
     }
 }
@@ -5631,10 +5631,7 @@ pub struct RiakAaeService<S>(pub S);
 #[cfg(feature = "server")]
 impl<S: RiakAaeServer> Service for RiakAaeService<S> {
     fn serves(&self, code: u8) -> bool {
-        ::core::matches!(
-            code, 210 | 211 | 212 | 213 | 214 | 215 | 216 | 217 | 218 | 219 | 223 | 230 |
-            231
-        )
+        [210, 211, 212, 213, 214, 215, 216, 217, 218, 219, 223, 230, 231].contains(&code)
     }
 
     fn error_frame(&self, _: Option<u8>) -> Option<ErrorFrame> {

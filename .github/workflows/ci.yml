@@ -24,29 +24,36 @@ jobs:
         steps:
           - tests
           - address_sanitizer missing_features fuzz_targets
-          - windows_clone generated_code
-          - long_tests interleavings
+          - windows_clone interleavings
           - pressure
           - conformance other_clients openssl_recipe
-          - packages archive other_systems
+          - archive other_systems
           - benchmarks
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v7
       - run: rustup toolchain install stable --profile minimal --component clippy,rustfmt && rustup default stable
-      - run: .ci/run ${{ matrix.steps }}
+      - run: .ci/run --no-skips ${{ matrix.steps }}
 
-  lints:
+  pinned:
+    name: ${{ matrix.steps }}
+    strategy:
+      fail-fast: false
+      matrix:
+        steps:
+          - lints documentation formatting dependency_rules one_connection
+          - generated_code
+          - long_tests packages
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     env:
-      # Pinned, because warnings are errors here, and each release of Rust has new ones.
+      # Pinned, because these steps fail on warnings or compare the compiler's messages, which each release of Rust changes.
       RUSTUP_TOOLCHAIN: "1.95.0"
     steps:
       - uses: actions/checkout@v7
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy,rustfmt
-      - run: .ci/run lints documentation formatting dependency_rules one_connection
+      - run: .ci/run --no-skips ${{ matrix.steps }}
 
   other-systems:
     name: ${{ matrix.os }}
@@ -63,7 +70,7 @@ jobs:
       - uses: actions/checkout@v7
       - run: rustup toolchain install stable --profile minimal && rustup default stable
       - run: cargo run --example quickstart
-      - run: cargo test --workspace
+      - run: cargo test --workspace --no-fail-fast
 
   oldest-rust:
     name: Rust ${{ matrix.rust }}
@@ -96,7 +103,7 @@ jobs:
           fetch-depth: 0 # also gets the commit to compare with
       - run: rustup toolchain install stable --profile minimal && rustup default stable
       - run: cargo install --locked cargo-semver-checks
-      - run: .ci/run compatibility
+      - run: .ci/run --no-skips compatibility
 
   nightly:
     name: Miri, and documentation as on docs.rs
@@ -108,7 +115,7 @@ jobs:
       - run: cargo +nightly doc --workspace --no-deps --all-features
         env:
           RUSTDOCFLAGS: --cfg docsrs
-      - run: cargo +nightly miri test -p riak-wire --lib
+      - run: .ci/run --no-skips miri
 
   fuzzing:
     name: fuzz ${{ matrix.target }}
@@ -134,4 +141,4 @@ jobs:
       - uses: actions/checkout@v7
       - run: rustup toolchain install nightly --profile minimal
       - run: cargo install --locked cargo-fuzz
-      - run: tests/fuzz/run ${{ matrix.target }} -max_len=4096 -timeout=10 -max_total_time=120
+      - run: tests/fuzz/run ${{ matrix.target }} -max_len=4096 -len_control=0 -timeout=10 -max_total_time=120

@@ -1,9 +1,11 @@
-# For a tag such as v0.1.0, builds archives with riak-cli and riak-node, for people who have no Rust.
+# For a tag such as v0.1.0, builds archives with riak-cli and riak-node, for people who have no Rust. A run that is
+# started by hand only builds them, and publishes nothing.
 name: Release
 
 on:
   push:
     tags: ["v*"]
+  workflow_dispatch:
 
 permissions:
   contents: write
@@ -11,6 +13,7 @@ permissions:
 jobs:
   archive:
     strategy:
+      fail-fast: false
       matrix:
         include:
           # A program needs a C library at least as new as the one that it was built with. That of this image is from
@@ -34,13 +37,16 @@ jobs:
           echo "$HOME/.cargo/bin" >>"$GITHUB_PATH"
       - if: ${{ !matrix.container }}
         run: rustup toolchain install stable --profile minimal && rustup default stable
-      - run: .ci/archive "${GITHUB_REF_NAME#v}"
+      - run: .ci/archive "${VERSION#v}"
+        env:
+          VERSION: ${{ github.event_name == 'push' && github.ref_name || 'rehearsal' }}
       - uses: actions/upload-artifact@v7
         with:
           name: ${{ matrix.runner }}
           path: target/archives/*
 
   release:
+    if: github.event_name == 'push'
     needs: archive
     runs-on: ubuntu-24.04
     steps:

@@ -65,11 +65,13 @@ If the URL has a user but no password, the environment variable RIAK_PASSWORD ha
 Buckets, keys and terms that are not UTF-8 are written as {\"base64\":\"…\"}, also in arguments.
 
 Exit codes:
-  0  all is done
-  1  failed: no node responds, or Riak refuses the request
-  2  wrong arguments
-  3  there is no such object
-  4  some objects or nodes failed, or the input is not complete";
+    0  all is done
+    1  failed: no node responds, or Riak refuses the request
+    2  wrong arguments
+    3  there is no such object
+    4  some objects or nodes failed, or the input is not complete
+  130  interrupted by Ctrl-C
+  141  the output was closed, as by `head`";
 
 /// Returns the text after the arguments in `--help`: examples, exit codes, and the most important options of the URL.
 fn long_help() -> String {

@@ -72,6 +72,10 @@ impl Riak {
     /// it takes about a second. If all are, it takes a second or half of the `timeout`, whichever is longer, but ten
     /// seconds at most; the first call then goes on waiting for them.
     ///
+    /// With TLS, a node is connected only after the login, which may take longer than a call. So if a node accepts
+    /// connections but stays silent, this fails after the `timeout` plus `wait_timeout`: 11 seconds with `timeout=1s`.
+    /// A single login is given up after 15 seconds.
+    ///
     /// Starts [discovery](crate::Discovery) if that is configured.
     ///
     /// Takes a [`ClientConfig`](crate::ClientConfig), a URL (`riak://host1,host2?timeout=2s`), `host:port`, or an

@@ -20,8 +20,11 @@
 //!
 //! match riak.kv().get(RpbGetReq::new("users", "alice")).await {
 //!     Ok(found) => println!("{:?}", found.content), // empty if there is no such object
-//!     Err(CallError::Server(error)) => println!("Riak refuses: {error}"),
-//!     Err(error) => println!("no response: {error}"),
+//!     // An error can list several attempts. `cause` returns the error of the last one.
+//!     Err(error) => match error.cause() {
+//!         CallError::Server(refusal) => println!("Riak refuses: {refusal}"),
+//!         _ => println!("the call has failed: {error}"),
+//!     },
 //! }
 //!
 //! let mut keys = riak.kv().list_keys(RpbListKeysReq::new("users")).await?; // a stream

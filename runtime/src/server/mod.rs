@@ -43,7 +43,7 @@
 //! assert_eq!(connection.call(&DivideReq(12, 4)).await?.0, 3);
 //! // The error goes to the client; the connection stays open.
 //! let error = connection.call(&DivideReq(1, 0)).await.unwrap_err();
-//! let CallError::Server(error) = error else { panic!("{error}") };
+//! let CallError::Server(error) = error.cause() else { panic!("{error}") };
 //! assert_eq!((error.text.to_str()?, error.number), ("division by zero", 7));
 //!
 //! drop(connection);

@@ -348,3 +348,27 @@ async fn reads_that_fail_during_a_pause_in_polling_are_made_again() {
     }
     assert!(count.load(Ordering::Relaxed) > KEYS, "no get has failed");
 }
+
+/// Tests the advice at the field `sloppy_quorum`.
+#[tokio::test(start_paused = true)]
+async fn with_retry_once_a_write_without_enough_replicas_is_sent_once_and_may_have_been_applied() {
+    for text in ["all_nodes_down", "{insufficient_vnodes,0,need,2}", "{insufficient_vnodes,1,need,2}"] {
+        let [one, other] = Server::start();
+        one.fail_with(text);
+        other.fail_with(text);
+        let riak = Riak::over(cluster(&[&one, &other], ClusterConfig::new()));
+        let once = riak.with(CallOptions::new().retry(Retry::Once));
+        let increment = DtOp::default().with_counter_op(CounterOp::default().with_increment(1));
+        let increment = DtUpdateReq::new("b", "counters", increment).with_key("k");
+        let errors = [
+            once.kv().put(put().with_sloppy_quorum(false)).await.unwrap_err(),
+            once.kv().delete(RpbDelReq::new("b", "k").with_sloppy_quorum(false)).await.unwrap_err(),
+            once.data_types().update(increment.with_sloppy_quorum(false)).await.unwrap_err(),
+        ];
+        for error in &errors {
+            assert!(error.is(ServerErrorKind::Unavailable) && error.may_have_been_applied(), "{error}");
+        }
+        assert_eq!(one.requests() + other.requests(), errors.len());
+        assert!(!riak.kv().put(put().with_sloppy_quorum(false)).await.unwrap_err().may_have_been_applied());
+    }
+}

@@ -2529,6 +2529,10 @@ pub struct DtUpdateReq {
     pub timeout: Option<u32>,
     /// Whether fallbacks may stand in for primary replicas that are down.
     /// `false` restricts the request to primaries.
+    ///
+    /// With `false`, the write may have been applied although Riak responds
+    /// `all_nodes_down` or `insufficient_vnodes`. Call with `Retry::Once`, so that
+    /// the client reports this, and does not send the write again.
     pub sloppy_quorum: Option<bool>,
     /// How many replicas to use, at most the bucket's `n_val`. For experts.
     pub n_val: Option<u32>,

@@ -1499,6 +1499,10 @@ pub struct RpbPutReq {
     pub asis: Option<bool>,
     /// Whether fallbacks may stand in for primary replicas that are down.
     /// `false` restricts the request to primaries.
+    ///
+    /// With `false`, the write may have been applied although Riak responds
+    /// `all_nodes_down` or `insufficient_vnodes`. Call with `Retry::Once`, so that
+    /// the client reports this, and does not send the write again.
     pub sloppy_quorum: Option<bool>,
     /// How many replicas to use, at most the bucket's `n_val`. For experts.
     pub n_val: Option<u32>,
@@ -2172,6 +2176,10 @@ pub struct RpbDelReq {
     pub timeout: Option<u32>,
     /// Whether fallbacks may stand in for primary replicas that are down.
     /// `false` restricts the request to primaries.
+    ///
+    /// With `false`, the write may have been applied although Riak responds
+    /// `all_nodes_down` or `insufficient_vnodes`. Call with `Retry::Once`, so that
+    /// the client reports this, and does not send the write again.
     pub sloppy_quorum: Option<bool>,
     /// How many replicas to reach, at most the bucket's `n_val`. The tombstone
     /// is then not reaped. For experts.

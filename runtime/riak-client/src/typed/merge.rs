@@ -9,8 +9,9 @@ use std::hash::{BuildHasher, Hash};
 
 /// A type whose siblings, which are concurrent writes, can be merged.
 ///
-/// `#[riak(merge)]` on an object or on one of its members calls this. The result must not depend on the order of the
-/// siblings, and merging a sibling again must change nothing: [`check_merge`] tests both.
+/// `#[riak(merge)]` on an object or on one of its members calls this. Siblings are merged from the newest to the oldest.
+/// Merging a sibling again must change nothing. The result should not depend on the order either, because the clocks of
+/// the nodes decide which sibling is the newest. [`check_merge`] tests both.
 ///
 /// ```
 /// use riak_client::typed::{Merge, check_merge};

@@ -40,8 +40,13 @@ pub enum ServerErrorKind {
     Timeout,
     /// The node or one of the replicas is overloaded. A write may be stored on other replicas.
     Overload,
-    /// Too few replicas are up for the quorum, according to this node. Nothing was written. A node that has just
-    /// started may not know yet that the other nodes are up.
+    /// Too few replicas are up for the quorum, according to this node. A node that has just started may not know yet
+    /// that the other nodes are up.
+    ///
+    /// The client assumes that nothing was written. That can be wrong for a write or delete with `sloppy_quorum = false`:
+    /// a node that has forwarded it starts again after 3 seconds without the first coordinator, which may still write.
+    /// With [`Retry::Once`](crate::operation::Retry::Once), such a call is not retried, and its error says that it may
+    /// have been applied.
     Unavailable,
     /// Too few replicas responded, or the replica that coordinates the write did not. The write may be stored on some
     /// replicas.
@@ -107,7 +112,7 @@ impl ServerErrorKind {
     ///
     /// True for all kinds except [`Conflict`](Self::Conflict), [`Timeout`](Self::Timeout),
     /// [`Overload`](Self::Overload), [`QuorumUnmet`](Self::QuorumUnmet), [`Crashed`](Self::Crashed) and
-    /// [`Other`](Self::Other), after which data may have changed.
+    /// [`Other`](Self::Other), after which data may have changed. [`Unavailable`](Self::Unavailable) has an exception.
     #[must_use]
     pub fn is_refusal(self) -> bool {
         // Lists every kind, so that a new kind does not compile until somebody has decided whether it can change data.

@@ -191,6 +191,7 @@ fn with_levels(options: &str, fields: &str) -> Files {
           extensions 10 to 20;
           extend Rule {{ optional Level added = 10; }}
         }}
+        message Draft {{ optional Rule rule = 1 [retention = RETENTION_SOURCE]; }}
         extend google.protobuf.FieldOptions {{ {options} }}"
     );
     let login = format!("syntax = \"proto3\"; import \"levels.proto\"; message Login {{ {fields} }}");
@@ -232,12 +233,13 @@ fn a_redacting_option_that_descriptors_may_lack_causes_a_warning() {
     for (option, count) in [
         ("optional group Policy = 50000 { optional Rule rule = 1; }", 1),
         ("optional Level level = 50000 [retention = RETENTION_SOURCE];", 1),
+        ("optional Draft draft = 50000;", 1),
         ("optional group Policy = 50000 [retention = RETENTION_SOURCE] { optional int32 rank = 1; }", 0),
     ] {
         for program in [command, protoc] {
             let (_, warnings) = run(program, &with_levels(option, "Rule rule = 1;").schemas(), &[]);
             assert_eq!(warnings.len(), count, "{option}: {warnings:?}");
-            assert!(warnings.iter().all(|it| it.contains("may not make a field a secret")), "{warnings:?}");
+            assert!(warnings.iter().all(|it| it.contains("can be printed in spite of")), "{warnings:?}");
         }
     }
 }

@@ -26,7 +26,6 @@ use crate::builtin::is_options_or_feature_set;
 use crate::features::Features;
 use crate::new_fields;
 use crate::path::{self, step};
-use crate::resolve::options::wire;
 use crate::resolve::report::Report;
 
 /// A file or a message, with the extensions that it declares.
@@ -116,17 +115,14 @@ fn record_utf8_extensions(scopes: &[ExtensionScope<'_>], resolver: &FieldResolve
     }
 }
 
-/// Warns about each custom option that can make a field a secret, if its values may be missing from the descriptors. The
-/// crate `protobuf` drops an option that is a group, and `protoc` drops an option with `RETENTION_SOURCE`.
+/// Warns about each custom option that can make a field a secret, if its values may be missing from the descriptors.
 fn warn_about_unreadable_options(scopes: &[ExtensionScope<'_>], resolver: &FieldResolver<'_>, report: &mut Report) {
     for ExtensionDecl { field, .. } in scopes.iter().flat_map(|scope| &scope.extensions) {
         let (proto, ty) = (field.proto, field.proto.type_());
         let is_group = ty == Type::TYPE_GROUP || ty == Type::TYPE_MESSAGE && field.features.delimited;
-        let retention = wire::integer(proto.options.special_fields.unknown_fields(), new_fields::FIELD_RETENTION);
-        let may_be_missing = is_group || retention == Some(new_fields::RETENTION_SOURCE);
-        if may_be_missing && proto.extendee() == FIELD_OPTIONS && resolver.redaction.is_possible_with(proto) {
-            let text = "an option that is encoded as a group, or has RETENTION_SOURCE, may not make a field a secret: \
-                        change this option, or set `debug_redact` on the fields themselves";
+        if proto.extendee() == FIELD_OPTIONS && resolver.redaction.may_be_lost_in(proto, is_group) {
+            let text = "fields with this option can be printed in spite of `debug_redact`, because the option is encoded \
+                        as a group or uses RETENTION_SOURCE: change that, or set `debug_redact` on the fields themselves";
             report.warn(&field.name_location(), text);
         }
     }

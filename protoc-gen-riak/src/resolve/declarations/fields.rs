@@ -178,7 +178,7 @@ impl<'r> FieldResolver<'r> {
         let is_turned_off = !decl.features.utf8_strings && file.proto.syntax() == "editions";
         if file.emit && has_strings && is_turned_off && self.files_with_utf8_warning.insert(decl.file) {
             let text = "Rust strings have to be UTF-8 in spite of `utf8_validation = NONE`: name each field whose \
-                        values may have other bytes in the setting `bytes`, and set VERIFY for the others";
+                        values may have other bytes in the setting `bytes`, and set VERIFY for the others and for map keys";
             report.warn(&decl.name_location(), text);
         }
     }

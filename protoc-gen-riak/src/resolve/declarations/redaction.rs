@@ -15,13 +15,13 @@ use std::collections::{HashMap, HashSet};
 use protobuf::descriptor::{EnumValueDescriptorProto, FieldDescriptorProto};
 
 use super::{Decls, TypeDecl};
-use crate::new_fields::{ENUM_VALUE_DEBUG_REDACT, FIELD_DEBUG_REDACT};
+use crate::new_fields::{ENUM_VALUE_DEBUG_REDACT, FIELD_DEBUG_REDACT, FIELD_RETENTION, RETENTION_SOURCE};
 use crate::resolve::options::wire;
 
 /// The message that the custom options of fields extend.
 pub(super) const FIELD_OPTIONS: &str = ".google.protobuf.FieldOptions";
 
-/// The declarations with which custom options are decoded. Names of types are full names with a leading dot.
+/// Searches the options of fields for `debug_redact`. Names of types are full names with a leading dot.
 pub(super) struct Redaction<'a> {
     decls: &'a Decls<'a>,
     /// The extensions of all files, by the name of the message that they extend.
@@ -43,9 +43,9 @@ impl<'a> Redaction<'a> {
         let options = field.options.special_fields.unknown_fields();
         // The messages that have yet to be searched: the name of each type, and the encoded value.
         let mut pending = vec![(FIELD_OPTIONS, options.write_to_bytes())];
-        while let Some((message, encoded)) = pending.pop() {
+        while let Some((type_name, encoded)) = pending.pop() {
             for entry in wire::entries(&encoded) {
-                let declared = self.fields_of(message).find(|it| it.number().cast_unsigned() == entry.number);
+                let declared = self.fields_of(type_name).find(|it| it.number().cast_unsigned() == entry.number);
                 let Some(ty) = declared.and_then(|declared| declared.type_name.as_deref()) else { continue };
                 if self.redacted_values(ty).any(|value| entry.has_enum_number(value.number())) {
                     return true;
@@ -56,15 +56,18 @@ impl<'a> Redaction<'a> {
         wire::integer(options, FIELD_DEBUG_REDACT) == Some(1)
     }
 
-    /// Reports whether any value of a custom option would make a field a secret.
-    pub(super) fn is_possible_with(&self, option: &FieldDescriptorProto) -> bool {
-        let (mut pending, mut reachable_types) = (vec![option.type_name()], HashSet::new());
-        while let Some(ty) = pending.pop() {
-            if reachable_types.insert(ty) {
-                pending.extend(self.fields_of(ty).map(FieldDescriptorProto::type_name));
+    /// Reports whether a custom option can contain a value with `debug_redact` that is missing from the descriptors. The
+    /// crate `protobuf` drops an option that is a group, and `protoc` drops every field with `RETENTION_SOURCE`.
+    pub(super) fn may_be_lost_in(&self, option: &FieldDescriptorProto, is_group: bool) -> bool {
+        let (mut pending, mut reached) = (vec![(option, is_group)], HashSet::new());
+        while let Some((field, is_dropped)) = pending.pop() {
+            let retention = wire::integer(field.options.special_fields.unknown_fields(), FIELD_RETENTION);
+            let is_dropped = is_dropped || retention == Some(RETENTION_SOURCE);
+            if reached.insert((field.type_name(), is_dropped)) {
+                pending.extend(self.fields_of(field.type_name()).map(|inner| (inner, is_dropped)));
             }
         }
-        reachable_types.iter().any(|ty| self.redacted_values(ty).next().is_some())
+        reached.iter().any(|&(ty, is_dropped)| is_dropped && self.redacted_values(ty).next().is_some())
     }
 
     /// Returns the fields and extensions of a message. Other types have none.

@@ -122,7 +122,7 @@ fn compiles_in_a_crate_that_forbids_lints() {
     scratch.write_generated("src/foreign", &by_command(&schemas_with_usual_names(), &settings));
     let library = "#![deny(warnings, single_use_lifetimes)]\n\
                    #![forbid(dead_code, deprecated, missing_docs, unreachable_pub, unused_imports, unused_variables)]\n\
-                   #![forbid(non_camel_case_types, unknown_lints, unused_qualifications, unsafe_code)]\n\
+                   #![forbid(non_camel_case_types, unused_qualifications, unsafe_code)]\n\
                    //! A crate.\n\n/// Generated.\npub mod foreign;\n/// Generated.\npub mod riak;\n";
     scratch.write("src/lib.rs", library);
     scratch.check(&[]).unwrap_or_else(|error| panic!("{error}"));
@@ -140,7 +140,7 @@ fn passes_clippy_in_a_crate_that_forbids_its_default_lints() {
     scratch.write_generated("src/shop", &by_command(&schemas, &settings));
     let boxed = [("lints", "true"), ("boxed", "."), ("bytes", "bytes"), ("unknown_fields", "false")];
     scratch.write_generated("src/boxed", &by_command(&schemas, &boxed));
-    let library = "#![forbid(clippy::all)]\n#![warn(clippy::nursery, clippy::pedantic)]\n\
+    let library = "#![forbid(clippy::all, unknown_lints)]\n#![warn(clippy::nursery, clippy::pedantic)]\n\
                    pub mod boxed;\npub mod riak;\npub mod shop {\n    include!(\"shop/mod.rs\");\n}\n";
     scratch.write("src/lib.rs", library);
     scratch.clippy().unwrap_or_else(|error| panic!("{error}"));
@@ -159,8 +159,10 @@ fn small_schemas_compile_in_a_crate_that_forbids_lints() {
                    #![forbid(clippy::exhaustive_enums, clippy::let_underscore_untyped, clippy::pub_use)]\n\
                    #![forbid(clippy::missing_docs_in_private_items)]\n\
                    #![forbid(missing_copy_implementations, redundant_imports, variant_size_differences)]\n\
+                   #![cfg_attr(not(clippy), forbid(unknown_lints))]\n\
                    pub mod generated;\n";
     scratch.write("src/lib.rs", library);
+    scratch.check(&[]).unwrap_or_else(|error| panic!("{error}"));
     scratch.clippy().unwrap_or_else(|error| panic!("{error}"));
 }
 

@@ -262,10 +262,12 @@ impl Config {
     /// With `true`, no item is marked as deprecated, and each item has documentation. The compiler reports unused items
     /// if the modules are private or part of a program. To avoid this, put the modules into a library.
     ///
-    /// `clippy::all` then applies too, so a crate may forbid it. It can report what comes from the schema, such as the
-    /// indentation of a list in a comment, or a constructor for more than seven required fields. Change the schema or
-    /// `clippy.toml`, or allow the lint at your module, for which the crate has to use `deny` in place of `forbid`. Some
-    /// lints of clippy's other groups stay allowed, so these groups can only be denied.
+    /// `clippy::all` then applies too, so a crate may forbid it. For clippy's other groups, use `deny`, because some of
+    /// their lints stay allowed.
+    ///
+    /// Clippy can also report what comes from the schema, such as the indentation of a list in a comment, more than seven
+    /// required fields, or a large message in a oneof. Allow such a lint at your module. If your crate forbids the lint,
+    /// change the schema, `clippy.toml` or the setting `boxed`, or generate the code in another crate.
     #[must_use]
     pub fn lints(mut self, apply: bool) -> Self {
         self.settings.emit.lints = apply;

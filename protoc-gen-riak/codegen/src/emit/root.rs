@@ -102,10 +102,11 @@ impl Emitter<'_> {
         lints.extend(has_messages.then_some("single_use_lifetimes"));
         lints.extend(has_double_underscores.then_some("non_snake_case"));
         let lints = lints.into_iter().map(path);
-        // The minimum version of Rust lacks these lints. Only clippy sees them, so that a crate that forbids
-        // `unknown_lints` or `warnings` still builds.
+        // The minimum version of Rust lacks these lints. A crate may forbid `unknown_lints` or `warnings`, so only clippy
+        // sees the attribute, and the setting `lints` leaves it out.
         let newer_lints = quote!(unknown_lints, clippy::inline_modules, clippy::inline_trait_bounds);
-        let allow = quote!(#[allow(#(#lints),*)] #[cfg_attr(clippy, allow(#newer_lints))]);
+        let allow_newer = (!self.options.lints).then(|| quote!(#[cfg_attr(clippy, allow(#newer_lints))]));
+        let allow = quote!(#[allow(#(#lints),*)] #allow_newer);
         // Clippy's `module_inception` is in `clippy::all`, but skips a module whose `pub mod` comes from a macro.
         let modules_rule = self.options.lints.then_some(quote! {
             ($($(#[$docs:meta])* pub mod $name:ident $body:tt)*) => { $(#allow $(#[$docs])* pub mod $name $body)* };

@@ -73,8 +73,7 @@ impl Riak {
     /// seconds at most; the first call then goes on waiting for them.
     ///
     /// With TLS, a node is connected only after the login, which may take longer than a call. So if a node accepts
-    /// connections but stays silent, this fails after the `timeout` plus `wait_timeout`: 11 seconds with `timeout=1s`.
-    /// A single login is given up after 15 seconds.
+    /// connections but stays silent, this takes up to `timeout` plus `wait_timeout` to fail: 11 seconds with `timeout=1s`.
     ///
     /// Starts [discovery](crate::Discovery) if that is configured.
     ///

@@ -336,7 +336,7 @@ async fn a_value_with_trailing_bytes_is_neither_read_nor_updated() {
         put(&riak, content_of_type(content_type, [1, 2, 3])).await;
         let objects = riak.typed::<T>();
         for error in [objects.get("ada").await.unwrap_err(), objects.update("ada", |_| ()).await.unwrap_err()] {
-            assert!(error.to_string().contains("trailing bytes after byte 1 of 3"), "{error}");
+            assert!(error.to_string().contains("trailing bytes: the type reads only 1 of 3 bytes"), "{error}");
         }
         assert_eq!(stored_content(&riak, "siblings", "users", "ada").await.value.as_slice(), [1, 2, 3]);
     }

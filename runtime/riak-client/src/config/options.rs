@@ -61,7 +61,7 @@ macro_rules! option {
 #[allow(deprecated)]
 pub const PARAMETERS: &[Parameter] = &[
     option!("timeout", TIME_OR_OFF, "off", time_or_off => cluster.timeout,
-        "how long a short call or a map-reduce job may take, retries included; without this, only the attempts have limits; with TLS, connecting can take wait_timeout longer"),
+        "how long a short call or a map-reduce job may take, retries included; without this, only the attempts have limits; with TLS, connecting can take this time plus wait_timeout"),
     option!("discover", "off, dns or membership", "off", discovery_source => discovery.source,
         "where the list of nodes comes from: the URL, DNS (all addresses of the URL's hosts), or the cluster (Riak 3.0.10 and later)"),
     option!("user", "text", "none", user => user, "the user to authenticate as; can also be written before the @"),
@@ -92,7 +92,7 @@ pub const PARAMETERS: &[Parameter] = &[
     option!("stream_idle_timeout", TIME_OR_OFF, "2m", time_or_off => connection.stream_idle_timeout,
         "how long a stream may wait for its next response"),
     option!("attempt_timeout", TIME_OR_OFF, "10s", time_or_off => cluster.retry.attempt_timeout,
-        "how long the client waits before it retries a call; a get is retried even with a single node, a sent write only with Retry::Safe, and a sent long call only if a node fails"),
+        "how long an attempt may take before the call is retried; applies to a get even with a single node, to a sent write only if it is safe to retry, and to a sent long call only if a node fails"),
     option!("connect_timeout", TIME, "5s", time_above_zero => connection.connect_timeout,
         "how long a TCP connect may take"),
     option!("wait_timeout", TIME, "10s", set: set_wait_timeout,

@@ -283,7 +283,7 @@ fn check_end(bytes: &[u8], unread: &[u8]) -> Result<(), ValueFault> {
         return Ok(());
     }
     let (read, all) = (bytes.len() - unread.len(), bytes.len());
-    Err(ValueFault::new(format!("trailing bytes after byte {read} of {all}: read the value with objects()")))
+    Err(ValueFault::new(format!("trailing bytes: the type reads only {read} of {all} bytes: use objects()")))
 }
 
 /// CBOR, by `serde`: `application/cbor`.

@@ -112,7 +112,8 @@ impl ServerErrorKind {
     ///
     /// True for all kinds except [`Conflict`](Self::Conflict), [`Timeout`](Self::Timeout),
     /// [`Overload`](Self::Overload), [`QuorumUnmet`](Self::QuorumUnmet), [`Crashed`](Self::Crashed) and
-    /// [`Other`](Self::Other), after which data may have changed. [`Unavailable`](Self::Unavailable) has an exception.
+    /// [`Other`](Self::Other), after which data may have changed. With `sloppy_quorum = false`, data may also have changed
+    /// after [`Unavailable`](Self::Unavailable).
     #[must_use]
     pub fn is_refusal(self) -> bool {
         // Lists every kind, so that a new kind does not compile until somebody has decided whether it can change data.

@@ -357,13 +357,13 @@ async fn with_retry_once_a_write_without_enough_replicas_is_sent_once_and_may_ha
         one.fail_with(text);
         other.fail_with(text);
         let riak = Riak::over(cluster(&[&one, &other], ClusterConfig::new()));
-        let once = riak.with(CallOptions::new().retry(Retry::Once));
+        let without_retry = riak.with(CallOptions::new().retry(Retry::Once));
         let increment = DtOp::default().with_counter_op(CounterOp::default().with_increment(1));
         let increment = DtUpdateReq::new("b", "counters", increment).with_key("k");
         let errors = [
-            once.kv().put(put().with_sloppy_quorum(false)).await.unwrap_err(),
-            once.kv().delete(RpbDelReq::new("b", "k").with_sloppy_quorum(false)).await.unwrap_err(),
-            once.data_types().update(increment.with_sloppy_quorum(false)).await.unwrap_err(),
+            without_retry.kv().put(put().with_sloppy_quorum(false)).await.unwrap_err(),
+            without_retry.kv().delete(RpbDelReq::new("b", "k").with_sloppy_quorum(false)).await.unwrap_err(),
+            without_retry.data_types().update(increment.with_sloppy_quorum(false)).await.unwrap_err(),
         ];
         for error in &errors {
             assert!(error.is(ServerErrorKind::Unavailable) && error.may_have_been_applied(), "{error}");

@@ -132,7 +132,7 @@ impl Emitter<'_> {
                 }
                 let docs = line("A package or directory of the schema.");
                 items.add_module(quote!(#docs pub mod #module), &mut |items| {
-                    self.declare_modules(child, Some(name), items)
+                    self.declare_modules(child, Some(name), items);
                 });
             });
         }

@@ -1,6 +1,6 @@
 //! Tests error reports: one run reports all errors with their positions, and writes no files.
 
-use std::path::{Path, PathBuf};
+use std::path::{MAIN_SEPARATOR, Path, PathBuf};
 use std::process::{Command, Output};
 use std::time::SystemTime;
 use std::{env, fs};
@@ -216,6 +216,8 @@ fn a_call_that_replaces_the_module_of_an_earlier_call_causes_a_warning() {
 /// Returns the paths that cargo watches after a run of a build script.
 fn watched_paths(files: &Files, args: &[&str]) -> Vec<String> {
     let package = files.dir().join("package");
+    // Unix resolves symbolic links in the current directory, and the temporary directory of macOS is behind a link.
+    let package = if cfg!(unix) { package.canonicalize().unwrap() } else { package };
     let mut command = Command::new(env!("CARGO_BIN_EXE_protoc-gen-riak"));
     let out = package.join("target");
     command.current_dir(&package).envs([("CARGO_MANIFEST_DIR", &package), ("OUT_DIR", &out), ("TARGET", &out)]);
@@ -224,7 +226,9 @@ fn watched_paths(files: &Files, args: &[&str]) -> Vec<String> {
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     let text = String::from_utf8(output.stdout).unwrap();
     let paths = text.lines().filter_map(|line| line.strip_prefix("cargo:rerun-if-changed="));
-    paths.map(|path| path.strip_prefix(package.to_str().unwrap()).unwrap_or(path).to_owned()).collect()
+    paths
+        .map(|path| path.strip_prefix(package.to_str().unwrap()).unwrap_or(path).replace(MAIN_SEPARATOR, "/"))
+        .collect()
 }
 
 /// Paths that do not exist must not be watched, because cargo would then run the build script each time.

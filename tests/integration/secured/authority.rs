@@ -16,7 +16,7 @@ impl Authority {
     }
 
     pub(crate) fn pem(&self) -> String {
-        self.0.pem()
+        with_line_feeds(&self.0.pem())
     }
 
     /// Signs a certificate for a new key. Returns both as PEM.
@@ -28,8 +28,13 @@ impl Authority {
     pub(crate) fn sign_key(&self, key: &KeyPair, change: impl FnOnce(&mut CertificateParams)) -> (String, String) {
         let mut params = CertificateParams::default();
         change(&mut params);
-        (params.signed_by(key, &self.0).unwrap().pem(), key.serialize_pem())
+        (with_line_feeds(&params.signed_by(key, &self.0).unwrap().pem()), with_line_feeds(&key.serialize_pem()))
     }
+}
+
+/// Replaces the CRLF that `rcgen` writes on Windows, so that tests edit the same text on every system.
+fn with_line_feeds(pem: &str) -> String {
+    pem.replace("\r\n", "\n")
 }
 
 pub(crate) fn for_localhost(params: &mut CertificateParams) {

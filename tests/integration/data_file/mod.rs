@@ -14,6 +14,26 @@ use riak_testkit::{Clock, DataFileError, Node};
 
 use crate::put;
 
+/// The offsets of the two lengths in the header: the bytes that are synced to the disk, and the valid bytes.
+const SYNCED_OFFSET: usize = 32;
+const LENGTH_OFFSET: usize = 48;
+
+/// Sets a length in the header to that of a file without entries.
+fn reset_length(file: &mut [u8], offset: usize) {
+    file[offset..][..16].copy_from_slice([64_u64, !64].map(u64::to_le_bytes).as_flattened());
+}
+
+/// Shuts down the node that has created a file, and returns the content from before the shutdown synced the file.
+async fn shut_down_and_read_unsynced(node: Node, path: &Path) -> Vec<u8> {
+    // On Windows, the node's lock prevents reading. So the content is reconstructed, and other systems check the result.
+    let before_shutdown = (!cfg!(windows)).then(|| fs::read(path).unwrap());
+    node.shutdown().await;
+    let mut file = fs::read(path).unwrap();
+    reset_length(&mut file, SYNCED_OFFSET);
+    assert!(before_shutdown.is_none_or(|content| content == file), "the shutdown changes only the synced length");
+    file
+}
+
 async fn open_error(path: &Path) -> DataFileError {
     let error: io::Error = Node::builder().data_file(path).start().await.unwrap_err();
     assert!(error.to_string().contains(path.to_str().unwrap()), "{error}");
@@ -142,16 +162,14 @@ async fn an_incomplete_new_file_is_created_again() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("riak.data");
     let node = Node::builder().data_file(&path).start().await.unwrap();
-    let complete_file = fs::read(&path).unwrap();
-    node.shutdown().await;
+    let complete_file = shut_down_and_read_unsynced(node, &path).await;
     // A process can be killed before the header is written, after it, or within the first entry.
     for written in [0, 64, 70] {
         fs::write(&path, &complete_file[..written]).unwrap();
         if written >= 64 {
             // According to the header, there are no entries.
             let mut head = fs::read(&path).unwrap();
-            head[48..56].copy_from_slice(&64_u64.to_le_bytes());
-            head[56..64].copy_from_slice(&(!64_u64).to_le_bytes());
+            reset_length(&mut head, LENGTH_OFFSET);
             fs::write(&path, head).unwrap();
         }
         let node = Node::builder().data_file(&path).start().await.unwrap();
@@ -172,8 +190,7 @@ async fn a_power_failure_loses_only_writes_that_were_not_on_the_disk() {
     for key in 0..100 {
         node.store().put(&put(format!("key-{key:02}"), "v")).unwrap();
     }
-    let complete_file = fs::read(&path).unwrap();
-    node.shutdown().await;
+    let complete_file = shut_down_and_read_unsynced(node, &path).await;
     let position_of = |key: &[u8]| complete_file.windows(6).position(|bytes| bytes == key).unwrap();
     let (short, mut with_a_hole) = (complete_file[..position_of(b"key-50")].to_vec(), complete_file.clone());
     with_a_hole[position_of(b"key-50")..position_of(b"key-60")].fill(0);

@@ -1,5 +1,6 @@
 //! Tests of arguments, nodes that cannot be reached, and exit codes.
 
+use std::env::consts::EXE_SUFFIX;
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::net::{SocketAddr, TcpListener};
 use std::process::{Command, Stdio};
@@ -71,8 +72,9 @@ fn http_server() -> SocketAddr {
                 let mut first_bytes = [0; 4];
                 socket.read_exact(&mut first_bytes)?;
                 if &first_bytes == b"GET " {
-                    return socket.write_all(b"HTTP/1.1 200 OK\r\n\r\nOK");
+                    socket.write_all(b"HTTP/1.1 200 OK\r\n\r\nOK")?;
                 }
+                // Closing with unread input would reset the connection, and Windows would then discard the response.
                 io::copy(&mut socket, &mut io::sink()).map(drop)
             });
         }
@@ -96,7 +98,7 @@ async fn errors_about_arguments_say_what_to_write() {
         riak(&node, args).assert_fails(2, hint);
     }
     let usage = riak(&node, &["get", "users"]).stderr;
-    assert!(usage.contains("Usage: riak-cli get") && !usage.contains("--url"), "{usage}");
+    assert!(usage.contains(&format!("Usage: riak-cli{EXE_SUFFIX} get")) && !usage.contains("--url"), "{usage}");
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -59,17 +59,20 @@ async fn check_waiting_clients_are_served(args: &[&str], make_requests: impl Asy
 }
 
 #[tokio::test]
+#[cfg_attr(target_os = "macos", ignore = "macOS closes a connection if `accept` finds no free file descriptor")]
 async fn clients_wait_until_others_close_their_connections() {
     check_waiting_clients_are_served(&[], async |mut client| ping(&mut client).await).await;
 }
 
 #[tokio::test]
+#[cfg_attr(target_os = "macos", ignore = "macOS closes a connection if `accept` finds no free file descriptor")]
 async fn clients_wait_at_the_proxy_with_faults() {
     check_waiting_clients_are_served(&["--latency", "1us"], async |mut client| ping(&mut client).await).await;
 }
 
 #[cfg(any(feature = "tls", feature = "tls-ring"))]
 #[tokio::test]
+#[cfg_attr(target_os = "macos", ignore = "macOS closes a connection if `accept` finds no free file descriptor")]
 async fn clients_wait_at_the_proxy_with_tls() {
     use riak_client::riak::RpbAuthReq;
     use riak_runtime::Message;

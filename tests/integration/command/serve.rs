@@ -87,7 +87,9 @@ async fn a_node_that_reads_its_data_accepts_no_connections() {
         let args = ["--data", data, "--latency", latency, "--port", &free.port().to_string()];
         let mut waiting = Command::new(PROGRAM).args(args).stderr(Stdio::null()).spawn().unwrap();
         while waiting.try_wait().unwrap().is_none() {
-            assert!(TcpStream::connect(free).await.is_err());
+            // macOS does not refuse a connection to a port that is bound without listening, but ignores it.
+            let connected = tokio::time::timeout(Duration::from_secs(3), TcpStream::connect(free)).await;
+            assert!(!matches!(connected, Ok(Ok(_))));
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
     }

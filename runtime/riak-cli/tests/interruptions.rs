@@ -1,12 +1,12 @@
 //! Tests of `export` and `import` that are interrupted, or whose nodes stop.
 
-use std::io::{BufRead, BufReader, Read, Write};
+use std::io::Write;
 use std::process::{Child, Command, Stdio};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
-use std::{env, future, thread};
+use std::{future, thread};
 
 use riak_client::riak::RpbBucketProps;
 use riak_client::riak_dt::{DtFetchReq, DtFetchResp, DtUpdateReq, DtUpdateResp};
@@ -158,6 +158,8 @@ fn press_ctrl_c(child: &Child) {
 /// remaining messages.
 #[cfg(unix)]
 fn interrupt(mut child: Child, meanwhile: impl FnOnce(&Child)) -> String {
+    use std::io::{BufRead, BufReader, Read};
+
     press_ctrl_c(&child);
     let (mut stderr, mut messages) = (BufReader::new(child.stderr.take().unwrap()), String::new());
     let is_waiting = |line: String| line.contains("waiting for the writes in flight");
@@ -318,7 +320,7 @@ async fn a_copy_is_exact_after_interruptions() {
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "needs a real node: .ci/real-riak runs it"]
 async fn a_copy_to_a_real_node_is_exact_after_interruptions() {
-    let address = env::var("RIAK_ADDR").expect("RIAK_ADDR is the address of a real node");
+    let address = std::env::var("RIAK_ADDR").expect("RIAK_ADDR is the address of a real node");
     copy_with_interruptions(&format!("riak://{address}"), &format!("copy-{}", std::process::id())).await;
 }
 

@@ -1,8 +1,6 @@
 //! The errors of calls to failing nodes: which nodes were tried, their errors, and what to do.
 
-use std::net::SocketAddr;
 use std::sync::Arc;
-use std::time::Duration;
 
 use riak_client::riak_kv::rpb_index_req::IndexQueryType;
 use riak_client::riak_kv::{RpbContent, RpbIndexReq, RpbListKeysReq, RpbPutReq};
@@ -12,9 +10,6 @@ use riak_runtime::client::{
     Call, Cluster, ClusterConfig, Connection, ConnectionConfig, ConnectionError, NotSent, RetryConfig, TcpConnector,
 };
 use riak_testkit::Node;
-use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
-use tokio::net::TcpListener;
-use tokio::time::timeout;
 
 use super::get;
 use super::server::{Server, State, cluster, error, frame};
@@ -79,7 +74,11 @@ async fn without_nodes_nothing_is_sent() {
 }
 
 /// Starts an HTTP server. It ignores input that is not HTTP, as Riak does.
-async fn start_http_server(address: &str) -> SocketAddr {
+#[cfg(target_os = "linux")]
+async fn start_http_server(address: &str) -> std::net::SocketAddr {
+    use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
+    use tokio::net::TcpListener;
+
     let listener = TcpListener::bind(address).await.unwrap();
     let address = listener.local_addr().unwrap();
     tokio::spawn(async move {
@@ -103,6 +102,10 @@ async fn start_http_server(address: &str) -> SocketAddr {
 #[cfg(target_os = "linux")]
 #[tokio::test]
 async fn connecting_to_riaks_http_port_names_the_protocol() {
+    use std::time::Duration;
+
+    use tokio::time::timeout;
+
     let [high, low] = u16::try_from(std::process::id() % 65_000).unwrap().to_be_bytes();
     // Port 10018 is the HTTP port of the first node of a development cluster. The node's port for Protocol Buffers is
     // 10017.

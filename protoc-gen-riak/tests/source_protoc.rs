@@ -42,10 +42,24 @@ fn assert_same(ours: &FileDescriptorProto, theirs: &FileDescriptorProto) {
     assert_eq!(ours.len(), theirs.len(), "{name}: descriptor");
 }
 
+/// Replaces CRLF by LF, as `protoc` does when it reads a file on Windows.
+fn replace_crlf_in_comments(set: &mut FileDescriptorSet) {
+    let infos = set.file.iter_mut().filter_map(|file| file.source_code_info.as_mut());
+    for location in infos.flat_map(|info| &mut info.location) {
+        let attached = location.leading_comments.iter_mut().chain(&mut location.trailing_comments);
+        for comment in attached.chain(&mut location.leading_detached_comments) {
+            *comment = comment.replace("\r\n", "\n");
+        }
+    }
+}
+
 fn compare_with_protoc(include: &Path, files: &[PathBuf]) {
     // By default, `protoc` drops options that are only for parsers.
     let [theirs, whole] = [&[][..], &["--retain_options"]].map(|args| protoc_descriptors(&[include], args, files));
-    let ours = load_without_protoc(include, files);
+    let mut ours = load_without_protoc(include, files);
+    if cfg!(windows) {
+        replace_crlf_in_comments(&mut ours);
+    }
     let names = |set: &FileDescriptorSet| -> Vec<String> {
         let mut names: Vec<_> = set.file.iter().map(|file| file.name().to_owned()).collect();
         names.sort_unstable();

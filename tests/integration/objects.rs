@@ -20,11 +20,12 @@ use riak_client::{
 };
 use riak_runtime::client::{Answered, FrameStream, NotSent, Outgoing};
 use riak_runtime::server::Failure;
-use riak_testkit::{ConditionalPutMode, DeleteMode, Node};
+use riak_testkit::{ConditionalPutMode, DeleteMode, Network, Node};
 use tokio::time::Instant;
 
+use crate::in_memory::start_in_memory;
 use crate::second_reads::FallbackResponses;
-use crate::{block_on, connect, start_and_connect};
+use crate::{block_on, connect, in_network, start_and_connect};
 
 /// Starts a node that keeps tombstones. The buckets of the type `siblings` keep siblings, and those of the type `strong`
 /// are strongly consistent. Buckets of the default type have neither property.
@@ -440,15 +441,16 @@ async fn puts_keep_empty_metadata_and_need_a_key_for_a_condition() {
 /// A timeout applies to an update as a whole, retries after conflicts included, wherever it is set.
 #[tokio::test(start_paused = true)]
 async fn an_update_has_one_timeout_for_all_its_rounds() {
-    let (node, plain) = start().await;
+    let network = Network::new();
+    let node = Node::builder().network(&network).start().await.unwrap();
+    let plain = Riak::connect(in_network(&network, [node.addr()], "")).await.unwrap();
     let location = Location::new("b", "k");
     let always_late = |_: Option<RpbContent>| {
         node.store().put(&put(&location, "theirs")).unwrap();
         Some(RpbContent::new("mine"))
     };
     let limit = Duration::from_millis(100);
-    let url = format!("riak://{}?timeout=100ms", node.addr());
-    let configured = Riak::connect(url.as_str()).await.unwrap();
+    let configured = Riak::connect(in_network(&network, [node.addr()], "timeout=100ms")).await.unwrap();
     for riak in [plain.with(CallOptions::new().timeout(limit)), configured.with(CallOptions::new())] {
         let started = Instant::now();
         let error = riak.objects().update(&location, &Newest, always_late).await.unwrap_err();
@@ -476,7 +478,7 @@ impl<F: Fn(u8) -> bool + Send + Sync> Call for DelayedCalls<'_, F> {
 /// The pause after a conflict fits into the timeout, but the next read or write does not.
 #[tokio::test(start_paused = true)]
 async fn an_update_that_runs_out_of_time_after_a_conflict_reports_the_conflict() {
-    let (node, riak) = start().await;
+    let (node, riak) = start_in_memory(Node::builder(), "").await;
     let location = Location::new("b", "k");
     for code in [RpbGetReq::CODE, RpbPutReq::CODE] {
         let rounds = Cell::new(0);
@@ -500,7 +502,7 @@ async fn an_update_that_runs_out_of_time_after_a_conflict_reports_the_conflict()
 /// The write gets the rest of the timeout after the two reads of an object that does not exist.
 #[tokio::test(start_paused = true)]
 async fn an_update_whose_read_uses_up_the_timeout_does_not_write() {
-    let (_node, riak) = start().await;
+    let (_node, riak) = start_in_memory(Node::builder(), "").await;
     let delayed = DelayedCalls(riak.carrier(), |_| true);
     let delayed = Riak::over(&delayed);
     let location = Location::new("b", "k");
@@ -655,7 +657,7 @@ async fn a_delete_removes_only_the_version_that_was_read() {
 
 #[tokio::test(start_paused = true)]
 async fn an_error_without_a_response_names_the_object() {
-    let riak = Riak::lazy(crate::in_memory::config(riak_testkit::Network::new(), "127.0.0.1?timeout=100ms")).unwrap();
+    let riak = Riak::lazy(crate::in_memory::config(Network::new(), "127.0.0.1?timeout=100ms")).unwrap();
     let error = riak.kv().get(RpbGetReq::new("users", "ada")).await.unwrap_err().to_string();
     assert!(error.starts_with("default/users/ada: no attempt succeeded: "), "{error}");
 }

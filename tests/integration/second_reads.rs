@@ -249,13 +249,10 @@ async fn a_cluster_finds_an_object_while_two_of_its_three_primary_nodes_are_down
 #[tokio::test(start_paused = true)]
 async fn a_slow_cluster_finds_its_objects_while_nodes_are_down() {
     let props = RpbBucketProps { allow_mult: Some(true), ..RpbBucketProps::default() };
-    let cluster = Node::builder().bucket_type("siblings", &props).nodes(5).start().await.unwrap();
-    let mut proxies = Vec::new();
-    for node in cluster.iter() {
-        proxies.push(Proxy::start(node.addr(), 7).await.unwrap());
-    }
-    let addrs: Vec<_> = proxies.iter().map(|proxy| proxy.addr().to_string()).collect();
-    let riak = Riak::connect(addrs.join(",")).await.unwrap();
+    let network = Network::new();
+    let cluster = Node::builder().network(&network).bucket_type("siblings", &props).nodes(5).start().await.unwrap();
+    let proxies: Vec<_> = cluster.iter().map(|node| Proxy::in_network(&network, node.addr(), 7).unwrap()).collect();
+    let riak = Riak::connect(in_network(&network, proxies.iter().map(Proxy::addr), "")).await.unwrap();
     let locations = (0..120).map(|number| Location::new("b", number.to_string()).of_type("siblings"));
     for location in locations.clone() {
         riak.objects().store_blindly(&location, RpbContent::new("v")).await.unwrap();

@@ -177,17 +177,33 @@ async fn get(riak: &Riak, within: Duration) -> Result<(), CallError> {
     limited.kv().get(RpbGetReq::new("b", "k")).await.map(drop)
 }
 
+/// Runs a future while the paused clock advances at most 50 times as fast as real time.
+///
+/// Otherwise, the clock would jump to the next timeout while a packet is in transit. Only Linux usually delivers a packet
+/// on loopback before the call that sends it returns.
+async fn with_throttled_clock<T>(future: impl Future<Output = T>) -> T {
+    let mut future = std::pin::pin!(future);
+    loop {
+        match tokio::time::timeout(Duration::from_millis(50), &mut future).await {
+            Ok(output) => return output,
+            Err(_) => std::thread::sleep(Duration::from_millis(1)),
+        }
+    }
+}
+
 /// Returns the error of a put to a server that fails, and how long the call took. After the failure, tokio's clock is
 /// paused, so that timeouts expire at once.
 async fn failed_put(server: FaultyServer, authority: &Authority, options: CallOptions) -> (CallError, Duration) {
     let failed = Arc::clone(&server.failed);
+    let closes_after_request = server.fault != Fault::Stalls && server.stage >= Stage::Request;
     let riak = client(authority, &[server.start().await]).with(options);
     let started = tokio::time::Instant::now();
     let put = RpbPutReq::new("b", RpbContent::new("v"));
     let call = tokio::spawn(async move { riak.kv().put(put).await });
     failed.notified().await;
     tokio::time::pause();
-    let error = call.await.unwrap().unwrap_err();
+    let result = if closes_after_request { with_throttled_clock(call).await } else { call.await };
+    let error = result.unwrap().unwrap_err();
     let duration = started.elapsed();
     tokio::time::resume();
     (error, duration)
@@ -240,9 +256,7 @@ async fn a_node_that_fails_during_the_handshake_leaves_time_for_another() {
             }
         });
     }
-    while let Some(result) = running.join_next().await {
-        result.unwrap();
-    }
+    with_throttled_clock(running.join_all()).await;
 }
 
 /// If a call is dropped while its frame is being written, the rest of the frame is written as well, or the connection
@@ -282,13 +296,13 @@ async fn deadlines_expire_with_a_paused_clock() {
     let (_node, good) = start_secured(authority.sign(for_localhost)).await;
     let riak = client(&authority, &[good.addr().port()]);
     for _ in 0..3 {
-        riak.server().ping().await.unwrap();
+        with_throttled_clock(riak.server().ping()).await.unwrap();
         // This exceeds all idle timeouts and lifetimes of connections.
         tokio::time::sleep(Duration::from_secs(2 * 3600)).await;
     }
     let stalls = FaultyServer::new(&authority, &TLS13, Stage::Handshake, Fault::Stalls).start().await;
     let (started, within) = (tokio::time::Instant::now(), Duration::from_secs(3));
-    let error = get(&client(&authority, &[stalls]), within).await.unwrap_err();
+    let error = with_throttled_clock(get(&client(&authority, &[stalls]), within)).await.unwrap_err();
     assert!(!error.may_have_been_applied() && error.is_retryable(), "{error:?}");
     assert!((within..within * 2).contains(&started.elapsed()), "{:?}", started.elapsed());
 }

@@ -112,24 +112,28 @@ async fn an_import_does_not_repeat_the_update_of_a_counter() {
 /// Runs a command with a short `timeout`, and stops the node after 100 of its requests. Returns the command's error.
 async fn error_after_node_stops(node: &GatedNode, args: &[&str], input: &str) -> String {
     let mut seconds = 1;
-    let command = loop {
+    loop {
         node.hold_after(100);
         let command = run_in_background(command_for(&format!("{}?timeout={seconds}s", node.url()), args), input);
         until(async || node.is_holding() || command.is_finished()).await;
         if node.is_holding() {
-            break command;
+            node.stop();
+            let outcome = command.join().unwrap();
+            node.open();
+            node.restart().await.unwrap();
+            let errors: Vec<&str> = outcome.stderr.lines().filter(|line| !line.contains("trying again")).collect();
+            // On a busy machine, single objects can time out while the node is still up.
+            let has_timed_out_earlier = errors.len() > 1 && errors[0].contains(" in time");
+            if !has_timed_out_earlier || seconds >= 8 {
+                assert_eq!((outcome.code, errors.len()), (1, 1), "{}", outcome.stderr);
+                return errors[0].to_owned();
+            }
+        } else {
+            // The whole command can also time out before it has made these requests.
+            assert!(seconds < 600, "{:?}", command.join());
         }
-        // On a busy machine, the command can time out before it has made these requests.
-        assert!(seconds < 600, "{:?}", command.join());
         seconds *= 2;
-    };
-    node.stop();
-    let outcome = command.join().unwrap();
-    node.open();
-    node.restart().await.unwrap();
-    let errors: Vec<&str> = outcome.stderr.lines().filter(|line| !line.contains("trying again")).collect();
-    assert_eq!((outcome.code, errors.len()), (1, 1), "{}", outcome.stderr);
-    errors[0].to_owned()
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -27,8 +27,8 @@ pub(crate) fn protoc_descriptors(include: &[&Path], args: &[&str], files: &[impl
     FileDescriptorSet::parse_from_bytes(&std::fs::read(set).unwrap()).unwrap()
 }
 
-/// An output file that discards its content.
-pub(crate) const NULL_DEVICE: &str = if cfg!(windows) { "NUL" } else { "/dev/null" };
+/// An output file that discards its content. Without the prefix, `protoc` would create a real file called `NUL`.
+pub(crate) const NULL_DEVICE: &str = if cfg!(windows) { r"\\?\NUL" } else { "/dev/null" };
 
 /// Runs `protoc`.
 pub(crate) fn protoc(include: &[&Path], args: &[&str], files: &[impl AsRef<OsStr>]) -> Output {

@@ -88,7 +88,7 @@ impl Emitter<'_> {
             quote! {
                 #docs
                 fn #name(&self, request: #request) -> #future<Output = #result<#response, #failure>> + #send {
-                    let _ = request;
+                    let _ = &request;
                     #unserved(#code)
                 }
             }

@@ -1439,7 +1439,7 @@ pub trait RiakServerHandler: Send + Sync + 'static {
         &self,
         request: RpbPingReq,
     ) -> impl Future<Output = Result<RpbPingResp, Failure>> + Send {
-        let _ = request;
+        let _ = &request;
         unserved(1)
     }
 
@@ -1450,7 +1450,7 @@ pub trait RiakServerHandler: Send + Sync + 'static {
         &self,
         request: RpbGetServerInfoReq,
     ) -> impl Future<Output = Result<RpbGetServerInfoResp, Failure>> + Send {
-        let _ = request;
+        let _ = &request;
         unserved(7)
     }
 
@@ -1462,7 +1462,7 @@ pub trait RiakServerHandler: Send + Sync + 'static {
         &self,
         request: RpbGetClientIdReq,
     ) -> impl Future<Output = Result<RpbGetClientIdResp, Failure>> + Send {
-        let _ = request;
+        let _ = &request;
         unserved(3)
     }
 
@@ -1474,7 +1474,7 @@ pub trait RiakServerHandler: Send + Sync + 'static {
         &self,
         request: RpbSetClientIdReq,
     ) -> impl Future<Output = Result<RpbSetClientIdResp, Failure>> + Send {
-        let _ = request;
+        let _ = &request;
         unserved(5)
     }
 }
@@ -1657,7 +1657,7 @@ pub trait RiakSecurityServer: Send + Sync + 'static {
         &self,
         request: RpbStartTls,
     ) -> impl Future<Output = Result<RpbStartTls, Failure>> + Send {
-        let _ = request;
+        let _ = &request;
         unserved(255)
     }
 
@@ -1672,7 +1672,7 @@ pub trait RiakSecurityServer: Send + Sync + 'static {
         &self,
         request: RpbAuthReq,
     ) -> impl Future<Output = Result<RpbAuthResp, Failure>> + Send {
-        let _ = request;
+        let _ = &request;
         unserved(253)
     }
 }
@@ -1979,7 +1979,7 @@ pub trait RiakBucketServer: Send + Sync + 'static {
         &self,
         request: RpbGetBucketReq,
     ) -> impl Future<Output = Result<RpbGetBucketResp, Failure>> + Send {
-        let _ = request;
+        let _ = &request;
         unserved(19)
     }
 
@@ -1991,7 +1991,7 @@ pub trait RiakBucketServer: Send + Sync + 'static {
         &self,
         request: RpbSetBucketReq,
     ) -> impl Future<Output = Result<RpbSetBucketResp, Failure>> + Send {
-        let _ = request;
+        let _ = &request;
         unserved(21)
     }
 
@@ -2003,7 +2003,7 @@ pub trait RiakBucketServer: Send + Sync + 'static {
         &self,
         request: RpbResetBucketReq,
     ) -> impl Future<Output = Result<RpbResetBucketResp, Failure>> + Send {
-        let _ = request;
+        let _ = &request;
         unserved(29)
     }
 
@@ -2014,7 +2014,7 @@ pub trait RiakBucketServer: Send + Sync + 'static {
         &self,
         request: RpbGetBucketTypeReq,
     ) -> impl Future<Output = Result<RpbGetBucketResp, Failure>> + Send {
-        let _ = request;
+        let _ = &request;
         unserved(31)
     }
 
@@ -2025,7 +2025,7 @@ pub trait RiakBucketServer: Send + Sync + 'static {
         &self,
         request: RpbSetBucketTypeReq,
     ) -> impl Future<Output = Result<RpbSetBucketResp, Failure>> + Send {
-        let _ = request;
+        let _ = &request;
         unserved(32)
     }
 }
@@ -2937,7 +2937,7 @@ pub trait RiakKvServer: Send + Sync + 'static {
         &self,
         request: RpbGetReq,
     ) -> impl Future<Output = Result<RpbGetResp, Failure>> + Send {
-        let _ = request;
+        let _ = &request;
         unserved(9)
     }
 
@@ -2950,7 +2950,7 @@ pub trait RiakKvServer: Send + Sync + 'static {
         &self,
         request: RpbPutReq,
     ) -> impl Future<Output = Result<RpbPutResp, Failure>> + Send {
-        let _ = request;
+        let _ = &request;
         unserved(11)
     }
 
@@ -2965,7 +2965,7 @@ pub trait RiakKvServer: Send + Sync + 'static {
         &self,
         request: RpbDelReq,
     ) -> impl Future<Output = Result<RpbDelResp, Failure>> + Send {
-        let _ = request;
+        let _ = &request;
         unserved(13)
     }
 
@@ -2977,7 +2977,7 @@ pub trait RiakKvServer: Send + Sync + 'static {
         &self,
         request: RpbListBucketsReq,
     ) -> impl Future<Output = Result<RpbListBucketsResp, Failure>> + Send {
-        let _ = request;
+        let _ = &request;
         unserved(15)
     }
 
@@ -3024,7 +3024,7 @@ pub trait RiakKvServer: Send + Sync + 'static {
         &self,
         request: RpbIndexReq,
     ) -> impl Future<Output = Result<RiakKvIndexAnswer, Failure>> + Send {
-        let _ = request;
+        let _ = &request;
         unserved(25)
     }
 
@@ -3075,7 +3075,7 @@ pub trait RiakKvServer: Send + Sync + 'static {
         &self,
         request: RpbCounterUpdateReq,
     ) -> impl Future<Output = Result<RpbCounterUpdateResp, Failure>> + Send {
-        let _ = request;
+        let _ = &request;
         unserved(50)
     }
 
@@ -3086,7 +3086,7 @@ pub trait RiakKvServer: Send + Sync + 'static {
         &self,
         request: RpbCounterGetReq,
     ) -> impl Future<Output = Result<RpbCounterGetResp, Failure>> + Send {
-        let _ = request;
+        let _ = &request;
         unserved(52)
     }
 
@@ -3097,7 +3097,7 @@ pub trait RiakKvServer: Send + Sync + 'static {
         &self,
         request: RpbGetBucketKeyPreflistReq,
     ) -> impl Future<Output = Result<RpbGetBucketKeyPreflistResp, Failure>> + Send {
-        let _ = request;
+        let _ = &request;
         unserved(33)
     }
 
@@ -3109,7 +3109,7 @@ pub trait RiakKvServer: Send + Sync + 'static {
         &self,
         request: RpbCoverageReq,
     ) -> impl Future<Output = Result<RpbCoverageResp, Failure>> + Send {
-        let _ = request;
+        let _ = &request;
         unserved(70)
     }
 
@@ -3121,7 +3121,7 @@ pub trait RiakKvServer: Send + Sync + 'static {
         &self,
         request: RpbRTEReq,
     ) -> impl Future<Output = Result<RpbRTEResp, Failure>> + Send {
-        let _ = request;
+        let _ = &request;
         unserved(200)
     }
 }
@@ -3374,7 +3374,7 @@ pub trait RiakDtServer: Send + Sync + 'static {
         &self,
         request: DtFetchReq,
     ) -> impl Future<Output = Result<DtFetchResp, Failure>> + Send {
-        let _ = request;
+        let _ = &request;
         unserved(80)
     }
 
@@ -3391,7 +3391,7 @@ pub trait RiakDtServer: Send + Sync + 'static {
         &self,
         request: DtUpdateReq,
     ) -> impl Future<Output = Result<DtUpdateResp, Failure>> + Send {
-        let _ = request;
+        let _ = &request;
         unserved(82)
     }
 }
@@ -3827,7 +3827,7 @@ pub trait RiakSearchServer: Send + Sync + 'static {
         &self,
         request: RpbSearchQueryReq,
     ) -> impl Future<Output = Result<RpbSearchQueryResp, Failure>> + Send {
-        let _ = request;
+        let _ = &request;
         unserved(27)
     }
 
@@ -3838,7 +3838,7 @@ pub trait RiakSearchServer: Send + Sync + 'static {
         &self,
         request: RpbYokozunaIndexGetReq,
     ) -> impl Future<Output = Result<RpbYokozunaIndexGetResp, Failure>> + Send {
-        let _ = request;
+        let _ = &request;
         unserved(54)
     }
 
@@ -3850,7 +3850,7 @@ pub trait RiakSearchServer: Send + Sync + 'static {
         &self,
         request: RpbYokozunaIndexPutReq,
     ) -> impl Future<Output = Result<RpbPutResp, Failure>> + Send {
-        let _ = request;
+        let _ = &request;
         unserved(56)
     }
 
@@ -3862,7 +3862,7 @@ pub trait RiakSearchServer: Send + Sync + 'static {
         &self,
         request: RpbYokozunaIndexDeleteReq,
     ) -> impl Future<Output = Result<RpbDelResp, Failure>> + Send {
-        let _ = request;
+        let _ = &request;
         unserved(57)
     }
 
@@ -3873,7 +3873,7 @@ pub trait RiakSearchServer: Send + Sync + 'static {
         &self,
         request: RpbYokozunaSchemaGetReq,
     ) -> impl Future<Output = Result<RpbYokozunaSchemaGetResp, Failure>> + Send {
-        let _ = request;
+        let _ = &request;
         unserved(58)
     }
 
@@ -3885,7 +3885,7 @@ pub trait RiakSearchServer: Send + Sync + 'static {
         &self,
         request: RpbYokozunaSchemaPutReq,
     ) -> impl Future<Output = Result<RpbPutResp, Failure>> + Send {
-        let _ = request;
+        let _ = &request;
         unserved(60)
     }
 }
@@ -4339,7 +4339,7 @@ pub trait RiakTsServer: Send + Sync + 'static {
         &self,
         request: TsQueryReq,
     ) -> impl Future<Output = Result<TsQueryResp, Failure>> + Send {
-        let _ = request;
+        let _ = &request;
         unserved(90)
     }
 
@@ -4369,7 +4369,7 @@ pub trait RiakTsServer: Send + Sync + 'static {
         &self,
         request: TsPutReq,
     ) -> impl Future<Output = Result<TsPutResp, Failure>> + Send {
-        let _ = request;
+        let _ = &request;
         unserved(92)
     }
 
@@ -4381,7 +4381,7 @@ pub trait RiakTsServer: Send + Sync + 'static {
         &self,
         request: TsGetReq,
     ) -> impl Future<Output = Result<TsGetResp, Failure>> + Send {
-        let _ = request;
+        let _ = &request;
         unserved(96)
     }
 
@@ -4393,7 +4393,7 @@ pub trait RiakTsServer: Send + Sync + 'static {
         &self,
         request: TsDelReq,
     ) -> impl Future<Output = Result<TsDelResp, Failure>> + Send {
-        let _ = request;
+        let _ = &request;
         unserved(94)
     }
 
@@ -4420,7 +4420,7 @@ pub trait RiakTsServer: Send + Sync + 'static {
         &self,
         request: TsCoverageReq,
     ) -> impl Future<Output = Result<TsCoverageResp, Failure>> + Send {
-        let _ = request;
+        let _ = &request;
         unserved(100)
     }
 
@@ -4434,7 +4434,7 @@ pub trait RiakTsServer: Send + Sync + 'static {
         &self,
         request: TsTtbMsg,
     ) -> impl Future<Output = Result<TsTtbMsg, Failure>> + Send {
-        let _ = request;
+        let _ = &request;
         unserved(104)
     }
 }
@@ -4734,7 +4734,7 @@ pub trait RiakReplServer: Send + Sync + 'static {
         &self,
         request: RpbMembershipReq,
     ) -> impl Future<Output = Result<RpbMembershipResp, Failure>> + Send {
-        let _ = request;
+        let _ = &request;
         unserved(206)
     }
 
@@ -4746,7 +4746,7 @@ pub trait RiakReplServer: Send + Sync + 'static {
         &self,
         request: RpbFetchReq,
     ) -> impl Future<Output = Result<RpbFetchResp, Failure>> + Send {
-        let _ = request;
+        let _ = &request;
         unserved(202)
     }
 
@@ -4757,7 +4757,7 @@ pub trait RiakReplServer: Send + Sync + 'static {
         &self,
         request: RpbPushReq,
     ) -> impl Future<Output = Result<RpbPushResp, Failure>> + Send {
-        let _ = request;
+        let _ = &request;
         unserved(204)
     }
 
@@ -4769,7 +4769,7 @@ pub trait RiakReplServer: Send + Sync + 'static {
         &self,
         request: RpbReplGetReq,
     ) -> impl Future<Output = Result<RpbGetResp, Failure>> + Send {
-        let _ = request;
+        let _ = &request;
         unserved(128)
     }
 
@@ -4781,7 +4781,7 @@ pub trait RiakReplServer: Send + Sync + 'static {
         &self,
         request: RpbReplGetClusterIdReq,
     ) -> impl Future<Output = Result<RpbReplGetClusterIdResp, Failure>> + Send {
-        let _ = request;
+        let _ = &request;
         unserved(129)
     }
 }
@@ -5481,7 +5481,7 @@ pub trait RiakAaeServer: Send + Sync + 'static {
         &self,
         request: RpbAaeFoldMergeRootNValReq,
     ) -> impl Future<Output = Result<RpbAaeFoldTreeResp, Failure>> + Send {
-        let _ = request;
+        let _ = &request;
         unserved(210)
     }
 
@@ -5493,7 +5493,7 @@ pub trait RiakAaeServer: Send + Sync + 'static {
         &self,
         request: RpbAaeFoldMergeBranchNValReq,
     ) -> impl Future<Output = Result<RpbAaeFoldTreeResp, Failure>> + Send {
-        let _ = request;
+        let _ = &request;
         unserved(211)
     }
 
@@ -5505,7 +5505,7 @@ pub trait RiakAaeServer: Send + Sync + 'static {
         &self,
         request: RpbAaeFoldFetchClocksNValReq,
     ) -> impl Future<Output = Result<RpbAaeFoldKeyValueResp, Failure>> + Send {
-        let _ = request;
+        let _ = &request;
         unserved(212)
     }
 
@@ -5516,7 +5516,7 @@ pub trait RiakAaeServer: Send + Sync + 'static {
         &self,
         request: RpbAaeFoldMergeTreesRangeReq,
     ) -> impl Future<Output = Result<RpbAaeFoldTreeResp, Failure>> + Send {
-        let _ = request;
+        let _ = &request;
         unserved(213)
     }
 
@@ -5527,7 +5527,7 @@ pub trait RiakAaeServer: Send + Sync + 'static {
         &self,
         request: RpbAaeFoldFetchClocksRangeReq,
     ) -> impl Future<Output = Result<RpbAaeFoldKeyValueResp, Failure>> + Send {
-        let _ = request;
+        let _ = &request;
         unserved(214)
     }
 
@@ -5538,7 +5538,7 @@ pub trait RiakAaeServer: Send + Sync + 'static {
         &self,
         request: RpbAaeFoldFindKeysReq,
     ) -> impl Future<Output = Result<RpbAaeFoldKeyCountResp, Failure>> + Send {
-        let _ = request;
+        let _ = &request;
         unserved(215)
     }
 
@@ -5549,7 +5549,7 @@ pub trait RiakAaeServer: Send + Sync + 'static {
         &self,
         request: RpbAaeFoldObjectStatsReq,
     ) -> impl Future<Output = Result<RpbAaeFoldKeyCountResp, Failure>> + Send {
-        let _ = request;
+        let _ = &request;
         unserved(216)
     }
 
@@ -5560,7 +5560,7 @@ pub trait RiakAaeServer: Send + Sync + 'static {
         &self,
         request: RpbAaeFoldReplKeysReq,
     ) -> impl Future<Output = Result<RpbAaeFoldKeyCountResp, Failure>> + Send {
-        let _ = request;
+        let _ = &request;
         unserved(217)
     }
 
@@ -5574,7 +5574,7 @@ pub trait RiakAaeServer: Send + Sync + 'static {
         &self,
         request: RpbAaeFoldFindTombsReq,
     ) -> impl Future<Output = Result<RpbAaeFoldKeyValueResp, Failure>> + Send {
-        let _ = request;
+        let _ = &request;
         unserved(218)
     }
 
@@ -5585,7 +5585,7 @@ pub trait RiakAaeServer: Send + Sync + 'static {
         &self,
         request: RpbAaeFoldRepairKeysReq,
     ) -> impl Future<Output = Result<RpbAaeFoldKeyCountResp, Failure>> + Send {
-        let _ = request;
+        let _ = &request;
         unserved(219)
     }
 
@@ -5596,7 +5596,7 @@ pub trait RiakAaeServer: Send + Sync + 'static {
         &self,
         request: RpbAaeFoldListBucketsReq,
     ) -> impl Future<Output = Result<RpbAaeFoldListBucketsResp, Failure>> + Send {
-        let _ = request;
+        let _ = &request;
         unserved(223)
     }
 
@@ -5608,7 +5608,7 @@ pub trait RiakAaeServer: Send + Sync + 'static {
         &self,
         request: RpbAaeFoldReapTombsReq,
     ) -> impl Future<Output = Result<RpbAaeFoldKeyCountResp, Failure>> + Send {
-        let _ = request;
+        let _ = &request;
         unserved(230)
     }
 
@@ -5619,7 +5619,7 @@ pub trait RiakAaeServer: Send + Sync + 'static {
         &self,
         request: RpbAaeFoldEraseKeysReq,
     ) -> impl Future<Output = Result<RpbAaeFoldKeyCountResp, Failure>> + Send {
-        let _ = request;
+        let _ = &request;
         unserved(231)
     }
 }

@@ -67,8 +67,7 @@ fn compiles_with_every_lint_and_futures_are_send() {
     scratch.write("src/derived.rs", include_str!("fixtures/derived.rs"));
     let mut library = "//! A crate.\n\n/// Derived.\npub mod derived;\n#[expect(warnings)]\nmod calls;\n".to_owned();
     // As code of a build script.
-    library += "\n/// Included.\npub mod included;\n";
-    scratch.write("src/included.rs", "include!(\"plain/mod.rs\");\n");
+    scratch.write("src/included/mod.rs", "include!(\"../plain/mod.rs\");\n");
     // In a small schema, a single construct has to be enough for the `#[allow]` of a lint.
     let small_schemas = [
         ("numbers", "message A { oneof o { bool yes = 1; uint32 no = 2; } }"),
@@ -83,7 +82,7 @@ fn compiles_with_every_lint_and_futures_are_send() {
         let schemas = Schemas::in_dir(scratch.path(&format!("proto/{module}")));
         scratch.write_generated(&format!("src/{module}"), &by_command(&schemas, &[]));
     }
-    for module in ["foreign", "google", "riak"].into_iter().chain(small_schemas.map(|(module, _)| module)) {
+    for module in ["foreign", "google", "included", "riak"].into_iter().chain(small_schemas.map(|(module, _)| module)) {
         // An attribute in `mod.rs` would have no effect on this lint.
         let expect = "#[expect(clippy::mod_module_files, reason = \"the generator chooses the name\")]";
         write!(library, "\n/// Generated.\n{expect}\npub mod {module};\n").unwrap();

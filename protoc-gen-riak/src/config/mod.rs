@@ -263,7 +263,8 @@ impl Config {
     /// if the modules are private or part of a program. To avoid this, put the modules into a library.
     ///
     /// `clippy::all` then applies too, so a crate may forbid it. For clippy's other groups, use `deny`, because some of
-    /// their lints stay allowed.
+    /// their lints stay allowed. `clippy::inline_modules` and `clippy::inline_trait_bounds` do not: if you turn them on,
+    /// allow them at your module.
     ///
     /// Clippy can also report what comes from the schema, such as the indentation of a list in a comment, more than seven
     /// required fields, or a large message in a oneof. Allow such a lint at your module. If your crate forbids the lint,

@@ -73,7 +73,8 @@ impl Riak {
     /// seconds at most; the first call then goes on waiting for them.
     ///
     /// With TLS, a node is connected only after the login, which may take longer than a call. So if a node accepts
-    /// connections but stays silent, this takes up to `timeout` plus `wait_timeout` to fail: 11 seconds with `timeout=1s`.
+    /// connections but stays silent, this takes up to `timeout` plus `wait_timeout` to fail: 11 seconds with `timeout=1s`,
+    /// and 10 seconds without a `timeout`.
     ///
     /// Starts [discovery](crate::Discovery) if that is configured.
     ///

@@ -122,7 +122,8 @@ fn warn_about_unreadable_options(scopes: &[ExtensionScope<'_>], resolver: &Field
         let is_group = ty == Type::TYPE_GROUP || ty == Type::TYPE_MESSAGE && field.features.delimited;
         if proto.extendee() == FIELD_OPTIONS && resolver.redaction.may_be_lost_in(proto, is_group) {
             let text = "fields with this option can be printed in spite of `debug_redact`, because the option is encoded \
-                        as a group or uses RETENTION_SOURCE: change that, or set `debug_redact` on the fields themselves";
+                        as a group, or it or a field in it has RETENTION_SOURCE: change that, or set \
+                        `debug_redact` on the fields themselves";
             report.warn(&field.name_location(), text);
         }
     }

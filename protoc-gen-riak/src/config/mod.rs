@@ -263,7 +263,7 @@ impl Config {
     /// if the modules are private or part of a program. To avoid this, put the modules into a library.
     ///
     /// `clippy::all` then applies too, so a crate may forbid it. For clippy's other groups, use `deny`, because some of
-    /// their lints stay allowed. `clippy::inline_modules` and `clippy::inline_trait_bounds` do not: if you turn them on,
+    /// their lints stay allowed. If you turn on `clippy::inline_modules` or `clippy::inline_trait_bounds`,
     /// allow them at your module.
     ///
     /// Clippy can also report what comes from the schema, such as the indentation of a list in a comment, more than seven

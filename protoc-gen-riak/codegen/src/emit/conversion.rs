@@ -52,6 +52,7 @@ fn member_to_owned(scope: &Scope<'_>, field: &Field, borrowed: &TokenStream) -> 
     let borrows_data = is_message || matches!(field.ty, Type::String | Type::Bytes);
     let convert = conversion(scope, field);
     match field.presence {
+        // `message_to_owned` would emit `&**&self.member`, which clippy reports.
         Presence::Required | Presence::Implicit if is_message && field.boxed => {
             let (boxed, view) = (scope.prelude("Box"), scope.runtime("View"));
             quote!(#boxed::new(#view::owned(&*#borrowed)))

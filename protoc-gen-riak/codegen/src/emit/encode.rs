@@ -54,7 +54,7 @@ impl Emitter<'_> {
         let mut writes = self.field_writes(scope, message, form);
         // A raw message is not protobuf. It holds its encoded bytes in the member `body`.
         if self.is_raw(message) {
-            let borrow = (form == Form::Owned || self.declared.is_some()).then(|| quote!(&));
+            let borrow = (!self.has_slices(form)).then(|| quote!(&));
             writes.push(quote!(out.raw(#borrow self.body)));
             return self.writer_method(scope, "encode", &writes);
         }

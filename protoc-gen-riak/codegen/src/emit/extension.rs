@@ -71,7 +71,7 @@ impl Emitter<'_> {
         let tags = std::iter::once(hex(field::tag(field))).chain(packed_tag);
         let (read, write) = (self.extension_read(scope, field, is_repeated), write_field(scope, field, &quote!(value)));
         let needs_no_tag = Shape::of(field.ty) == Shape::Scalar && !is_repeated && !self.is_closed_enum(field);
-        // Without a type, clippy takes the closure for redundant, although the function itself is not generic enough.
+        // The lifetimes of the call need a closure. Clippy reports the closure as redundant unless a parameter has a type.
         let tag = if needs_no_tag { quote!(_) } else { quote!(tag: u32) };
         let default = field.default.as_ref().map(|default| self.extension_default(scope, field, default));
         let (default_docs, default) = default.unzip();

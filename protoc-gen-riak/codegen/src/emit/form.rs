@@ -48,6 +48,12 @@ impl Form {
 }
 
 impl Emitter<'_> {
+    /// Reports whether bytes are known to be `&[u8]` in this form, so that clippy would report borrowing them again. The
+    /// members of a struct with a derive can have any type.
+    pub(super) fn has_slices(&self, form: Form) -> bool {
+        form == Form::Borrowed && self.declared.is_none()
+    }
+
     /// Returns the type of a message, as a path from `scope`.
     pub(super) fn message_type(&self, scope: &Scope<'_>, id: MessageId, form: Form) -> TokenStream {
         let message = self.schema.message(id);

@@ -32,13 +32,13 @@ impl Emitter<'_> {
         let response = self.message_type(scope, operation.response, Form::Owned);
         let constant = self.operation_constant(scope, service, operation);
         let operation_type = scope.runtime("Operation");
-        let (as_owned, methods) = (as_owned(scope), self.request_methods(scope, operation, false));
+        let (as_owned, methods) = (as_owned(scope), self.request_methods(scope, operation, Form::Owned));
         let constants = self.request_constants(scope, operation);
         let error_flags = self.error_flags(scope, service).map(|field| error_flags_constant(scope, &field));
         let borrowed = self.options.borrowed.then(|| {
             let message = self.schema.message(operation.request);
             let view = scope.sibling_path(&message.path, &message.ref_name);
-            let methods = self.request_methods(scope, operation, true);
+            let methods = self.request_methods(scope, operation, Form::Borrowed);
             quote! {
                 impl #request for #view<'_> {
                     type Owned = #owned;
@@ -113,9 +113,8 @@ impl Emitter<'_> {
         is_true_by_default(&self.schema.message(operation.request).fields[stream_if])
     }
 
-    /// Emits the methods of `Request` that depend on the request's fields. `has_slices` says that the members for
-    /// `bytes` fields are known to be `&[u8]`.
-    pub(super) fn request_methods(&self, scope: &Scope<'_>, operation: &Operation, has_slices: bool) -> TokenStream {
+    /// Emits the methods of `Request` that depend on the request's fields.
+    pub(super) fn request_methods(&self, scope: &Scope<'_>, operation: &Operation, form: Form) -> TokenStream {
         let request = self.schema.message(operation.request);
         let mut methods = TokenStream::new();
         if let Mode::Conditional { stream_if, .. } = operation.mode {
@@ -127,7 +126,7 @@ impl Emitter<'_> {
         if operation.retry == Retry::IfContext {
             methods.extend(has_context(request));
         }
-        methods.extend(bucket_type(scope, request, has_slices));
+        methods.extend(bucket_type(scope, request, self.has_slices(form)));
         methods
     }
 

@@ -40,6 +40,7 @@ impl Emitter<'_> {
         let allow_unused = (!self.options.lints).then(|| quote!(#[allow(unused_imports)]));
         let types = self.types(tree.children.keys());
         let tables = quote!(#(mod #modules;)* #(#allow_unused pub use #modules::#names;)* #types);
+        // A separate call, because the macro's rule for modules matches only if all items are public modules.
         if !tables.is_empty() {
             items.add_module(quote!(_allow_lints!), &mut |items| items.add(tables.clone()));
         }

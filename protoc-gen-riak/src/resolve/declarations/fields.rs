@@ -171,7 +171,7 @@ impl<'r> FieldResolver<'r> {
     }
 
     /// Warns if the schema turns off `utf8_validation` for a Rust string. A file gets only one warning, because the feature
-    /// is usually set for all of its fields. In proto2, it is off without the schema asking for that.
+    /// is usually set for all of its fields. proto2 gets no warning, because its schemas cannot set the feature.
     fn warn_about_utf8_validation(&mut self, decl: &FieldDecl<'_>, field: &Field, report: &mut Report) {
         let file = &self.decls.files[decl.file.0];
         let has_strings = field.ty == Type::String || field.presence == Presence::Map { key: Type::String };

@@ -364,7 +364,8 @@ impl<T: Serialize + DeserializeOwned> Format<T> for MessagePack {
         let mut input = deserializer();
         let value = T::deserialize(&mut input)
             .map_err(|error| explain(locate(serde_path_to_error::deserialize::<_, T>(&mut deserializer())), error))?;
-        // The deserializer that borrows strings does not report its position, but fails like this only at the end.
+        // The deserializer that borrows strings does not report its position. But it returns `InvalidMarkerRead` for a
+        // number only if no byte is left.
         if matches!(u8::deserialize(&mut input), Err(rmp_serde::decode::Error::InvalidMarkerRead(_))) {
             return Ok(value);
         }

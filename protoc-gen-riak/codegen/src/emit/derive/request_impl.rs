@@ -47,7 +47,7 @@ impl Emitter<'_> {
             self.describe_operation(scope, operation, responses)
         };
         // These read fields of the request, such as its timeout, so both forms need their own.
-        let methods = self.request_methods(scope, operation, false);
+        let methods = self.request_methods(scope, operation, declared.form());
         quote! {
             impl #generics #request_trait for #name #bounds {
                 type Response = #response_type;

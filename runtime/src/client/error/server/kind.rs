@@ -44,7 +44,8 @@ pub enum ServerErrorKind {
     /// that the other nodes are up.
     ///
     /// The client assumes that nothing was written. That can be wrong for a write or delete with `sloppy_quorum = false`:
-    /// a node that has forwarded it starts again after 3 seconds without the first coordinator, which may still write.
+    /// if the coordinator does not acknowledge a forwarded request within 3 seconds, the node starts again with the other
+    /// replicas, while that coordinator may still write.
     /// With [`Retry::Once`](crate::operation::Retry::Once), such a call is not retried, and its error says that it may
     /// have been applied.
     Unavailable,

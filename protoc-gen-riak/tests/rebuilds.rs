@@ -5,13 +5,20 @@ use std::path::PathBuf;
 use std::process::Command;
 use std::time::{Duration, SystemTime};
 
+use tempfile::{NamedTempFile, TempPath};
+
 use crate::source::Files;
 
 /// A schema without imports, so that cargo watches no directory because of an import.
 const SCHEMA: &str = "syntax = \"proto3\"; message A {}";
 
 /// A package without dependencies, in the directory `package`, with its `target` inside.
-struct Package(Files);
+struct Package {
+    files: Files,
+    /// A file that each run of the build script writes to. It is outside of `files`, so that neither cargo nor the
+    /// generator sees it.
+    run_marker: TempPath,
+}
 
 impl Package {
     /// Creates a package whose build script generates code for `schema`, which is relative to the package.
@@ -24,6 +31,7 @@ impl Package {
     /// Creates a package whose build script has these statements. They can use the variable `out` for `OUT_DIR`, and
     /// the function `generate`, which takes the arguments of the command.
     fn with_script(statements: &str) -> Self {
+        let run_marker = NamedTempFile::new().unwrap().into_temp_path();
         // The command prints the same as `Config::compile`, and need not be compiled again.
         let build_script = format!(
             r#"use std::fs;
@@ -31,21 +39,24 @@ impl Package {
                 assert!(std::process::Command::new({:?}).arg("generate").args(args).status().unwrap().success());
             }}
             fn main() {{
+                fs::write({:?}, "ran").unwrap();
                 let out = &std::env::var("OUT_DIR").unwrap();
                 {statements}
             }}"#,
             env!("CARGO_BIN_EXE_protoc-gen-riak"),
+            run_marker.to_str().unwrap(),
         );
-        Self(Files::new(&[
+        let files = Files::new(&[
             ("package/Cargo.toml", "[package]\nname = \"package\"\nedition = \"2024\"\n[workspace]\n"),
             ("package/.cargo/config.toml", "build.target-dir = \"target\""),
             ("package/build.rs", &build_script),
             ("package/src/lib.rs", ""),
-        ]))
+        ]);
+        Self { files, run_marker }
     }
 
     fn path(&self, name: &str) -> PathBuf {
-        self.0.dir().join("package").join(name)
+        self.files.dir().join("package").join(name)
     }
 
     fn write(&self, name: &str, text: &str) {
@@ -55,6 +66,7 @@ impl Package {
 
     /// Builds the package, and reports whether cargo ran the build script.
     fn build_runs_generator(&self) -> bool {
+        fs::write(&self.run_marker, "").unwrap();
         let mut cargo = Command::new(env!("CARGO"));
         cargo.args(["check", "--offline", "--verbose", "--color=never"]);
         // The package's own configuration decides where its target directory is.
@@ -62,7 +74,7 @@ impl Package {
         let output = cargo.current_dir(self.path(".")).output().unwrap();
         let log = String::from_utf8_lossy(&output.stderr);
         assert!(output.status.success(), "{log}");
-        log.lines().any(|line| line.contains("Running") && line.contains("build-script-build"))
+        fs::read_to_string(&self.run_marker).unwrap() == "ran"
     }
 
     /// Writes a file. Its time is in the future, so that cargo notices the change on any file system.

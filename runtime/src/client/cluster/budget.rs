@@ -31,6 +31,7 @@ impl Budget {
     }
 
     /// Deposits the share of a new call.
+    #[allow(deprecated, deprecated_in_future, reason = "`try_update` replaces `fetch_update`, but needs Rust 1.95")]
     pub(crate) fn deposit(&self) {
         // The budget is usually full. A full budget is not written to, because all cores share its cache line.
         let parts = self.parts.load(Ordering::Relaxed);
@@ -47,6 +48,7 @@ impl Budget {
     }
 
     /// Withdraws a token. Returns whether there was one, so that a call may be retried.
+    #[allow(deprecated, deprecated_in_future, reason = "`try_update` replaces `fetch_update`, but needs Rust 1.95")]
     pub(crate) fn withdraw(&self) -> bool {
         let take = |parts: u32| parts.checked_sub(PARTS_PER_TOKEN);
         self.parts.fetch_update(Ordering::Relaxed, Ordering::Relaxed, take).is_ok()

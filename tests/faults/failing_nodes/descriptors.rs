@@ -20,6 +20,9 @@ const OTHER_FILES: usize = 300;
 
 const URL_VARIABLE: &str = "NODES_OF_THE_CLIENT";
 
+/// The client prints this at its end, because its process also succeeds if no test has the given name.
+const FINISHED: &str = "the client has finished";
+
 #[tokio::test]
 #[ignore = "is the client of the test beside it"]
 async fn client_process() {
@@ -34,6 +37,7 @@ async fn client_process() {
     let nodes = riak.stats().nodes;
     assert!(nodes.iter().all(|node| node.breaker == BreakerState::Closed), "{nodes:?}");
     assert!(nodes.iter().any(|node| node.pool.connect_failures > 0), "the limit was never reached: {nodes:?}");
+    println!("{FINISHED}");
 }
 
 #[tokio::test]
@@ -48,6 +52,7 @@ async fn client_process_with_other_files() {
             drop(open_files());
         }
     }
+    println!("{FINISHED}");
 }
 
 /// Starts servers that respond within five milliseconds, and returns their addresses.
@@ -65,10 +70,12 @@ async fn start_servers<const N: usize>() -> Vec<String> {
 async fn run_client(name: &str, nodes: &[String], max_files: usize) {
     let mut client = Command::new("sh");
     client.arg("-c").arg(format!("ulimit -n {max_files} && exec \"$0\" \"$@\"")).arg(env::current_exe().unwrap());
-    client.args(["--ignored", "--exact", name]).env(URL_VARIABLE, format!("riak://{}", nodes.join(",")));
+    client.args(["--ignored", "--exact", "--nocapture", name]);
+    client.env(URL_VARIABLE, format!("riak://{}", nodes.join(",")));
     let output = spawn_blocking(move || client.output()).await.unwrap().unwrap();
     let text = String::from_utf8_lossy(&output.stdout);
-    assert!(output.status.success() && text.contains("1 passed"), "{} nodes: {text}", nodes.len());
+    let errors = String::from_utf8_lossy(&output.stderr);
+    assert!(output.status.success() && text.contains(FINISHED), "{} nodes: {text}{errors}", nodes.len());
 }
 
 #[tokio::test]

@@ -48,6 +48,17 @@ fn attributes_are_added_to_matching_declarations() {
 }
 
 #[test]
+fn a_trait_is_derived_once_however_its_path_is_written() {
+    let generate = |traits: &str| {
+        let config = config().type_attribute(".shop", &format!("#[derive({traits})]")).unwrap();
+        by_library(&schemas(), &config).unwrap().remove("shop.rs").unwrap()
+    };
+    let repeated = "std::hash::Hash, ::core::cmp::Eq, core::fmt::Debug, ::std::clone::Clone, ::serde::Serialize";
+    assert_eq!(generate(repeated), generate("Hash"));
+    assert!(generate("stdx::Hash").contains("#[derive(stdx::Hash)]\n#[repr(i32)]"));
+}
+
+#[test]
 fn attributes_that_match_nothing_are_errors() {
     let schemas = schemas();
     let error = |config: Config| by_library(&schemas, &config).unwrap_err().to_string();

@@ -45,7 +45,7 @@ fn attributes(added: &[Attribute], redundant: &[&str]) -> TokenStream {
         match attribute {
             Attribute::Derive(traits) => {
                 let new: Vec<TokenStream> =
-                    traits.iter().filter(|path| seen.insert(path)).map(|path| tokens(path)).collect();
+                    traits.iter().filter(|path| seen.insert(canonical_path(path))).map(|path| tokens(path)).collect();
                 if !new.is_empty() {
                     emitted.extend(quote!(#[derive(#(#new),*)]));
                 }
@@ -54,6 +54,16 @@ fn attributes(added: &[Attribute], redundant: &[&str]) -> TokenStream {
         }
     }
     emitted
+}
+
+/// Returns the same text for the different paths of a derive, such as `Hash` and `::std::hash::Hash`. The derive of
+/// another crate keeps its path, because it may implement another trait of the same name.
+fn canonical_path(path: &str) -> &str {
+    let path = path.trim_start_matches("::");
+    match path.rsplit_once("::") {
+        Some((_, name)) if path.starts_with("std::") || path.starts_with("core::") => name,
+        _ => path,
+    }
 }
 
 /// Returns the tokens of an attribute's text.

@@ -18,7 +18,7 @@ impl Config {
     /// let config = protoc_gen_riak::Config::new()
     ///     .type_attribute(".", "#[derive(serde::Serialize, serde::Deserialize)]")?
     ///     .type_attribute(".shop", "#[derive(Eq, Hash)]")?
-    ///     .field_attribute(".shop.Order.payment", "#[serde(flatten)]")?;
+    ///     .field_attribute(".shop.Order.payment", "#[serde(rename = \"paid_by\")]")?;
     /// # let _ = config;
     /// # Ok(())
     /// # }
@@ -54,6 +54,11 @@ impl Config {
     /// Adds attributes to fields (`.pkg.Message.field`), to members that hold oneofs (`.pkg.Message.oneof`) and to the
     /// values of enums (`.pkg.Enum.VALUE`). The path of a type or package applies to all fields, oneofs and values in
     /// it. A field of a oneof is a variant.
+    ///
+    /// Do not put `#[serde(flatten)]` on a oneof, because `serde` then reads it as `None` after any error inside it.
+    ///
+    /// The values of an open enum, such as any enum of proto3, are constants, on which `#[serde(rename)]` does not
+    /// compile. `serde` writes them as numbers: for their names, use [`Config::json`].
     ///
     /// The member `unknown_fields` gets attributes only from a path that ends in its name. `.unknown_fields`,
     /// `.pkg.unknown_fields` and `.pkg.Message.unknown_fields` select this member in all messages at or below the rest of

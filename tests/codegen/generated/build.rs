@@ -66,7 +66,7 @@ fn main() -> Result<(), Box<dyn Error>> {
         .type_attribute(".", "#[derive(serde::Serialize, serde::Deserialize)]")?
         .type_attribute(".shop", "#[derive(Eq, Hash)]")?
         .message_attribute(".", "#[serde(default)]")?
-        .field_attribute(".shop.Order.payment", "#[serde(flatten)]")?
+        .field_attribute(".shop.Order.payment", "#[serde(rename = \"paid_by\")]")?
         .field_attribute(".unknown_fields", "#[serde(skip)]")?
         .out_dir(out.join("recipe"))
         .compile(&["shop.proto"], &[ATTRIBUTES])?;

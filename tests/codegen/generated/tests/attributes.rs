@@ -68,7 +68,7 @@ fn the_recipe_of_the_manual_leaves_unknown_fields_out_of_json() {
     assert_json_round_trip(
         &order,
         concat!(
-            r#"{"id":"1","w":null,"level":null,"items":[{"count":-3}],"notes":{},"Cash":{"paid":true},"#,
+            r#"{"id":"1","w":null,"level":null,"items":[{"count":-3}],"notes":{},"paid_by":{"Cash":{"paid":true}},"#,
             r#""previous":null,"secret":null}"#,
         ),
     );
@@ -76,4 +76,11 @@ fn the_recipe_of_the_manual_leaves_unknown_fields_out_of_json() {
     assert_eq!(serde_json::to_string(&with_unknown_field).unwrap(), r#"{"paid":null}"#);
     // JSON that was written without the attribute can still be read.
     assert_eq!(serde_json::from_str::<Order>(r#"{"id":"1","unknown_fields":null}"#).unwrap(), Order::new("1"));
+}
+
+#[test]
+fn an_invalid_oneof_is_an_error_with_the_recipe_but_none_with_flatten() {
+    let error = serde_json::from_str::<recipe::shop::Order>(r#"{"paid_by":{"Cash":{"paid":1}}}"#).unwrap_err();
+    assert!(error.to_string().contains("expected a boolean"), "{error}");
+    assert_eq!(serde_json::from_str::<Order>(r#"{"cash":{"paid":1}}"#).unwrap().payment, None);
 }

@@ -83,6 +83,14 @@ fn an_undeclared_value_can_be_read_from_the_unknown_fields() {
     assert_eq!(undeclared(message().varint(999, 5)), None);
 }
 
+/// `docs/from-prost.md` shows this filter in place of prost's `try_from`.
+#[test]
+fn an_undeclared_value_of_an_open_enum_can_be_refused() {
+    let declared = |number| Mood::from_number(number).filter(|mood| mood.name().is_some());
+    assert_eq!(Mood::from_number(77), Some(Mood(77)));
+    assert_eq!([0, 77].map(declared), [Some(Mood(0)), None]);
+}
+
 #[test]
 fn unknown_enum_numbers_in_oneofs_and_maps_are_unknown_fields() {
     let decoded: Choice = decode_both_forms(&message().varint(1, 1).varint(4, 5).0);

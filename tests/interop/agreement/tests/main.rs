@@ -14,6 +14,7 @@ mod declared_limits;
 mod declared_memory;
 mod declared_stack;
 mod formats;
+mod from_prost;
 mod memory;
 mod protoc;
 mod recorded;

@@ -274,3 +274,18 @@ async fn a_result_that_is_not_utf_8_is_explained() {
     }
     assert_eq!(job_over("packed").reduce_count_inputs().all::<u32>().await.unwrap(), [1]);
 }
+
+#[tokio::test]
+async fn a_reduce_phase_that_returns_keys_of_a_bucket_type_is_explained() {
+    let riak = connect_to_people().await;
+    let location = Location::new("towns", "ulm").of_type("siblings");
+    riak.objects().store_blindly(&location, RpbContent::new("Ulm")).await.unwrap();
+    let job = || riak.map_reduce_over(Inputs::bucket("towns").of_type("siblings"));
+    for job in [job().reduce_sort(), job().reduce_set_union(), job().reduce_identity()] {
+        let text = job.all::<Value>().await.unwrap_err().to_string();
+        assert!(text.contains("bucket type") && text.contains("without phases"), "{text}");
+    }
+    let locations = job().all::<Value>().await.unwrap();
+    assert!(matches!(&locations[..], [location] if location[1] == "ulm"), "{locations:?}");
+    assert_eq!(job().reduce_sort().map_object_value().all::<String>().await.unwrap(), ["Ulm"]);
+}

@@ -201,7 +201,9 @@ impl fmt::Display for MapReduceError {
             Self::Call(error) if is_json_encoding_error(error) => f.write_str(
                 "Riak returns results as JSON, and cannot write one of these as such: values and keys have to be UTF-8, \
                  which the formats `cbor`, `msgpack` and `protobuf` are not, and whole objects need a further phase. \
-                 Read such objects with a query or `get_many`, or let an Erlang function of yours make text of them",
+                 Read such objects with a query or `get_many`, or let an Erlang function of yours make text of them. \
+                 In a bucket type, Riak also cannot write the keys that a reduce phase such as `reduce_sort` returns: \
+                 run the job without phases, or add a map phase after that phase",
             ),
             Self::Call(error) => error.fmt(f),
             Self::Phase { phase, reason, input } => {

@@ -34,7 +34,9 @@ use std::hash::{BuildHasher, Hash};
 #[diagnostic::on_unimplemented(
     message = "`{Self}` has no merge",
     label = "`merge` needs one",
-    note = "write `impl riak_client::Merge for {Self}`, or say how each member is merged: `#[riak(merge = union)]`, `max` or `newest`"
+    note = "for a type of your own, write `impl riak_client::Merge for {Self}`",
+    note = "or remove this `merge`, and say at each member how it is merged: `#[riak(merge = union)]`, `merge = max`, \
+            `merge = newest`, or `merge = combine`, with your own `fn combine(newer: &mut T, older: T)`"
 )]
 pub trait Merge {
     /// Merges `other` into this value.
@@ -52,7 +54,8 @@ pub trait Merge {
 #[diagnostic::on_unimplemented(
     message = "`{Self}` has no union",
     label = "neither a set nor a map nor a `Vec`",
-    note = "write `merge = max` or `merge = newest`, or `merge` with `impl riak_client::Merge for {Self}`"
+    note = "to combine the values, write `merge = combine`, with your own `fn combine(newer: &mut {Self}, older: {Self})`",
+    note = "to keep the value of only one sibling, write `merge = max` or `merge = newest`"
 )]
 pub trait Union {
     /// Adds the elements that only an older sibling has.

@@ -18,8 +18,9 @@ use super::term::{IntoTerm, RiakTerm, TermKind};
 /// For all strings that are greater than `text`, use the range `format!("{text}\0")..`.
 #[diagnostic::on_unimplemented(
     message = "an index with terms of the type `{T}` cannot be queried for a `{Self}`",
-    label = "write a `{T}`, or a range of them",
-    note = "a range of text or bytes includes its end, as Riak's do: write `first..=last`"
+    label = "write a `{T}`, or a range of them such as `first..=last`",
+    note = "only ranges of primitive integers, dates and times can exclude their end; all other types, such as text or \
+            a derived `RiakTerm`, need `..=`, which includes the end"
 )]
 pub trait TermRange<T> {
     /// Returns the first and the last term, which are equal for a query of a single term.

@@ -139,7 +139,7 @@ pub type Order<T> = fn(&T, &T) -> Option<Ordering>;
     message = "Riak has no keys and no ordered terms of the type `{Self}`",
     label = "no `RiakTerm`",
     note = "write `#[derive(riak_client::RiakTerm)]` before a type of your own; riak-client has features for those of `uuid`, `chrono`, `jiff`, `time` and `rust_decimal`",
-    note = "if the feature is on and lacks this type, put the type into a struct with `#[derive(riak_client::RiakTerm)]` and `#[riak(text)]`"
+    note = "if no feature has this type, but it has `Display` and `FromStr`, put it into a struct with `#[derive(riak_client::RiakTerm)]` and `#[riak(text)]`"
 )]
 pub trait RiakTerm: Sized + Send + 'static {
     /// How Riak orders the terms of an index.
@@ -307,7 +307,7 @@ pub(super) fn check_term<T: RiakTerm>(value: &T) -> Result<(), ValueFault> {
     message = "Riak has no ordered terms of the type `{Self}`",
     label = "no `RiakTerm`, and no `Option`, `Vec` or set of them",
     note = "write `#[derive(riak_client::RiakTerm)]` before a type of your own; riak-client has features for those of `uuid`, `chrono`, `jiff`, `time` and `rust_decimal`",
-    note = "if the feature is on and lacks this type, put the type into a struct with `#[derive(riak_client::RiakTerm)]` and `#[riak(text)]`"
+    note = "if no feature has this type, but it has `Display` and `FromStr`, put it into a struct with `#[derive(riak_client::RiakTerm)]` and `#[riak(text)]`"
 )]
 pub trait Terms: Sized {
     /// The type of a single term.

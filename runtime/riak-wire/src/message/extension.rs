@@ -41,7 +41,8 @@ type Write<T> = for<'w> fn(&T, Writer<'w>) -> Writer<'w>;
 /// A message whose schema allows extensions. Generated for both of its forms.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` has no extensions",
-    note = "the schema of a message that has some says `extensions 100 to 199;`, or other numbers"
+    note = "the schema of a message that has some says `extensions 100 to 199;`, or other numbers",
+    note = "the message also has to be generated with the setting `unknown_fields`, which is on by default"
 )]
 pub trait Extensible {
     /// The type `M` of the message's [`Extension`]s: the owned form or, if there is none, the borrowed form for

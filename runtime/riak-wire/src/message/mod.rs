@@ -56,10 +56,15 @@ pub const MAX_LEN: usize = i32::MAX as usize;
 /// [`Message::encode_to_vec`], or [`WriteBuffer`](crate::WriteBuffer) for frames.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` is no message",
-    note = "derive `RiakMessage` for it; if it is an enum, say so in the field: `#[riak(tag = …, enum)]`, or \
-            `#[riak(oneof, tags(…))]` for a oneof; if it is a type of another crate, name a module that converts \
-            it: `#[riak(tag = …, with = \"module\")]`; if an alias has an `Option`, a `Vec` or a map in it, write that \
-            at the field"
+    note = "for a struct of your own, derive `Default` and `RiakMessage`",
+    note = "for an enum, write `#[riak(tag = …, enum)]` at the field, and \
+            `#[derive(Clone, Copy, Default, RiakMessage)]` and `#[riak(enum)]` at the enum",
+    note = "for a oneof, write `#[riak(oneof, tags(…))]` at the field, and `#[derive(RiakMessage)]` and \
+            `#[riak(oneof)]` at the enum",
+    note = "for a type of another crate, name a wire type, and a module whose `to_wire` and `from_wire` convert the \
+            value: `#[riak(tag = …, uint64, with = \"module\")]`",
+    note = "for an alias such as `type Id = u64`, name the wire type: `#[riak(tag = …, uint64)]`; if an alias has an \
+            `Option`, a `Vec` or a map in it, write that at the field"
 )]
 pub trait Message {
     /// The protobuf name with its package, such as `RpbGetReq`.
@@ -153,9 +158,15 @@ pub trait Message {
 /// A message that can be decoded from bytes that live for `'a`. Owned forms can be decoded from bytes of any lifetime.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` is no message that can be decoded",
-    note = "derive `RiakMessage` for it; if it is an enum, say so in the field: `#[riak(tag = …, enum)]`, or \
-            `#[riak(oneof, tags(…))]` for a oneof; if it is a type of another crate, name a module that converts \
-            it: `#[riak(tag = …, with = \"module\")]`"
+    note = "for a struct of your own, derive `Default` and `RiakMessage`",
+    note = "for an enum, write `#[riak(tag = …, enum)]` at the field, and \
+            `#[derive(Clone, Copy, Default, RiakMessage)]` and `#[riak(enum)]` at the enum",
+    note = "for a oneof, write `#[riak(oneof, tags(…))]` at the field, and `#[derive(RiakMessage)]` and \
+            `#[riak(oneof)]` at the enum",
+    note = "for a type of another crate, name a wire type, and a module whose `to_wire` and `from_wire` convert the \
+            value: `#[riak(tag = …, uint64, with = \"module\")]`",
+    note = "for an alias such as `type Id = u64`, name the wire type: `#[riak(tag = …, uint64)]`; if an alias has an \
+            `Option`, a `Vec` or a map in it, write that at the field"
 )]
 pub trait Decode<'a>: Message + Default {
     /// Merges the fields of `input` into this message, as protobuf specifies: singular
@@ -247,7 +258,7 @@ pub trait Decode<'a>: Message + Default {
 /// The owned form of a message.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` is no message that owns its data",
-    note = "derive `RiakMessage` for it, without borrowed fields"
+    note = "derive `Default` and `RiakMessage` for it, without borrowed fields"
 )]
 pub trait Owned: for<'a> Decode<'a> + Send + Sync + 'static {
     /// The form that borrows from the bytes that it was decoded from.

@@ -31,8 +31,8 @@ use crate::varint;
 /// ```
 #[diagnostic::on_unimplemented(
     message = "`{Self}` is no enum of protobuf",
-    note = "derive `RiakMessage` for it, with `#[riak(enum)]`; a message needs no `enum` in its field's \
-            `#[riak(…)]`"
+    note = "write `#[derive(Clone, Copy, Default, RiakMessage)]` and `#[riak(enum)]` at the enum; a message needs no \
+            `enum` in its field's `#[riak(…)]`"
 )]
 pub trait Enumeration: Copy + Default + 'static {
     /// The values that the enum declares, in their order and without aliases. Empty by default, in a hand-written impl.

@@ -52,6 +52,7 @@ struct Misspelled;
 #[riak(code = 204, response = NoFlag, stream, done = "done")]
 //~^ ERROR: `NoFlag` has no bool field that could end a stream
 //~| NOTE: `done` names a bool field of a message with a code, generated or derived
+//~| NOTE: declare it as an `Option<bool>`
 struct Flagless;
 
 #[derive(Clone, Default, RiakMessage)]

@@ -12,10 +12,12 @@ struct Address {
 struct Profile {
     address: Address,
     //~^ ERROR: `Address` cannot be a field of a Riak map
+    //~| NOTE: for a float also `#[riak(text)]`
     //~| E0277
     //~| E0277
     addresses: BTreeSet<Address>,
     //~^ ERROR: `BTreeSet<Address>` cannot be a field of a Riak map
+    //~| NOTE: of `String`s, `Blob`s or integers
     //~| E0277
     //~| E0277
     place: (f64, f64),

@@ -32,7 +32,9 @@ struct IndexWithoutOrder {
     #[riak(index)]
     address: IpAddr,
     //~^ ERROR: Riak has no keys and no ordered terms of the type `IpAddr`
+    //~| NOTE: if no feature has this type
     //~| ERROR: Riak has no ordered terms of the type `IpAddr`
+    //~| NOTE: if no feature has this type
     //~| E0277
     //~| E0277
 }
@@ -40,7 +42,7 @@ struct IndexWithoutOrder {
 #[derive(Serialize, Deserialize, RiakObject)]
 #[riak(bucket = "carts", merge)]
 //~^ ERROR: `MergeMissing` has no merge
-//~| NOTE: write `impl riak_client::Merge for MergeMissing`, or say how each member is merged: `#[riak(merge = union)]`, `max` or `newest`
+//~| NOTE: for a type of your own, write `impl riak_client::Merge for MergeMissing`
 struct MergeMissing {
     #[riak(key)]
     owner: String,
@@ -53,11 +55,12 @@ struct MembersWithoutMerge {
     owner: String,
     #[riak(merge = union)]
     //~^ ERROR: `u32` has no union
-    //~| NOTE: write `merge = max` or `merge = newest`, or `merge` with `impl riak_client::Merge for u32`
+    //~| NOTE: to combine the values, write `merge = combine`, with your own `fn combine(newer: &mut u32, older: u32)`
+    //~| NOTE: to keep the value of only one sibling
     count: u32,
     #[riak(merge)]
     //~^ ERROR: `Vec<String>` has no merge
-    //~| NOTE: write `impl riak_client::Merge for Vec<String>`, or say how each member is merged: `#[riak(merge = union)]`, `max` or `newest`
+    //~| NOTE: or remove this `merge`, and say at each member how it is merged: `#[riak(merge = union)]`, `merge = max`
     items: Vec<String>,
 }
 
@@ -70,14 +73,20 @@ struct User {
     age: u32,
 }
 
+#[derive(riak_client::RiakTerm)]
+struct Cents(i64);
+
 fn query(riak: &Riak) {
     let users = riak.typed::<User>();
     let _ = users.by_age("18");
     //~^ ERROR: an index with terms of the type `u32` cannot be queried for a `&str`
-    //~| NOTE: a range of text or bytes includes its end, as Riak's do: write `first..=last`
+    //~| NOTE: only ranges of primitive integers, dates and times can exclude their end
     let _ = users.by_key("a".."b");
     //~^ ERROR: an index with terms of the type `String` cannot be queried for a `std::ops::Range<&str>`
-    //~| NOTE: a range of text or bytes includes its end, as Riak's do: write `first..=last`
+    //~| NOTE: only ranges of primitive integers, dates and times can exclude their end
+    let _ = users.index::<Cents>("balance", Cents(1)..Cents(5));
+    //~^ ERROR: an index with terms of the type `Cents` cannot be queried for a `std::ops::Range<Cents>`
+    //~| NOTE: only ranges of primitive integers, dates and times can exclude their end
     let _ = users.get(7);
     //~^ ERROR: a `{integer}` is no key or term of the type `String`
 }

@@ -12,11 +12,11 @@ struct Message {
     #[riak(tag = 1)]
     color: Color,
     //~^ ERROR: `Color` is no message
-    //~| NOTE: derive `RiakMessage` for it; if it is an enum, say so in the field: `#[riak(tag = …, enum)]`, or `#[riak(oneof, tags(…))]` for a oneof; if it is a type of another crate, name a module that converts it: `#[riak(tag = …, with = "module")]`; if an alias has an `Option`, a `Vec` or a map in it, write that at the field
+    //~| NOTE: for an enum, write `#[riak(tag = …, enum)]` at the field, and `#[derive(Clone, Copy, Default, RiakMessage)]` and `#[riak(enum)]` at the enum
     //~| ERROR: `Color` is no message
-    //~| NOTE: derive `RiakMessage` for it; if it is an enum, say so in the field: `#[riak(tag = …, enum)]`, or `#[riak(oneof, tags(…))]` for a oneof; if it is a type of another crate, name a module that converts it: `#[riak(tag = …, with = "module")]`; if an alias has an `Option`, a `Vec` or a map in it, write that at the field
+    //~| NOTE: for an enum, write `#[riak(tag = …, enum)]` at the field, and `#[derive(Clone, Copy, Default, RiakMessage)]` and `#[riak(enum)]` at the enum
     //~| ERROR: `Color` is no message that can be decoded
-    //~| NOTE: derive `RiakMessage` for it; if it is an enum, say so in the field: `#[riak(tag = …, enum)]`, or `#[riak(oneof, tags(…))]` for a oneof; if it is a type of another crate, name a module that converts it: `#[riak(tag = …, with = "module")]`
+    //~| NOTE: for an enum, write `#[riak(tag = …, enum)]` at the field, and `#[derive(Clone, Copy, Default, RiakMessage)]` and `#[riak(enum)]` at the enum
     //~| ERROR: `Color` is no message that can be decoded
 }
 
@@ -25,9 +25,9 @@ struct Shelf {
     #[riak(tag = 1, enum)]
     message: Option<Message>,
     //~^ ERROR: `Message` is no enum of protobuf
-    //~| NOTE: derive `RiakMessage` for it, with `#[riak(enum)]`; a message needs no `enum` in its field's `#[riak(…)]`
+    //~| NOTE: write `#[derive(Clone, Copy, Default, RiakMessage)]` and `#[riak(enum)]` at the enum; a message needs no `enum` in its field's `#[riak(…)]`
     //~| ERROR: `Message` is no enum of protobuf
-    //~| NOTE: derive `RiakMessage` for it, with `#[riak(enum)]`; a message needs no `enum` in its field's `#[riak(…)]`
+    //~| NOTE: write `#[derive(Clone, Copy, Default, RiakMessage)]` and `#[riak(enum)]` at the enum; a message needs no `enum` in its field's `#[riak(…)]`
 }
 
 #[derive(Clone, Debug, RiakMessage)]
@@ -42,9 +42,9 @@ struct Order {
     #[riak(tag = 1)]
     payment: Option<Payment>,
     //~^ ERROR: `Payment` is no message
-    //~| NOTE: derive `RiakMessage` for it; if it is an enum, say so in the field: `#[riak(tag = …, enum)]`, or `#[riak(oneof, tags(…))]` for a oneof; if it is a type of another crate, name a module that converts it: `#[riak(tag = …, with = "module")]`; if an alias has an `Option`, a `Vec` or a map in it, write that at the field
+    //~| NOTE: for a oneof, write `#[riak(oneof, tags(…))]` at the field, and `#[derive(RiakMessage)]` and `#[riak(oneof)]` at the enum
     //~| ERROR: `Payment` is no message that can be decoded
-    //~| NOTE: derive `RiakMessage` for it; if it is an enum, say so in the field: `#[riak(tag = …, enum)]`, or `#[riak(oneof, tags(…))]` for a oneof; if it is a type of another crate, name a module that converts it: `#[riak(tag = …, with = "module")]`
+    //~| NOTE: for a oneof, write `#[riak(oneof, tags(…))]` at the field, and `#[derive(RiakMessage)]` and `#[riak(oneof)]` at the enum
 }
 
 #[derive(Clone, Default, RiakMessage)]
@@ -66,7 +66,7 @@ struct Response;
 //~^ ERROR: `Response` has no message code
 //~| NOTE: only a message with a code can be sent by itself: give it one with `#[riak(code = …)]`, or with `option (riak.code)` in its schema, where its crate generates it
 //~| ERROR: `Response` is no message that owns its data
-//~| NOTE: derive `RiakMessage` for it, without borrowed fields
+//~| NOTE: derive `Default` and `RiakMessage` for it, without borrowed fields
 //~| ERROR: `Response` has no message code
 //~| NOTE: only a message with a code can be sent by itself: give it one with `#[riak(code = …)]`, or with `option (riak.code)` in its schema, where its crate generates it
 struct Struct;
@@ -88,6 +88,34 @@ struct Alias {
     //~^ E0308
     //~| E0308
 }
+
+type Id = u64;
+
+#[derive(Default, RiakMessage)]
+struct Event {
+    #[riak(tag = 1)]
+    time: Option<std::time::SystemTime>,
+    //~^ ERROR: `SystemTime` is no message
+    //~| NOTE: `#[riak(tag = …, uint64, with = "module")]`
+    //~| ERROR: `SystemTime` is no message that can be decoded
+    //~| NOTE: `#[riak(tag = …, uint64, with = "module")]`
+    #[riak(tag = 2)]
+    id: Option<Id>,
+    //~^ ERROR: `u64` is no message
+    //~| NOTE: for an alias such as `type Id = u64`, name the wire type: `#[riak(tag = …, uint64)]`
+    //~| ERROR: `u64` is no message that can be decoded
+    //~| NOTE: for an alias such as `type Id = u64`, name the wire type: `#[riak(tag = …, uint64)]`
+    #[riak(tag = 3, string)]
+    hosts: Vec<std::net::IpAddr>,
+    //~^ ERROR: `IpAddr` cannot be written
+    //~| NOTE: keep the wire type, and add `with = "module"`
+    //~| ERROR: `IpAddr` cannot be read
+    //~| NOTE: keep the wire type, and add `with = "module"`
+}
+
+struct Extended(<Event as riak_runtime::Extensible>::Message);
+//~^ ERROR: `Event` has no extensions
+//~| NOTE: the setting `unknown_fields`
 
 mod millis {
     pub fn to_wire(value: &u8) -> u32 {

@@ -31,8 +31,8 @@ use crate::{MapFields, RiakTerm};
     message = "`{Self}` cannot be a field of a Riak map",
     label = "no field of a Riak map",
     note = "a struct of its own is a map in the map: write `#[derive(Default, riak_client::RiakMap)]` before it",
-    note = "an enum, or a struct with one text or number, is a register: write `#[derive(riak_client::RiakTerm)]` before it",
-    note = "what is counted is a `Counter`; what has elements is a `BTreeSet` or `HashSet` of text, bytes or numbers"
+    note = "an enum, or a struct with one text or number, is a register: write `#[derive(riak_client::RiakTerm)]` before it, and for a float also `#[riak(text)]`",
+    note = "what is counted is a `Counter`; what has elements is a `BTreeSet` or `HashSet` of `String`s, `Blob`s or integers"
 )]
 pub trait MapValue: Sized {
     /// The type of the field in Riak.

@@ -123,7 +123,8 @@ impl StreamEnd {
 /// Generated and derived messages implement it if they have a code and such fields.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` has no bool field that could end a stream",
-    note = "`done` names a bool field of a message with a code, generated or derived"
+    note = "`done` names a bool field of a message with a code, generated or derived",
+    note = "in a derived message, declare it as an `Option<bool>`, because Riak sends it only in the last response"
 )]
 pub trait Flags {
     /// The names of the singular bool fields, each with the stream end that it stands for.

@@ -154,6 +154,40 @@ async fn times_and_numbers_in_another_form() {
 }
 
 #[tokio::test]
+async fn a_number_with_leading_zeros() {
+    #[derive(Debug, RiakTerm)]
+    #[riak(text)]
+    struct Zip(u32);
+
+    user_type!(Parsed { #[serde(skip)] #[riak(index)] zip: Option<Zip> });
+    user_type!(AsText { #[serde(skip)] #[riak(index)] zip: Option<String> });
+    let riak = connect().await;
+    let original = json("{}", &[("zip_bin", "01067")]);
+    store(&riak, original.clone()).await;
+    riak.typed::<Parsed>().update("ada", |_| ()).await.unwrap();
+    assert_eq!(stored(&riak).await.indexes, pairs(&[("zip_bin", "1067")]));
+
+    store(&riak, original.clone()).await;
+    riak.typed::<AsText>().update("ada", |_| ()).await.unwrap();
+    assert_eq!(stored(&riak).await, original);
+}
+
+#[tokio::test]
+async fn metadata_that_is_not_in_the_value() {
+    user_type!(InJson { #[riak(meta = "source")] origin: Option<String> });
+    user_type!(Skipped { #[serde(skip)] #[riak(meta = "source")] origin: Option<String> });
+    let riak = connect().await;
+    let original = RpbContent { usermeta: pairs(&[("source", "web")]), ..json("{}", &[]) };
+    store(&riak, original.clone()).await;
+    riak.typed::<InJson>().update("ada", |_| ()).await.unwrap();
+    assert_eq!(stored(&riak).await.usermeta, []);
+
+    store(&riak, original.clone()).await;
+    riak.typed::<Skipped>().update("ada", |_| ()).await.unwrap();
+    assert_eq!(stored(&riak).await, original);
+}
+
+#[tokio::test]
 async fn indexes_metadata_and_links_that_the_type_does_not_declare() {
     user_type!(WithClock { #[serde(skip)] #[riak(vclock)] clock: Option<VClock> });
     user_type!(WithoutClock {});

@@ -167,3 +167,18 @@ async fn sync_on_write_is_sent_as_a_number_with_the_built_in_schema_and_with_tha
         assert_eq!(riak(&node, &["get", "b", "k"]).text(), "v");
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_request_of_the_manual_sets_hooks_and_functions() {
+    let page = fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/cli.md")).unwrap();
+    let (_, rest) = page.split_once("call RpbSetBucketReq '").unwrap();
+    let (request, _) = rest.split_once('\'').unwrap();
+    let node = node().await;
+    riak(&node, &["call", "RpbSetBucketReq", request]).text();
+    let printed = riak(&node, &["props", "users"]);
+    let request: Value = serde_json::from_str(request).unwrap();
+    for name in ["precommit", "chash_keyfun"] {
+        let value = printed.text().lines().find_map(|line| line.strip_prefix(&format!("{name}="))).unwrap();
+        assert_eq!(serde_json::from_str::<Value>(value).unwrap(), request["props"][name]);
+    }
+}

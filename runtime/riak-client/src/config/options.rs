@@ -92,7 +92,7 @@ pub const PARAMETERS: &[Parameter] = &[
     option!("stream_idle_timeout", TIME_OR_OFF, "2m", time_or_off => connection.stream_idle_timeout,
         "how long a stream may wait for its next response"),
     option!("attempt_timeout", TIME_OR_OFF, "10s", time_or_off => cluster.retry.attempt_timeout,
-        "how long an attempt may take before the call is retried; applies to a get even with a single node, to a sent write only if it is safe to retry, and to a sent long call only if a node fails"),
+        "how long the client waits for a slow node before it gives up the attempt and retries the call; not every kind of call is given up"),
     option!("connect_timeout", TIME, "5s", time_above_zero => connection.connect_timeout,
         "how long a TCP connect may take"),
     option!("wait_timeout", TIME, "10s", set: set_wait_timeout,

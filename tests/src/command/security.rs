@@ -40,8 +40,10 @@ fn parse_grant(text: &str) -> Result<(String, Vec<String>), String> {
 #[cfg(any(feature = "tls", feature = "tls-ring"))]
 pub(crate) type SecurityProxy = riak_testkit::SecuredNode;
 
+/// Without TLS, there is no such proxy. `Infallible` would cause warnings about unreachable code in callers, because it
+/// is `!` since Rust 1.100.
 #[cfg(not(any(feature = "tls", feature = "tls-ring")))]
-pub(crate) type SecurityProxy = std::convert::Infallible;
+pub(crate) enum SecurityProxy {}
 
 impl SecurityArgs {
     pub(crate) fn is_on(&self) -> bool {

@@ -53,6 +53,12 @@ pub use wire::limits::DecodeLimits;
 #[doc(inline)]
 pub use wire::varint;
 
+// This dependency only enables `float_roundtrip`. Without the import, cargo would report it as unused in this
+// workspace. Users must not get the import, because serde_json's impls of `PartialEq` can break their type inference, as
+// in `assert_eq!(bytes, [])`.
+#[cfg(feature = "_import-serde-json")]
+use serde_json as _;
+
 /// The version of the interface between generated code and this crate.
 ///
 /// Generated code asserts this version in a constant, so code that was generated for another version does not compile,

@@ -2,6 +2,10 @@
 //!
 //! The package of a published crate would lack these files, so this is a crate of its own.
 
+// Without this import, cargo would report the dependency as unused. As a dev-dependency, it would not enable its
+// features for `cargo build --workspace`.
+use riak_testkit as _;
+
 #[cfg(doctest)]
 mod programs {
     #[doc = include_str!("../../../README.md")]

@@ -80,7 +80,7 @@ fn the_server_is_told_the_deadline_unless_the_request_sets_a_timeout() {
         request.encode(&mut out, now).unwrap();
         out.to_vec()[5..].to_vec()
     };
-    assert_eq!(sent(request), []);
+    assert_eq!(sent(request), b"");
     // 80 ms are left. The server is told seven eighths of this time.
     let soon = request.with_deadline(now + Duration::from_millis(80));
     assert_eq!(sent(soon), [0x48, 70]);
@@ -93,10 +93,10 @@ fn the_server_is_told_the_deadline_unless_the_request_sets_a_timeout() {
     assert_eq!(sent(longest), [0x48, 0xff, 0xff, 0xff, 0xff, 7]);
     let message = StubRequest { server_timeout: Some(Duration::from_secs(1)), ..StubRequest::default() };
     let request = Outgoing::new(operation, Body::Message(&message), unary_kind(operation));
-    assert_eq!(sent(request.with_deadline(now)), []);
+    assert_eq!(sent(request.with_deadline(now)), b"");
     // A second read gets half of the time of its attempt, unless its own timeout is shorter.
     let second = request.with_options(&CallOptions::new().timeout(Duration::from_secs(9)).second_read(), now);
-    assert_eq!(sent(second), []);
+    assert_eq!(sent(second), b"");
     let early_end = EarlyEnd::UnlessAnswered(now + Duration::from_millis(80));
     assert_eq!(sent(Outgoing { timing: Timing { early_end, ..second.timing }, ..second }), [0x48, 40]);
     // Without a timeout, Riak ends a listing after a minute, so a timeout of a day is sent.

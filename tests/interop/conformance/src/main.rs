@@ -7,6 +7,10 @@
 
 use std::process::ExitCode;
 
+// Without the generated code, cargo would report this dependency as unused.
+#[cfg(not(generated))]
+use riak_runtime as _;
+
 #[cfg(generated)]
 mod pipe;
 #[cfg(generated)]

@@ -23,8 +23,8 @@ jobs:
       matrix:
         steps:
           - tests
-          - address_sanitizer missing_features fuzz_targets
-          - windows_clone interleavings
+          - address_sanitizer fuzz_targets
+          - windows_clone
           - pressure
           - conformance other_clients openssl_recipe
           - archive other_systems
@@ -34,6 +34,8 @@ jobs:
     steps:
       - uses: actions/checkout@v7
       - run: rustup toolchain install stable --profile minimal --component clippy,rustfmt && rustup default stable
+      - if: contains(matrix.steps, 'archive')
+        run: cargo install --locked --features cli cargo-about
       - run: .ci/run --no-skips ${{ matrix.steps }}
 
   pinned:
@@ -45,10 +47,12 @@ jobs:
           - lints documentation formatting dependency_rules one_connection
           - generated_code
           - long_tests packages
+          - missing_features interleavings
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     env:
-      # Pinned, because these steps fail on warnings or compare the compiler's messages, which each release of Rust changes.
+      # Pinned, because these steps fail on warnings or read the messages of the compiler, cargo or the test harness,
+      # which each release of Rust may change.
       RUSTUP_TOOLCHAIN: "1.95.0"
     steps:
       - uses: actions/checkout@v7
@@ -87,11 +91,25 @@ jobs:
           - rust: "1.89"
             packages: -p riak-testkit
     runs-on: ubuntu-24.04
-    timeout-minutes: 30
+    timeout-minutes: 60
     steps:
       - uses: actions/checkout@v7
       - run: rustup toolchain install ${{ matrix.rust }} --profile minimal
       - run: cargo +${{ matrix.rust }} check --locked --all-features ${{ matrix.packages }}
+      # The README names this version for its two commands.
+      - if: matrix.rust == '1.89'
+        run: |
+          cargo +${{ matrix.rust }} run --example quickstart
+          cargo +${{ matrix.rust }} test --workspace --no-fail-fast
+
+  minimal-versions:
+    name: lowest versions of dependencies
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v7
+      - run: rustup toolchain install stable --profile minimal && rustup default stable
+      - run: .ci/minimal-versions
 
   compatibility:
     name: compatibility with earlier programs

@@ -50,7 +50,7 @@ pub(crate) fn decode_file(bytes: &[u8]) -> (String, Vec<(usize, u8)>) {
         [0xfe, 0xff, ..] | [0, 1..=127, ..] => u16::from_be_bytes,
         _ => return decode_text(bytes),
     };
-    let units: Vec<u16> = bytes.chunks_exact(2).map(|pair| decode_unit([pair[0], pair[1]])).collect();
+    let units: Vec<u16> = bytes.as_chunks().0.iter().copied().map(decode_unit).collect();
     (String::from_utf16_lossy(&units), Vec::new())
 }
 

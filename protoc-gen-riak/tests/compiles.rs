@@ -45,7 +45,7 @@ fn compiles_as_private_modules_in_earlier_editions() {
 }
 
 /// Turns on all lints of the installed compiler and clippy, so that lints of later releases are noticed. If generated code
-/// triggers a new lint, add the lint to the lists in `codegen/src/emit/root.rs`.
+/// triggers a new lint, add the lint to the lists in `codegen/src/emit/lints.rs`.
 #[test]
 fn compiles_with_every_lint_and_futures_are_send() {
     let dependencies = format!(
@@ -139,8 +139,24 @@ fn passes_clippy_in_a_crate_that_forbids_its_default_lints() {
     scratch.write_generated("src/shop", &by_command(&schemas, &settings));
     let boxed = [("lints", "true"), ("boxed", "."), ("bytes", "bytes"), ("unknown_fields", "false")];
     scratch.write_generated("src/boxed", &by_command(&schemas, &boxed));
+    let vectors = [&settings[..], &[("bytes", "vec")]].concat();
+    scratch.write_generated("src/vectors", &by_command(&schemas, &vectors));
+    scratch.write_generated("src/riak_vectors", &by_command(&riak_schemas(), &vectors));
     let library = "#![forbid(clippy::all, unknown_lints)]\n#![warn(clippy::nursery, clippy::pedantic)]\n\
-                   pub mod boxed;\npub mod riak;\npub mod shop {\n    include!(\"shop/mod.rs\");\n}\n";
+                   pub mod boxed;\npub mod riak;\npub mod riak_vectors;\npub mod vectors;\n\
+                   pub mod shop {\n    include!(\"shop/mod.rs\");\n}\npub use shop::shop::shop::Planned;\n";
+    scratch.write("src/lib.rs", library);
+    scratch.clippy().unwrap_or_else(|error| panic!("{error}"));
+}
+
+#[test]
+fn a_file_with_nested_types_compiles_without_the_root_module() {
+    let scratch = Scratch::new(&Setup { name: "single-file", ..Setup::PLAIN });
+    scratch.write("proto/shop.proto", "syntax = \"proto3\"; message Shop { message Shop { message Shelf {} } }");
+    let schemas = Schemas::in_dir(scratch.path("proto"));
+    scratch.write("src/shop.rs", &by_command(&schemas, &[("lints", "true")])["shop.rs"]);
+    let library = "#![forbid(clippy::all)]\npub mod shop;\npub mod included {\n    include!(\"shop.rs\");\n}\n\
+                   pub use included::shop::shop::Shelf;\n";
     scratch.write("src/lib.rs", library);
     scratch.clippy().unwrap_or_else(|error| panic!("{error}"));
 }

@@ -36,6 +36,8 @@ mod flags;
 mod form;
 mod impl_header;
 mod late_zeros;
+#[cfg(feature = "files")]
+mod lints;
 mod message;
 #[cfg(feature = "files")]
 mod message_code;

@@ -8,7 +8,7 @@ use quote::quote;
 
 use super::form::{Form, member};
 use super::scope::Scope;
-use crate::model::{Field, Message, Presence, Type};
+use crate::model::{BytesType, Field, Message, Presence, Type};
 
 /// Emits the impl of a conversion trait for the owned form of a well-known type. Emits nothing for other messages.
 pub(super) fn well_known_impl(scope: &Scope<'_>, message: &Message) -> TokenStream {
@@ -25,6 +25,7 @@ pub(super) fn well_known_impl(scope: &Scope<'_>, message: &Message) -> TokenStre
     }
     let name = Form::Owned.name(message);
     let conversions = scope.item("well_known", conversions);
+    let is_vec = second.bytes == BytesType::Vec;
     let (first, second) = (member(first), member(second));
     let rest = message.unknown.is_some().then(|| quote!(..Self::default()));
     if types[0] == Type::Int64 {
@@ -41,10 +42,11 @@ pub(super) fn well_known_impl(scope: &Scope<'_>, message: &Message) -> TokenStre
         };
     }
     let (string, vec) = (scope.prelude("String"), scope.prelude("Vec"));
+    let value = if is_vec { quote!(#second) } else { quote!(#second: #second.into()) };
     quote! {
         impl #conversions for #name {
             fn from_parts(#first: #string, #second: #vec<u8>) -> Self {
-                Self { #first, #second: #second.into(), #rest }
+                Self { #first, #value, #rest }
             }
 
             fn parts(&self) -> (&str, &[u8]) {

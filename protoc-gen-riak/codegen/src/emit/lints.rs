@@ -1,0 +1,196 @@
+//! Decides which lints generated code allows, and emits the macros that allow them.
+//!
+//! Users cannot edit generated code, so it must not warn. But an `#[allow]` of a lint that the user's crate forbids is an
+//! error. So a lint that crates may forbid is allowed only if the schema triggers it. The setting `lints` is for crates
+//! that forbid more: with it, `clippy::all` and nearly all lints of the compiler apply to generated code.
+//!
+//! The test `compiles_with_every_lint_and_futures_are_send` names a lint that is missing here.
+
+use proc_macro2::TokenStream;
+use quote::quote;
+
+use super::scope::path;
+use super::{Emitter, Items};
+use crate::model::{Field, Message, Mode, Oneof, Service, Type};
+
+/// A function that emits items.
+type Emit<'a> = dyn FnMut(&mut dyn Items) + 'a;
+
+impl Emitter<'_> {
+    /// Emits a macro that adds the same `#[allow(…)]` to each of its items. Its name begins with an underscore, because
+    /// clippy's `arbitrary_source_item_ordering` expects other macros behind the modules.
+    ///
+    /// Only the root module may call this macro, because users also include the file of a schema alone.
+    pub(super) fn allow_lints(&self) -> TokenStream {
+        let lints = self.allowed_lints().map(path);
+        // The minimum version of Rust lacks these lints. A crate may forbid `unknown_lints` or `warnings`, so only clippy
+        // sees the attribute, and the setting `lints` leaves it out.
+        let newer_lints = quote!(unknown_lints, clippy::inline_modules, clippy::inline_trait_bounds);
+        let allow_newer = (!self.options.lints).then(|| quote!(#[cfg_attr(clippy, allow(#newer_lints))]));
+        let allow = quote!(#[allow(#(#lints),*)] #allow_newer);
+        // The user's module around the root module can have the name of any module in it.
+        let modules_rule = self.options.lints.then(|| modules_rule(Some(&allow)));
+        quote! {
+            /// Allows the lints that generated code triggers.
+            macro_rules! _allow_lints {
+                #modules_rule
+                ($($item:item)*) => { $(#allow $item)* };
+            }
+        }
+    }
+
+    /// Emits the module `name` with `emit`, so that clippy does not report it if it is named like its parent.
+    pub(super) fn submodule(&self, parent: Option<&String>, name: &String, items: &mut dyn Items, emit: &mut Emit<'_>) {
+        if !self.options.lints || parent != Some(name) {
+            return emit(items);
+        }
+        let rule = modules_rule(None);
+        items.add(quote! {
+            /// Keeps clippy from reporting that a module is named like its parent.
+            macro_rules! _submodule { #rule }
+        });
+        items.add_module(quote!(_submodule!), emit);
+    }
+
+    fn allowed_lints(&self) -> impl Iterator<Item = &'static str> {
+        let files = || self.schema.files.iter().filter(|file| file.emit);
+        let is_emitted = |message: &&Message| self.schema.files[message.file.0].emit && message.path.root.is_none();
+        let messages = || self.schema.messages.iter().filter(is_emitted);
+        let mut enums = files().flat_map(|file| &file.enums).chain(messages().flat_map(|message| &message.enums));
+
+        let is_strict = self.options.lints;
+        let has_codes = self.has_frames();
+        let has_services_or_codes = has_codes || self.schema.services().next().is_some();
+        let has_closed_enums = enums.any(|&id| self.schema.enumeration(id).closed);
+        let has_oneofs = messages().any(|message| !message.oneofs.is_empty());
+        let has_copyable_type = messages().any(|message| self.has_copyable_type(message));
+        // The enums of possible responses and of all messages have variants of any size.
+        let has_large_variant = has_services_or_codes || messages().any(may_have_large_variant);
+
+        let allowed_if = [
+            (!is_strict, CLIPPY_GROUPS),
+            (is_strict, PEDANTIC_AND_NURSERY_LINTS),
+            (true, RESTRICTION_LINTS),
+            (has_codes || has_closed_enums, &["clippy::as_conversions"]),
+            (has_codes, &["clippy::wildcard_enum_match_arm"]),
+            (has_closed_enums || has_oneofs, &["clippy::exhaustive_enums"]),
+            (has_services_or_codes, &["clippy::let_underscore_untyped", "clippy::missing_docs_in_private_items"]),
+            (has_services_or_codes, &["clippy::pub_use"]),
+            (!is_strict, COMPILER_LINTS),
+            (!is_strict && has_copyable_type, &["missing_copy_implementations"]),
+            (!is_strict && has_large_variant, &["variant_size_differences"]),
+            // In the impls of messages, a lifetime is used only once, but the signature of the trait needs it.
+            (files().any(|file| !file.messages.is_empty()), &["single_use_lifetimes"]),
+            (self.schema.services().any(has_method_with_double_underscore), &["non_snake_case"]),
+        ];
+        allowed_if.into_iter().filter(|(condition, _)| *condition).flat_map(|(_, lints)| lints).copied()
+    }
+
+    /// Reports whether the struct of a message, or the enum of one of its oneofs, could be `Copy`. Neither is `Copy`,
+    /// because the next version of the schema may add a string.
+    fn has_copyable_type(&self, message: &Message) -> bool {
+        // The compiler ignores types with parameters, such as the borrowed structs.
+        let is_struct_copyable = self.options.owned
+            && message.unknown.is_none()
+            && !self.is_raw(message)
+            && message.fields.iter().all(|field| field.presence.is_singular() && has_copy_values(field));
+        is_struct_copyable || message.oneofs.iter().any(|oneof| variants(message, oneof).all(has_copy_values))
+    }
+}
+
+/// Emits a rule of a macro that declares the modules in its input. Clippy's `module_inception` must not be allowed with
+/// the setting `lints`, because it is in `clippy::all`. But it skips a module whose `pub mod` comes from a macro.
+fn modules_rule(attributes: Option<&TokenStream>) -> TokenStream {
+    quote! {
+        ($($(#[$docs:meta])* pub mod $name:ident $body:tt)*) => { $(#attributes $(#[$docs])* pub mod $name $body)* };
+    }
+}
+
+/// Reports whether the name of any method of a service contains two consecutive underscores. The names of additional
+/// methods have a suffix that begins with an underscore, which may follow a name that ends in an underscore.
+fn has_method_with_double_underscore(service: &Service) -> bool {
+    service.operations.iter().any(|operation| {
+        let has_stream_method = matches!(operation.mode, Mode::Conditional { .. });
+        (has_stream_method || !operation.alternatives.is_empty()) && operation.rust_name.ends_with('_')
+    })
+}
+
+/// Reports whether a oneof of a message may have a variant that is more than three times larger than the others.
+fn may_have_large_variant(message: &Message) -> bool {
+    message.oneofs.iter().any(|oneof| {
+        let has = |condition: fn(&Field) -> bool| variants(message, oneof).any(condition);
+        // The compiler only compares the variants of an enum with a separate tag. If a variant is a string or bytes, the
+        // tag is stored in unused bit patterns of that variant. Of the other types, only `bool` is much smaller than the
+        // rest. A message can have any size.
+        has(|field| field.embedded().is_some() && !field.boxed)
+            || has(|field| field.ty == Type::Bool) && !has(|field| matches!(field.ty, Type::String | Type::Bytes))
+    })
+}
+
+fn variants<'m>(message: &'m Message, oneof: &'m Oneof) -> impl Iterator<Item = &'m Field> {
+    oneof.variants.iter().map(|(index, _)| &message.fields[*index])
+}
+
+/// Reports whether a single value of the field is `Copy`.
+fn has_copy_values(field: &Field) -> bool {
+    !matches!(field.ty, Type::String | Type::Bytes | Type::Message(_) | Type::Group(_))
+}
+
+/// The groups of clippy that are allowed without the setting `lints`.
+const CLIPPY_GROUPS: &[&str] = &["clippy::all", "clippy::nursery", "clippy::pedantic"];
+
+/// The lints that are allowed in place of these groups with the setting `lints`. None of them may be in `clippy::all`,
+/// because a crate that forbids a group must not allow any of its lints.
+const PEDANTIC_AND_NURSERY_LINTS: &[&str] = &[
+    "clippy::derive_partial_eq_without_eq",
+    "clippy::doc_link_with_quotes",
+    "clippy::doc_markdown",
+    "clippy::fn_params_excessive_bools",
+    "clippy::manual_string_new",
+    "clippy::many_single_char_names",
+    "clippy::match_same_arms",
+    "clippy::missing_const_for_fn",
+    "clippy::pub_underscore_fields",
+    "clippy::semicolon_if_nothing_returned",
+    "clippy::similar_names",
+    "clippy::struct_excessive_bools",
+    "clippy::struct_field_names",
+    "clippy::too_long_first_doc_paragraph",
+    "clippy::too_many_lines",
+    "clippy::unreadable_literal",
+    "clippy::use_self",
+    "clippy::used_underscore_binding",
+    "clippy::used_underscore_items",
+];
+
+/// The lints of the group `clippy::restriction` that generated code triggers. They have to be named, because an
+/// `#[allow]` of the group is an error in a crate that forbids any of them, such as `clippy::unwrap_used`.
+const RESTRICTION_LINTS: &[&str] = &[
+    "clippy::absolute_paths",
+    "clippy::allow_attributes",
+    "clippy::allow_attributes_without_reason",
+    "clippy::arbitrary_source_item_ordering",
+    "clippy::decimal_literal_representation",
+    "clippy::default_numeric_fallback",
+    "clippy::empty_structs_with_brackets",
+    "clippy::exhaustive_structs",
+    "clippy::impl_trait_in_params",
+    "clippy::implicit_return",
+    "clippy::min_ident_chars",
+    "clippy::missing_inline_in_public_items",
+    "clippy::missing_trait_methods",
+    "clippy::module_name_repetitions",
+    "clippy::non_ascii_literal",
+    "clippy::pattern_type_mismatch",
+    "clippy::question_mark_used",
+    "clippy::self_named_module_files",
+    "clippy::shadow_reuse",
+    "clippy::single_char_lifetime_names",
+    "clippy::std_instead_of_alloc",
+];
+
+/// The lints of the compiler that the module of a schema file triggers.
+///
+/// `redundant_imports` is not among them, although `Future` is in the prelude of the edition 2024: the compiler does not
+/// check imports in the expansion of a macro, which declares all modules.
+const COMPILER_LINTS: &[&str] = &["dead_code", "deprecated", "missing_docs", "unreachable_pub"];

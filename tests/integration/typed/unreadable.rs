@@ -181,7 +181,7 @@ async fn values_that_serde_cannot_read_back_are_refused() {
         (refused_save(&riak, thing(table)).await, "or `untagged`, the keys of a map have to be text"),
         (refused_save(&riak, thing(OneSided { cents: 5 })).await, "needs a `deserialize_with`"),
         (refused_save(&riak, thing(nested())).await, "recursion limit exceeded"),
-        (refused_save(&riak, Concise { name: name.clone(), content: nested() }).await, "RecursionLimitExceeded"),
+        (refused_save(&riak, Concise { name: name.clone(), content: nested() }).await, "depth limit exceeded"),
         (refused_save(&riak, Packed { name: name.clone(), content: nested() }).await, "depth limit exceeded"),
         (refused_save(&riak, thing(BTreeMap::from([((1, 2), 3)]))).await, "write a `Vec` of pairs"),
         (refused_save(&riak, Concise { name: name.clone(), content }).await, "needs a `deserialize_with`"),

@@ -359,7 +359,32 @@ fn any_byte_after_a_value_is_an_error() {
     check::<Cbor>(&[0x82, 1, 2]);
     // An array of indefinite length.
     check::<Cbor>(&[0x9f, 1, 2, 0xff]);
-    for triple in [&[0x83, 1, 2, 3][..], &[0x9f, 1, 2, 3, 0xff]] {
-        assert!(<Cbor as Format<(u8, u8)>>::decode(&Blob::copy_from_slice(triple)).is_err());
+    // The third element belongs to the value.
+    check::<Cbor>(&[0x83, 1, 2, 3]);
+    check::<Cbor>(&[0x9f, 1, 2, 3, 0xff]);
+}
+
+#[tokio::test]
+async fn an_update_keeps_the_fields_after_an_ignored_error() {
+    #[derive(Serialize, Deserialize, RiakObject)]
+    #[riak(bucket = "users", bucket_type = "siblings", format = msgpack)]
+    struct Address {
+        #[riak(key)]
+        #[serde(skip)]
+        name: String,
+        #[serde(deserialize_with = "lenient")]
+        zip: Option<u32>,
+        note: Option<String>,
     }
+
+    #[expect(clippy::unnecessary_wraps, reason = "serde needs this signature")]
+    fn lenient<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<Option<u32>, D::Error> {
+        Ok(u32::deserialize(deserializer).ok())
+    }
+
+    let riak = connect().await;
+    put(&riak, content_of_type("application/vnd.msgpack", *b"\x82\xa3zip\xa3n/a\xa4note\xa4keep")).await;
+    riak.typed::<Address>().update("ada", |_| ()).await.unwrap();
+    let stored = stored_content(&riak, "siblings", "users", "ada").await.value;
+    assert_eq!(stored.as_slice(), b"\x82\xa3zip\xc0\xa4note\xa4keep");
 }

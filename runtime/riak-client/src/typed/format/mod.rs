@@ -4,11 +4,22 @@
 //! content type is never decoded. Neither is a value with a content encoding, such as `gzip`, that the format has not
 //! removed.
 
+#[cfg(feature = "cbor")]
+mod cbor;
+#[cfg(any(feature = "cbor", feature = "msgpack"))]
+mod cursor;
+#[cfg(feature = "msgpack")]
+mod message_pack;
+
 use riak_runtime::client::Excerpt;
 use riak_runtime::{Blob, Owned};
 use serde::de::DeserializeOwned;
 use serde::ser::Serialize;
 
+#[cfg(feature = "cbor")]
+pub use self::cbor::Cbor;
+#[cfg(feature = "msgpack")]
+pub use self::message_pack::MessagePack;
 use super::ValueFault;
 use crate::object::is_data_type;
 use crate::riak_kv::RpbContent;
@@ -268,111 +279,6 @@ impl<T: Serialize + DeserializeOwned> Format<T> for Json {
             }
             fault
         })
-    }
-}
-
-/// How many levels a value may have, as in `serde_json`. A recursive type takes part of the stack for each level, and an
-/// overflow would abort the program.
-#[cfg(any(feature = "cbor", feature = "msgpack"))]
-const MAX_DEPTH: usize = 128;
-
-/// Fails if decoding has left bytes of a value unread, because an update would erase them.
-#[cfg(any(feature = "cbor", feature = "msgpack"))]
-fn check_end(bytes: &[u8], unread: &[u8]) -> Result<(), ValueFault> {
-    if unread.is_empty() {
-        return Ok(());
-    }
-    let (read, all) = (bytes.len() - unread.len(), bytes.len());
-    Err(ValueFault::new(format!("trailing bytes: the type reads only {read} of {all} bytes: use objects()")))
-}
-
-/// CBOR, by `serde`: `application/cbor`.
-#[cfg(feature = "cbor")]
-#[derive(Clone, Copy, Debug)]
-pub struct Cbor;
-
-#[cfg(feature = "cbor")]
-#[diagnostic::do_not_recommend]
-impl<T: Serialize + DeserializeOwned> Format<T> for Cbor {
-    const CONTENT_TYPE: &'static str = "application/cbor";
-
-    fn encode(value: &T) -> Result<Blob, ValueFault> {
-        let mut bytes = Vec::new();
-        ciborium::into_writer(value, &mut bytes)?;
-        Ok(bytes.into())
-    }
-
-    fn decode(bytes: &Blob) -> Result<T, ValueFault> {
-        use serde::de::{Deserialize, Deserializer, IgnoredAny};
-
-        /// The fault that is found by decoding a `T`. `ciborium` has no public deserializer, and passes one only to a
-        /// type that it decodes.
-        struct Located<T>(Option<ValueFault>, std::marker::PhantomData<T>);
-
-        impl<'de, T: Deserialize<'de>> Deserialize<'de> for Located<T> {
-            fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-                let result = serde_path_to_error::deserialize::<_, T>(deserializer);
-                Ok(Self(locate(result), std::marker::PhantomData))
-            }
-        }
-
-        let mut unread = bytes.as_slice();
-        let value = ciborium::de::from_reader_with_recursion_limit(&mut unread, MAX_DEPTH).map_err(|error| {
-            let located = ciborium::de::from_reader_with_recursion_limit::<Located<T>, _>(bytes.as_slice(), MAX_DEPTH);
-            explain(located.ok().and_then(|Located(fault, _)| fault), error)
-        })?;
-        // The byte 0xff ends an array of indefinite length. `ciborium` leaves it unread if the Rust type has a fixed
-        // length, as a tuple has. Skipping the whole value shows whether such bytes belong to it.
-        if !unread.is_empty() && unread.iter().all(|byte| *byte == 0xff) {
-            unread = bytes;
-            let IgnoredAny = ciborium::de::from_reader_with_recursion_limit(&mut unread, MAX_DEPTH)?;
-        }
-        check_end(bytes, unread).map(|()| value)
-    }
-}
-
-/// `MessagePack`, by `serde`: `application/vnd.msgpack`. Structs are maps with the names of their fields, so that other
-/// programs can read them, and fields can be added.
-#[cfg(feature = "msgpack")]
-#[derive(Clone, Copy, Debug)]
-pub struct MessagePack;
-
-#[cfg(feature = "msgpack")]
-#[diagnostic::do_not_recommend]
-impl<T: Serialize + DeserializeOwned> Format<T> for MessagePack {
-    const CONTENT_TYPE: &'static str = "application/vnd.msgpack";
-
-    fn reads(media_type: &str) -> bool {
-        is_one_of(media_type, &["application/vnd.msgpack", "application/msgpack", "application/x-msgpack"])
-    }
-
-    fn encode(value: &T) -> Result<Blob, ValueFault> {
-        rmp_serde::to_vec_named(value).map(Blob::from).map_err(|error| {
-            let mut serializer = rmp_serde::Serializer::new(std::io::sink()).with_struct_map();
-            explain(locate(serde_path_to_error::serialize(value, &mut serializer)), error)
-        })
-    }
-
-    fn decode(bytes: &Blob) -> Result<T, ValueFault> {
-        use serde::de::{Deserialize, IgnoredAny};
-
-        let deserializer = || {
-            let mut deserializer = rmp_serde::Deserializer::from_read_ref(bytes.as_slice());
-            deserializer.set_max_depth(MAX_DEPTH);
-            deserializer
-        };
-        let mut input = deserializer();
-        let value = T::deserialize(&mut input)
-            .map_err(|error| explain(locate(serde_path_to_error::deserialize::<_, T>(&mut deserializer())), error))?;
-        // The deserializer that borrows strings does not report its position. But it returns `InvalidMarkerRead` for a
-        // number only if no byte is left.
-        if matches!(u8::deserialize(&mut input), Err(rmp_serde::decode::Error::InvalidMarkerRead(_))) {
-            return Ok(value);
-        }
-        let mut input = rmp_serde::Deserializer::new(bytes.as_slice());
-        input.set_max_depth(MAX_DEPTH);
-        IgnoredAny::deserialize(&mut input)?;
-        check_end(bytes, input.into_inner()).map(|()| value)
     }
 }
 

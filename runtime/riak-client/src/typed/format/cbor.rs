@@ -1,0 +1,454 @@
+//! [`Cbor`]: the format, and the deserializer for one item of it.
+//!
+//! Invariant: a type that `ciborium` reads correctly gets the same value here, so that stored values stay readable.
+//! `tests/formats/libraries.rs` compares the calls that a visitor gets from both.
+
+use std::borrow::Cow;
+
+use ciborium_ll::{Decoder, Header, simple, tag};
+use riak_runtime::Blob;
+use serde::de::value::{Error, SeqDeserializer, StrDeserializer, U64Deserializer};
+use serde::de::{
+    DeserializeOwned, DeserializeSeed, Deserializer, EnumAccess, Error as _, Expected, SeqAccess, Unexpected,
+    VariantAccess, Visitor,
+};
+use serde::ser::Serialize;
+
+use super::cursor::{self, Length, Syntax, not_one_variant, too_deep, truncated, unpaired};
+use super::{Format, ValueFault};
+
+/// CBOR, by `serde`: `application/cbor`.
+///
+/// A value can have 128 levels. Bytes after the value are an error. Items that the type does not ask for are skipped,
+/// such as the third element for a pair, or the data of a variant that `#[serde(other)]` accepts. An update drops them,
+/// as it drops a removed field.
+///
+/// JavaScript writes 5.0 as the integer 5, which an `f64` refuses. Read such a field through an untagged enum, for which
+/// `serde` converts integers:
+///
+/// ```
+/// use riak_client::typed::{Cbor, Format};
+/// use serde::{Deserialize, Deserializer, Serialize};
+///
+/// fn any_number<'de, D: Deserializer<'de>>(deserializer: D) -> Result<f64, D::Error> {
+///     #[derive(Deserialize)]
+///     #[serde(untagged)]
+///     enum Number {
+///         Any(f64),
+///     }
+///     Number::deserialize(deserializer).map(|Number::Any(number)| number)
+/// }
+///
+/// #[derive(Serialize, Deserialize)]
+/// struct Parcel {
+///     #[serde(deserialize_with = "any_number")]
+///     kg: f64,
+/// }
+///
+/// let parcel: Parcel = Cbor::decode(&b"\xa1\x62kg\x05".to_vec().into()).unwrap(); // {kg: 5}
+/// assert_eq!(parcel.kg, 5.0);
+/// # for kg in [-2.5, 0.1, f64::INFINITY] {
+/// #     let parcel: Parcel = Cbor::decode(&Cbor::encode(&Parcel { kg }).unwrap()).unwrap();
+/// #     assert_eq!(parcel.kg, kg);
+/// # }
+/// ```
+#[derive(Clone, Copy, Debug)]
+pub struct Cbor;
+
+#[diagnostic::do_not_recommend]
+impl<T: Serialize + DeserializeOwned> Format<T> for Cbor {
+    const CONTENT_TYPE: &'static str = "application/cbor";
+
+    fn encode(value: &T) -> Result<Blob, ValueFault> {
+        let mut bytes = Vec::new();
+        match ciborium::into_writer(value, &mut bytes) {
+            Ok(()) => Ok(bytes.into()),
+            Err(ciborium::ser::Error::Value(reason)) => Err(Error::custom(reason).into()),
+            Err(ciborium::ser::Error::Io(error)) => Err(error.into()),
+        }
+    }
+
+    fn decode(bytes: &Blob) -> Result<T, ValueFault> {
+        cursor::decode(bytes, Self)
+    }
+}
+
+type Cursor<'de> = cursor::Cursor<'de, Cbor>;
+
+impl Syntax for Cbor {
+    const MAX_DEPTH: u16 = 128;
+
+    #[inline]
+    fn deserializer<'de>(cursor: &mut Cursor<'de>) -> impl Deserializer<'de, Error = Error> {
+        cursor
+    }
+
+    fn skip(cursor: &mut Cursor<'_>) -> Result<(), Error> {
+        let (header, body) = cursor.untagged_header()?;
+        match header {
+            Header::Array(len) => cursor.leave(&mut cursor.enter_array(body, len)?),
+            Header::Map(len) => cursor.leave_map(&mut cursor.enter_map(body, len)?),
+            Header::Text(Some(len)) | Header::Bytes(Some(len)) => cursor.consume_string(body, len).map(drop),
+            Header::Text(None) => cursor.text(body, None).map(drop),
+            Header::Bytes(None) => cursor.byte_string(body, None).map(drop),
+            Header::Break => Err(malformed()),
+            _ => {
+                cursor.consume(body);
+                Ok(())
+            }
+        }
+    }
+}
+
+/// In these methods, `body` is where the header of the current item ends. `len` is the length in that header, and `None`
+/// for an indefinite length.
+impl<'de> Cursor<'de> {
+    /// Returns the first header of the current item that is not a tag, and the bytes after that header.
+    #[inline]
+    fn untagged_header(&self) -> Result<(Header, &'de [u8]), Error> {
+        let mut rest = self.bytes();
+        loop {
+            match split_header(rest)? {
+                (Header::Tag(_), tagged) => rest = tagged,
+                untagged => return Ok(untagged),
+            }
+        }
+    }
+
+    /// Lets `ciborium` read the current item, as a type that either reads all of an item or fails.
+    #[inline]
+    fn scalar<T: DeserializeOwned>(&mut self) -> Result<T, Error> {
+        let mut rest = self.bytes();
+        let value = ciborium::de::from_reader_with_buffer(&mut rest, &mut [0; CHUNK_BUFFER_SIZE]).map_err(describe)?;
+        self.consume(rest);
+        Ok(value)
+    }
+
+    #[inline]
+    fn text(&mut self, body: &'de [u8], len: Option<usize>) -> Result<Cow<'de, str>, Error> {
+        match len {
+            Some(len) => std::str::from_utf8(self.consume_string(body, len)?).map(Cow::Borrowed).map_err(Error::custom),
+            None => self.scalar().map(Cow::Owned),
+        }
+    }
+
+    fn byte_string(&mut self, body: &'de [u8], len: Option<usize>) -> Result<Cow<'de, [u8]>, Error> {
+        match len {
+            Some(len) => self.consume_string(body, len).map(Cow::Borrowed),
+            None => self.scalar().map(Cow::Owned),
+        }
+    }
+
+    #[inline]
+    fn enter_array(&self, body: &'de [u8], len: Option<usize>) -> Result<Self, Error> {
+        self.enter(body, len.map_or(Length::Indefinite, Length::Items))
+    }
+
+    #[inline]
+    fn enter_map(&self, body: &'de [u8], len: Option<usize>) -> Result<Self, Error> {
+        self.enter(body, len.map_or(Length::Indefinite, Length::of_map))
+    }
+
+    /// Like `leave`, but fails if a map of indefinite length ends after a key.
+    #[inline]
+    fn leave_map(&mut self, inner: &mut Self) -> Result<(), Error> {
+        while inner.advance()? {}
+        if inner.is_at_key() { Err(unpaired()) } else { self.leave(inner) }
+    }
+
+    fn visit_tagged<V: Visitor<'de>>(&mut self, visitor: V) -> Result<V::Value, Error> {
+        let (tag, item) = match split_header(self.bytes())? {
+            (Header::Tag(tag), item) => (Some(tag), item),
+            _ => (None, self.bytes()),
+        };
+        let mut inner = self.enter(item, Length::Items(1))?;
+        let value = visitor.visit_enum(TagAccess { tag, item: &mut inner })?;
+        self.leave(&mut inner).map(|()| value)
+    }
+}
+
+/// The size of the buffer through which `ciborium` copies a string of indefinite length.
+const CHUNK_BUFFER_SIZE: usize = 32;
+
+/// Returns the header at the start of `bytes`, and the bytes after it.
+#[inline]
+fn split_header(mut bytes: &[u8]) -> Result<(Header, &[u8]), Error> {
+    let header = Decoder::from(&mut bytes).pull().map_err(|error| describe(error.into()))?;
+    Ok((header, bytes))
+}
+
+/// Reports whether the bytes after the tag of a big integer have at most 128 bits.
+fn fits_128_bits(tagged: &[u8]) -> bool {
+    matches!(split_header(tagged), Ok((Header::Bytes(Some(..=16)), _)))
+}
+
+/// Implements methods of `Deserializer` that pass a [`scalar`](Cursor::scalar) to a method of the visitor.
+macro_rules! deserialize_scalars {
+    ($($($method:ident)+ => $visit:ident,)+) => {$($(
+        #[inline]
+        fn $method<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
+            visitor.$visit(self.scalar()?)
+        }
+    )+)+};
+}
+
+impl<'de> Deserializer<'de> for &mut Cursor<'de> {
+    type Error = Error;
+
+    deserialize_scalars! {
+        deserialize_bool => visit_bool,
+        deserialize_char => visit_char,
+        deserialize_f32 deserialize_f64 => visit_f64,
+        deserialize_i8 deserialize_i16 deserialize_i32 deserialize_i64 => visit_i64,
+        deserialize_u8 deserialize_u16 deserialize_u32 deserialize_u64 => visit_u64,
+        deserialize_i128 => visit_i128,
+        deserialize_u128 => visit_u128,
+    }
+
+    serde::forward_to_deserialize_any! { ignored_any }
+
+    fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
+        let (header, body) = split_header(self.bytes())?;
+        match header {
+            Header::Positive(_) => self.deserialize_u64(visitor),
+            Header::Negative(magnitude) if i64::try_from(magnitude).is_ok() => self.deserialize_i64(visitor),
+            Header::Negative(_) => self.deserialize_i128(visitor),
+            Header::Float(_) => self.deserialize_f64(visitor),
+            Header::Simple(simple::FALSE | simple::TRUE) => self.deserialize_bool(visitor),
+            Header::Simple(simple::NULL | simple::UNDEFINED) => self.deserialize_option(visitor),
+            Header::Text(Some(_)) => self.deserialize_str(visitor),
+            Header::Text(_) => self.deserialize_string(visitor),
+            Header::Bytes(Some(_)) => self.deserialize_bytes(visitor),
+            Header::Bytes(_) => self.deserialize_byte_buf(visitor),
+            Header::Array(_) => self.deserialize_seq(visitor),
+            Header::Map(_) => self.deserialize_map(visitor),
+            Header::Tag(tag::BIGPOS) if fits_128_bits(body) => self.deserialize_u128(visitor),
+            Header::Tag(tag::BIGNEG) if fits_128_bits(body) => self.deserialize_i128(visitor),
+            Header::Tag(_) => self.visit_tagged(visitor),
+            Header::Simple(_) | Header::Break => Err(wrong_type(header, &visitor)),
+        }
+    }
+
+    fn deserialize_str<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
+        match self.untagged_header()? {
+            (Header::Text(len), body) => visitor.visit_str(&self.text(body, len)?),
+            (header, _) => Err(wrong_type(header, &visitor)),
+        }
+    }
+
+    fn deserialize_string<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
+        match self.untagged_header()? {
+            (Header::Text(len), body) => visitor.visit_string(self.text(body, len)?.into_owned()),
+            (header, _) => Err(wrong_type(header, &visitor)),
+        }
+    }
+
+    fn deserialize_identifier<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
+        // Half of a struct's items are short names, whose header is a single byte. This saves a fifth of the time.
+        if let [header @ 0x60..=0x77, body @ ..] = self.bytes() {
+            return visitor.visit_str(&self.text(body, Some(usize::from(header - 0x60)))?);
+        }
+        match self.untagged_header()? {
+            (Header::Text(len), body) => visitor.visit_str(&self.text(body, len)?),
+            (Header::Bytes(len), body) => visitor.visit_bytes(&self.byte_string(body, len)?),
+            (header, _) => Err(wrong_type(header, &visitor)),
+        }
+    }
+
+    fn deserialize_bytes<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
+        match self.untagged_header()? {
+            (Header::Bytes(len), body) => visitor.visit_bytes(&self.byte_string(body, len)?),
+            _ => self.deserialize_seq(visitor),
+        }
+    }
+
+    fn deserialize_byte_buf<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
+        match self.untagged_header()? {
+            (Header::Bytes(len), body) => visitor.visit_byte_buf(self.byte_string(body, len)?.into_owned()),
+            _ => self.deserialize_seq(visitor),
+        }
+    }
+
+    fn deserialize_option<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
+        match split_header(self.bytes())? {
+            (Header::Simple(simple::NULL | simple::UNDEFINED), rest) => {
+                self.consume(rest);
+                visitor.visit_none()
+            }
+            _ => visitor.visit_some(self),
+        }
+    }
+
+    fn deserialize_unit<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
+        self.scalar().and_then(|()| visitor.visit_unit())
+    }
+
+    fn deserialize_unit_struct<V: Visitor<'de>>(self, _: &str, visitor: V) -> Result<V::Value, Error> {
+        self.deserialize_unit(visitor)
+    }
+
+    fn deserialize_newtype_struct<V: Visitor<'de>>(self, _: &str, visitor: V) -> Result<V::Value, Error> {
+        visitor.visit_newtype_struct(self)
+    }
+
+    fn deserialize_seq<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
+        match self.untagged_header()? {
+            (Header::Array(len), body) => {
+                let mut inner = self.enter_array(body, len)?;
+                let value = visitor.visit_seq(&mut inner)?;
+                self.leave(&mut inner).map(|()| value)
+            }
+            (Header::Bytes(len), body) => {
+                visitor.visit_seq(SeqDeserializer::new(self.byte_string(body, len)?.iter().copied()))
+            }
+            (header, _) => Err(wrong_type(header, &visitor)),
+        }
+    }
+
+    fn deserialize_tuple<V: Visitor<'de>>(self, _: usize, visitor: V) -> Result<V::Value, Error> {
+        self.deserialize_seq(visitor)
+    }
+
+    fn deserialize_tuple_struct<V: Visitor<'de>>(self, _: &str, _: usize, visitor: V) -> Result<V::Value, Error> {
+        self.deserialize_seq(visitor)
+    }
+
+    fn deserialize_map<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
+        let mut inner = match self.untagged_header()? {
+            (Header::Map(len), body) => self.enter_map(body, len)?,
+            (header, _) => return Err(wrong_type(header, &visitor)),
+        };
+        let value = visitor.visit_map(&mut inner)?;
+        self.leave_map(&mut inner).map(|()| value)
+    }
+
+    fn deserialize_struct<V: Visitor<'de>>(self, _: &str, _: &[&str], visitor: V) -> Result<V::Value, Error> {
+        self.deserialize_map(visitor)
+    }
+
+    fn deserialize_enum<V: Visitor<'de>>(self, name: &str, _: &[&str], visitor: V) -> Result<V::Value, Error> {
+        if name == TagAccess::ENUM_NAME {
+            return self.visit_tagged(visitor);
+        }
+        // An enum is either the name of a variant, or a map from that name to the variant's data.
+        let (mut inner, items) = match self.untagged_header()? {
+            (Header::Text(_), _) => (self.enter(self.bytes(), Length::Items(1))?, 1),
+            (Header::Map(len), body) => (self.enter_map(body, len)?, 2),
+            (header, _) => return Err(wrong_type(header, &visitor)),
+        };
+        let value = visitor.visit_enum(&mut inner)?;
+        while inner.advance()? {}
+        if inner.count() == items { self.leave(&mut inner).map(|()| value) } else { Err(not_one_variant()) }
+    }
+
+    fn is_human_readable(&self) -> bool {
+        false
+    }
+}
+
+impl<'de> VariantAccess<'de> for &mut Cursor<'de> {
+    type Error = Error;
+
+    fn unit_variant(self) -> Result<(), Error> {
+        Ok(())
+    }
+
+    fn newtype_variant_seed<T: DeserializeSeed<'de>>(self, seed: T) -> Result<T::Value, Error> {
+        seed.deserialize(self.variant_data()?)
+    }
+
+    fn tuple_variant<V: Visitor<'de>>(self, _: usize, visitor: V) -> Result<V::Value, Error> {
+        self.variant_data()?.deserialize_any(visitor)
+    }
+
+    fn struct_variant<V: Visitor<'de>>(self, _: &[&str], visitor: V) -> Result<V::Value, Error> {
+        self.variant_data()?.deserialize_any(visitor)
+    }
+}
+
+/// An item and its tag, as the enum that `ciborium::Value` and the types in `ciborium::tag` read: either
+/// `@@TAGGED@@(tag, item)` or `@@UNTAGGED@@(item)`.
+struct TagAccess<'a, 'de> {
+    /// The tag, until it has been read.
+    tag: Option<u64>,
+    item: &'a mut Cursor<'de>,
+}
+
+impl TagAccess<'_, '_> {
+    const ENUM_NAME: &'static str = "@@TAG@@";
+}
+
+impl<'de> EnumAccess<'de> for TagAccess<'_, 'de> {
+    type Error = Error;
+    type Variant = Self;
+
+    fn variant_seed<V: DeserializeSeed<'de>>(self, seed: V) -> Result<(V::Value, Self), Error> {
+        let name = if self.tag.is_some() { "@@TAGGED@@" } else { "@@UNTAGGED@@" };
+        Ok((seed.deserialize(StrDeserializer::new(name))?, self))
+    }
+}
+
+impl<'de> VariantAccess<'de> for TagAccess<'_, 'de> {
+    type Error = Error;
+
+    fn unit_variant(self) -> Result<(), Error> {
+        Err(Error::invalid_type(Unexpected::Other("tag"), &"a unit variant"))
+    }
+
+    fn newtype_variant_seed<T: DeserializeSeed<'de>>(self, seed: T) -> Result<T::Value, Error> {
+        self.item.newtype_variant_seed(seed)
+    }
+
+    fn tuple_variant<V: Visitor<'de>>(self, _: usize, visitor: V) -> Result<V::Value, Error> {
+        visitor.visit_seq(self)
+    }
+
+    fn struct_variant<V: Visitor<'de>>(self, _: &[&str], visitor: V) -> Result<V::Value, Error> {
+        Err(Error::invalid_type(Unexpected::Other("tag"), &visitor))
+    }
+}
+
+impl<'de> SeqAccess<'de> for TagAccess<'_, 'de> {
+    type Error = Error;
+
+    fn next_element_seed<T: DeserializeSeed<'de>>(&mut self, seed: T) -> Result<Option<T::Value>, Error> {
+        match self.tag.take() {
+            Some(tag) => seed.deserialize(U64Deserializer::new(tag)).map(Some),
+            None => self.item.next_element_seed(seed),
+        }
+    }
+}
+
+/// Converts an error of `ciborium`, which displays like `Semantic(None, "…")`, to a sentence.
+#[cold]
+fn describe(error: ciborium::de::Error<std::io::Error>) -> Error {
+    match error {
+        ciborium::de::Error::Io(_) => truncated(),
+        ciborium::de::Error::Syntax(_) => malformed(),
+        ciborium::de::Error::Semantic(_, reason) => Error::custom(reason),
+        ciborium::de::Error::RecursionLimitExceeded => too_deep(),
+    }
+}
+
+#[cold]
+fn malformed() -> Error {
+    Error::custom("the value is not valid CBOR: read it with objects()")
+}
+
+#[cold]
+fn wrong_type(found: Header, expected: &dyn Expected) -> Error {
+    let found = match found {
+        Header::Positive(_) | Header::Negative(_) => "integer",
+        Header::Float(_) => "floating point",
+        Header::Simple(simple::FALSE | simple::TRUE) => "boolean",
+        Header::Simple(simple::NULL | simple::UNDEFINED) => "null",
+        Header::Simple(_) => "simple value",
+        Header::Text(_) => "string",
+        Header::Bytes(_) => "bytes",
+        Header::Array(_) => "sequence",
+        Header::Map(_) => "map",
+        Header::Tag(_) => "tag",
+        Header::Break => return malformed(),
+    };
+    Error::invalid_type(Unexpected::Other(found), expected)
+}

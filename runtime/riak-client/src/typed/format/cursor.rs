@@ -1,0 +1,279 @@
+//! [`Cursor`]: keeps the position in a CBOR or `MessagePack` value, however much of an item a type reads.
+//!
+//! An item is a scalar, or an array or a map with all that it contains. The deserializers of `ciborium` and `rmp-serde`
+//! go on reading wherever a type has stopped, and neither lets us set its position. If a type tries to read `zip` in
+//! `{zip: "n/a", note: "keep"}` as a number and ignores the error, they take the letters `n/a` for the next keys and
+//! values. So the libraries decode only headers and scalars, and a cursor steps through arrays and maps.
+//!
+//! Invariant: a cursor moves only from the start of an item to the end of that item. Each array or map gets a cursor of
+//! its own, so an error inside it leaves the outer cursor at its start, from where it can be skipped.
+
+use serde::de::value::Error;
+use serde::de::{
+    DeserializeOwned, DeserializeSeed, Deserializer, EnumAccess, Error as _, MapAccess, SeqAccess, Unexpected,
+    VariantAccess,
+};
+
+use super::{ValueFault, explain, locate};
+
+/// The byte that ends an array or a map of indefinite length, which only CBOR has.
+const BREAK: u8 = 0xff;
+
+/// What a [`Cursor`] needs from a format.
+pub(super) trait Syntax: Copy {
+    /// How many levels a value may have. A recursive type takes part of the stack for each level, and an overflow would
+    /// abort the program.
+    const MAX_DEPTH: u16;
+
+    /// Returns a deserializer for the cursor's current item.
+    fn deserializer<'de>(cursor: &mut Cursor<'de, Self>) -> impl Deserializer<'de, Error = Error>;
+
+    /// Moves the cursor to the end of its current item.
+    fn skip(cursor: &mut Cursor<'_, Self>) -> Result<(), Error>;
+}
+
+/// Decodes a value, which has to be exactly one item.
+pub(super) fn decode<T: DeserializeOwned, S: Syntax>(bytes: &[u8], syntax: S) -> Result<T, ValueFault> {
+    let mut cursor = Cursor::at_value(bytes, syntax);
+    let value = T::deserialize(S::deserializer(&mut cursor)).map_err(|error| {
+        let mut cursor = Cursor::at_value(bytes, syntax);
+        explain(locate(serde_path_to_error::deserialize::<_, T>(S::deserializer(&mut cursor))), error)
+    })?;
+    let trailing = cursor.skip_to_end()?;
+    // An update would erase these bytes.
+    if !trailing.is_empty() {
+        let (read, all) = (bytes.len() - trailing.len(), bytes.len());
+        let reason = format!("trailing bytes: the type reads only {read} of {all} bytes: use objects()");
+        return Err(ValueFault::new(reason));
+    }
+    Ok(value)
+}
+
+/// How many items follow the header of an array or a map. A map's keys and values are separate items.
+#[derive(Clone, Copy)]
+pub(super) enum Length {
+    Items(usize),
+    /// The items end at [`BREAK`].
+    #[cfg_attr(not(feature = "cbor"), expect(dead_code))]
+    Indefinite,
+}
+
+impl Length {
+    #[inline]
+    pub(super) fn of_map(entries: usize) -> Self {
+        Self::Items(entries.saturating_mul(2))
+    }
+}
+
+/// A position among the items of one array or map.
+#[derive(Clone)]
+pub(super) struct Cursor<'de, S> {
+    /// The bytes from the position to the end of the whole value.
+    rest: &'de [u8],
+    /// Whether `rest` begins with the current item. Otherwise, it begins with the next item.
+    is_current_unread: bool,
+    /// The number of items up to and including the current one.
+    count: usize,
+    /// The highest possible `count`.
+    limit: usize,
+    /// Whether the length is indefinite.
+    ends_at_break: bool,
+    /// How many further levels the items may have.
+    pub(super) levels_left: u16,
+    pub(super) syntax: S,
+}
+
+impl<'de, S: Syntax> Cursor<'de, S> {
+    /// Creates a cursor whose current and only item is a whole value.
+    fn at_value(rest: &'de [u8], syntax: S) -> Self {
+        Self {
+            rest,
+            is_current_unread: true,
+            count: 1,
+            limit: 1,
+            ends_at_break: false,
+            levels_left: S::MAX_DEPTH,
+            syntax,
+        }
+    }
+
+    /// Returns the bytes from the start of the current item.
+    #[inline]
+    pub(super) fn bytes(&self) -> &'de [u8] {
+        self.rest
+    }
+
+    /// Moves to the end of the current item, where `rest` begins.
+    #[inline]
+    pub(super) fn consume(&mut self, rest: &'de [u8]) {
+        self.rest = rest;
+        self.is_current_unread = false;
+    }
+
+    /// Consumes a string whose header ends at `body`, and returns its content.
+    #[inline]
+    pub(super) fn consume_string(&mut self, body: &'de [u8], len: usize) -> Result<&'de [u8], Error> {
+        let (content, rest) = body.split_at_checked(len).ok_or_else(truncated)?;
+        self.consume(rest);
+        Ok(content)
+    }
+
+    /// Returns a cursor for the items inside the current item, whose header ends at `body`.
+    #[inline]
+    pub(super) fn enter(&self, body: &'de [u8], length: Length) -> Result<Self, Error> {
+        let levels_left = self.levels_left.checked_sub(1).ok_or_else(too_deep)?;
+        Ok(Self { levels_left, ..self.enter_uncounted(body, length) })
+    }
+
+    /// Like [`enter`](Self::enter), for a caller that limits the depth itself.
+    #[inline]
+    pub(super) fn enter_uncounted(&self, body: &'de [u8], length: Length) -> Self {
+        let (limit, ends_at_break) = match length {
+            Length::Items(items) => (items, false),
+            Length::Indefinite => (usize::MAX, true),
+        };
+        Self { rest: body, is_current_unread: false, count: 0, limit, ends_at_break, ..*self }
+    }
+
+    /// Consumes the item that `inner` has entered, including the items inside it that were not read.
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    pub(super) fn leave(&mut self, inner: &mut Self) -> Result<(), Error> {
+        self.consume(inner.skip_to_end()?);
+        Ok(())
+    }
+
+    /// Makes the next item the current one. Returns `false` if there is none.
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    pub(super) fn advance(&mut self) -> Result<bool, Error> {
+        if self.count == self.limit {
+            return Ok(false);
+        }
+        if (self.is_current_unread || self.ends_at_break) && !self.find_next_item()? {
+            return Ok(false);
+        }
+        self.count += 1;
+        self.is_current_unread = true;
+        Ok(true)
+    }
+
+    /// Returns the number of items up to and including the current one.
+    pub(super) fn count(&self) -> usize {
+        self.count
+    }
+
+    /// Advances from the name of an enum's variant to its data.
+    #[inline]
+    pub(super) fn variant_data(&mut self) -> Result<&mut Self, Error> {
+        if self.advance()? {
+            Ok(self)
+        } else {
+            Err(Error::invalid_type(Unexpected::UnitVariant, &"a variant with data"))
+        }
+    }
+
+    /// Skips the remaining items, and returns the bytes after the array or map.
+    #[inline]
+    fn skip_to_end(&mut self) -> Result<&'de [u8], Error> {
+        if !self.is_current_unread && self.items_left() == Some(0) { Ok(self.rest) } else { self.skip_unread_items() }
+    }
+
+    #[cold]
+    fn skip_unread_items(&mut self) -> Result<&'de [u8], Error> {
+        while self.is_current_unread || self.advance()? {
+            S::skip(self)?;
+        }
+        Ok(if self.ends_at_break { &self.rest[1..] } else { self.rest })
+    }
+
+    /// Skips the current item if it is unread. Returns `false` if the items end at a [`BREAK`] after it.
+    #[cold]
+    fn find_next_item(&mut self) -> Result<bool, Error> {
+        if self.is_current_unread {
+            // A malformed item becomes the last one, so that a type that ignores errors does not loop forever.
+            S::skip(self).inspect_err(|_| self.limit = self.count)?;
+        }
+        Ok(!(self.ends_at_break && self.rest.first() == Some(&BREAK)))
+    }
+
+    /// Returns the number of items after the current one, unless the length is indefinite.
+    #[inline]
+    pub(super) fn items_left(&self) -> Option<usize> {
+        (!self.ends_at_break).then(|| self.limit - self.count)
+    }
+
+    /// Reports whether the current item of a map is a key.
+    #[inline]
+    pub(super) fn is_at_key(&self) -> bool {
+        self.count % 2 == 1
+    }
+}
+
+impl<'de, S: Syntax> SeqAccess<'de> for Cursor<'de, S> {
+    type Error = Error;
+
+    #[inline]
+    fn next_element_seed<T: DeserializeSeed<'de>>(&mut self, seed: T) -> Result<Option<T::Value>, Error> {
+        if self.advance()? { seed.deserialize(S::deserializer(self)).map(Some) } else { Ok(None) }
+    }
+
+    fn size_hint(&self) -> Option<usize> {
+        self.items_left()
+    }
+}
+
+impl<'de, S: Syntax> MapAccess<'de> for Cursor<'de, S> {
+    type Error = Error;
+
+    #[inline]
+    fn next_key_seed<K: DeserializeSeed<'de>>(&mut self, seed: K) -> Result<Option<K::Value>, Error> {
+        // The type has not asked for the value of the previous key.
+        if self.is_at_key() {
+            self.advance()?;
+        }
+        self.next_element_seed(seed)
+    }
+
+    #[inline]
+    fn next_value_seed<V: DeserializeSeed<'de>>(&mut self, seed: V) -> Result<V::Value, Error> {
+        if self.is_at_key() && self.advance()? { seed.deserialize(S::deserializer(self)) } else { Err(unpaired()) }
+    }
+
+    fn size_hint(&self) -> Option<usize> {
+        self.items_left().map(|items| items / 2)
+    }
+}
+
+/// The items of an enum are the name of its variant, and the variant's data if it has any.
+impl<'de, S: Syntax> EnumAccess<'de> for &mut Cursor<'de, S>
+where
+    Self: VariantAccess<'de, Error = Error>,
+{
+    type Error = Error;
+    type Variant = Self;
+
+    #[inline]
+    fn variant_seed<V: DeserializeSeed<'de>>(self, seed: V) -> Result<(V::Value, Self), Error> {
+        let variant = self.next_element_seed(seed)?.ok_or_else(not_one_variant)?;
+        Ok((variant, self))
+    }
+}
+
+#[cold]
+pub(super) fn truncated() -> Error {
+    Error::custom("the value is incomplete: read it with objects()")
+}
+
+#[cold]
+pub(super) fn too_deep() -> Error {
+    Error::custom("depth limit exceeded: the value has too many levels")
+}
+
+#[cold]
+pub(super) fn unpaired() -> Error {
+    Error::custom("the keys and values of a map are not in pairs")
+}
+
+#[cold]
+pub(super) fn not_one_variant() -> Error {
+    Error::custom("the map of an enum must have exactly one entry")
+}

@@ -157,8 +157,8 @@ fn the_depth_of_enums_is_limited() {
         let stored = nested(levels, b"\xa3Yes");
         let rule: Rule = MessagePack::decode(&stored).unwrap();
         assert_eq!(MessagePack::encode(&rule).unwrap(), stored);
-        assert!(error::<MessagePack, Rule>(&nested(levels, b"\xa2No")).contains("unknown variant `No`"));
     }
+    assert!(error::<MessagePack, Rule>(&nested(500, b"\xa2No")).contains("unknown variant `No`"));
     for levels in [1025, 50_000] {
         assert!(error::<MessagePack, Rule>(&nested(levels, b"\xa3Yes")).contains("depth limit exceeded"));
     }

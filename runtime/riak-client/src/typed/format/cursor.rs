@@ -3,10 +3,13 @@
 //! An item is a scalar, or an array or a map with all that it contains. The deserializers of `ciborium` and `rmp-serde`
 //! go on reading wherever a type has stopped, and neither lets us set its position. If a type tries to read `zip` in
 //! `{zip: "n/a", note: "keep"}` as a number and ignores the error, they take the letters `n/a` for the next keys and
-//! values. So the libraries decode only headers and scalars, and a cursor steps through arrays and maps.
+//! values. So each format has a deserializer for a single item, and a cursor steps from one item to the next.
 //!
 //! Invariant: a cursor moves only from the start of an item to the end of that item. Each array or map gets a cursor of
 //! its own, so an error inside it leaves the outer cursor at its start, from where it can be skipped.
+//!
+//! Some functions are always inlined, because `benches/formats.rs` is otherwise up to half slower. Debug builds are
+//! exempt, because inlining there makes each level of a value take more stack.
 
 use serde::de::value::Error;
 use serde::de::{
@@ -80,6 +83,7 @@ pub(super) struct Cursor<'de, S> {
     ends_at_break: bool,
     /// How many further levels the items may have.
     pub(super) levels_left: u16,
+    /// The state of the format, which inner cursors inherit.
     pub(super) syntax: S,
 }
 
@@ -132,7 +136,8 @@ impl<'de, S: Syntax> Cursor<'de, S> {
             Length::Items(items) => (items, false),
             Length::Indefinite => (usize::MAX, true),
         };
-        Self { rest: body, is_current_unread: false, count: 0, limit, ends_at_break, ..*self }
+        let (levels_left, syntax) = (self.levels_left, self.syntax);
+        Self { rest: body, is_current_unread: false, count: 0, limit, ends_at_break, levels_left, syntax }
     }
 
     /// Consumes the item that `inner` has entered, including the items inside it that were not read.
@@ -157,6 +162,7 @@ impl<'de, S: Syntax> Cursor<'de, S> {
     }
 
     /// Returns the number of items up to and including the current one.
+    #[cfg(feature = "cbor")]
     pub(super) fn count(&self) -> usize {
         self.count
     }

@@ -17,7 +17,10 @@ use super::{Format, ValueFault, explain, is_one_of, locate};
 /// `MessagePack`, by `serde`: `application/vnd.msgpack`. Structs are maps with the names of their fields, so that other
 /// programs can read them, and fields can be added.
 ///
-/// A value can have 127 levels of arrays and maps, and 1,024 levels of enums. Bytes after the value are an error.
+/// Bytes after the value are an error, and so is an array with more elements than a tuple has.
+///
+/// A value can have 127 levels of arrays and maps, and 1,024 levels if the others are enums. In a debug build, an enum
+/// with hundreds of levels can need more than the 2 MiB of stack that a thread has by default.
 #[derive(Clone, Copy, Debug)]
 pub struct MessagePack;
 
@@ -41,7 +44,7 @@ impl<T: Serialize + DeserializeOwned> Format<T> for MessagePack {
     }
 }
 
-/// How many levels of enums a value may have. They do not count towards [`Syntax::MAX_DEPTH`], because programs have
+/// How many levels a value with enums may have. Enums do not count towards [`Syntax::MAX_DEPTH`], because programs have
 /// stored enums with hundreds of levels.
 const MAX_ENUM_DEPTH: u16 = 1024;
 

@@ -1,55 +1,29 @@
-//! Decides which lints generated code allows, and emits the macros that allow them.
+//! Decides which lints generated code allows.
 //!
 //! Users cannot edit generated code, so it must not warn. But an `#[allow]` of a lint that the user's crate forbids is an
-//! error. So a lint that crates may forbid is allowed only if the schema triggers it. The setting `lints` is for crates
-//! that forbid more: with it, `clippy::all` and nearly all lints of the compiler apply to generated code.
+//! error. So lints that only some schemas trigger, and that crates often forbid, are allowed only for those schemas.
 //!
-//! The test `compiles_with_every_lint_and_futures_are_send` names a lint that is missing here.
+//! The setting `lints` makes the code *strict*, for crates that forbid more: it then allows neither `clippy::all` nor
+//! [`COMPILER_LINTS`].
+//!
+//! If generated code triggers a new lint, the test `compiles_with_every_lint_and_futures_are_send` fails with its name.
 
 use proc_macro2::TokenStream;
 use quote::quote;
 
+use super::Emitter;
 use super::scope::path;
-use super::{Emitter, Items};
 use crate::model::{Field, Message, Mode, Oneof, Service, Type};
 
-/// A function that emits items.
-type Emit<'a> = dyn FnMut(&mut dyn Items) + 'a;
-
 impl Emitter<'_> {
-    /// Emits a macro that adds the same `#[allow(…)]` to each of its items. Its name begins with an underscore, because
-    /// clippy's `arbitrary_source_item_ordering` expects other macros behind the modules.
-    ///
-    /// Only the root module may call this macro, because users also include the file of a schema alone.
-    pub(super) fn allow_lints(&self) -> TokenStream {
+    /// Emits the `#[allow(…)]` attributes for the items of the root module.
+    pub(super) fn allow_attributes(&self) -> TokenStream {
         let lints = self.allowed_lints().map(path);
-        // The minimum version of Rust lacks these lints. A crate may forbid `unknown_lints` or `warnings`, so only clippy
-        // sees the attribute, and the setting `lints` leaves it out.
+        // The minimum version of Rust lacks these lints, so `unknown_lints` has to be allowed with them. Because a crate
+        // may forbid `unknown_lints` or `warnings`, this is hidden from `cargo build`, and left out of strict code.
         let newer_lints = quote!(unknown_lints, clippy::inline_modules, clippy::inline_trait_bounds);
         let allow_newer = (!self.options.lints).then(|| quote!(#[cfg_attr(clippy, allow(#newer_lints))]));
-        let allow = quote!(#[allow(#(#lints),*)] #allow_newer);
-        // The user's module around the root module can have the name of any module in it.
-        let modules_rule = self.options.lints.then(|| modules_rule(Some(&allow)));
-        quote! {
-            /// Allows the lints that generated code triggers.
-            macro_rules! _allow_lints {
-                #modules_rule
-                ($($item:item)*) => { $(#allow $item)* };
-            }
-        }
-    }
-
-    /// Emits the module `name` with `emit`, so that clippy does not report it if it is named like its parent.
-    pub(super) fn submodule(&self, parent: Option<&String>, name: &String, items: &mut dyn Items, emit: &mut Emit<'_>) {
-        if !self.options.lints || parent != Some(name) {
-            return emit(items);
-        }
-        let rule = modules_rule(None);
-        items.add(quote! {
-            /// Keeps clippy from reporting that a module is named like its parent.
-            macro_rules! _submodule { #rule }
-        });
-        items.add_module(quote!(_submodule!), emit);
+        quote!(#[allow(#(#lints),*)] #allow_newer)
     }
 
     fn allowed_lints(&self) -> impl Iterator<Item = &'static str> {
@@ -64,7 +38,7 @@ impl Emitter<'_> {
         let has_closed_enums = enums.any(|&id| self.schema.enumeration(id).closed);
         let has_oneofs = messages().any(|message| !message.oneofs.is_empty());
         let has_copyable_type = messages().any(|message| self.has_copyable_type(message));
-        // The enums of possible responses and of all messages have variants of any size.
+        // `AnyMessage` and the enums of an operation's responses have variants of any size.
         let has_large_variant = has_services_or_codes || messages().any(may_have_large_variant);
 
         let allowed_if = [
@@ -98,16 +72,8 @@ impl Emitter<'_> {
     }
 }
 
-/// Emits a rule of a macro that declares the modules in its input. Clippy's `module_inception` must not be allowed with
-/// the setting `lints`, because it is in `clippy::all`. But it skips a module whose `pub mod` comes from a macro.
-fn modules_rule(attributes: Option<&TokenStream>) -> TokenStream {
-    quote! {
-        ($($(#[$docs:meta])* pub mod $name:ident $body:tt)*) => { $(#attributes $(#[$docs])* pub mod $name $body)* };
-    }
-}
-
-/// Reports whether the name of any method of a service contains two consecutive underscores. The names of additional
-/// methods have a suffix that begins with an underscore, which may follow a name that ends in an underscore.
+/// Reports whether a service gets a method such as `list__stream`. An operation that can stream or has several responses
+/// gets a second method with a suffix such as `_stream`, even if its name already ends in an underscore.
 fn has_method_with_double_underscore(service: &Service) -> bool {
     service.operations.iter().any(|operation| {
         let has_stream_method = matches!(operation.mode, Mode::Conditional { .. });
@@ -192,5 +158,5 @@ const RESTRICTION_LINTS: &[&str] = &[
 /// The lints of the compiler that the module of a schema file triggers.
 ///
 /// `redundant_imports` is not among them, although `Future` is in the prelude of the edition 2024: the compiler does not
-/// check imports in the expansion of a macro, which declares all modules.
+/// check imports in the expansion of a macro, and `_allow_lints!` declares all modules.
 const COMPILER_LINTS: &[&str] = &["dead_code", "deprecated", "missing_docs", "unreachable_pub"];

@@ -37,6 +37,8 @@ mod form;
 mod impl_header;
 mod late_zeros;
 #[cfg(feature = "files")]
+mod lint_macros;
+#[cfg(feature = "files")]
 mod lints;
 mod message;
 #[cfg(feature = "files")]

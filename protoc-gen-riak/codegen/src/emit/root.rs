@@ -28,16 +28,10 @@ pub(super) struct ModuleTree {
 impl Emitter<'_> {
     /// Emits the root module.
     pub(super) fn root(&self, tree: &ModuleTree, items: &mut dyn Items) {
-        items.add(self.allow_lints());
+        items.add(self.allow_lints_macro());
         items.add_module(quote!(_allow_lints!), &mut |items| self.declare_modules(tree, None, items));
-        let tables =
-            [("any_message", "AnyMessage", self.has_any_message()), ("message_code", "MessageCode", self.has_frames())];
-        let tables = tables.into_iter().filter(|(.., is_emitted)| *is_emitted);
-        let (modules, names): (Vec<_>, Vec<_>) = tables.map(|(module, name, _)| (ident(module), ident(name))).unzip();
-        let allow_unused = (!self.options.lints).then(|| quote!(#[allow(unused_imports)]));
-        let types = self.types(tree.children.keys());
-        let tables = quote!(#(mod #modules;)* #(#allow_unused pub use #modules::#names;)* #types);
-        // A separate call, because the macro's rule for modules matches only if all items are public modules.
+        let tables = self.tables_of_messages(tree);
+        // A separate call, because the macro avoids `module_inception` only in a call with nothing but public modules.
         if !tables.is_empty() {
             items.add_module(quote!(_allow_lints!), &mut |items| items.add(tables.clone()));
         }
@@ -51,7 +45,18 @@ impl Emitter<'_> {
         items.add(self.feature_checks());
     }
 
-    /// Emits macros that explain a feature of the runtime that clients or servers need, if it is missing.
+    /// Emits the items that list the messages of all files, such as `mod message_code; pub use message_code::MessageCode;`.
+    fn tables_of_messages(&self, tree: &ModuleTree) -> TokenStream {
+        let tables =
+            [("any_message", "AnyMessage", self.has_any_message()), ("message_code", "MessageCode", self.has_frames())];
+        let emitted = tables.into_iter().filter(|(.., is_emitted)| *is_emitted);
+        let (modules, names): (Vec<_>, Vec<_>) = emitted.map(|(module, name, _)| (ident(module), ident(name))).unzip();
+        let allow_unused = (!self.options.lints).then(|| quote!(#[allow(unused_imports)]));
+        let types = self.types(tree.children.keys());
+        quote!(#(mod #modules;)* #(#allow_unused pub use #modules::#names;)* #types)
+    }
+
+    /// Emits checks that fail to compile if the runtime lacks a Cargo feature that the clients or servers need.
     fn feature_checks(&self) -> TokenStream {
         let options = self.options;
         let has_services = options.owned && self.schema.files.iter().any(|file| file.emit && !file.services.is_empty());
@@ -67,7 +72,7 @@ impl Emitter<'_> {
         checks.collect()
     }
 
-    /// Emits the declarations of the submodules of `tree`, whose own name is `parent`.
+    /// Emits the declarations of the submodules of `tree`. `parent` is the name of the module that contains them.
     pub(super) fn declare_modules(&self, tree: &ModuleTree, parent: Option<&String>, items: &mut dyn Items) {
         for (name, child) in &tree.children {
             let module = ident(name);

@@ -92,7 +92,7 @@ pub const PARAMETERS: &[Parameter] = &[
     option!("stream_idle_timeout", TIME_OR_OFF, "2m", time_or_off => connection.stream_idle_timeout,
         "how long a stream may wait for its next response"),
     option!("attempt_timeout", TIME_OR_OFF, "10s", time_or_off => cluster.retry.attempt_timeout,
-        "how long the client waits for a slow node before it gives up the attempt and retries the call; not every kind of call is given up"),
+        "how long the client waits for a slow node before it sends a request again; long calls, and writes that are unsafe to repeat, keep waiting"),
     option!("connect_timeout", TIME, "5s", time_above_zero => connection.connect_timeout,
         "how long a TCP connect may take"),
     option!("wait_timeout", TIME, "10s", set: set_wait_timeout,

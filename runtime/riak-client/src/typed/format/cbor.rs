@@ -20,8 +20,8 @@ use super::{Format, ValueFault};
 /// CBOR, by `serde`: `application/cbor`.
 ///
 /// A value can have 128 levels. Bytes after the value are an error. Items that the type does not ask for are skipped,
-/// such as the third element for a pair, or the data of a variant that `#[serde(other)]` accepts. An update drops them,
-/// as it drops a removed field.
+/// such as the 3 of `[1, 2, 3]` for a `(u8, u8)`, or the data of a variant that `#[serde(other)]` accepts. An update drops
+/// them, as it drops fields that the type lacks.
 ///
 /// JavaScript writes 5.0 as the integer 5, which an `f64` refuses. Read such a field through an untagged enum, for which
 /// `serde` converts integers:
@@ -89,8 +89,8 @@ impl Syntax for Cbor {
             Header::Array(len) => cursor.leave(&mut cursor.enter_array(body, len)?),
             Header::Map(len) => cursor.leave_map(&mut cursor.enter_map(body, len)?),
             Header::Text(Some(len)) | Header::Bytes(Some(len)) => cursor.consume_string(body, len).map(drop),
-            Header::Text(None) => cursor.text(body, None).map(drop),
-            Header::Bytes(None) => cursor.byte_string(body, None).map(drop),
+            Header::Text(None) => cursor.take_text(body, None).map(drop),
+            Header::Bytes(None) => cursor.take_bytes(body, None).map(drop),
             Header::Break => Err(malformed()),
             _ => {
                 cursor.consume(body);
@@ -115,9 +115,9 @@ impl<'de> Cursor<'de> {
         }
     }
 
-    /// Lets `ciborium` read the current item, as a type that either reads all of an item or fails.
+    /// Lets `ciborium` read the current item. `T` must read the whole item or fail, as numbers and strings do.
     #[inline]
-    fn scalar<T: DeserializeOwned>(&mut self) -> Result<T, Error> {
+    fn take_with_ciborium<T: DeserializeOwned>(&mut self) -> Result<T, Error> {
         let mut rest = self.bytes();
         let value = ciborium::de::from_reader_with_buffer(&mut rest, &mut [0; CHUNK_BUFFER_SIZE]).map_err(describe)?;
         self.consume(rest);
@@ -125,17 +125,17 @@ impl<'de> Cursor<'de> {
     }
 
     #[inline]
-    fn text(&mut self, body: &'de [u8], len: Option<usize>) -> Result<Cow<'de, str>, Error> {
+    fn take_text(&mut self, body: &'de [u8], len: Option<usize>) -> Result<Cow<'de, str>, Error> {
         match len {
             Some(len) => std::str::from_utf8(self.consume_string(body, len)?).map(Cow::Borrowed).map_err(Error::custom),
-            None => self.scalar().map(Cow::Owned),
+            None => self.take_with_ciborium().map(Cow::Owned),
         }
     }
 
-    fn byte_string(&mut self, body: &'de [u8], len: Option<usize>) -> Result<Cow<'de, [u8]>, Error> {
+    fn take_bytes(&mut self, body: &'de [u8], len: Option<usize>) -> Result<Cow<'de, [u8]>, Error> {
         match len {
             Some(len) => self.consume_string(body, len).map(Cow::Borrowed),
-            None => self.scalar().map(Cow::Owned),
+            None => self.take_with_ciborium().map(Cow::Owned),
         }
     }
 
@@ -182,12 +182,12 @@ fn fits_128_bits(tagged: &[u8]) -> bool {
     matches!(split_header(tagged), Ok((Header::Bytes(Some(..=16)), _)))
 }
 
-/// Implements methods of `Deserializer` that pass a [`scalar`](Cursor::scalar) to a method of the visitor.
+/// Implements methods of `Deserializer` that let `ciborium` read a scalar, and pass it to a method of the visitor.
 macro_rules! deserialize_scalars {
     ($($($method:ident)+ => $visit:ident,)+) => {$($(
         #[inline]
         fn $method<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
-            visitor.$visit(self.scalar()?)
+            visitor.$visit(self.take_with_ciborium()?)
         }
     )+)+};
 }
@@ -231,14 +231,14 @@ impl<'de> Deserializer<'de> for &mut Cursor<'de> {
 
     fn deserialize_str<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
         match self.untagged_header()? {
-            (Header::Text(len), body) => visitor.visit_str(&self.text(body, len)?),
+            (Header::Text(len), body) => visitor.visit_str(&self.take_text(body, len)?),
             (header, _) => Err(wrong_type(header, &visitor)),
         }
     }
 
     fn deserialize_string<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
         match self.untagged_header()? {
-            (Header::Text(len), body) => visitor.visit_string(self.text(body, len)?.into_owned()),
+            (Header::Text(len), body) => visitor.visit_string(self.take_text(body, len)?.into_owned()),
             (header, _) => Err(wrong_type(header, &visitor)),
         }
     }
@@ -246,25 +246,25 @@ impl<'de> Deserializer<'de> for &mut Cursor<'de> {
     fn deserialize_identifier<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
         // Half of a struct's items are short names, whose header is a single byte. This saves a fifth of the time.
         if let [header @ 0x60..=0x77, body @ ..] = self.bytes() {
-            return visitor.visit_str(&self.text(body, Some(usize::from(header - 0x60)))?);
+            return visitor.visit_str(&self.take_text(body, Some(usize::from(header - 0x60)))?);
         }
         match self.untagged_header()? {
-            (Header::Text(len), body) => visitor.visit_str(&self.text(body, len)?),
-            (Header::Bytes(len), body) => visitor.visit_bytes(&self.byte_string(body, len)?),
+            (Header::Text(len), body) => visitor.visit_str(&self.take_text(body, len)?),
+            (Header::Bytes(len), body) => visitor.visit_bytes(&self.take_bytes(body, len)?),
             (header, _) => Err(wrong_type(header, &visitor)),
         }
     }
 
     fn deserialize_bytes<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
         match self.untagged_header()? {
-            (Header::Bytes(len), body) => visitor.visit_bytes(&self.byte_string(body, len)?),
+            (Header::Bytes(len), body) => visitor.visit_bytes(&self.take_bytes(body, len)?),
             _ => self.deserialize_seq(visitor),
         }
     }
 
     fn deserialize_byte_buf<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
         match self.untagged_header()? {
-            (Header::Bytes(len), body) => visitor.visit_byte_buf(self.byte_string(body, len)?.into_owned()),
+            (Header::Bytes(len), body) => visitor.visit_byte_buf(self.take_bytes(body, len)?.into_owned()),
             _ => self.deserialize_seq(visitor),
         }
     }
@@ -280,7 +280,7 @@ impl<'de> Deserializer<'de> for &mut Cursor<'de> {
     }
 
     fn deserialize_unit<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
-        self.scalar().and_then(|()| visitor.visit_unit())
+        self.take_with_ciborium().and_then(|()| visitor.visit_unit())
     }
 
     fn deserialize_unit_struct<V: Visitor<'de>>(self, _: &str, visitor: V) -> Result<V::Value, Error> {
@@ -299,7 +299,7 @@ impl<'de> Deserializer<'de> for &mut Cursor<'de> {
                 self.leave(&mut inner).map(|()| value)
             }
             (Header::Bytes(len), body) => {
-                visitor.visit_seq(SeqDeserializer::new(self.byte_string(body, len)?.iter().copied()))
+                visitor.visit_seq(SeqDeserializer::new(self.take_bytes(body, len)?.iter().copied()))
             }
             (header, _) => Err(wrong_type(header, &visitor)),
         }
@@ -331,14 +331,14 @@ impl<'de> Deserializer<'de> for &mut Cursor<'de> {
             return self.visit_tagged(visitor);
         }
         // An enum is either the name of a variant, or a map from that name to the variant's data.
-        let (mut inner, items) = match self.untagged_header()? {
+        let (mut inner, expected_count) = match self.untagged_header()? {
             (Header::Text(_), _) => (self.enter(self.bytes(), Length::Items(1))?, 1),
             (Header::Map(len), body) => (self.enter_map(body, len)?, 2),
             (header, _) => return Err(wrong_type(header, &visitor)),
         };
         let value = visitor.visit_enum(&mut inner)?;
         while inner.advance()? {}
-        if inner.count() == items { self.leave(&mut inner).map(|()| value) } else { Err(not_one_variant()) }
+        if inner.count() == expected_count { self.leave(&mut inner).map(|()| value) } else { Err(not_one_variant()) }
     }
 
     fn is_human_readable(&self) -> bool {

@@ -1,4 +1,4 @@
-//! [`Cursor`]: keeps the position in a CBOR or `MessagePack` value, however much of an item a type reads.
+//! [`Cursor`]: keeps the position in a CBOR or `MessagePack` value, even if a `Deserialize` impl reads only a part of it.
 //!
 //! An item is a scalar, or an array or a map with all that it contains. The deserializers of `ciborium` and `rmp-serde`
 //! go on reading wherever a type has stopped, and neither lets us set its position. If a type tries to read `zip` in
@@ -6,9 +6,18 @@
 //! values. So each format has a deserializer for a single item, and a cursor steps from one item to the next.
 //!
 //! Invariant: a cursor moves only from the start of an item to the end of that item. Each array or map gets a cursor of
-//! its own, so an error inside it leaves the outer cursor at its start, from where it can be skipped.
+//! its own. After an error inside an array, the outer cursor is thus still at the start of the array, and can skip it.
 //!
-//! Some functions are always inlined, because `benches/formats.rs` is otherwise up to half slower. Debug builds are
+//! | step in `["n/a", 7]` | inner cursor's `rest` | `count` | `is_current_unread` |
+//! |--|--|--|--|
+//! | the outer cursor `enter`s the array | `"n/a", 7` | 0 | no |
+//! | `advance`; reading a number fails | `"n/a", 7` | 1 | yes |
+//! | `advance` skips the unread item | `7` | 2 | yes |
+//! | the deserializer `consume`s the number | empty | 2 | no |
+//!
+//! Then `leave` moves the outer cursor to the same position.
+//!
+//! Some functions are always inlined, because `benches/formats.rs` otherwise takes up to 1.5 times as long. Debug builds are
 //! exempt, because inlining there makes each level of a value take more stack.
 
 use serde::de::value::Error;
@@ -39,11 +48,12 @@ pub(super) trait Syntax: Copy {
 pub(super) fn decode<T: DeserializeOwned, S: Syntax>(bytes: &[u8], syntax: S) -> Result<T, ValueFault> {
     let mut cursor = Cursor::at_value(bytes, syntax);
     let value = T::deserialize(S::deserializer(&mut cursor)).map_err(|error| {
+        // The second pass finds the path of the invalid field.
         let mut cursor = Cursor::at_value(bytes, syntax);
         explain(locate(serde_path_to_error::deserialize::<_, T>(S::deserializer(&mut cursor))), error)
     })?;
     let trailing = cursor.skip_to_end()?;
-    // An update would erase these bytes.
+    // Trailing bytes are an error, because storing the value again would erase them.
     if !trailing.is_empty() {
         let (read, all) = (bytes.len() - trailing.len(), bytes.len());
         let reason = format!("trailing bytes: the type reads only {read} of {all} bytes: use objects()");
@@ -107,7 +117,7 @@ impl<'de, S: Syntax> Cursor<'de, S> {
         self.rest
     }
 
-    /// Moves to the end of the current item, where `rest` begins.
+    /// Moves to the end of the current item, given the bytes after it.
     #[inline]
     pub(super) fn consume(&mut self, rest: &'de [u8]) {
         self.rest = rest;
@@ -126,12 +136,12 @@ impl<'de, S: Syntax> Cursor<'de, S> {
     #[inline]
     pub(super) fn enter(&self, body: &'de [u8], length: Length) -> Result<Self, Error> {
         let levels_left = self.levels_left.checked_sub(1).ok_or_else(too_deep)?;
-        Ok(Self { levels_left, ..self.enter_uncounted(body, length) })
+        Ok(Self { levels_left, ..self.enter_without_depth_limit(body, length) })
     }
 
     /// Like [`enter`](Self::enter), for a caller that limits the depth itself.
     #[inline]
-    pub(super) fn enter_uncounted(&self, body: &'de [u8], length: Length) -> Self {
+    pub(super) fn enter_without_depth_limit(&self, body: &'de [u8], length: Length) -> Self {
         let (limit, ends_at_break) = match length {
             Length::Items(items) => (items, false),
             Length::Indefinite => (usize::MAX, true),
@@ -191,7 +201,7 @@ impl<'de, S: Syntax> Cursor<'de, S> {
         Ok(if self.ends_at_break { &self.rest[1..] } else { self.rest })
     }
 
-    /// Skips the current item if it is unread. Returns `false` if the items end at a [`BREAK`] after it.
+    /// Skips the current item if it is unread. Returns `false` if a [`BREAK`] follows instead of an item.
     #[cold]
     fn find_next_item(&mut self) -> Result<bool, Error> {
         if self.is_current_unread {

@@ -19,8 +19,8 @@ use super::{Format, ValueFault, explain, is_one_of, locate};
 ///
 /// Bytes after the value are an error, and so is an array with more elements than a tuple has.
 ///
-/// A value can have 127 levels of arrays and maps, and 1,024 levels if the others are enums. In a debug build, an enum
-/// with hundreds of levels can need more than the 2 MiB of stack that a thread has by default.
+/// Arrays and maps can be nested 127 levels deep. Enums can be nested deeper, up to 1,024 levels in all. In a debug build,
+/// hundreds of levels can need more than the 2 MiB of stack that a thread has by default.
 #[derive(Clone, Copy, Debug)]
 pub struct MessagePack;
 
@@ -44,9 +44,12 @@ impl<T: Serialize + DeserializeOwned> Format<T> for MessagePack {
     }
 }
 
-/// How many levels a value with enums may have. Enums do not count towards [`Syntax::MAX_DEPTH`], because programs have
-/// stored enums with hundreds of levels.
-const MAX_ENUM_DEPTH: u16 = 1024;
+/// How many levels a value may have, including those of enums. The lower [`Syntax::MAX_DEPTH`] applies only to arrays and
+/// maps, because programs have stored enums with hundreds of levels.
+const MAX_TOTAL_DEPTH: u16 = 1024;
+
+/// How many enums are entered before [`MAX_TOTAL_DEPTH`] is checked, so that ordinary values do not pay for the check.
+const UNCHECKED_ENUM_DEPTH: u16 = 127;
 
 #[derive(Clone, Copy)]
 struct MessagePackSyntax {
@@ -123,7 +126,7 @@ impl<'de> Cursor<'de> {
         self.consume_string(body, header.size as usize).map(drop)
     }
 
-    /// Fails if the type has not asked for all items, such as the third element for a pair.
+    /// Fails if the type has not asked for all items, such as the 3 of `[1, 2, 3]` for a `(u8, u8)`.
     #[cfg_attr(not(debug_assertions), inline(always))]
     fn leave_at_end(&mut self, inner: &mut Self) -> Result<(), Error> {
         if inner.items_left() != Some(0) {
@@ -216,19 +219,24 @@ impl<'de> Cursor<'de> {
     fn enter_enum(&self) -> Result<Self, Error> {
         let marker = self.marker()?;
         if !matches!(marker, Marker::FixMap(_) | Marker::Map16 | Marker::Map32) {
-            return Ok(self.enter_uncounted(self.bytes(), Length::Items(1)));
+            return Ok(self.enter_without_depth_limit(self.bytes(), Length::Items(1)));
         }
         let (1, body) = self.length(marker)? else { return Err(not_one_variant()) };
-        // A large enum can overflow the stack before it reaches `MAX_ENUM_DEPTH`. Skipping takes little stack, so an
-        // unusually deep enum is skipped once to check all levels inside it.
-        if self.syntax.enum_depth == MessagePackSyntax::MAX_DEPTH {
-            let mut copy = self.clone();
-            copy.levels_left = MAX_ENUM_DEPTH - self.syntax.enum_depth;
-            MessagePackSyntax::skip(&mut copy)?;
+        if self.syntax.enum_depth == UNCHECKED_ENUM_DEPTH {
+            self.check_total_depth()?;
         }
-        let mut inner = self.enter_uncounted(body, Length::of_map(1));
+        let mut inner = self.enter_without_depth_limit(body, Length::of_map(1));
         inner.syntax.enum_depth += 1;
         Ok(inner)
+    }
+
+    /// Fails if anything in the current item is deeper than [`MAX_TOTAL_DEPTH`]. This skips the item with a copy of the
+    /// cursor, which takes little stack. Decoding an enum with many variants could overflow the stack before the limit.
+    #[cold]
+    fn check_total_depth(&self) -> Result<(), Error> {
+        let mut copy = self.clone();
+        copy.levels_left = MAX_TOTAL_DEPTH - self.syntax.enum_depth;
+        MessagePackSyntax::skip(&mut copy)
     }
 }
 
@@ -261,6 +269,7 @@ macro_rules! deserialize_primitives {
     )+};
 }
 
+/// The methods that pass an item to `rmp-serde` need not consume it, because the cursor skips an unread item.
 impl<'de> Deserializer<'de> for &mut Cursor<'de> {
     type Error = Error;
 
@@ -330,6 +339,7 @@ impl<'de> Deserializer<'de> for &mut Cursor<'de> {
         }
     }
 
+    /// Like `deserialize_any`, except that bytes are a sequence. Structs use it too, and can be arrays or maps.
     #[inline]
     fn deserialize_seq<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
         match self.marker()? {

@@ -16,7 +16,6 @@ use riak_runtime::Blob;
 use super::index_range::IndexRange;
 use super::matches::Read;
 use super::object::{ObjectWriter, Purpose, stored_terms};
-use super::term::RiakTerm;
 use super::{ObjectError, RiakObject, Typed, newest_value};
 use crate::index::IndexEntry;
 use crate::riak::RpbPair;
@@ -36,8 +35,8 @@ pub(super) enum Match {
 }
 
 /// An entry of a query, with the siblings that the read of its object has returned.
-pub(super) struct Candidate<'r, I> {
-    range: &'r IndexRange<I>,
+pub(super) struct Candidate<'r> {
+    range: &'r IndexRange,
     pub(super) key: &'r Blob,
     /// The term of the entry.
     pub(super) listed_term: &'r Blob,
@@ -45,8 +44,8 @@ pub(super) struct Candidate<'r, I> {
     siblings: &'r [RpbContent],
 }
 
-impl<'r, I: RiakTerm> Candidate<'r, I> {
-    pub(super) fn new(range: &'r IndexRange<I>, read: &'r Read) -> Self {
+impl<'r> Candidate<'r> {
+    pub(super) fn new(range: &'r IndexRange, read: &'r Read) -> Self {
         Self { range, key: &read.entry.key, listed_term: range.term_of(&read.entry), siblings: &read.response.content }
     }
 
@@ -143,7 +142,7 @@ impl<'r, I: RiakTerm> Candidate<'r, I> {
         let pair = |term: &Blob| RpbPair { value: Some(term.clone()), ..RpbPair::new(self.range.index.clone()) };
         let mut content = RpbContent { indexes: self.terms_of_entries().map(pair).collect(), ..RpbContent::default() };
         let mut writer = ObjectWriter { content: &mut content, purpose: Purpose::Terms };
-        object.write_to(&mut writer).map_err(|fault| objects.fault(self.key, None, fault))?;
+        object.write_to(&mut writer).map_err(|fault| objects.bucket.fault(self.key, None, fault))?;
         let mut terms: Vec<Blob> = stored_terms(&content, &self.range.index).cloned().collect();
         // Sorted so that two results can be compared: equal `HashSet`s yield their values in different orders.
         terms.sort_unstable();

@@ -11,7 +11,6 @@ use riak_runtime::Blob;
 
 use super::candidate::Candidate;
 use super::index_range::IndexRange;
-use super::term::RiakTerm;
 use super::{RiakObject, Typed};
 use crate::index::IndexEntry;
 
@@ -38,11 +37,11 @@ impl EarlierPages {
     }
 
     /// Reports whether the object of `candidate` was on an earlier page.
-    pub(super) fn have_returned<T: RiakObject, I: RiakTerm, C>(
+    pub(super) fn have_returned<T: RiakObject, C>(
         &self,
         objects: &Typed<T, C>,
-        range: &IndexRange<I>,
-        candidate: &Candidate<'_, I>,
+        range: &IndexRange,
+        candidate: &Candidate<'_>,
     ) -> bool {
         let Self::EndBefore(start) = self else { return false };
         range.compare(&candidate.page_entry(objects), start).is_lt()

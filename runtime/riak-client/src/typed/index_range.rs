@@ -3,12 +3,15 @@
 //! Invariant: a range selects the values between its bounds, even if Riak sorts their terms differently.
 
 use std::cmp::Ordering;
+use std::panic::RefUnwindSafe;
+use std::sync::Arc;
 
 use riak_runtime::Blob;
 
+use super::bucket::Bucket;
 use super::range::TermRange;
 use super::term::{Order, RiakTerm, TermKind};
-use super::{ObjectError, RiakObject, Typed, ValueFault};
+use super::{ObjectError, ValueFault};
 use crate::index::IndexEntry;
 use crate::riak_kv::RpbIndexReq;
 use crate::riak_kv::rpb_index_req::IndexQueryType;
@@ -19,8 +22,11 @@ pub(super) const KEY_INDEX: &str = "$key";
 /// Riak's index that lists all objects of a bucket under the bucket's name.
 pub(super) const BUCKET_INDEX: &str = "$bucket";
 
-/// An index, and a range of its terms, whose values have the type `I`.
-pub(super) struct IndexRange<I> {
+/// An index, and a range of its terms.
+///
+/// The type of the terms is not a parameter, so that the code of queries is not compiled again for each such type.
+#[derive(Clone)]
+pub(super) struct IndexRange {
     /// The full name of the index, such as `age_int`.
     pub(super) index: Blob,
     /// How Riak sorts the index.
@@ -30,24 +36,28 @@ pub(super) struct IndexRange<I> {
     /// The last term that Riak is asked for.
     pub(super) last: Blob,
     /// If Riak does not sort the terms like their values, it is asked for the whole index, and this selects the range.
-    filter: Option<ValueFilter<I>>,
+    filter: Option<ValueFilter>,
 }
 
 /// A range of values, in the order of their type.
-struct ValueFilter<I> {
-    order: Order<I>,
-    /// The terms of the first and of the last value; `None` where the range is open.
-    bounds: [Option<Blob>; 2],
+#[derive(Clone)]
+struct ValueFilter {
+    /// Whether the range has a first or a last value.
+    is_bounded: bool,
+    contains: Arc<TermPredicate>,
 }
 
-impl<I: RiakTerm> IndexRange<I> {
+/// Reports whether the value of a term is in a range. Fails if the term is not valid.
+type TermPredicate = dyn Fn(&Blob) -> Result<bool, ValueFault> + Send + Sync + RefUnwindSafe;
+
+impl IndexRange {
     /// Selects a range in the index with this name, which is given without `_int` or `_bin`.
-    pub(super) fn of_terms(name: &str, range: impl TermRange<I>) -> Self {
+    pub(super) fn of_terms<I: RiakTerm>(name: &str, range: impl TermRange<I>) -> Self {
         Self::new(I::KIND.index(name), I::KIND, range)
     }
 
     /// Selects a range of keys. Riak sorts keys as bytes, whatever their type.
-    pub(super) fn of_keys(range: impl TermRange<I>) -> Self {
+    pub(super) fn of_keys<I: RiakTerm>(range: impl TermRange<I>) -> Self {
         Self::new(KEY_INDEX.into(), TermKind::Bytes, range)
     }
 
@@ -57,7 +67,7 @@ impl<I: RiakTerm> IndexRange<I> {
         Self { index: BUCKET_INDEX.into(), kind: TermKind::Bytes, first, last, filter: None }
     }
 
-    fn new(index: Blob, kind: TermKind, range: impl TermRange<I>) -> Self {
+    fn new<I: RiakTerm>(index: Blob, kind: TermKind, range: impl TermRange<I>) -> Self {
         let are_bounds = range.are_bounds();
         let [first, last] = range.ends();
         // A prefix, for example, is defined by terms and not by values, so the order of the values does not matter.
@@ -65,7 +75,7 @@ impl<I: RiakTerm> IndexRange<I> {
         let order = if is_of_terms || first == last { None } else { kind.order::<I>() };
         let Some(order) = order else { return Self { index, kind, first, last, filter: None } };
         let bounds = [are_bounds[0].then_some(first), are_bounds[1].then_some(last)];
-        Self { index, kind, first: kind.least(), last: kind.greatest(), filter: Some(ValueFilter { order, bounds }) }
+        Self { index, kind, first: kind.least(), last: kind.greatest(), filter: Some(ValueFilter::new(order, bounds)) }
     }
 
     /// Returns the request for the entries. It asks for their terms only if the filter needs them.
@@ -104,7 +114,7 @@ impl<I: RiakTerm> IndexRange<I> {
 
     /// Reports whether Riak may list entries with valid terms that are outside of the range.
     pub(super) fn is_narrower_than_request(&self) -> bool {
-        self.filter.as_ref().is_some_and(|filter| filter.bounds.iter().any(Option::is_some))
+        self.filter.as_ref().is_some_and(|filter| filter.is_bounded)
     }
 
     /// Returns the term of an entry. Riak sends none for its indexes of keys, nor for a query of a single term.
@@ -122,43 +132,40 @@ impl<I: RiakTerm> IndexRange<I> {
         terms.min_by(|one, other| self.kind.compare(one, other))
     }
 
-    /// Returns an entry that Riak has listed, if it is in the range. If its term is not a valid `I`, that is unknown, so
+    /// Returns an entry that Riak has listed, if it is in the range. If its term is not valid, that is unknown, so
     /// an error takes the place of the entry.
-    pub(super) fn keep_entry<T: RiakObject, C>(
+    pub(super) fn keep_entry<C>(
         &self,
-        objects: &Typed<T, C>,
+        bucket: &Bucket<C>,
         entry: IndexEntry,
     ) -> Option<Result<IndexEntry, ObjectError>> {
         let Some(filter) = &self.filter else { return Some(Ok(entry)) };
-        match filter.contains(self.term_of(&entry)) {
+        match (filter.contains)(self.term_of(&entry)) {
             Ok(is_in_range) => is_in_range.then_some(Ok(entry)),
-            Err(fault) => Some(Err(objects.fault(&entry.key, None, fault))),
+            Err(fault) => Some(Err(bucket.fault(&entry.key, None, fault))),
         }
     }
 
     /// Reports whether any term is in the range. An invalid term is not, because it is an error only at its own entry.
     pub(super) fn contains(&self, term: &Blob) -> bool {
         let is_requested = self.kind.compare(&self.first, term).is_le() && self.kind.compare(term, &self.last).is_le();
-        is_requested && self.filter.as_ref().is_none_or(|filter| filter.contains(term) == Ok(true))
+        is_requested && self.filter.as_ref().is_none_or(|filter| (filter.contains)(term) == Ok(true))
     }
 }
 
-impl<I: RiakTerm> ValueFilter<I> {
-    fn contains(&self, term: &Blob) -> Result<bool, ValueFault> {
-        let value = I::from_term(term)?;
-        let [first, last] = self.bounds.each_ref().map(|bound| match bound {
-            Some(bound) => (self.order)(&value, &I::from_term(bound).ok()?),
-            None => Some(Ordering::Equal),
-        });
-        Ok(first.is_some_and(Ordering::is_ge) && last.is_some_and(Ordering::is_le))
-    }
-}
-
-// A derived `Clone` would require `I: Clone`.
-impl<I> Clone for IndexRange<I> {
-    fn clone(&self) -> Self {
-        let filter =
-            self.filter.as_ref().map(|filter| ValueFilter { order: filter.order, bounds: filter.bounds.clone() });
-        Self { index: self.index.clone(), kind: self.kind, first: self.first.clone(), last: self.last.clone(), filter }
+impl ValueFilter {
+    /// `bounds` has the terms of the first and of the last value; `None` where the range is open.
+    fn new<I: RiakTerm>(order: Order<I>, bounds: [Option<Blob>; 2]) -> Self {
+        let is_bounded = bounds.iter().any(Option::is_some);
+        let contains = move |term: &Blob| {
+            let value = I::from_term(term)?;
+            let compare_with = |bound: &Option<Blob>| match bound {
+                Some(bound) => order(&value, &I::from_term(bound).ok()?),
+                None => Some(Ordering::Equal),
+            };
+            let [first, last] = &bounds;
+            Ok(compare_with(first).is_some_and(Ordering::is_ge) && compare_with(last).is_some_and(Ordering::is_le))
+        };
+        Self { is_bounded, contains: Arc::new(contains) }
     }
 }

@@ -9,14 +9,15 @@ use futures_util::{Stream, StreamExt, TryStreamExt};
 use riak_runtime::Message;
 use riak_runtime::client::{Call, CallError};
 
-use super::{ObjectError, RiakObject, Typed};
+use super::ObjectError;
+use super::bucket::Bucket;
 use crate::bulk::DEFAULT_CONCURRENCY;
 use crate::index::IndexEntry;
 use crate::jobs::{Job, ResultOrder, run_jobs};
 use crate::object::ReplicaReader;
 use crate::riak_kv::RpbGetResp;
 
-/// The results of a query or [`Typed::get_many`], one at a time.
+/// The results of a query or [`Typed::get_many`](super::Typed::get_many), one at a time.
 ///
 /// An object that cannot be read is an error, after which other objects can follow. An error of the query itself is the
 /// last item.
@@ -63,37 +64,37 @@ pub(super) struct Read {
     pub(super) response: RpbGetResp,
 }
 
-impl<T: RiakObject, C: Call + Clone> Typed<T, C> {
+impl<C: Call + Clone> Bucket<C> {
     /// Reads the objects of index entries, several at a time. Returns one item for each item of `entries`, in their order.
-    pub(super) fn read_all<S>(&self, entries: S) -> impl Stream<Item = Result<Read, ObjectError>> + Send + use<T, C, S>
+    pub(super) fn read_all<S>(&self, entries: S) -> impl Stream<Item = Result<Read, ObjectError>> + Send + use<C, S>
     where
         S: Stream<Item = Result<IndexEntry, ObjectError>> + Send,
     {
-        let objects = Arc::new(self.clone());
-        let jobs = entries.map(move |entry| ReadJob { objects: Arc::clone(&objects), entry });
+        let bucket = Arc::new(self.clone());
+        let jobs = entries.map(move |entry| ReadJob { bucket: Arc::clone(&bucket), entry });
         let results = run_jobs(self.riak.carrier(), jobs, DEFAULT_CONCURRENCY, ResultOrder::OfJobs);
         results.map(|(_, job, response)| Ok(Read { entry: job.entry?, response: response? }))
     }
 }
 
 /// The read of the object of an index entry. An error of the query takes the place of an entry, to keep its position.
-struct ReadJob<T, C> {
-    objects: Arc<Typed<T, C>>,
+struct ReadJob<C> {
+    bucket: Arc<Bucket<C>>,
     entry: Result<IndexEntry, ObjectError>,
 }
 
-impl<T: RiakObject, C: Call> Job for ReadJob<T, C> {
+impl<C: Call> Job for ReadJob<C> {
     type Output = RpbGetResp;
 
     const IS_READ: bool = true;
 
     async fn run(&self) -> Result<RpbGetResp, CallError> {
         let Ok(entry) = &self.entry else { return Ok(RpbGetResp::default()) };
-        ReplicaReader::DEFAULT.get(&self.objects.riak, &self.objects.request(entry.key.clone())).await
+        ReplicaReader::DEFAULT.get(&self.bucket.riak, &self.bucket.request(entry.key.clone())).await
     }
 
     fn request_len(&self) -> usize {
-        self.objects.bucket.len() + self.entry.as_ref().map_or(0, |entry| entry.key.len())
+        self.bucket.name.len() + self.entry.as_ref().map_or(0, |entry| entry.key.len())
     }
 
     fn response_len(response: &RpbGetResp) -> usize {

@@ -155,10 +155,16 @@ fn to_latin1_lowercase(byte: u8) -> u8 {
 
 /// Replaces the pairs with a name. If other programs spell the name differently, their spelling is kept.
 fn replace_terms<T: Terms>(pairs: &mut Vec<RpbPair>, name: Blob, terms: &T) {
+    let name = remove_pairs(pairs, name);
+    pairs.extend(terms.terms().map(|term| RpbPair { value: Some(term.to_term()), ..RpbPair::new(name.clone()) }));
+}
+
+/// Removes the pairs with a name. Returns the name as the first of them has spelled it.
+fn remove_pairs(pairs: &mut Vec<RpbPair>, name: Blob) -> Blob {
     let spelling = pairs.iter().find(|pair| is_same_name(&pair.key, &name)).map(|pair| pair.key.clone());
     let name = spelling.unwrap_or(name);
     pairs.retain(|pair| !is_same_name(&pair.key, &name));
-    pairs.extend(terms.terms().map(|term| RpbPair { value: Some(term.to_term()), ..RpbPair::new(name.clone()) }));
+    name
 }
 
 /// An object that was read: see [`RiakObject::read_from`].

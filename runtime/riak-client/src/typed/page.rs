@@ -23,7 +23,6 @@ use super::earlier_pages::EarlierPages;
 use super::index_range::IndexRange;
 use super::matches::Read;
 use super::selection::{Keys, Selection};
-use super::term::RiakTerm;
 use super::{ObjectError, RiakObject, Typed};
 use crate::checked::continuation_after;
 use crate::index::{DEFAULT_PAGE_SIZE, EMPTY_PAGES, IndexEntry, IndexPages, SAME_PAGE};
@@ -44,9 +43,9 @@ pub struct Page<T> {
 }
 
 /// Reads a page of `size` objects. `request` is the request for `range`, with the continuation of the previous page.
-pub(super) async fn read_page<T: RiakObject, I: RiakTerm, C: Call + Clone>(
+pub(super) async fn read_page<T: RiakObject, C: Call + Clone>(
     objects: &Typed<T, C>,
-    range: &IndexRange<I>,
+    range: &IndexRange,
     request: RpbIndexReq,
     size: u32,
 ) -> Result<Page<Result<T, ObjectError>>, ObjectError> {
@@ -104,11 +103,11 @@ struct Placed<T> {
 ///
 /// Its async methods take `&mut self` even if they change nothing. With `&self`, their futures would be `Send` only if
 /// `T` is `Sync`, which a stored type need not be.
-struct PageReader<'q, T, I, C> {
+struct PageReader<'q, T, C> {
     objects: &'q Typed<T, C>,
-    range: &'q IndexRange<I>,
+    range: &'q IndexRange,
     request: RpbIndexReq,
-    selection: Selection<T, I, C>,
+    selection: Selection<T, C>,
     /// The keys of the entries so far, so that an object with several entries is read once. A page normally has few keys,
     /// so it can remember them all.
     listed_keys: HashSet<Blob>,
@@ -120,7 +119,7 @@ struct PageReader<'q, T, I, C> {
     held_back: Vec<Placed<T>>,
 }
 
-impl<T: RiakObject, I: RiakTerm, C: Call + Clone> PageReader<'_, T, I, C> {
+impl<T: RiakObject, C: Call + Clone> PageReader<'_, T, C> {
     /// Makes rounds, beginning at a continuation, until the page is complete. Returns the continuation of the next page.
     async fn fill(&mut self, mut next: Option<Blob>) -> Result<Option<Blob>, CallError> {
         let (mut count, mut entries_requested) = (self.size, 0);
@@ -181,12 +180,12 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> PageReader<'_, T, I, C> {
     /// Queries the index from a continuation on, with this many entries in each response.
     fn responses(&self, continuation: Option<Blob>, max_results: usize) -> IndexPages<'_> {
         let max_results = Some(u32::try_from(max_results).unwrap_or(u32::MAX));
-        self.objects.riak.index_pages(RpbIndexReq { max_results, continuation, ..self.request.clone() })
+        self.objects.bucket.riak.index_pages(RpbIndexReq { max_results, continuation, ..self.request.clone() })
     }
 
     fn in_range(&self, response: Vec<IndexEntry>) -> impl Iterator<Item = Listed> {
         response.into_iter().filter_map(|entry| {
-            let to_read = self.range.keep_entry(self.objects, entry.clone())?;
+            let to_read = self.range.keep_entry(&self.objects.bucket, entry.clone())?;
             Some(Listed { position: entry, to_read })
         })
     }
@@ -201,7 +200,7 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> PageReader<'_, T, I, C> {
         });
         let (positions, to_read): (Vec<_>, Vec<_>) =
             listing.entries.into_iter().map(|listed| (listed.position, listed.to_read)).unzip();
-        let mut reads = stream::iter(positions).zip(self.objects.read_all(stream::iter(to_read)));
+        let mut reads = stream::iter(positions).zip(self.objects.bucket.read_all(stream::iter(to_read)));
 
         // Reads that no longer fit on the page are still awaited, because cancelling them would close connections.
         while let Some((position, read)) = reads.next().await {

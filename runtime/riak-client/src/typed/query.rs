@@ -24,12 +24,14 @@
 
 use std::collections::HashSet;
 use std::future::{IntoFuture, ready};
+use std::marker::PhantomData;
 
 use futures_util::future::{BoxFuture, Either};
 use futures_util::{Stream, StreamExt, TryStreamExt, stream};
 use riak_runtime::Blob;
 use riak_runtime::client::{Call, Cluster};
 
+use super::bucket::Bucket;
 use super::earlier_pages::EarlierPages;
 use super::index_range::{BUCKET_INDEX, IndexRange, KEY_INDEX};
 use super::matches::Matches;
@@ -95,11 +97,12 @@ use crate::riak_kv::RpbIndexReq;
 #[must_use = "a query is sent when its results are asked for"]
 pub struct IndexQuery<T, I, C = Cluster> {
     objects: Typed<T, C>,
-    range: IndexRange<I>,
+    range: IndexRange,
     /// Where an earlier page has ended, if the query continues after it.
     continuation: Option<Blob>,
     /// Whether the indexed member is a collection, such as a list of tags.
     is_of_collection: bool,
+    term: PhantomData<fn(&I)>,
 }
 
 impl<T: RiakObject, C: Call + Clone> Typed<T, C> {
@@ -112,7 +115,7 @@ impl<T: RiakObject, C: Call + Clone> Typed<T, C> {
     pub fn index<I: Terms>(&self, name: &str, range: impl TermRange<I::Term>) -> IndexQuery<T, I::Term, C> {
         match name {
             KEY_INDEX => self.query(IndexRange::of_keys(range)),
-            BUCKET_INDEX => self.query(IndexRange::of_bucket(&self.bucket)),
+            BUCKET_INDEX => self.query(IndexRange::of_bucket(&self.bucket.name)),
             _ => IndexQuery { is_of_collection: I::SEVERAL, ..self.query(IndexRange::of_terms(name, range)) },
         }
     }
@@ -130,11 +133,11 @@ impl<T: RiakObject, C: Call + Clone> Typed<T, C> {
     ///
     /// This reads Riak's index `$bucket`. The cost grows with the number of keys in the bucket.
     pub fn all(&self) -> IndexQuery<T, T::Key, C> {
-        self.query(IndexRange::of_bucket(&self.bucket))
+        self.query(IndexRange::of_bucket(&self.bucket.name))
     }
 
-    fn query<I>(&self, range: IndexRange<I>) -> IndexQuery<T, I, C> {
-        IndexQuery { objects: self.clone(), range, continuation: None, is_of_collection: false }
+    fn query<I>(&self, range: IndexRange) -> IndexQuery<T, I, C> {
+        IndexQuery { objects: self.clone(), range, continuation: None, is_of_collection: false, term: PhantomData }
     }
 }
 
@@ -144,9 +147,10 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
     where
         C: 'c,
     {
-        let (entries, keys) = self.entries_without_collection_repeats(self.request_for_objects());
+        let (bucket, request) = (&self.objects.bucket, self.request_for_objects());
+        let (entries, keys) = bucket.entries_without_collection_repeats(&self.range, request, self.is_of_collection);
         let mut selection = Selection::new(&self.objects, &self.range, self.earlier_pages(), keys);
-        let reads = self.objects.read_all(entries);
+        let reads = bucket.read_all(entries);
         Matches::new(reads.try_filter_map(move |read| ready(selection.select(&read))))
     }
 
@@ -167,7 +171,8 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
         C: 'c,
     {
         let mut selection = TermSelection::new(&self.objects, &self.range, self.earlier_pages());
-        let reads = self.objects.read_all(self.entries(self.request_for_objects()));
+        let bucket = &self.objects.bucket;
+        let reads = bucket.read_all(bucket.entries(&self.range, self.request_for_objects()));
         Matches::new(reads.try_filter_map(move |read| ready(selection.select(&read))))
     }
 
@@ -183,7 +188,8 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
         C: 'c,
     {
         // No object is compared with its entry, so terms are not requested.
-        let (entries, _) = self.entries_without_collection_repeats(self.request());
+        let (bucket, request) = (&self.objects.bucket, self.request());
+        let (entries, _) = bucket.entries_without_collection_repeats(&self.range, request, self.is_of_collection);
         Matches::new(entries.map(move |entry| self.objects.key_of(&entry?.key)))
     }
 
@@ -274,9 +280,9 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
     /// Returns the request for the keys of the entries.
     pub(crate) fn request(&self) -> RpbIndexReq {
         RpbIndexReq {
-            r#type: self.objects.bucket_type.clone(),
+            r#type: self.objects.bucket.r#type.clone(),
             continuation: self.continuation.clone(),
-            ..self.range.request(&self.objects.bucket)
+            ..self.range.request(&self.objects.bucket.name)
         }
     }
 
@@ -295,42 +301,6 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
     fn earlier_pages(&self) -> EarlierPages {
         EarlierPages::new(self.continuation.as_ref())
     }
-
-    /// Sends a request, and returns the entries that are in the range.
-    fn entries<'c>(
-        &self,
-        request: RpbIndexReq,
-    ) -> impl Stream<Item = Result<IndexEntry, ObjectError>> + Send + use<'c, T, I, C>
-    where
-        C: 'c,
-    {
-        let (objects, range) = (self.objects.clone(), self.range.clone());
-        let entries = (!range.is_empty()).then(|| objects.riak.index_pages(request).entries());
-        let entries = stream::iter(entries).flatten().err_into();
-        entries.try_filter_map(move |entry| ready(range.keep_entry(&objects, entry).transpose()))
-    }
-
-    /// Like [`entries`](Self::entries). In a range of a collection, returns only the first entry of each key. Also
-    /// returns whether that has made the keys distinct.
-    ///
-    /// A post with five tags has five entries in `by_tags(..)`, and would be read five times. In other queries, only the
-    /// few objects with siblings have several entries, which is not worth the memory for remembering every key.
-    fn entries_without_collection_repeats<'c>(
-        &self,
-        request: RpbIndexReq,
-    ) -> (impl Stream<Item = Result<IndexEntry, ObjectError>> + Send + use<'c, T, I, C>, Keys)
-    where
-        C: 'c,
-    {
-        let entries = self.entries(request);
-        if self.is_of_collection && self.range.spans_several_terms() {
-            let mut listed_keys = HashSet::new();
-            let first_entries = entries.try_filter(move |entry| ready(listed_keys.insert(entry.key.clone())));
-            (Either::Left(first_entries), Keys::Distinct)
-        } else {
-            (Either::Right(entries), Keys::MayRepeat)
-        }
-    }
 }
 
 impl<T: RiakObject, I: RiakTerm, C: Call + Clone + 'static> IntoFuture for IndexQuery<T, I, C> {
@@ -344,3 +314,44 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone + 'static> IntoFuture for Index
 }
 
 opaque_debug!(IndexQuery<T, I, C>: range.index);
+
+impl<C: Call + Clone> Bucket<C> {
+    /// Sends a request, and returns the entries that are in the range.
+    fn entries<'c>(
+        &self,
+        range: &IndexRange,
+        request: RpbIndexReq,
+    ) -> impl Stream<Item = Result<IndexEntry, ObjectError>> + Send + use<'c, C>
+    where
+        C: 'c,
+    {
+        let (bucket, range) = (self.clone(), range.clone());
+        let entries = (!range.is_empty()).then(|| bucket.riak.index_pages(request).entries());
+        let entries = stream::iter(entries).flatten().err_into();
+        entries.try_filter_map(move |entry| ready(range.keep_entry(&bucket, entry).transpose()))
+    }
+
+    /// Like [`entries`](Self::entries). In a range of a collection, returns only the first entry of each key. Also
+    /// returns whether that has made the keys distinct.
+    ///
+    /// A post with five tags has five entries in `by_tags(..)`, and would be read five times. In other queries, only the
+    /// few objects with siblings have several entries, which is not worth the memory for remembering every key.
+    fn entries_without_collection_repeats<'c>(
+        &self,
+        range: &IndexRange,
+        request: RpbIndexReq,
+        is_of_collection: bool,
+    ) -> (impl Stream<Item = Result<IndexEntry, ObjectError>> + Send + use<'c, C>, Keys)
+    where
+        C: 'c,
+    {
+        let entries = self.entries(range, request);
+        if is_of_collection && range.spans_several_terms() {
+            let mut listed_keys = HashSet::new();
+            let first_entries = entries.try_filter(move |entry| ready(listed_keys.insert(entry.key.clone())));
+            (Either::Left(first_entries), Keys::Distinct)
+        } else {
+            (Either::Right(entries), Keys::MayRepeat)
+        }
+    }
+}

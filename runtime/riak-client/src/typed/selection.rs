@@ -30,7 +30,6 @@ use super::candidate::{Candidate, Match};
 use super::earlier_pages::EarlierPages;
 use super::index_range::IndexRange;
 use super::matches::Read;
-use super::term::RiakTerm;
 use super::{ObjectError, RiakObject, Typed};
 
 /// The keys of the entries that a [`Selection`] is given.
@@ -43,9 +42,9 @@ pub(super) enum Keys {
 }
 
 /// The state of one stream or one page.
-pub(super) struct Selection<T, I, C> {
+pub(super) struct Selection<T, C> {
     objects: Typed<T, C>,
-    range: IndexRange<I>,
+    range: IndexRange,
     /// Knows the objects that earlier pages have returned, if the query continues after a page.
     earlier_pages: EarlierPages,
     /// The keys of the returned objects that have further entries, such as Ada. Bob is not remembered, because the
@@ -54,8 +53,8 @@ pub(super) struct Selection<T, I, C> {
     keys: Keys,
 }
 
-impl<T: RiakObject, I: RiakTerm, C: Clone> Selection<T, I, C> {
-    pub(super) fn new(objects: &Typed<T, C>, range: &IndexRange<I>, earlier_pages: EarlierPages, keys: Keys) -> Self {
+impl<T: RiakObject, C: Clone> Selection<T, C> {
+    pub(super) fn new(objects: &Typed<T, C>, range: &IndexRange, earlier_pages: EarlierPages, keys: Keys) -> Self {
         Self { objects: objects.clone(), range: range.clone(), earlier_pages, returned_keys: HashSet::new(), keys }
     }
 
@@ -91,7 +90,7 @@ impl<T: RiakObject, I: RiakTerm, C: Clone> Selection<T, I, C> {
     }
 
     /// Reports whether the object was returned at another entry, by this stream or page or by an earlier page.
-    fn was_returned(&self, candidate: &Candidate<'_, I>) -> bool {
+    fn was_returned(&self, candidate: &Candidate<'_>) -> bool {
         self.returned_keys.contains(candidate.key)
             || self.earlier_pages.have_returned(&self.objects, &self.range, candidate)
     }

@@ -25,23 +25,23 @@ use super::term::RiakTerm;
 use super::{ObjectError, RiakObject, Typed};
 
 /// The state of one stream.
-pub(super) struct TermSelection<T, I, C> {
+pub(super) struct TermSelection<T, C> {
     objects: Typed<T, C>,
-    range: IndexRange<I>,
+    range: IndexRange,
     earlier_pages: EarlierPages,
     /// For each returned object with siblings, by its key, the term of its first result. Other objects are not remembered,
     /// because each of their entries is a result of its own.
     first_results: HashMap<Blob, Blob>,
 }
 
-impl<T: RiakObject, I: RiakTerm, C: Clone> TermSelection<T, I, C> {
-    pub(super) fn new(objects: &Typed<T, C>, range: &IndexRange<I>, earlier_pages: EarlierPages) -> Self {
+impl<T: RiakObject, C: Clone> TermSelection<T, C> {
+    pub(super) fn new(objects: &Typed<T, C>, range: &IndexRange, earlier_pages: EarlierPages) -> Self {
         Self { objects: objects.clone(), range: range.clone(), earlier_pages, first_results: HashMap::new() }
     }
 
     /// Returns the result for an entry and the read of its object, if there is one. The reads have to come in the order of
     /// their entries.
-    pub(super) fn select(&mut self, read: &Read) -> Result<Option<(I, T)>, ObjectError> {
+    pub(super) fn select<I: RiakTerm>(&mut self, read: &Read) -> Result<Option<(I, T)>, ObjectError> {
         self.earlier_pages.record_if_first(&read.entry);
         let candidate = Candidate::new(&self.range, read);
         let Some(object) = self.objects.object_in(candidate.key, &read.response)? else { return Ok(None) };
@@ -50,12 +50,12 @@ impl<T: RiakObject, I: RiakTerm, C: Clone> TermSelection<T, I, C> {
         if candidate.has_siblings() {
             self.first_results.entry(candidate.key.clone()).or_insert_with(|| term.clone());
         }
-        let value = I::from_term(&term).map_err(|fault| self.objects.fault(candidate.key, None, fault))?;
+        let value = I::from_term(&term).map_err(|fault| self.objects.bucket.fault(candidate.key, None, fault))?;
         Ok(Some((value, object)))
     }
 
     /// Returns the term with which an object is returned at this entry; `None` if the entry is no result.
-    fn term_of_result(&self, candidate: &Candidate<'_, I>, comparison: Match) -> Option<Blob> {
+    fn term_of_result(&self, candidate: &Candidate<'_>, comparison: Match) -> Option<Blob> {
         let first_result = self.first_results.get(candidate.key);
         let has_no_result_yet =
             || first_result.is_none() && !self.earlier_pages.have_returned(&self.objects, &self.range, candidate);

@@ -13,6 +13,9 @@ use tokio::task::{JoinHandle, JoinSet};
 use crate::network::MemoryListener;
 use crate::socket::Listener;
 
+/// Boxed, so that tokio's code for tasks is compiled once, not for every service.
+type BoxedTask = Pin<Box<dyn Future<Output = ()> + Send>>;
+
 #[derive(Debug)]
 pub(crate) struct RunningServer {
     handle: ServerHandle,
@@ -30,8 +33,7 @@ impl RunningServer {
     ) -> Self {
         let server = Server::new(config.clone());
         let (handle, memory_connections) = (server.handle(), Arc::default());
-        // Boxed, so that tokio's code for tasks is compiled once, not for every service.
-        let serving: Pin<Box<dyn Future<Output = ()> + Send>> = match listener {
+        let serving: BoxedTask = match listener {
             Listener::Tcp(listener) => Box::pin(server.serve_with(listener, move |_| new_service())),
             Listener::Memory(listener) => {
                 let connections = Arc::clone(&memory_connections);
@@ -78,11 +80,12 @@ async fn serve_in_memory<S: Service>(
         let (service, config, handle) = (new_service(), config.clone(), handle.clone());
         let open_connections = Arc::clone(&open_connections);
         open_connections.fetch_add(1, Ordering::Relaxed);
-        connections.spawn(async move {
+        let connection: BoxedTask = Box::pin(async move {
             // An error means that the client has closed the connection.
             let _ = serve_connection_until(stream, &service, &config, handle.stopped()).await;
             open_connections.fetch_sub(1, Ordering::Relaxed);
         });
+        connections.spawn(connection);
     }
     drop(listener);
     let ended = async { while connections.join_next().await.is_some() {} };

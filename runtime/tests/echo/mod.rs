@@ -294,7 +294,9 @@ pub async fn serve(config: ServerConfig, service: impl Service) -> (SocketAddr, 
     let address = listener.local_addr().unwrap();
     let server = Server::new(config);
     let handle = server.handle();
-    (address, handle, tokio::spawn(server.serve(listener, service)))
+    // Boxed, so that tokio's code for tasks is compiled once, not for each service.
+    let serving: std::pin::Pin<Box<dyn Future<Output = ()> + Send>> = Box::pin(server.serve(listener, service));
+    (address, handle, tokio::spawn(serving))
 }
 
 /// Serves [`Mirror`] on a socket of its own until the runtime ends.

@@ -18,7 +18,10 @@ use tokio::sync::mpsc::Sender;
 pub(crate) async fn connect(service: impl Service) -> Connection {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap();
-    tokio::spawn(Server::default().serve(listener, service));
+    // Boxed, so that tokio's code for tasks is compiled once, not for each service.
+    let serving: std::pin::Pin<Box<dyn Future<Output = ()> + Send>> =
+        Box::pin(Server::default().serve(listener, service));
+    tokio::spawn(serving);
     Connection::connect(address).await.unwrap()
 }
 

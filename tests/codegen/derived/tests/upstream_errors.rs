@@ -39,7 +39,10 @@ struct Convert(#[riak(tag = 1)] u32);
 async fn cluster(service: impl Service) -> With<Cluster> {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let cluster = Cluster::lazy(listener.local_addr().unwrap()).unwrap();
-    tokio::spawn(Server::default().serve(listener, service));
+    // Boxed, so that tokio's code for tasks is compiled once, not for each service.
+    let serving: std::pin::Pin<Box<dyn Future<Output = ()> + Send>> =
+        Box::pin(Server::default().serve(listener, service));
+    tokio::spawn(serving);
     With::new(cluster, CallOptions::new().timeout(Duration::from_secs(600)))
 }
 

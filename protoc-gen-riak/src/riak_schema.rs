@@ -7,10 +7,15 @@ use riak_codegen::model::Schema;
 use crate::resolve::{self, Options};
 use crate::source::riaks_overlay;
 
-/// Riak's built-in schemas, with their message codes.
+/// Riak's built-in schemas, with their message codes and without documentation.
 pub(crate) static RIAK_SCHEMA: LazyLock<Schema> = LazyLock::new(|| {
-    let resolved = riaks_overlay::parse_built_in_schemas()
-        .and_then(|loaded| resolve::resolve(&loaded.set, &loaded.to_generate, &Options::default()));
+    let resolved = riaks_overlay::parse_built_in_schemas().and_then(|mut loaded| {
+        // Converting the comments would take a third of the time.
+        for file in &mut loaded.set.file {
+            file.source_code_info.clear();
+        }
+        resolve::resolve(&loaded.set, &loaded.to_generate, &Options::default())
+    });
     resolved.expect("the built-in schemas are valid").0
 });
 
@@ -26,6 +31,14 @@ pub(crate) fn is_in_riaks_table(code: u8, name: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    /// Comments can declare message codes, but those of the built-in schemas must not.
+    #[test]
+    fn comments_add_no_codes() {
+        let loaded = riaks_overlay::parse_built_in_schemas().unwrap();
+        let (with_comments, _) = resolve::resolve(&loaded.set, &loaded.to_generate, &Options::default()).unwrap();
+        assert_eq!(with_comments.frames, RIAK_SCHEMA.frames);
+    }
 
     #[test]
     fn riaks_table_has_only_its_own_rows() {

@@ -31,11 +31,10 @@ fn collect_codecs(items: &[syn::Item], codecs: &mut BTreeMap<String, String>) {
             syn::Item::Const(item) => {
                 if let syn::Expr::Block(block) = &*item.expr {
                     let items = block.block.stmts.iter().filter_map(|statement| match statement {
-                        syn::Stmt::Item(item) => Some(item.to_token_stream()),
+                        syn::Stmt::Item(item) => Some(item),
                         _ => None,
                     });
-                    let items: Vec<syn::Item> = items.map(|item| syn::parse2(item).unwrap()).collect();
-                    collect_codecs(&items, codecs);
+                    collect_codecs(&items.cloned().collect::<Vec<_>>(), codecs);
                 }
             }
             _ => {}

@@ -79,34 +79,47 @@ async fn a_counter_with_a_plain_sibling_fails_to_be_exported() {
 }
 
 /// The steps of `docs/cli.md` for a key that `export` fails for.
+async fn check_one_value_is_kept(bucket_type: &str, removed: &str, kept: &str) {
+    let node = node().await;
+    let client = Riak::connect(node.addr()).await.unwrap();
+    riak(&node, &["props", "-t", bucket_type, "b", "allow_mult=true"]).text();
+    let location = Location::new("b", "k").of_type(bucket_type);
+    client.convergent().update(&location, Update::increment(5)).await.unwrap();
+    client.objects().store_blindly(&location, RpbContent::new("plain")).await.unwrap();
+    let export = || riak(&node, &["export", "-t", bucket_type, "b"]);
+    let failed_export = export();
+    assert_eq!(failed_export.code, 4, "{}", failed_export.stderr);
+
+    let mut line: Value = riak(&node, &["get", "-t", bucket_type, "b", "k", "--json"]).text().parse().unwrap();
+    line.as_object_mut().unwrap().remove(removed).unwrap();
+    riak(&node, &["delete", "-t", bucket_type, "b", "k"]).text();
+    let first_line = str::from_utf8(&failed_export.stdout).unwrap().lines().next().unwrap();
+    let input = format!("{first_line}\n{line}\n{}\n", json!({"end": {"objects": 1}}));
+    riak_with_input(&node, &["import"], input.as_bytes()).text();
+
+    assert_eq!(riak(&node, &["get", "-t", bucket_type, "b", "k"]).text(), kept, "{bucket_type}");
+    assert_eq!(objects_by_key(export().text()).len(), 1);
+}
+
+// Separate tests, so that their imports wait at the same time.
 #[tokio::test(flavor = "multi_thread")]
-async fn either_value_of_a_mixed_key_can_be_kept() {
-    for (bucket_type, removed, kept) in [
-        ("counters", "values", "5\n"),
-        ("counters", "data", "plain"),
-        ("default", "values", "5\n"),
-        ("default", "data", "plain"),
-    ] {
-        let node = node().await;
-        let client = Riak::connect(node.addr()).await.unwrap();
-        riak(&node, &["props", "-t", bucket_type, "b", "allow_mult=true"]).text();
-        let location = Location::new("b", "k").of_type(bucket_type);
-        client.convergent().update(&location, Update::increment(5)).await.unwrap();
-        client.objects().store_blindly(&location, RpbContent::new("plain")).await.unwrap();
-        let export = || riak(&node, &["export", "-t", bucket_type, "b"]);
-        let failed_export = export();
-        assert_eq!(failed_export.code, 4, "{}", failed_export.stderr);
+async fn the_counter_of_a_mixed_key_can_be_kept() {
+    check_one_value_is_kept("counters", "values", "5\n").await;
+}
 
-        let mut line: Value = riak(&node, &["get", "-t", bucket_type, "b", "k", "--json"]).text().parse().unwrap();
-        line.as_object_mut().unwrap().remove(removed).unwrap();
-        riak(&node, &["delete", "-t", bucket_type, "b", "k"]).text();
-        let first_line = str::from_utf8(&failed_export.stdout).unwrap().lines().next().unwrap();
-        let input = format!("{first_line}\n{line}\n{}\n", json!({"end": {"objects": 1}}));
-        riak_with_input(&node, &["import"], input.as_bytes()).text();
+#[tokio::test(flavor = "multi_thread")]
+async fn the_plain_value_of_a_mixed_key_can_be_kept() {
+    check_one_value_is_kept("counters", "data", "plain").await;
+}
 
-        assert_eq!(riak(&node, &["get", "-t", bucket_type, "b", "k"]).text(), kept, "{bucket_type}");
-        assert_eq!(objects_by_key(export().text()).len(), 1);
-    }
+#[tokio::test(flavor = "multi_thread")]
+async fn the_counter_of_a_mixed_key_without_a_bucket_type_can_be_kept() {
+    check_one_value_is_kept("default", "values", "5\n").await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_plain_value_of_a_mixed_key_without_a_bucket_type_can_be_kept() {
+    check_one_value_is_kept("default", "data", "plain").await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

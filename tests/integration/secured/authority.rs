@@ -12,7 +12,7 @@ impl Authority {
         let mut params = CertificateParams::default();
         params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
         params.distinguished_name.push(DnType::CommonName, "test authority");
-        Self(CertifiedIssuer::self_signed(params, KeyPair::generate().unwrap()).unwrap())
+        Self(CertifiedIssuer::self_signed(params, new_key()).unwrap())
     }
 
     pub(crate) fn pem(&self) -> String {
@@ -21,7 +21,7 @@ impl Authority {
 
     /// Signs a certificate for a new key. Returns both as PEM.
     pub(crate) fn sign(&self, change: impl FnOnce(&mut CertificateParams)) -> (String, String) {
-        self.sign_key(&KeyPair::generate().unwrap(), change)
+        self.sign_key(&new_key(), change)
     }
 
     /// Signs a certificate for this key. Returns both as PEM.
@@ -30,6 +30,11 @@ impl Authority {
         change(&mut params);
         (with_line_feeds(&params.signed_by(key, &self.0).unwrap().pem()), with_line_feeds(&key.serialize_pem()))
     }
+}
+
+/// Uses P-256, for which ring has assembly code. Its C code for P-384, the default of `rcgen`, is slow unless optimized.
+fn new_key() -> KeyPair {
+    KeyPair::generate_for(&rcgen::PKCS_ECDSA_P256_SHA256).unwrap()
 }
 
 /// Replaces the CRLF that `rcgen` writes on Windows, so that tests edit the same text on every system.

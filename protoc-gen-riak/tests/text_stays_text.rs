@@ -48,7 +48,7 @@ fn random_string(rng: &mut Rng) -> String {
     format!("\"{}\"", bytes.escape_ascii())
 }
 
-/// Returns the number of rounds of a random test. `FUZZ=100` multiplies it by 100.
+/// Returns the number of rounds of a random test. `FUZZ=100` multiplies it by 100. `.ci/run` sets a factor.
 fn rounds(usual: u64) -> u64 {
     usual * std::env::var("FUZZ").map_or(1, |factor| factor.parse().unwrap())
 }
@@ -108,7 +108,7 @@ fn comments_and_options_with_markup_are_inert() {
 #[test]
 fn random_comments_are_inert() {
     const VALUES: usize = 1000;
-    for seed in 0..rounds(5) {
+    for seed in 0..rounds(1) {
         let mut rng = Rng::with_seed(seed);
         let mut schema = "syntax = \"proto2\"; enum E {".to_owned();
         for number in 0..VALUES {
@@ -182,7 +182,7 @@ fn assert_same_characters(comment: &str, text: &str, markup: &str) {
 fn random_comments_keep_their_characters_apart_from_markup() {
     // A line that repeats one character is a decoration, which is removed.
     let is_decoration = |line: &str| line.chars().all(|char| "-=*#/_".contains(char) || !char.is_ascii_graphic());
-    for seed in 0..rounds(5) {
+    for seed in 0..rounds(1) {
         let mut rng = Rng::with_seed(seed);
         let mut random_lines = || {
             let text = random_text(&mut rng);
@@ -203,7 +203,7 @@ fn random_characters_inside_words_are_no_markup() {
     // Code and URLs may begin inside a word, and emphasis after a space.
     let may_be_markup = |piece: &str| ["`", "http", " _"].iter().any(|start| piece.contains(start));
     let pieces: Vec<&str> = PIECES.iter().copied().filter(|piece| !may_be_markup(piece)).collect();
-    for seed in 0..rounds(2) {
+    for seed in 0..rounds(1) {
         let mut rng = Rng::with_seed(seed);
         let mut random_word = || (0..12).fold("x".to_owned(), |word, _| word + pieces[rng.usize(..pieces.len())] + "x");
         let comments: Vec<String> = (0..1000).map(|_| random_word()).collect();
@@ -239,7 +239,7 @@ const ALL_PLACES: &str = r#"COMMENT syntax = "proto2"; import "riak_options.prot
 
 #[test]
 fn random_texts_in_all_places_are_inert() {
-    for seed in 0..rounds(40) {
+    for seed in 0..rounds(8) {
         let mut rng = Rng::with_seed(seed);
         let words = ALL_PLACES.split(' ').map(|word| match word {
             "COMMENT" => random_comment(&mut rng),

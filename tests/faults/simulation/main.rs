@@ -8,6 +8,7 @@
 //!
 //! ```sh
 //! cargo test -p riak-testkit --test simulation                                         # the fixed seeds
+//! SIMULATION_SEEDS=480 cargo test -p riak-testkit --test simulation                    # more of them
 //! SIMULATION_SEED=7 cargo test -p riak-testkit --test simulation                       # one seed
 //! SIMULATION_SEED=7 SIMULATION_TRACE=1 cargo test -p riak-testkit --test simulation    # if it fails, with all frames
 //! SIMULATION_SECONDS=3600 cargo test -p riak-testkit --test simulation -- --nocapture  # random seeds
@@ -58,7 +59,8 @@ use std::time::Instant;
 use rules::Violation;
 use scenario::Scenario;
 
-const FIXED_SEEDS: Range<u64> = 0..480;
+/// The number of fixed seeds, unless `SIMULATION_SEEDS` sets it. `.ci/run` runs more.
+const DEFAULT_SEEDS: u64 = 48;
 
 /// Seeds with which random searches have found faults that the fixed ones miss: two false results while most nodes come back
 /// empty, and an attempt that has ended early without a retry.
@@ -68,12 +70,16 @@ fn variable(name: &str) -> Option<u64> {
     std::env::var(name).ok().map(|text| text.parse().unwrap_or_else(|_| panic!("{name} has to be a number")))
 }
 
+fn fixed_seeds() -> Range<u64> {
+    0..variable("SIMULATION_SEEDS").unwrap_or(DEFAULT_SEEDS)
+}
+
 fn seeds() -> Box<dyn Iterator<Item = u64> + Send> {
     if let Some(seed) = variable("SIMULATION_SEED") {
         return Box::new(std::iter::once(seed));
     }
     let Some(seconds) = variable("SIMULATION_SECONDS") else {
-        return Box::new(FIXED_SEEDS.chain(FOUND_SEEDS));
+        return Box::new(fixed_seeds().chain(FOUND_SEEDS));
     };
     // Not `Rng::new`, which starts from the generator of the thread: each run seeds that one.
     let (start, mut rng) = (Instant::now(), fastrand::Rng::with_seed(RandomState::new().hash_one(seconds)));
@@ -134,7 +140,8 @@ fn the_client_keeps_the_rules() {
 #[test]
 fn the_same_seed_gives_the_same_run() {
     type_caches::fill();
-    for seed in 0..20 {
+    // A small share of the fixed seeds, because each of them runs twice.
+    for seed in 0..fixed_seeds().end.div_ceil(24) {
         let scenario = draw::scenario(seed);
         let [first, second] = [(); 2].map(|()| format!("{:?}", run::run(&scenario)));
         assert!(first == second, "seed {seed}:\n{first}\n{second}");
@@ -145,7 +152,7 @@ fn the_same_seed_gives_the_same_run() {
 #[ignore = "is run by .ci/compare-client"]
 fn print_measures() {
     type_caches::fill();
-    for seed in 0..variable("SIMULATION_SEEDS").unwrap_or(FIXED_SEEDS.end) {
+    for seed in fixed_seeds() {
         println!("{}", measures::to_json(&run::run(&draw::scenario(seed))));
     }
 }

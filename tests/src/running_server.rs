@@ -2,6 +2,7 @@
 //!
 //! Invariant: dropping it closes the listener and all connections.
 
+use std::future::ready;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -34,7 +35,10 @@ impl RunningServer {
         let server = Server::new(config.clone());
         let (handle, memory_connections) = (server.handle(), Arc::default());
         let serving: BoxedTask = match listener {
-            Listener::Tcp(listener) => Box::pin(server.serve_with(listener, move |_| new_service())),
+            // Not `serve_with`, which would also be compiled for TLS streams, for every service.
+            Listener::Tcp(listener) => {
+                Box::pin(server.serve_opened(listener, move |socket, _| ready(Ok((socket, new_service())))))
+            }
             Listener::Memory(listener) => {
                 let connections = Arc::clone(&memory_connections);
                 Box::pin(serve_in_memory(listener, config, handle.clone(), connections, new_service))
@@ -66,7 +70,7 @@ impl Drop for RunningServer {
     }
 }
 
-/// Does for connections in memory what [`Server::serve_with`] does for sockets.
+/// Does for connections in memory what [`Server::serve_opened`] does for sockets.
 async fn serve_in_memory<S: Service>(
     mut listener: MemoryListener,
     config: ServerConfig,

@@ -107,3 +107,8 @@ impl Files {
         }
     }
 }
+
+/// Returns the number of rounds of a random test. `FUZZ=100` multiplies it by 100. `.ci/run` sets a factor.
+pub(crate) fn rounds(usual: u64) -> u64 {
+    usual * std::env::var("FUZZ").map_or(1, |factor| factor.parse().unwrap())
+}

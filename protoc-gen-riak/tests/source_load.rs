@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use crate::source::{Files, fixtures};
+use crate::source::{Files, fixtures, rounds};
 use fastrand::Rng;
 use protoc_gen_riak::source::{Sources, load};
 
@@ -182,7 +182,7 @@ fn damaged_files_never_panic() {
     let mut random = Rng::with_seed(0xdead_beef_5eed);
     for name in ["comments.proto", "proto2.proto", "proto3.proto", "bom.proto"] {
         let whole = std::fs::read(fixtures("good").join(name)).unwrap();
-        for round in 0..60 {
+        for round in 0..rounds(12) {
             let mut bytes = whole.clone();
             if round % 2 == 0 {
                 bytes.truncate(random.usize(..whole.len()));

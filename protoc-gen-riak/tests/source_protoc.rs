@@ -7,7 +7,7 @@ use protobuf::descriptor::{FileDescriptorProto, FileDescriptorSet};
 use protoc_gen_riak::source::{Sources, load};
 
 use crate::generating::{Schemas, riak_schemas};
-use crate::source::{Files, NULL_DEVICE, fixtures, protoc, protoc_descriptors};
+use crate::source::{Files, NULL_DEVICE, fixtures, protoc, protoc_descriptors, rounds};
 
 fn load_without_protoc(include: &Path, files: &[PathBuf]) -> FileDescriptorSet {
     let loaded = load(&Sources { include: vec![include.to_owned()], files: files.to_vec(), ..Sources::default() });
@@ -257,8 +257,7 @@ fn standard_schemas_have_the_descriptors_of_protoc() {
 #[test]
 fn comments_belong_to_the_same_declarations_as_in_protoc() {
     let mut random = Rng::with_seed(0x5eed_cafe_f00d);
-    let rounds: usize = std::env::var("FUZZ").map_or(1, |n| n.parse().unwrap());
-    for _ in 0..rounds {
+    for _ in 0..rounds(1) {
         let texts = (0..60).map(|number| {
             // Each file gets a separate package, so that names do not collide.
             let text = with_random_comments(&mut random).replacen("qqq", &format!("q{number}"), 1);

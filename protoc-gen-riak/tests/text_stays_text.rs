@@ -12,7 +12,7 @@ use protoc_gen_riak::source::{Sources, load};
 use rustdoc_markdown::{CodeBlockKind, Event, LinkType, Options, Parser, Tag, TagEnd};
 
 use crate::generating::{Schemas, by_library, root};
-use crate::source::Files;
+use crate::source::{Files, rounds};
 
 /// What random texts consist of.
 #[rustfmt::skip]
@@ -46,11 +46,6 @@ fn random_comment(rng: &mut Rng) -> String {
 fn random_string(rng: &mut Rng) -> String {
     let bytes = random_text(rng).into_bytes();
     format!("\"{}\"", bytes.escape_ascii())
-}
-
-/// Returns the number of rounds of a random test. `FUZZ=100` multiplies it by 100. `.ci/run` sets a factor.
-fn rounds(usual: u64) -> u64 {
-    usual * std::env::var("FUZZ").map_or(1, |factor| factor.parse().unwrap())
 }
 
 /// Returns the documentation of each item in generated code, without the common indentation, as rustdoc reads it.

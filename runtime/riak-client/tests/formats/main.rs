@@ -109,6 +109,17 @@ fn a_variant_does_not_take_the_next_item_as_its_data() {
     assert!(error::<MessagePack, Rule>(&MessagePack::encode(&stored).unwrap()).contains("exactly one entry"));
 }
 
+#[test]
+fn a_unit_variant_in_cbor_can_get_lenient_data() {
+    #[derive(Debug, PartialEq, Serialize, Deserialize)]
+    enum State {
+        Cancelled(#[serde(deserialize_with = "lenient")] Option<String>),
+    }
+
+    let stored = Cbor::encode(&cbor!(["Cancelled", "Cancelled"]).unwrap()).unwrap();
+    assert_eq!(Cbor::decode(&stored), Ok([State::Cancelled(None), State::Cancelled(None)]));
+}
+
 /// The numbers among the elements of an array or the keys of a map. Ignores all errors, and the values of a map.
 #[derive(Debug, PartialEq, Serialize)]
 struct OnlyNumbers(Vec<u8>);

@@ -20,7 +20,7 @@ use super::{Format, ValueFault};
 /// CBOR, by `serde`: `application/cbor`.
 ///
 /// A value can have 128 levels. Bytes after the value are an error. Items that the type does not ask for are skipped,
-/// such as the 3 of `[1, 2, 3]` for a `(u8, u8)`, or the data of a variant that `#[serde(other)]` accepts. An update drops
+/// such as the 3 of `[1, 2, 3]` for a `(u8, u8)`, or stored data of a unit variant, such as `#[serde(other)]`. An update drops
 /// them, as it drops fields that the type lacks.
 ///
 /// JavaScript writes 5.0 as the integer 5, which an `f64` refuses. Read such a field through an untagged enum, for which
@@ -167,6 +167,12 @@ impl<'de> Cursor<'de> {
     }
 }
 
+// The first bytes of some items.
+const FALSE: u8 = 0xf4;
+const TRUE: u8 = 0xf5;
+const FLOAT_32: u8 = 0xfa;
+const FLOAT_64: u8 = 0xfb;
+
 /// The size of the buffer through which `ciborium` copies a string of indefinite length.
 const CHUNK_BUFFER_SIZE: usize = 32;
 
@@ -196,9 +202,7 @@ impl<'de> Deserializer<'de> for &mut Cursor<'de> {
     type Error = Error;
 
     deserialize_scalars! {
-        deserialize_bool => visit_bool,
         deserialize_char => visit_char,
-        deserialize_f32 deserialize_f64 => visit_f64,
         deserialize_i8 deserialize_i16 deserialize_i32 deserialize_i64 => visit_i64,
         deserialize_u8 deserialize_u16 deserialize_u32 deserialize_u64 => visit_u64,
         deserialize_i128 => visit_i128,
@@ -206,6 +210,34 @@ impl<'de> Deserializer<'de> for &mut Cursor<'de> {
     }
 
     serde::forward_to_deserialize_any! { ignored_any }
+
+    // Long arrays of booleans or floats can take twice as long if `ciborium` is called for each element.
+    #[inline]
+    fn deserialize_bool<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
+        let [header @ (FALSE | TRUE), ref rest @ ..] = *self.bytes() else {
+            return visitor.visit_bool(self.take_with_ciborium()?);
+        };
+        self.consume(rest);
+        visitor.visit_bool(header == TRUE)
+    }
+
+    #[inline]
+    fn deserialize_f64<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
+        let float = match self.bytes() {
+            [FLOAT_32, body @ ..] => {
+                body.split_first_chunk().map(|(bits, rest)| (f32::from_be_bytes(*bits).into(), rest))
+            }
+            [FLOAT_64, body @ ..] => body.split_first_chunk().map(|(bits, rest)| (f64::from_be_bytes(*bits), rest)),
+            _ => return visitor.visit_f64(self.take_with_ciborium()?),
+        };
+        let (float, rest) = float.ok_or_else(truncated)?;
+        self.consume(rest);
+        visitor.visit_f64(float)
+    }
+
+    fn deserialize_f32<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
+        self.deserialize_f64(visitor)
+    }
 
     fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
         let (header, body) = split_header(self.bytes())?;
@@ -354,7 +386,11 @@ impl<'de> VariantAccess<'de> for &mut Cursor<'de> {
     }
 
     fn newtype_variant_seed<T: DeserializeSeed<'de>>(self, seed: T) -> Result<T::Value, Error> {
-        seed.deserialize(self.variant_data()?)
+        match self.variant_data() {
+            Ok(data) => seed.deserialize(data),
+            // A unit variant was stored. A type that ignores errors can read it, because it accepts an empty input.
+            Err(error) => seed.deserialize(&mut Cursor::at_value(&[], Cbor)).map_err(|_| error),
+        }
     }
 
     fn tuple_variant<V: Visitor<'de>>(self, _: usize, visitor: V) -> Result<V::Value, Error> {

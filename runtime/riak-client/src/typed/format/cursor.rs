@@ -99,7 +99,7 @@ pub(super) struct Cursor<'de, S> {
 
 impl<'de, S: Syntax> Cursor<'de, S> {
     /// Creates a cursor whose current and only item is a whole value.
-    fn at_value(rest: &'de [u8], syntax: S) -> Self {
+    pub(super) fn at_value(rest: &'de [u8], syntax: S) -> Self {
         Self {
             rest,
             is_current_unread: true,

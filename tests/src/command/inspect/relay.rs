@@ -109,7 +109,8 @@ async fn forward(
             Ok(count) => count,
             Err(error) => {
                 // Resets the other connection as well.
-                let _ = to.as_ref().set_zero_linger();
+                #[allow(deprecated, reason = "`set_zero_linger` does the same, but needs tokio 1.50")]
+                let _ = to.as_ref().set_linger(Some(std::time::Duration::ZERO));
                 return Err(error);
             }
         };

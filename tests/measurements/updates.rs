@@ -2,7 +2,7 @@
 //! object at the end. The example also counts how many of the lost updates were still visible to a read right after the
 //! update.
 //!
-//! `cargo run -p riak-testkit --example updates` compares the settings of in-memory nodes. `RIAK_ADDR=HOST:PORT` names
+//! `cargo run -p riak-measurements --bin updates` compares the settings of in-memory nodes. `RIAK_ADDR=HOST:PORT` names
 //! a real node, with its own settings. The example only sets the property `allow_mult` of two buckets, `updates-single`
 //! and `updates-siblings`.
 

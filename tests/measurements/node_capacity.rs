@@ -3,7 +3,7 @@
 //! many objects of 200 bytes.
 //!
 //! ```sh
-//! cargo run --release -p riak-testkit --example node_capacity
+//! cargo run --release -p riak-measurements --bin node_capacity
 //! ```
 //!
 //! An argument sets the number of objects. Linux only: the figures come from `/proc`.

@@ -1,6 +1,6 @@
 //! Measures how long calls take if a node stops responding. `docs/operating.md` lists the times.
 //!
-//! `cargo run -p riak-testkit --example unresponsive_nodes` freezes in-memory nodes, and takes four minutes.
+//! `cargo run -p riak-measurements --bin unresponsive_nodes` freezes in-memory nodes, and takes four minutes.
 
 use std::time::{Duration, Instant};
 

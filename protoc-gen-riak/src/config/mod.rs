@@ -264,7 +264,7 @@ impl Config {
     ///
     /// `clippy::all` then applies too, so a crate may forbid it. For clippy's other groups, use `deny`, because some of
     /// their lints stay allowed. If you turn on `clippy::inline_modules` or `clippy::inline_trait_bounds`,
-    /// allow them at your module.
+    /// allow them at your module. With either value of this setting, that also holds for `clippy::definition_in_module_root`.
     ///
     /// Clippy can also report what comes from the schema, such as the indentation of a list in a comment, more than seven
     /// required fields, or a large message in a oneof. Allow such a lint at your module. If your crate forbids the lint,

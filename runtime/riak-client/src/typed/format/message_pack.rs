@@ -19,8 +19,9 @@ use super::{Format, ValueFault, explain, is_one_of, locate};
 ///
 /// Bytes after the value are an error, and so is an array with more elements than a tuple has.
 ///
-/// Arrays and maps can be nested 127 levels deep. Enums can be nested deeper, up to 1,024 levels in all. In a debug build,
-/// hundreds of levels can need more than the 2 MiB of stack that a thread has by default.
+/// Arrays and maps can be nested 127 levels deep. Enums can be nested deeper, up to 1,024 levels. The arrays and maps in
+/// an enum can count toward that limit. In a debug build, hundreds of levels can need more than the 2 MiB of stack that a
+/// thread has by default.
 #[derive(Clone, Copy, Debug)]
 pub struct MessagePack;
 
@@ -44,7 +45,7 @@ impl<T: Serialize + DeserializeOwned> Format<T> for MessagePack {
     }
 }
 
-/// How many levels a value may have, including those of enums. The lower [`Syntax::MAX_DEPTH`] applies only to arrays and
+/// How many levels an enum may have, including those of its data. The lower [`Syntax::MAX_DEPTH`] applies only to arrays and
 /// maps, because programs have stored enums with hundreds of levels.
 const MAX_TOTAL_DEPTH: u16 = 1024;
 
@@ -222,6 +223,7 @@ impl<'de> Cursor<'de> {
             return Ok(self.enter_without_depth_limit(self.bytes(), Length::Items(1)));
         }
         let (1, body) = self.length(marker)? else { return Err(not_one_variant()) };
+        // One check covers all deeper enums.
         if self.syntax.enum_depth == UNCHECKED_ENUM_DEPTH {
             self.check_total_depth()?;
         }
@@ -346,6 +348,7 @@ impl<'de> Deserializer<'de> for &mut Cursor<'de> {
             marker @ (Marker::FixArray(_) | Marker::Array16 | Marker::Array32) => self.visit_array(marker, visitor),
             marker @ (Marker::FixMap(_) | Marker::Map16 | Marker::Map32) => self.visit_map(marker, visitor),
             marker @ (Marker::Bin8 | Marker::Bin16 | Marker::Bin32) => {
+                // As in `rmp-serde`, a tuple may read only the first bytes.
                 visitor.visit_seq(SeqDeserializer::new(self.take_string(marker)?.iter().copied()))
             }
             marker => self.visit_scalar(marker, visitor),

@@ -101,6 +101,18 @@ fn cbor_skips_items_that_the_type_does_not_ask_for_and_message_pack_refuses_them
 }
 
 #[test]
+fn a_byte_string_is_truncated_for_a_shorter_array_but_not_for_a_blob() {
+    let stored = cbor!([Value::Bytes(vec![0xff, 2, 3]), "keep"]).unwrap();
+    assert_both_read(&stored, &([0xff_u8, 2], "keep".to_owned()));
+
+    let whole = (hex("ff0203"), "keep".to_owned());
+    assert_both_read(&stored, &whole);
+    assert_both_read(&cbor!([[0xff, 2, 3], "keep"]).unwrap(), &whole);
+    assert_eq!(Cbor::encode(&whole), Cbor::encode(&stored));
+    assert_eq!(MessagePack::encode(&whole), MessagePack::encode(&stored));
+}
+
+#[test]
 fn a_variant_does_not_take_the_next_item_as_its_data() {
     let stored = Cbor::encode(&cbor!(["Not", "Yes"]).unwrap()).unwrap();
     assert!(error::<Cbor, [Rule; 1]>(&stored).contains("expected a variant with data"));

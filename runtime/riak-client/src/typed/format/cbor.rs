@@ -21,7 +21,7 @@ use super::{Format, ValueFault};
 ///
 /// A value can have 128 levels. Bytes after the value are an error. Items that the type does not ask for are skipped,
 /// such as the 3 of `[1, 2, 3]` for a `(u8, u8)`, or stored data of a unit variant, such as `#[serde(other)]`. An update drops
-/// them, as it drops fields that the type lacks.
+/// them, as it drops fields that the type lacks. Likewise, a `[u8; N]` gets only the first bytes of a longer byte string.
 ///
 /// JavaScript writes 5.0 as the integer 5, which an `f64` refuses. Read such a field through an untagged enum, for which
 /// `serde` converts integers:

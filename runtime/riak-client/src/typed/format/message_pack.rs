@@ -17,7 +17,8 @@ use super::{Format, ValueFault, explain, is_one_of, locate};
 /// `MessagePack`, by `serde`: `application/vnd.msgpack`. Structs are maps with the names of their fields, so that other
 /// programs can read them, and fields can be added.
 ///
-/// Bytes after the value are an error, and so is an array with more elements than a tuple has.
+/// Bytes after the value are an error, and so is an array with more elements than a tuple has. However, a byte string
+/// that is read as a shorter tuple or `[u8; N]` loses its last bytes without an error.
 ///
 /// Arrays and maps can be nested 127 levels deep. Enums can be nested deeper, up to 1,024 levels. The arrays and maps in
 /// an enum can count toward that limit. In a debug build, hundreds of levels can need more than the 2 MiB of stack that a

@@ -11,8 +11,8 @@ impl Config {
     /// `path` is a type (`.pkg.Message`, `.pkg.Enum`, `.pkg.Message.oneof`), a package with all of its types, or `.`
     /// for all types. The attributes of all matching rules are added, in the order of the calls. A trait that a type
     /// already derives is left out, so that `Eq` and `Hash` may be derived for messages and enums at once. A derive
-    /// inside `cfg_attr` is never left out, so for `Eq` and `Hash`, which enums already derive, name each message and oneof.
-    /// Borrowed forms, `FooRef`, get no attributes.
+    /// inside `cfg_attr` is never left out. To derive `Eq` or `Hash` that way, give the path of each message and oneof,
+    /// because enums already derive both. Borrowed forms, `FooRef`, get no attributes.
     ///
     /// ```
     /// # fn main() -> Result<(), protoc_gen_riak::Error> {

@@ -104,7 +104,7 @@ async fn refused_save<T: RiakObject>(riak: &Riak, object: T) -> String {
     error
 }
 
-#[derive(Debug, Serialize, Deserialize, RiakObject)]
+#[derive(Debug, PartialEq, Serialize, Deserialize, RiakObject)]
 #[riak(bucket = "things")]
 struct Thing<T> {
     #[riak(key)]
@@ -229,6 +229,16 @@ async fn unreadable_terms_and_values_without_serde_are_refused() {
     let error = refused_save(&riak, message(0, deep)).await;
     assert!(error.contains("not stored, "), "{error}");
     riak.typed::<Message>().save(&message(0, around(MapEntry::default()))).await.unwrap();
+}
+
+#[tokio::test]
+async fn an_optional_nan_is_saved_as_none_in_json() {
+    let riak = connect().await;
+    let things = riak.typed::<Thing<Option<f64>>>();
+    let thing = Thing { name: "a".into(), content: Some(f64::NAN) };
+    things.save(&thing).await.unwrap();
+    assert_eq!(things.get("a").await.unwrap().unwrap().content, None);
+    assert!(check_round_trip([thing]).unwrap_err().reason.contains("content: None"));
 }
 
 #[test]

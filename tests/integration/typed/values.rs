@@ -359,9 +359,25 @@ fn any_byte_after_a_value_is_an_error() {
     check::<Cbor>(&[0x82, 1, 2]);
     // An array of indefinite length.
     check::<Cbor>(&[0x9f, 1, 2, 0xff]);
-    // The third element belongs to the value.
-    check::<Cbor>(&[0x83, 1, 2, 3]);
-    check::<Cbor>(&[0x9f, 1, 2, 3, 0xff]);
+}
+
+#[tokio::test]
+async fn an_update_that_would_truncate_a_field_changes_nothing() {
+    #[derive(Debug, Serialize, Deserialize, RiakObject)]
+    #[riak(bucket = "users", bucket_type = "siblings", format = cbor)]
+    struct Login<T> {
+        #[riak(key)]
+        name: String,
+        at: T,
+    }
+
+    let riak = connect().await;
+    let at = time::OffsetDateTime::UNIX_EPOCH.to_offset(time::UtcOffset::from_hms(2, 0, 0).unwrap());
+    riak.typed::<Login<time::OffsetDateTime>>().save(&Login { name: "ada".into(), at }).await.unwrap();
+    let before = stored_content(&riak, "siblings", "users", "ada").await;
+    let error = riak.typed::<Login<time::PrimitiveDateTime>>().update("ada", |_| ()).await.unwrap_err().to_string();
+    assert!(error.contains("`at`: the array or map has more elements than the type"), "{error}");
+    assert_eq!(stored_content(&riak, "siblings", "users", "ada").await, before);
 }
 
 #[tokio::test]

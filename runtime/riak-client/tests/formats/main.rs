@@ -1,7 +1,9 @@
 //! Reading CBOR and `MessagePack`: what a type does with one item never changes how another is read.
 
+mod changed_types;
 mod libraries;
 mod random_values;
+mod unread_items;
 
 use std::collections::BTreeMap;
 use std::fmt::{self, Debug};
@@ -80,36 +82,21 @@ fn arrays_of_indefinite_length_are_read_as_tuples() {
 }
 
 #[test]
-fn cbor_skips_items_that_the_type_does_not_ask_for_and_message_pack_refuses_them() {
-    #[derive(Debug, PartialEq, Serialize, Deserialize)]
-    struct Size(u8, u8, #[serde(skip_deserializing)] u8);
-
-    #[derive(Debug, PartialEq, Serialize, Deserialize)]
-    enum Shape {
-        Dot,
-        #[serde(other)]
-        Other,
-    }
-
-    assert_eq!(Cbor::decode(&hex("83010203")), Ok(Size(1, 2, 0)));
-    assert_eq!(Cbor::decode(&hex("829f010203ff83040506")), Ok([Size(1, 2, 0), Size(4, 5, 0)]));
-    assert!(error::<MessagePack, Size>(&hex("93010203")).contains("more elements than the type"));
-
-    let shapes = cbor!([{"Line" => "Dot"}, {"Box" => [1, 2]}]).unwrap();
-    assert_eq!(Cbor::decode(&Cbor::encode(&shapes).unwrap()), Ok([Shape::Other, Shape::Other]));
-    assert!(error::<MessagePack, [Shape; 2]>(&MessagePack::encode(&shapes).unwrap()).contains("expected unit"));
+fn an_integer_is_read_as_a_float() {
+    let stored = cbor!([5, -5, 0, 1_700_000_000_000_u64]).unwrap();
+    assert_both_read(&stored, &[5.0, -5.0, 0.0, 1.7e12_f64]);
+    assert_both_read(&stored, &[5.0, -5.0, 0.0, 1.7e12_f32]);
+    // With the tag of a time.
+    assert_eq!(Cbor::decode(&hex("c105")), Ok(5.0));
 }
 
+/// Written by `cbor-x` and `@msgpack/msgpack`: `Float32Array([1.5])`, then `Array.from` of `Float32Array([1.5, 5])`.
 #[test]
-fn a_byte_string_is_truncated_for_a_shorter_array_but_not_for_a_blob() {
-    let stored = cbor!([Value::Bytes(vec![0xff, 2, 3]), "keep"]).unwrap();
-    assert_both_read(&stored, &([0xff_u8, 2], "keep".to_owned()));
-
-    let whole = (hex("ff0203"), "keep".to_owned());
-    assert_both_read(&stored, &whole);
-    assert_both_read(&cbor!([[0xff, 2, 3], "keep"]).unwrap(), &whole);
-    assert_eq!(Cbor::encode(&whole), Cbor::encode(&stored));
-    assert_eq!(MessagePack::encode(&whole), MessagePack::encode(&stored));
+fn a_typed_array_of_javascript_is_a_byte_string() {
+    assert_eq!(Cbor::decode(&hex("d855440000c03f")), Ok(vec![0.0_f32, 0.0, 192.0, 63.0]));
+    assert_eq!(MessagePack::decode(&hex("c4040000c03f")), Ok(vec![0.0_f32, 0.0, 192.0, 63.0]));
+    assert_eq!(Cbor::decode(&hex("82fb3ff800000000000005")), Ok(vec![1.5_f32, 5.0]));
+    assert_eq!(MessagePack::decode(&hex("92cb3ff800000000000005")), Ok(vec![1.5_f32, 5.0]));
 }
 
 #[test]
@@ -207,7 +194,7 @@ fn the_depth_of_arrays_is_limited_even_if_they_are_skipped() {
 fn errors_about_cbor_are_sentences() {
     let stored = Cbor::encode(&cbor!({"zip" => 1, "note" => 2}).unwrap()).unwrap();
     assert_eq!(error::<Cbor, Address>(&stored), "`note`: invalid type: integer, expected a string");
-    assert_eq!(error::<Cbor, f64>(&hex("05")), "invalid type: integer `5`, expected float");
+    assert_eq!(error::<Cbor, f64>(&hex("f5")), "invalid type: boolean, expected float");
     assert_eq!(error::<Cbor, f64>(&hex("")), "the value is incomplete: read it with objects()");
     assert_eq!(error::<Cbor, f64>(&hex("1c")), "the value is not valid CBOR: read it with objects()");
     let too_early = std::time::UNIX_EPOCH - std::time::Duration::from_secs(1);

@@ -9,7 +9,7 @@ use serde::{Deserialize, Deserializer, Serialize};
 
 use crate::lenient;
 
-const SEEDS: u64 = 1000;
+pub(crate) const SEEDS: u64 = 1000;
 
 #[derive(Debug, PartialEq, Serialize, Deserialize)]
 struct Record {
@@ -90,7 +90,7 @@ fn record(rng: &mut Rng, levels: u8) -> (Value, Record) {
 }
 
 /// Writes CBOR in which half of the lengths are indefinite.
-fn write_cbor(item: &Value, rng: &mut Rng, out: &mut Vec<u8>) {
+pub(crate) fn write_cbor(item: &Value, rng: &mut Rng, out: &mut Vec<u8>) {
     let is_definite = rng.bool();
     let (header, parts): (_, Vec<_>) = match item {
         Value::Array(items) => (Header::Array(is_definite.then_some(items.len())), items.iter().collect()),

@@ -4,54 +4,46 @@
 //! `tests/formats/libraries.rs` compares the calls that a visitor gets from both.
 
 use std::borrow::Cow;
+use std::mem::discriminant;
 
+use ciborium::Value;
 use ciborium_ll::{Decoder, Header, simple, tag};
 use riak_runtime::Blob;
-use serde::de::value::{Error, SeqDeserializer, StrDeserializer, U64Deserializer};
+use serde::de::value::{Error, StrDeserializer, U64Deserializer};
 use serde::de::{
     DeserializeOwned, DeserializeSeed, Deserializer, EnumAccess, Error as _, Expected, SeqAccess, Unexpected,
     VariantAccess, Visitor,
 };
 use serde::ser::Serialize;
 
-use super::cursor::{self, Length, Syntax, not_one_variant, too_deep, truncated, unpaired};
+use super::cursor::{
+    self, Length, Syntax, not_one_variant, too_deep, truncated, unpaired, unread_data, unread_elements, visit_each_byte,
+};
+use super::partial_reads::{Container, PartialRead, PartialReads, Target};
 use super::{Format, ValueFault};
 
 /// CBOR, by `serde`: `application/cbor`.
 ///
-/// A value can have 128 levels. Bytes after the value are an error. Items that the type does not ask for are skipped,
-/// such as the 3 of `[1, 2, 3]` for a `(u8, u8)`, or stored data of a unit variant, such as `#[serde(other)]`. An update drops
-/// them, as it drops fields that the type lacks. Likewise, a `[u8; N]` gets only the first bytes of a longer byte string.
-///
-/// JavaScript writes 5.0 as the integer 5, which an `f64` refuses. Read such a field through an untagged enum, for which
-/// `serde` converts integers:
+/// A value can have 128 levels. Bytes after the value are an error. So are elements, entries, bytes or the data of a
+/// variant that the type leaves unread, because an update would drop them:
 ///
 /// ```
 /// use riak_client::typed::{Cbor, Format};
-/// use serde::{Deserialize, Deserializer, Serialize};
 ///
-/// fn any_number<'de, D: Deserializer<'de>>(deserializer: D) -> Result<f64, D::Error> {
-///     #[derive(Deserialize)]
-///     #[serde(untagged)]
-///     enum Number {
-///         Any(f64),
-///     }
-///     Number::deserialize(deserializer).map(|Number::Any(number)| number)
-/// }
-///
-/// #[derive(Serialize, Deserialize)]
-/// struct Parcel {
-///     #[serde(deserialize_with = "any_number")]
-///     kg: f64,
-/// }
-///
-/// let parcel: Parcel = Cbor::decode(&b"\xa1\x62kg\x05".to_vec().into()).unwrap(); // {kg: 5}
-/// assert_eq!(parcel.kg, 5.0);
-/// # for kg in [-2.5, 0.1, f64::INFINITY] {
-/// #     let parcel: Parcel = Cbor::decode(&Cbor::encode(&Parcel { kg }).unwrap()).unwrap();
-/// #     assert_eq!(parcel.kg, kg);
-/// # }
+/// let stored = Cbor::encode(&(1, 2, 3)).unwrap();
+/// assert_eq!(Cbor::decode(&stored), Ok((1, 2, 3)));
+/// assert!(<Cbor as Format<(u8, u8)>>::decode(&stored).is_err());
 /// ```
+///
+/// These items are skipped, and an update drops or replaces them:
+///
+/// - A named field that the type lacks.
+/// - An item whose error the type ignores. However, a type cannot ignore the error about unread elements, entries or data
+///   of a variant, which is raised after the whole value has been read.
+/// - The data of an unknown variant, for `#[serde(other)]`.
+/// - An item that the type writes but does not read, as in `Size(u8, u8, #[serde(skip_deserializing)] u8)`. To recognize
+///   it, `decode` encodes the value and reads it again, which takes about four times as long. So the item is an error if
+///   it is then not written, for example because of `skip_serializing_if`.
 #[derive(Clone, Copy, Debug)]
 pub struct Cbor;
 
@@ -69,21 +61,54 @@ impl<T: Serialize + DeserializeOwned> Format<T> for Cbor {
     }
 
     fn decode(bytes: &Blob) -> Result<T, ValueFault> {
-        cursor::decode(bytes, Self)
+        let partial_reads = PartialReads::default();
+        let result = cursor::decode(bytes, CborSyntax { partial_reads: &partial_reads });
+        if partial_reads.is_empty() { result } else { check_partial_reads(result?, bytes, partial_reads) }
     }
 }
 
-type Cursor<'de> = cursor::Cursor<'de, Cbor>;
+/// Returns `value`, unless `bytes` has items that its type neither reads nor writes.
+#[cold]
+fn check_partial_reads<T: Serialize + DeserializeOwned>(
+    value: T,
+    bytes: &[u8],
+    stored: PartialReads,
+) -> Result<T, ValueFault> {
+    let rewritten = PartialReads::default();
+    // After an error, `rewritten` is incomplete, which only makes the comparison stricter.
+    if let Ok(bytes) = Cbor::encode(&value) {
+        let _ = T::deserialize(&mut Cursor::at_value(&bytes, CborSyntax { partial_reads: &rewritten }));
+    }
+    stored.first_loss(rewritten).map_or(Ok(value), |loss| Err(describe_loss(&loss, bytes)))
+}
 
-impl Syntax for Cbor {
+fn describe_loss(loss: &PartialRead, bytes: &[u8]) -> ValueFault {
+    let fault = ValueFault::from(if loss.container == Container::Enum { unread_data() } else { unread_elements() });
+    let syntax = CborSyntax { partial_reads: &PartialReads::default() };
+    match Cursor::at_value(bytes, syntax).path_to(loss.bytes_to_end) {
+        Ok(path) if !path.is_empty() => fault.of(path.strip_prefix('.').unwrap_or(&path)),
+        _ => fault,
+    }
+}
+
+#[derive(Clone, Copy)]
+struct CborSyntax<'pass> {
+    partial_reads: &'pass PartialReads,
+}
+
+type Cursor<'de, 'pass> = cursor::Cursor<'de, CborSyntax<'pass>>;
+
+impl<'pass> Syntax for CborSyntax<'pass> {
     const MAX_DEPTH: u16 = 128;
 
     #[inline]
-    fn deserializer<'de>(cursor: &mut Cursor<'de>) -> impl Deserializer<'de, Error = Error> {
+    fn deserializer<'de>(cursor: &mut Cursor<'de, 'pass>) -> impl Deserializer<'de, Error = Error> {
         cursor
     }
 
-    fn skip(cursor: &mut Cursor<'_>) -> Result<(), Error> {
+    fn skip(cursor: &mut Cursor<'_, 'pass>) -> Result<(), Error> {
+        // If the type has begun to read this item, it has ignored an error, and keeps nothing of the item.
+        cursor.syntax.partial_reads.remove_within(cursor.bytes());
         let (header, body) = cursor.untagged_header()?;
         match header {
             Header::Array(len) => cursor.leave(&mut cursor.enter_array(body, len)?),
@@ -102,7 +127,7 @@ impl Syntax for Cbor {
 
 /// In these methods, `body` is where the header of the current item ends. `len` is the length in that header, and `None`
 /// for an indefinite length.
-impl<'de> Cursor<'de> {
+impl<'de> Cursor<'de, '_> {
     /// Returns the first header of the current item that is not a tag, and the bytes after that header.
     #[inline]
     fn untagged_header(&self) -> Result<(Header, &'de [u8]), Error> {
@@ -122,6 +147,20 @@ impl<'de> Cursor<'de> {
         let value = ciborium::de::from_reader_with_buffer(&mut rest, &mut [0; CHUNK_BUFFER_SIZE]).map_err(describe)?;
         self.consume(rest);
         Ok(value)
+    }
+
+    /// Also accepts an integer, because JavaScript writes 5.0 as 5.
+    #[expect(clippy::cast_precision_loss, reason = "JSON and MessagePack round large integers, too")]
+    fn take_float(&mut self) -> Result<f64, Error> {
+        let (header, rest) = self.untagged_header()?;
+        let float = match header {
+            Header::Float(float) => float,
+            Header::Positive(integer) => integer as f64,
+            Header::Negative(complement) => !i128::from(complement) as f64,
+            _ => return Err(wrong_type(header, &"float")),
+        };
+        self.consume(rest);
+        Ok(float)
     }
 
     #[inline]
@@ -154,6 +193,60 @@ impl<'de> Cursor<'de> {
     fn leave_map(&mut self, inner: &mut Self) -> Result<(), Error> {
         while inner.advance()? {}
         if inner.is_at_key() { Err(unpaired()) } else { self.leave(inner) }
+    }
+
+    /// Records that the type has asked neither for the current item of `inner`, nor for the items after it.
+    #[cold]
+    fn record_partial_read(&self, inner: &mut Self, container: Container, target: Target) -> Result<(), Error> {
+        let mut unread_items = 1;
+        while inner.advance()? {
+            unread_items += 1;
+        }
+        let (_, body) = self.untagged_header()?;
+        self.syntax.partial_reads.push(PartialRead { container, target, unread_items, bytes_to_end: body.len() });
+        Ok(())
+    }
+
+    /// Returns the path from the current item to the container of a [`PartialRead`] inside it, such as `.lines[2].size`.
+    fn path_to(&self, bytes_to_end: usize) -> Result<String, Error> {
+        let (mut inner, is_map) = match self.untagged_header()? {
+            (Header::Array(len), body) if body.len() > bytes_to_end => (self.enter_array(body, len)?, false),
+            (Header::Map(len), body) if body.len() > bytes_to_end => (self.enter_map(body, len)?, true),
+            _ => return Ok(String::new()),
+        };
+        let mut segment = String::new();
+        while inner.advance()? {
+            let item = inner.clone();
+            if !is_map {
+                segment = format!("[{}]", inner.count() - 1);
+            } else if inner.is_at_key() {
+                segment = match item.clone().take_with_ciborium() {
+                    Ok(Value::Text(key)) => format!(".{key}"),
+                    Ok(Value::Integer(key)) => format!(".{}", i128::from(key)),
+                    _ => ".?".into(),
+                };
+            }
+            CborSyntax::skip(&mut inner)?;
+            if inner.bytes().len() < bytes_to_end {
+                return Ok(segment + &item.path_to(bytes_to_end)?);
+            }
+        }
+        Err(malformed())
+    }
+
+    fn visit_array<V: Visitor<'de>>(&mut self, container: Container, visitor: V) -> Result<V::Value, Error> {
+        match self.untagged_header()? {
+            (Header::Array(len), body) => {
+                let mut inner = self.enter_array(body, len)?;
+                let value = visitor.visit_seq(&mut inner)?;
+                if inner.advance()? {
+                    self.record_partial_read(&mut inner, container, Target::new(discriminant(&value)))?;
+                }
+                self.leave(&mut inner).map(|()| value)
+            }
+            (Header::Bytes(len), body) => visit_each_byte(&self.take_bytes(body, len)?, visitor),
+            (header, _) => Err(wrong_type(header, &visitor)),
+        }
     }
 
     fn visit_tagged<V: Visitor<'de>>(&mut self, visitor: V) -> Result<V::Value, Error> {
@@ -198,7 +291,7 @@ macro_rules! deserialize_scalars {
     )+)+};
 }
 
-impl<'de> Deserializer<'de> for &mut Cursor<'de> {
+impl<'de> Deserializer<'de> for &mut Cursor<'de, '_> {
     type Error = Error;
 
     deserialize_scalars! {
@@ -228,7 +321,7 @@ impl<'de> Deserializer<'de> for &mut Cursor<'de> {
                 body.split_first_chunk().map(|(bits, rest)| (f32::from_be_bytes(*bits).into(), rest))
             }
             [FLOAT_64, body @ ..] => body.split_first_chunk().map(|(bits, rest)| (f64::from_be_bytes(*bits), rest)),
-            _ => return visitor.visit_f64(self.take_with_ciborium()?),
+            _ => return visitor.visit_f64(self.take_float()?),
         };
         let (float, rest) = float.ok_or_else(truncated)?;
         self.consume(rest);
@@ -324,21 +417,11 @@ impl<'de> Deserializer<'de> for &mut Cursor<'de> {
     }
 
     fn deserialize_seq<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
-        match self.untagged_header()? {
-            (Header::Array(len), body) => {
-                let mut inner = self.enter_array(body, len)?;
-                let value = visitor.visit_seq(&mut inner)?;
-                self.leave(&mut inner).map(|()| value)
-            }
-            (Header::Bytes(len), body) => {
-                visitor.visit_seq(SeqDeserializer::new(self.take_bytes(body, len)?.iter().copied()))
-            }
-            (header, _) => Err(wrong_type(header, &visitor)),
-        }
+        self.visit_array(Container::Array, visitor)
     }
 
     fn deserialize_tuple<V: Visitor<'de>>(self, _: usize, visitor: V) -> Result<V::Value, Error> {
-        self.deserialize_seq(visitor)
+        self.visit_array(Container::Tuple, visitor)
     }
 
     fn deserialize_tuple_struct<V: Visitor<'de>>(self, _: &str, _: usize, visitor: V) -> Result<V::Value, Error> {
@@ -351,6 +434,9 @@ impl<'de> Deserializer<'de> for &mut Cursor<'de> {
             (header, _) => return Err(wrong_type(header, &visitor)),
         };
         let value = visitor.visit_map(&mut inner)?;
+        if inner.advance()? {
+            self.record_partial_read(&mut inner, Container::Map, Target::new(discriminant(&value)))?;
+        }
         self.leave_map(&mut inner).map(|()| value)
     }
 
@@ -358,7 +444,7 @@ impl<'de> Deserializer<'de> for &mut Cursor<'de> {
         self.deserialize_map(visitor)
     }
 
-    fn deserialize_enum<V: Visitor<'de>>(self, name: &str, _: &[&str], visitor: V) -> Result<V::Value, Error> {
+    fn deserialize_enum<V: Visitor<'de>>(self, name: &str, variants: &[&str], visitor: V) -> Result<V::Value, Error> {
         if name == TagAccess::ENUM_NAME {
             return self.visit_tagged(visitor);
         }
@@ -368,7 +454,11 @@ impl<'de> Deserializer<'de> for &mut Cursor<'de> {
             (Header::Map(len), body) => (self.enter_map(body, len)?, 2),
             (header, _) => return Err(wrong_type(header, &visitor)),
         };
+        let variant = inner.bytes();
         let value = visitor.visit_enum(&mut inner)?;
+        if inner.advance()? && inner.is_data_of_known_variant(variant, variants) {
+            self.record_partial_read(&mut inner, Container::Enum, Target::new(discriminant(&value)))?;
+        }
         while inner.advance()? {}
         if inner.count() == expected_count { self.leave(&mut inner).map(|()| value) } else { Err(not_one_variant()) }
     }
@@ -378,7 +468,7 @@ impl<'de> Deserializer<'de> for &mut Cursor<'de> {
     }
 }
 
-impl<'de> VariantAccess<'de> for &mut Cursor<'de> {
+impl<'de> VariantAccess<'de> for &mut Cursor<'de, '_> {
     type Error = Error;
 
     fn unit_variant(self) -> Result<(), Error> {
@@ -386,10 +476,11 @@ impl<'de> VariantAccess<'de> for &mut Cursor<'de> {
     }
 
     fn newtype_variant_seed<T: DeserializeSeed<'de>>(self, seed: T) -> Result<T::Value, Error> {
+        let syntax = self.syntax;
         match self.variant_data() {
             Ok(data) => seed.deserialize(data),
             // A unit variant was stored. A type that ignores errors can read it, because it accepts an empty input.
-            Err(error) => seed.deserialize(&mut Cursor::at_value(&[], Cbor)).map_err(|_| error),
+            Err(error) => seed.deserialize(&mut Cursor::at_value(&[], syntax)).map_err(|_| error),
         }
     }
 
@@ -404,17 +495,17 @@ impl<'de> VariantAccess<'de> for &mut Cursor<'de> {
 
 /// An item and its tag, as the enum that `ciborium::Value` and the types in `ciborium::tag` read: either
 /// `@@TAGGED@@(tag, item)` or `@@UNTAGGED@@(item)`.
-struct TagAccess<'a, 'de> {
+struct TagAccess<'a, 'de, 'pass> {
     /// The tag, until it has been read.
     tag: Option<u64>,
-    item: &'a mut Cursor<'de>,
+    item: &'a mut Cursor<'de, 'pass>,
 }
 
-impl TagAccess<'_, '_> {
+impl TagAccess<'_, '_, '_> {
     const ENUM_NAME: &'static str = "@@TAG@@";
 }
 
-impl<'de> EnumAccess<'de> for TagAccess<'_, 'de> {
+impl<'de> EnumAccess<'de> for TagAccess<'_, 'de, '_> {
     type Error = Error;
     type Variant = Self;
 
@@ -424,7 +515,7 @@ impl<'de> EnumAccess<'de> for TagAccess<'_, 'de> {
     }
 }
 
-impl<'de> VariantAccess<'de> for TagAccess<'_, 'de> {
+impl<'de> VariantAccess<'de> for TagAccess<'_, 'de, '_> {
     type Error = Error;
 
     fn unit_variant(self) -> Result<(), Error> {
@@ -444,7 +535,7 @@ impl<'de> VariantAccess<'de> for TagAccess<'_, 'de> {
     }
 }
 
-impl<'de> SeqAccess<'de> for TagAccess<'_, 'de> {
+impl<'de> SeqAccess<'de> for TagAccess<'_, 'de, '_> {
     type Error = Error;
 
     fn next_element_seed<T: DeserializeSeed<'de>>(&mut self, seed: T) -> Result<Option<T::Value>, Error> {

@@ -20,10 +20,12 @@
 //! Some functions are always inlined, because `benches/formats.rs` otherwise takes up to 1.5 times as long. Debug builds are
 //! exempt, because inlining there makes each level of a value take more stack.
 
-use serde::de::value::Error;
+use std::fmt;
+
+use serde::de::value::{Error, SeqDeserializer};
 use serde::de::{
-    DeserializeOwned, DeserializeSeed, Deserializer, EnumAccess, Error as _, MapAccess, SeqAccess, Unexpected,
-    VariantAccess,
+    Deserialize, DeserializeOwned, DeserializeSeed, Deserializer, EnumAccess, Error as _, MapAccess, SeqAccess,
+    Unexpected, VariantAccess, Visitor,
 };
 
 use super::{ValueFault, explain, locate};
@@ -60,6 +62,13 @@ pub(super) fn decode<T: DeserializeOwned, S: Syntax>(bytes: &[u8], syntax: S) ->
         return Err(ValueFault::new(reason));
     }
     Ok(value)
+}
+
+/// Visits a byte string as a sequence, and fails unless the type reads all of it.
+pub(super) fn visit_each_byte<'de, V: Visitor<'de>>(bytes: &[u8], visitor: V) -> Result<V::Value, Error> {
+    let mut unread = bytes.iter();
+    let value = visitor.visit_seq(SeqDeserializer::new(unread.by_ref().copied()))?;
+    if unread.len() == 0 { Ok(value) } else { Err(unread_bytes(bytes.len() - unread.len(), bytes.len())) }
 }
 
 /// How many items follow the header of an array or a map. A map's keys and values are separate items.
@@ -187,6 +196,16 @@ impl<'de, S: Syntax> Cursor<'de, S> {
         }
     }
 
+    /// Reports whether the current item of an enum is data other than null, and belongs to one of `variants`. `variant`
+    /// begins with the stored name. A type that accepts an unknown name, as `#[serde(other)]` does, asks to drop its data.
+    #[cold]
+    pub(super) fn is_data_of_known_variant(&self, variant: &'de [u8], variants: &[&str]) -> bool {
+        let mut name = Self::at_value(variant, self.syntax);
+        !self.is_at_key()
+            && <()>::deserialize(S::deserializer(&mut self.clone())).is_err()
+            && S::deserializer(&mut name).deserialize_identifier(IsOneOf(variants)) != Ok(false)
+    }
+
     /// Skips the remaining items, and returns the bytes after the array or map.
     #[inline]
     fn skip_to_end(&mut self) -> Result<&'de [u8], Error> {
@@ -272,6 +291,40 @@ where
         let variant = self.next_element_seed(seed)?.ok_or_else(not_one_variant)?;
         Ok((variant, self))
     }
+}
+
+/// Reads the name of a variant, and reports whether it is in the list.
+struct IsOneOf<'a>(&'a [&'a str]);
+
+impl Visitor<'_> for IsOneOf<'_> {
+    type Value = bool;
+
+    fn expecting(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str("the name of a variant")
+    }
+
+    fn visit_str<E>(self, name: &str) -> Result<bool, E> {
+        Ok(self.0.contains(&name))
+    }
+
+    fn visit_bytes<E>(self, name: &[u8]) -> Result<bool, E> {
+        Ok(self.0.iter().any(|known| known.as_bytes() == name))
+    }
+}
+
+#[cold]
+pub(super) fn unread_elements() -> Error {
+    Error::custom("the array or map has more elements than the type: add them to the type")
+}
+
+#[cold]
+pub(super) fn unread_data() -> Error {
+    Error::custom("the variant has data that the type lacks: add the data to the variant")
+}
+
+#[cold]
+fn unread_bytes(read: usize, all: usize) -> Error {
+    Error::custom(format_args!("the type reads only {read} of the {all} bytes of a byte string: use a `Blob`"))
 }
 
 #[cold]

@@ -5,20 +5,20 @@
 
 use riak_runtime::Blob;
 use rmp::Marker;
-use serde::de::value::{Error, SeqDeserializer};
+use serde::de::value::Error;
 use serde::de::{
     DeserializeOwned, DeserializeSeed, Deserializer, Error as _, IgnoredAny, SeqAccess, VariantAccess, Visitor,
 };
 use serde::ser::Serialize;
 
-use super::cursor::{self, Length, Syntax, not_one_variant, truncated};
+use super::cursor::{self, Length, Syntax, not_one_variant, truncated, unread_data, unread_elements, visit_each_byte};
 use super::{Format, ValueFault, explain, is_one_of, locate};
 
 /// `MessagePack`, by `serde`: `application/vnd.msgpack`. Structs are maps with the names of their fields, so that other
 /// programs can read them, and fields can be added.
 ///
-/// Bytes after the value are an error, and so is an array with more elements than a tuple has. However, a byte string
-/// that is read as a shorter tuple or `[u8; N]` loses its last bytes without an error.
+/// Bytes after the value are an error. So are elements, entries, bytes or the data of a variant that the type leaves
+/// unread, such as the 3 of `[1, 2, 3]` for a `(u8, u8)`, because an update would drop them.
 ///
 /// Arrays and maps can be nested 127 levels deep. Enums can be nested deeper, up to 1,024 levels. The arrays and maps in
 /// an enum can count toward that limit. In a debug build, hundreds of levels can need more than the 2 MiB of stack that a
@@ -132,7 +132,7 @@ impl<'de> Cursor<'de> {
     #[cfg_attr(not(debug_assertions), inline(always))]
     fn leave_at_end(&mut self, inner: &mut Self) -> Result<(), Error> {
         if inner.items_left() != Some(0) {
-            return Err(Error::custom("the array or map has more elements than the type"));
+            return Err(unread_elements());
         }
         self.leave(inner)
     }
@@ -349,8 +349,7 @@ impl<'de> Deserializer<'de> for &mut Cursor<'de> {
             marker @ (Marker::FixArray(_) | Marker::Array16 | Marker::Array32) => self.visit_array(marker, visitor),
             marker @ (Marker::FixMap(_) | Marker::Map16 | Marker::Map32) => self.visit_map(marker, visitor),
             marker @ (Marker::Bin8 | Marker::Bin16 | Marker::Bin32) => {
-                // As in `rmp-serde`, a tuple may read only the first bytes.
-                visitor.visit_seq(SeqDeserializer::new(self.take_string(marker)?.iter().copied()))
+                visit_each_byte(self.take_string(marker)?, visitor)
             }
             marker => self.visit_scalar(marker, visitor),
         }
@@ -368,9 +367,13 @@ impl<'de> Deserializer<'de> for &mut Cursor<'de> {
         self.deserialize_seq(visitor)
     }
 
-    fn deserialize_enum<V: Visitor<'de>>(self, _: &str, _: &[&str], visitor: V) -> Result<V::Value, Error> {
+    fn deserialize_enum<V: Visitor<'de>>(self, _: &str, variants: &[&str], visitor: V) -> Result<V::Value, Error> {
         let mut inner = self.enter_enum()?;
+        let variant = inner.bytes();
         let value = visitor.visit_enum(&mut inner)?;
+        if inner.advance()? && inner.is_data_of_known_variant(variant, variants) {
+            return Err(unread_data());
+        }
         self.leave(&mut inner).map(|()| value)
     }
 

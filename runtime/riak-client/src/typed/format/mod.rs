@@ -10,6 +10,8 @@ mod cbor;
 mod cursor;
 #[cfg(feature = "msgpack")]
 mod message_pack;
+#[cfg(feature = "cbor")]
+mod partial_reads;
 
 use riak_runtime::client::Excerpt;
 use riak_runtime::{Blob, Owned};

@@ -157,10 +157,14 @@ pub(super) fn find_option(name: &str) -> Option<&'static Parameter> {
 /// The options that exist only with the feature `tls`.
 pub(super) const TLS_OPTIONS: &[&str] = &["tls", "ca", "cert", "key", "server_name"];
 
+pub(super) fn turns_tls_off(name: &str, value: &str) -> bool {
+    name == "tls" && value.eq_ignore_ascii_case("off")
+}
+
 /// Turns TLS on or off, and sets how certificates are verified.
 #[cfg(feature = "tls-no-provider")]
 fn set_verification(config: &mut ClientConfig, value: &str) -> Result<(), String> {
-    let verify = match value {
+    let verify = match value.to_ascii_lowercase().as_str() {
         "off" => {
             config.tls = None;
             return Ok(());
@@ -215,7 +219,7 @@ impl ClientConfig {
     /// Like [`ClientConfig::set`], but without the name `nodes`, which a URL cannot have as an option.
     pub(super) fn set_option(&mut self, name: &str, value: &str) -> Result<(), InvalidConfig> {
         // Accepted, so that the same configuration works in builds with and without TLS.
-        if cfg!(not(feature = "tls-no-provider")) && (name, value) == ("tls", "off") {
+        if cfg!(not(feature = "tls-no-provider")) && turns_tls_off(name, value) {
             return Ok(());
         }
         let Some(option) = find_option(name) else {
@@ -284,7 +288,7 @@ fn above_zero(value: &str) -> Result<usize, String> {
 }
 
 fn bytes_or_auto(value: &str) -> Result<Option<usize>, String> {
-    if value == "auto" { Ok(None) } else { above_zero(value).map(Some) }
+    if value.eq_ignore_ascii_case("auto") { Ok(None) } else { above_zero(value).map(Some) }
 }
 
 fn depth(value: &str) -> Result<u32, String> {
@@ -296,7 +300,7 @@ fn count_u32(value: &str) -> Result<u32, String> {
 }
 
 fn on_or_off(value: &str) -> Result<bool, String> {
-    match value {
+    match value.to_ascii_lowercase().as_str() {
         "on" | "true" => Ok(true),
         "off" | "false" => Ok(false),
         _ => Err(format!("is `{value}`: it must be on or off")),
@@ -304,7 +308,7 @@ fn on_or_off(value: &str) -> Result<bool, String> {
 }
 
 fn discovery_source(value: &str) -> Result<DiscoverySource, String> {
-    match value {
+    match value.to_ascii_lowercase().as_str() {
         "off" => Ok(DiscoverySource::Off),
         "dns" => Ok(DiscoverySource::Dns),
         "membership" => Ok(DiscoverySource::Membership),
@@ -315,7 +319,7 @@ fn discovery_source(value: &str) -> Result<DiscoverySource, String> {
 fn time(value: &str) -> Result<Duration, String> {
     let digits = value.find(|letter: char| !letter.is_ascii_digit()).unwrap_or(value.len());
     let (number, unit) = value.split_at(digits);
-    let invalid = || match value {
+    let invalid = || match value.to_ascii_lowercase().as_str() {
         "off" => "is `off`: it must have a limit, such as 5s or 2m".to_owned(),
         _ => format!("is `{value}`: a time is written like 200ms, 5s, 2m or 1h"),
     };
@@ -340,7 +344,7 @@ fn time_above_zero(value: &str) -> Result<Duration, String> {
 }
 
 fn time_or_off(value: &str) -> Result<Option<Duration>, String> {
-    if value == "off" {
+    if value.eq_ignore_ascii_case("off") {
         return Ok(None);
     }
     let time = time(value)?;
@@ -487,6 +491,19 @@ mod tests {
             let error = ClientConfig::default().set(name, zero).unwrap_err().to_string();
             assert!(error.contains("must be above zero"), "{error}");
         }
+    }
+
+    #[test]
+    fn choices_are_read_in_any_letter_case() {
+        let parse = |name: &str, value: &str| format!("riak://a?{name}={value}").parse::<ClientConfig>().unwrap();
+        for option in PARAMETERS.iter().filter(|option| option.unit.contains(" or ")) {
+            for choice in option.unit.split([',', ' ']).filter(|word| !["", "or", "time", "bytes"].contains(word)) {
+                assert_eq!(parse(option.name, &choice.to_uppercase()), parse(option.name, choice));
+            }
+        }
+        assert_eq!(parse("membership_check", "False"), parse("membership_check", "off"));
+        assert_eq!(parse("tls", "Off"), parse("tls", "off"));
+        assert_ne!(parse("user", "OFF"), parse("user", "off"));
     }
 
     #[test]

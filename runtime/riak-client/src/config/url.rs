@@ -9,7 +9,7 @@ use std::str::FromStr;
 use riak_runtime::client::{InvalidNode, Node};
 
 use super::error::InvalidConfig;
-use super::options::{TLS_OPTIONS, find_option};
+use super::options::{TLS_OPTIONS, find_option, turns_tls_off};
 use super::{ClientConfig, Secret};
 
 /// Parses `riak://user:password@host1,host2:8087?name=value&…`, where the names are listed in
@@ -124,7 +124,7 @@ impl SeenOptions {
         if let Some(option) = find_option(name) {
             self.record(option.name)?;
         }
-        self.is_tls_off |= name == "tls" && value == "off";
+        self.is_tls_off |= turns_tls_off(name, value);
         let tls_option = self.names.iter().find(|&&name| name != "tls" && TLS_OPTIONS.contains(&name));
         if self.is_tls_off
             && let Some(name) = tls_option
@@ -307,7 +307,7 @@ mod tests {
     #[test]
     fn tls_requires_a_user_and_existing_files() {
         assert_eq!(parse("riak://a?tls=full").unwrap().build().unwrap_err(), InvalidConfig::NoUser);
-        for text in ["u@a?ca=x.pem&tls=off", "u@a?tls=off&ca=x.pem"] {
+        for text in ["u@a?ca=x.pem&tls=off", "u@a?tls=off&ca=x.pem", "u@a?ca=x.pem&tls=OFF"] {
             assert!(parse(text).unwrap_err().contains("`ca` configures TLS"), "{text}");
         }
         assert_eq!(parse("u@a?tls=full").unwrap().tls, Some(riak_runtime::tls::TlsConfig::new()));

@@ -37,7 +37,7 @@ jobs:
           echo "$HOME/.cargo/bin" >>"$GITHUB_PATH"
       - if: ${{ !matrix.container }}
         run: rustup toolchain install stable --profile minimal && rustup default stable
-      - run: cargo install --locked --features cli cargo-about
+      - run: cargo install --locked --features cli cargo-about@0.9.3
       - run: .ci/archive "${VERSION#v}"
         env:
           VERSION: ${{ github.event_name == 'push' && github.ref_name || 'rehearsal' }}

@@ -74,6 +74,9 @@ mod programs {
     #[doc = include_str!("../../../docs/testing.md")]
     mod testing {}
 
+    #[doc = include_str!("../../../docs/upgrading.md")]
+    mod upgrading {}
+
     #[doc = include_str!("../../../docs/without-riak-client.md")]
     mod without_riak_client {}
 

@@ -35,7 +35,7 @@ jobs:
       - uses: actions/checkout@v7
       - run: rustup toolchain install stable --profile minimal --component clippy,rustfmt && rustup default stable
       - if: contains(matrix.steps, 'archive')
-        run: cargo install --locked --features cli cargo-about
+        run: cargo install --locked --features cli cargo-about@0.9.3
       - run: .ci/run --no-skips ${{ matrix.steps }}
 
   pinned:
@@ -151,6 +151,7 @@ jobs:
           - peer
           - plugin_request
           - schema_text
+          - stored_values
           - text_format
           - varints
     runs-on: ubuntu-24.04

@@ -22,6 +22,7 @@ pub mod peer;
 pub mod round_trip;
 #[expect(missing_docs, reason = "fields and wire types say what they are by their names")]
 pub mod sample;
+pub mod stored_values;
 pub mod varints;
 pub mod wire;
 

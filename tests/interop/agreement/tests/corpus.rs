@@ -6,7 +6,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use riak_agreement::{agreement, data_file, decode_command, decoding, formats, frames, generating, varints};
+use riak_agreement::{
+    agreement, data_file, decode_command, decoding, formats, frames, generating, stored_values, varints,
+};
 
 /// The name of a property in the fuzz target, and the function that checks the property.
 type Property = (&'static str, fn(&[u8]));
@@ -17,7 +19,7 @@ macro_rules! property {
     };
 }
 
-const TARGETS: [(&str, Property); 12] = [
+const TARGETS: [(&str, Property); 13] = [
     ("agreement", property!(agreement::check)),
     ("data_file", property!(data_file::check)),
     ("decode_command", property!(decode_command::check)),
@@ -28,6 +30,7 @@ const TARGETS: [(&str, Property); 12] = [
     ("peer", property!(agreement::check_bytes)),
     ("plugin_request", property!(generating::check_request)),
     ("schema_text", property!(generating::check_text)),
+    ("stored_values", property!(stored_values::check)),
     ("text_format", property!(formats::check_text)),
     ("varints", property!(varints::check)),
 ];

@@ -280,9 +280,9 @@ impl Entry {
         self.unquoted(example, Ident::parse_any)
     }
 
-    /// Parses the value as a literal, which may be negative.
-    pub(crate) fn literal(&self, example: &str) -> syn::Result<syn::Lit> {
-        self.value(example, syn::Lit::parse)
+    /// Parses the value as a literal, which may be negative. Returns `None` if it is not a literal.
+    pub(crate) fn literal(&self) -> Option<syn::Lit> {
+        self.value("", syn::Lit::parse).ok()
     }
 
     /// Parses the values in parentheses with `parse`.

@@ -137,7 +137,13 @@ impl Member<'_> {
             return None;
         }
         match explicit {
-            Some((name, span)) if foreign && matches!(name, "message" | "group" | "enum") => {
+            Some(("message" | "group", span)) if foreign => {
+                let text = "`with` does not read a nested message: leave `with` out, and give the field a type that \
+                            derives `RiakMessage`";
+                errors.add_at_span(span, text);
+                None
+            }
+            Some(("enum", span)) if foreign => {
                 errors.add_at_span(span, "a module converts to a number, `bytes` or `string`: write one of these");
                 None
             }
@@ -147,7 +153,8 @@ impl Member<'_> {
                 errors.add(&self.attributes.get("with"), text);
                 None
             }
-            // `message` is needed for a message that has the name of a known type, such as `String`.
+            // `message` is needed for a message that has the name of a known type, such as `String`. Tokens do not
+            // distinguish that message from a scalar, so the error for a scalar comes from the trait `Message`.
             Some((name @ ("message" | "group" | "enum"), _)) => Some(wire_type(name)),
             Some((name, _)) if value.rust.wire_types().contains(&name) => Some(wire_type(name)),
             Some((name, span)) => {
@@ -280,12 +287,23 @@ impl Member<'_> {
             field.ty = Type::Enum(requirements.add_enum_value(shape.value.ty, &variant, errors));
             return Some(Literal::Enum(0));
         }
-        let literal = errors.handle(entry.literal("default = \"…\", or a literal"))?;
+        // In prost, an enum field is an `i32` whose default is the name of a variant.
+        let enum_hint = if field.ty == Type::Int32 { "; for a variant of an enum, write its number" } else { "" };
+        let Some(literal) = entry.literal() else {
+            let example = match field.ty {
+                Type::String | Type::Bytes => "\"text\"",
+                Type::Bool => "true",
+                _ => "7",
+            };
+            let text = format!("`default` needs a literal of the field's type, as in `default = {example}`{enum_hint}");
+            errors.add(entry, text);
+            return None;
+        };
         let parsed = default_value(field.ty, &literal);
         if parsed.is_none() {
             errors.add(
                 &literal,
-                format!("this is not a valid `{}`: write a value of the field's type", type_name(field.ty)),
+                format!("this is not a valid `{}`: write a value of the field's type{enum_hint}", type_name(field.ty)),
             );
         }
         parsed

@@ -9,8 +9,9 @@ use crate::error::DecodeError;
 /// Encodes values of type `V` as the protobuf type `Self`.
 #[diagnostic::on_unimplemented(
     message = "a value of type `{V}` cannot be written as protobuf's type `{Self}`",
-    note = "give the field in `#[riak(…)]` the wire type that fits its Rust type; if none fits, keep the wire type, and \
-            add `with = \"module\"`, whose `to_wire` and `from_wire` convert the value"
+    note = "for `bytes::Bytes`, enable the feature `bytes` of `riak-runtime`",
+    note = "for other types, give the field in `#[riak(…)]` the wire type that fits its Rust type; if none fits, keep the \
+            wire type, and add `with = \"module\"`, whose `to_wire` and `from_wire` convert the value"
 )]
 pub trait Writes<V> {
     /// The minimum length of an encoded value, without tag.
@@ -86,8 +87,9 @@ pub trait Writes<V> {
 /// Decodes values of type `V` from the protobuf type `Self`.
 #[diagnostic::on_unimplemented(
     message = "a value of type `{V}` cannot be read as protobuf's type `{Self}`",
-    note = "give the field in `#[riak(…)]` the wire type that fits its Rust type; if none fits, keep the wire type, and \
-            add `with = \"module\"`, whose `to_wire` and `from_wire` convert the value"
+    note = "for `bytes::Bytes`, enable the feature `bytes` of `riak-runtime`",
+    note = "for other types, give the field in `#[riak(…)]` the wire type that fits its Rust type; if none fits, keep the \
+            wire type, and add `with = \"module\"`, whose `to_wire` and `from_wire` convert the value"
 )]
 pub trait Reads<'a, V> {
     /// Reads a value whose tag has been read.

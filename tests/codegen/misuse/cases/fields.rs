@@ -183,8 +183,14 @@ mod default {
         //~^ ERROR: only a number, a bool, text, bytes or an enum has a default: leave it out
         message: Option<Other>,
         #[riak(tag = 6, default)]
-        //~^ ERROR: this is written `default = "…", or a literal`
+        //~^ ERROR: `default` needs a literal of the field's type, as in `default = 7`
         none: Option<u32>,
+        #[riak(tag = 7, default = guest)]
+        //~^ ERROR: `default` needs a literal of the field's type, as in `default = "text"`
+        unquoted: Option<String>,
+        #[riak(tag = 8, default = ENABLED)]
+        //~^ ERROR: `default` needs a literal of the field's type, as in `default = true`
+        constant: Option<bool>,
     }
 
     #[derive(Clone, Default, RiakMessage)]
@@ -201,9 +207,9 @@ mod with {
         #[riak(tag = 1, with = "millis")]
         //~^ ERROR: `with` needs the wire type that the module converts to: such as `uint64` or `bytes`
         no_type: u8,
-        #[riak(tag = 2, with = "millis", message)]
+        #[riak(tag = 2, with = "millis", enum)]
         //~^ ERROR: a module converts to a number, `bytes` or `string`: write one of these
-        message: u8,
+        enumeration: u8,
         #[riak(tag = 3, with = 7, uint32)]
         //~^ ERROR: this is written `with = "module"`
         number: u8,

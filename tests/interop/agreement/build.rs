@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::{env, fs};
 
-use protoc_gen_riak::{Config, builtin, resolve, source};
+use protoc_gen_riak::{BytesType, Config, builtin, resolve, source};
 
 const PROTO: &str = "../../../proto";
 
@@ -26,6 +26,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     files.sort();
     write_descriptors(&files, &out.join("schemas.bin"))?;
     fs::write(out.join("messages.rs"), table(&files)?)?;
+    write_from_prost(&out.join("from_prost"))?;
     write_formats(&out.join("formats"))
 }
 
@@ -48,6 +49,18 @@ fn write_formats(to: &Path) -> Result<(), Box<dyn Error>> {
     let include = [PathBuf::from("proto"), protoc_bin_vendored::include_path()?];
     fs::create_dir_all(to)?;
     Config::new().json(true).client(false).server(false).out_dir(to).compile(&files, &include)?;
+    Ok(())
+}
+
+/// Generates messages with the settings of `docs/from-prost.md`.
+fn write_from_prost(to: &Path) -> Result<(), Box<dyn Error>> {
+    fs::create_dir_all(to)?;
+    Config::new()
+        .unknown_fields(".", false)
+        .bytes(".", BytesType::Vec)
+        .bytes(".from_prost.Photo", BytesType::Bytes)
+        .out_dir(to)
+        .compile(&["proto/from_prost.proto"], &["proto"])?;
     Ok(())
 }
 

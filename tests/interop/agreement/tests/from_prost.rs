@@ -1,16 +1,27 @@
-//! The table "Derived messages" of `docs/from-prost.md`. Most messages here have both derives.
+//! The section "Derived messages" of `docs/from-prost.md`. Most messages here have both derives.
 
 use std::collections::{BTreeMap, HashMap};
 use std::fmt::Debug;
 
+use prost::bytes::Bytes;
+use riak_runtime::wire::UnknownFields;
 use riak_runtime::{Decode, Message, Owned, RiakMessage};
 
 /// Asserts that each codec reads the message from the bytes of the other codec.
 #[track_caller]
 fn assert_interchangeable<M: prost::Message + Owned + PartialEq + Debug>(message: &M) {
-    let (by_prost, by_riak) = (prost::Message::encode_to_vec(message), Message::encode_to_vec(message));
-    assert_eq!(&<M as Decode>::decode(&by_prost).unwrap(), message);
-    assert_eq!(&<M as prost::Message>::decode(by_riak.as_slice()).unwrap(), message);
+    assert_ported(message, message);
+}
+
+/// Asserts that each of the two messages is read from the bytes of the other message.
+#[track_caller]
+pub(crate) fn assert_ported<P, R>(of_prost: &P, of_riak: &R)
+where
+    P: prost::Message + Default + PartialEq + Debug,
+    R: Owned + PartialEq + Debug,
+{
+    assert_eq!(&R::decode(&of_prost.encode_to_vec()).unwrap(), of_riak);
+    assert_eq!(&P::decode(of_riak.encode_to_vec().as_slice()).unwrap(), of_prost);
 }
 
 /// Checks a field with prost's attributes on the left, and those of `RiakMessage` on the right.
@@ -34,6 +45,7 @@ macro_rules! check_field {
 fn types_that_follow_from_the_rust_type() {
     check_field!([string] => [implicit], String, ["", "a"].map(String::from));
     check_field!([bytes] => [implicit], Vec<u8>, [vec![], vec![0, 255]]);
+    check_field!([bytes = "bytes"] => [implicit], Bytes, [Bytes::new(), Bytes::from_static(&[0, 255])]);
     check_field!([bool] => [implicit], bool, [false, true]);
     check_field!([float] => [implicit], f32, [0.0, -3.5]);
     check_field!([double] => [implicit], f64, [0.0, -3.5]);
@@ -179,4 +191,181 @@ fn oneofs() {
     for payment in [None, Some(Payment::Cents(0)), Some(Payment::Cents(-3)), Some(Payment::Voucher(String::new()))] {
         assert_interchangeable(&Both { payment });
     }
+}
+
+#[derive(Clone, Copy, Debug, prost::Enumeration)]
+enum Media {
+    Text = 0,
+    Image = 2,
+}
+
+#[test]
+fn the_default_of_an_enum_field_is_a_number() {
+    #[derive(PartialEq, prost::Message)]
+    struct OfProst {
+        #[prost(enumeration = "Media", default = "Image", tag = "1")]
+        bare: i32,
+        #[prost(enumeration = "Media", optional, default = "Image", tag = "2")]
+        optional: Option<i32>,
+    }
+
+    #[derive(Debug, Default, PartialEq, RiakMessage)]
+    struct OfRiak {
+        #[riak(tag = 1, default = 2)]
+        bare: Option<i32>,
+        #[riak(tag = 2, default = 2)]
+        optional: Option<i32>,
+    }
+
+    for value in [0, -3] {
+        let optional = Some(value);
+        assert_ported(&OfProst { bare: value, optional }, &OfRiak { bare: Some(value), optional });
+    }
+    let (of_prost, of_riak) = (OfProst::default(), OfRiak::default());
+    assert_ported(&of_prost, &of_riak);
+    assert_eq!((of_riak.bare(), of_riak.optional()), (of_prost.bare, of_prost.optional().into()));
+}
+
+#[test]
+fn a_required_field_is_written_even_if_it_has_its_default() {
+    check_field!([sint32, required, default = "7"] => [sint32], i32, [0, -3, 7]);
+    check_field!([string, required, default = "a"] => [], String, ["", "a"].map(String::from));
+    check_field!([enumeration = "Media", required, default = "Image"] => [], i32, [0, -3, 2]);
+}
+
+#[test]
+fn an_enum_as_the_value_of_a_map() {
+    #[derive(PartialEq, prost::Message, RiakMessage)]
+    struct Both {
+        #[prost(map = "int32, enumeration(Media)", tag = "1")]
+        #[riak(tag = 1, key = int32, int32)]
+        media: HashMap<i32, i32>,
+    }
+
+    assert_interchangeable(&Both { media: [(0, 0), (1, 2), (2, -3)].into() });
+}
+
+/// Checks the struct that replaces a well-known type of prost, in an `Option`, a `Vec`, a map and a oneof.
+macro_rules! check_well_known {
+    ($prost:ty => $riak:ty, $convert:expr, $values:expr) => {{
+        #[derive(PartialEq, prost::Oneof)]
+        enum ChoiceOfProst {
+            #[prost(message, tag = "4")]
+            Value($prost),
+        }
+
+        #[derive(PartialEq, prost::Message)]
+        struct OfProst(
+            #[prost(message, optional, tag = "1")] Option<$prost>,
+            #[prost(message, repeated, tag = "2")] Vec<$prost>,
+            #[prost(btree_map = "int32, message", tag = "3")] BTreeMap<i32, $prost>,
+            #[prost(oneof = "ChoiceOfProst", tags = "4")] Option<ChoiceOfProst>,
+        );
+
+        #[derive(Debug, PartialEq, RiakMessage)]
+        #[riak(oneof)]
+        enum ChoiceOfRiak {
+            #[riak(tag = 4, message)]
+            Value($riak),
+        }
+
+        #[derive(Debug, Default, PartialEq, RiakMessage)]
+        struct OfRiak(
+            #[riak(tag = 1, message)] Option<$riak>,
+            #[riak(tag = 2, message)] Vec<$riak>,
+            #[riak(tag = 3, key = int32, message)] BTreeMap<i32, $riak>,
+            #[riak(oneof, tags(4))] Option<ChoiceOfRiak>,
+        );
+
+        assert_ported(&OfProst::default(), &OfRiak::default());
+        let convert: fn($prost) -> $riak = $convert;
+        for value in $values {
+            let old = || <$prost>::clone(&value);
+            let new = || convert(old());
+            assert_ported(
+                &OfProst(Some(old()), vec![old(), old()], [(0, old())].into(), Some(ChoiceOfProst::Value(old()))),
+                &OfRiak(Some(new()), vec![new(), new()], [(0, new())].into(), Some(ChoiceOfRiak::Value(new()))),
+            );
+        }
+    }};
+}
+
+#[test]
+fn wrappers() {
+    macro_rules! check_wrapper {
+        ($type:ty, $values:expr) => {{
+            #[derive(Debug, Default, PartialEq, RiakMessage)]
+            struct Wrapper(#[riak(tag = 1, implicit)] $type);
+
+            check_well_known!($type => Wrapper, Wrapper, $values);
+        }};
+    }
+
+    check_wrapper!(String, ["", "ada"].map(String::from));
+    check_wrapper!(Vec<u8>, [vec![], vec![0, 255]]);
+    check_wrapper!(Bytes, [Bytes::new(), Bytes::from_static(&[0, 255])]);
+    check_wrapper!(bool, [false, true]);
+    check_wrapper!(f32, [0.0, -3.5]);
+    check_wrapper!(f64, [0.0, -3.5]);
+    check_wrapper!(i32, [0, 5, i32::MIN]);
+    check_wrapper!(i64, [0, 5, i64::MIN]);
+    check_wrapper!(u32, [0, u32::MAX]);
+    check_wrapper!(u64, [0, u64::MAX]);
+}
+
+#[test]
+fn empty() {
+    #[derive(Debug, Default, PartialEq, RiakMessage)]
+    struct Empty;
+
+    check_well_known!(() => Empty, |()| Empty, [()]);
+}
+
+#[test]
+fn timestamps_and_durations() {
+    use prost_types::{Duration, Timestamp};
+
+    #[derive(Debug, Default, PartialEq, RiakMessage)]
+    struct Time {
+        #[riak(tag = 1, implicit)]
+        seconds: i64,
+        #[riak(tag = 2, implicit)]
+        nanos: i32,
+    }
+
+    let times = [(0, 0), (1 << 33, 0), (-1, 750)].map(|(seconds, nanos)| Timestamp { seconds, nanos });
+    check_well_known!(Timestamp => Time, |Timestamp { seconds, nanos }| Time { seconds, nanos }, times);
+    let durations = [(0, 0), (0, 5), (-1, -750)].map(|(seconds, nanos)| Duration { seconds, nanos });
+    check_well_known!(Duration => Time, |Duration { seconds, nanos }| Time { seconds, nanos }, durations);
+}
+
+#[test]
+fn a_wrapper_without_message_is_misread() {
+    #[derive(prost::Message, RiakMessage)]
+    struct Both {
+        #[prost(message, optional, tag = "1")]
+        #[riak(tag = 1)]
+        name: Option<String>,
+        #[prost(message, optional, tag = "2")]
+        #[riak(tag = 2)]
+        count: Option<u32>,
+    }
+
+    let read =
+        Both::decode(&prost::Message::encode_to_vec(&Both { name: Some("ada".into()), count: Some(5) })).unwrap();
+    assert_eq!((read.name.as_deref(), read.count), (Some("\n\u{3}ada"), None));
+}
+
+#[test]
+fn another_wire_type_is_an_error_only_in_prost() {
+    #[derive(Default, RiakMessage)]
+    struct Number(#[riak(tag = 1)] Option<u32>, #[riak(unknown)] UnknownFields);
+
+    // For prost, a `String` is a message with a string in field 1.
+    let text = prost::Message::encode_to_vec(&"ada".to_owned());
+    let Number(number, unknown) = Number::decode(&text).unwrap();
+    assert_eq!((number, unknown.as_bytes()), (None, text.as_slice()));
+
+    let number = Number(Some(5), UnknownFields::default()).encode_to_vec();
+    assert!(<String as prost::Message>::decode(number.as_slice()).is_err());
 }

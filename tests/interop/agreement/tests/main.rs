@@ -15,6 +15,7 @@ mod declared_memory;
 mod declared_stack;
 mod formats;
 mod from_prost;
+mod from_prost_generated;
 mod memory;
 mod protoc;
 mod recorded;

@@ -8,6 +8,7 @@ use std::mem::discriminant;
 
 use ciborium::Value;
 use ciborium_ll::{Decoder, Header, simple, tag};
+use half::f16;
 use riak_runtime::Blob;
 use serde::de::value::{Error, StrDeserializer, U64Deserializer};
 use serde::de::{
@@ -149,6 +150,14 @@ impl<'de> Cursor<'de, '_> {
         Ok(value)
     }
 
+    /// Leaves only tagged integers and errors to `ciborium`, whose deserializer is slower than reading the header.
+    #[inline]
+    fn take_unsigned(&mut self) -> Result<u64, Error> {
+        let (Header::Positive(integer), rest) = split_header(self.bytes())? else { return self.take_with_ciborium() };
+        self.consume(rest);
+        Ok(integer)
+    }
+
     /// Also accepts an integer, because JavaScript writes 5.0 as 5.
     #[expect(clippy::cast_precision_loss, reason = "JSON and MessagePack round large integers, too")]
     fn take_float(&mut self) -> Result<f64, Error> {
@@ -263,6 +272,7 @@ impl<'de> Cursor<'de, '_> {
 // The first bytes of some items.
 const FALSE: u8 = 0xf4;
 const TRUE: u8 = 0xf5;
+const FLOAT_16: u8 = 0xf9;
 const FLOAT_32: u8 = 0xfa;
 const FLOAT_64: u8 = 0xfb;
 
@@ -272,8 +282,15 @@ const CHUNK_BUFFER_SIZE: usize = 32;
 /// Returns the header at the start of `bytes`, and the bytes after it.
 #[inline]
 fn split_header(mut bytes: &[u8]) -> Result<(Header, &[u8]), Error> {
-    let header = Decoder::from(&mut bytes).pull().map_err(|error| describe(error.into()))?;
-    Ok((header, bytes))
+    match *bytes {
+        // The header of a short array or map is a single byte, which is faster to read without the decoder.
+        [header @ 0x80..=0x97, ref body @ ..] => Ok((Header::Array(Some(usize::from(header - 0x80))), body)),
+        [header @ 0xa0..=0xb7, ref body @ ..] => Ok((Header::Map(Some(usize::from(header - 0xa0))), body)),
+        _ => {
+            let header = Decoder::from(&mut bytes).pull().map_err(|error| describe(error.into()))?;
+            Ok((header, bytes))
+        }
+    }
 }
 
 /// Reports whether the bytes after the tag of a big integer have at most 128 bits.
@@ -281,12 +298,12 @@ fn fits_128_bits(tagged: &[u8]) -> bool {
     matches!(split_header(tagged), Ok((Header::Bytes(Some(..=16)), _)))
 }
 
-/// Implements methods of `Deserializer` that let `ciborium` read a scalar, and pass it to a method of the visitor.
+/// Implements methods of `Deserializer` that read a scalar with a method of the cursor, and pass it to one of the visitor.
 macro_rules! deserialize_scalars {
-    ($($($method:ident)+ => $visit:ident,)+) => {$($(
+    ($($($method:ident)+ => $visit:ident($take:ident),)+) => {$($(
         #[inline]
         fn $method<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
-            visitor.$visit(self.take_with_ciborium()?)
+            visitor.$visit(self.$take()?)
         }
     )+)+};
 }
@@ -295,11 +312,11 @@ impl<'de> Deserializer<'de> for &mut Cursor<'de, '_> {
     type Error = Error;
 
     deserialize_scalars! {
-        deserialize_char => visit_char,
-        deserialize_i8 deserialize_i16 deserialize_i32 deserialize_i64 => visit_i64,
-        deserialize_u8 deserialize_u16 deserialize_u32 deserialize_u64 => visit_u64,
-        deserialize_i128 => visit_i128,
-        deserialize_u128 => visit_u128,
+        deserialize_char => visit_char(take_with_ciborium),
+        deserialize_i8 deserialize_i16 deserialize_i32 deserialize_i64 => visit_i64(take_with_ciborium),
+        deserialize_u8 deserialize_u16 deserialize_u32 deserialize_u64 => visit_u64(take_unsigned),
+        deserialize_i128 => visit_i128(take_with_ciborium),
+        deserialize_u128 => visit_u128(take_with_ciborium),
     }
 
     serde::forward_to_deserialize_any! { ignored_any }
@@ -317,6 +334,9 @@ impl<'de> Deserializer<'de> for &mut Cursor<'de, '_> {
     #[inline]
     fn deserialize_f64<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
         let float = match self.bytes() {
+            [FLOAT_16, body @ ..] => {
+                body.split_first_chunk().map(|(bits, rest)| (f16::from_be_bytes(*bits).into(), rest))
+            }
             [FLOAT_32, body @ ..] => {
                 body.split_first_chunk().map(|(bits, rest)| (f32::from_be_bytes(*bits).into(), rest))
             }

@@ -335,7 +335,7 @@ impl<'de> Deserializer<'de> for &mut Cursor<'de, '_> {
     fn deserialize_f64<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
         let float = match self.bytes() {
             [FLOAT_16, body @ ..] => {
-                body.split_first_chunk().map(|(bits, rest)| (f16::from_be_bytes(*bits).into(), rest))
+                body.split_first_chunk().map(|(bits, rest)| (f16::from_be_bytes(*bits).to_f64_const(), rest))
             }
             [FLOAT_32, body @ ..] => {
                 body.split_first_chunk().map(|(bits, rest)| (f32::from_be_bytes(*bits).into(), rest))

@@ -71,6 +71,9 @@ mod programs {
     #[doc = include_str!("../../../docs/server.md")]
     mod server {}
 
+    #[doc = include_str!("../../../docs/stored-values.md")]
+    mod stored_values {}
+
     #[doc = include_str!("../../../docs/testing.md")]
     mod testing {}
 

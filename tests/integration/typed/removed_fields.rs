@@ -29,7 +29,7 @@ struct Person {
     level: String,
 }
 
-/// The same steps as in `docs/client.md`.
+/// The same steps as in `docs/stored-values.md`.
 #[tokio::test]
 async fn removed_indexes_and_metadata_stay_until_they_are_removed_by_name() {
     let riak = connect().await;

@@ -1,4 +1,4 @@
-//! Each row of "Changing a type" in `docs/client.md`, while two versions of a program update, read and query in turn.
+//! Each row of "Changing a type" in `docs/stored-values.md`, while two versions of a program update, read and query in turn.
 
 use std::collections::BTreeMap;
 use std::fmt::Debug;

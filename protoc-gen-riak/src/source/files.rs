@@ -179,7 +179,7 @@ pub(crate) fn read_input(sources: &Sources<'_>, path: &Path) -> Result<SourceTex
 }
 
 /// Reads the file or the built-in text with this name. Returns `None` if there is neither.
-fn read_by_name(sources: &Sources<'_>, name: &str) -> Option<Result<SourceText, String>> {
+pub(crate) fn read_by_name(sources: &Sources<'_>, name: &str) -> Option<Result<SourceText, String>> {
     if let Some(path) = find_on_disk(sources, name) {
         return Some(read(name, &path));
     }

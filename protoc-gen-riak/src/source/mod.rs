@@ -33,7 +33,7 @@ use std::path::PathBuf;
 
 use protobuf::descriptor::FileDescriptorSet;
 
-use crate::{Diagnostic, Diagnostics};
+use crate::{Diagnostic, Diagnostics, builtin};
 use graph::{Graph, Unit};
 use types::Types;
 
@@ -84,6 +84,26 @@ impl Loaded {
 /// is read with `import option`.
 pub fn load(sources: &Sources<'_>) -> Result<Loaded, Diagnostics> {
     read(sources).map_err(|failed| failed.errors)
+}
+
+/// Reads `files` and their imports from the directories `include`, together with Riak's schemas and
+/// `riak_services.proto`. Without `files`, nothing is read from disk.
+///
+/// Riak's files are the built-in texts, so that a file that merely has the same name changes nothing. But if `files`
+/// name or import a copy of one of Riak's files, all are looked up in `include`, so that two releases are not mixed.
+///
+/// # Errors
+///
+/// As [`load`].
+pub fn load_with_riak(files: &[PathBuf], include: &[PathBuf]) -> Result<Loaded, Diagnostics> {
+    let sources =
+        Sources { include: include.into(), files: files.into(), overlays: Vec::new(), builtin: builtin::FILES };
+    let is_copy = |unit: &Unit| {
+        builtin::is_riak_schema(&unit.source.name) && files::find_on_disk(&sources, &unit.source.name).is_some()
+    };
+    let uses_copies = !files.is_empty() && Graph::read(&sources).units.iter().any(is_copy);
+    let graph = Graph::read_with_services(&sources, if uses_copies { include } else { &[] });
+    describe(graph, sources.builtin).map_err(|failed| failed.errors)
 }
 
 /// The errors of a run, and the parts of the files that could be read.

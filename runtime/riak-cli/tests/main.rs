@@ -10,10 +10,13 @@ mod objects;
 mod outages;
 mod outside_nodes;
 mod requests;
+#[path = "../../../tests/integration/command/schema_dirs.rs"]
+mod schema_dirs;
 mod slow_links;
 #[cfg(unix)]
 mod terminal;
 mod usage;
+mod working_dir;
 
 use std::io::Write;
 use std::process::{Command, Stdio};

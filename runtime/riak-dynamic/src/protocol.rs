@@ -16,10 +16,7 @@ use riak_codegen::suggest::did_you_mean;
 use crate::message::DEFAULT_ERROR;
 use crate::operation;
 
-/// The schema file with Riak's operations, which imports all other files.
-const RIAK_FILE: &str = "riak_services.proto";
-
-/// Returns Riak's own protocol.
+/// Returns Riak's own protocol, from the built-in schemas.
 #[must_use]
 pub fn riak() -> &'static Protocol {
     static RIAK: LazyLock<Protocol> =
@@ -47,12 +44,16 @@ struct DynamicOperation {
 
 impl Protocol {
     pub(crate) fn load(files: &[PathBuf], include: &[PathBuf], with_riak: bool) -> Result<Self, Diagnostics> {
-        let loaded = source::load(&Sources {
-            include: include.into(),
-            files: files.into(),
-            overlays: if with_riak { vec![RIAK_FILE.into()] } else { Vec::new() },
-            builtin: builtin::FILES,
-        })?;
+        let loaded = if with_riak {
+            source::load_with_riak(files, include)?
+        } else {
+            source::load(&Sources {
+                include: include.into(),
+                files: files.into(),
+                overlays: Vec::new(),
+                builtin: builtin::FILES,
+            })?
+        };
         let mut emit = emit::Options::default();
         let (schema, _) = resolve_for(&mut emit, &loaded.set, &loaded.to_generate, &Options::default())?;
         let services = || schema.files.iter().flat_map(|file| &file.services);

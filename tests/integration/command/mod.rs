@@ -7,11 +7,13 @@ mod inspect;
 #[cfg(unix)]
 mod open_files;
 mod replay;
+mod schema_dirs;
 #[cfg(any(feature = "tls", feature = "tls-ring"))]
 mod security;
 mod serve;
 #[cfg(unix)]
 mod unix;
+mod working_dir;
 
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::SocketAddr;
@@ -53,7 +55,12 @@ impl ServerProcess {
     /// Starts a proxy on a free port.
     #[cfg(unix)]
     fn start_inspect(node: SocketAddr, args: &[&str]) -> Self {
-        let mut child = start(Command::new(PROGRAM), &[&["inspect", &node.to_string()], args].concat());
+        Self::start_inspect_with(Command::new(PROGRAM), node, args)
+    }
+
+    #[cfg(unix)]
+    fn start_inspect_with(command: Command, node: SocketAddr, args: &[&str]) -> Self {
+        let mut child = start(command, &[&["inspect", &node.to_string()], args].concat());
         let addr = read_addr(child.stderr.as_mut().unwrap());
         Self { child, addr }
     }

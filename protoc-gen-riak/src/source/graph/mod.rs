@@ -28,7 +28,7 @@ use super::ast::ImportKind;
 use super::text::SourceText;
 use super::{Sources, files, parser};
 use crate::Diagnostic;
-use crate::builtin::{DESCRIPTOR_FILE, STANDARD_FILES};
+use crate::builtin::{DESCRIPTOR_FILE, SERVICES_FILE, STANDARD_FILES};
 use crate::suggestions::SuggestionBudget;
 
 #[derive(Default)]
@@ -62,6 +62,23 @@ impl Graph {
         graph.completed(sources)
     }
 
+    /// Reads the inputs of `sources`, and the overlay `riak_services.proto`. The overlay and its imports are looked up
+    /// only in `riak_include`, and then among the built-in texts.
+    pub(crate) fn read_with_services(sources: &Sources<'_>, riak_include: &[PathBuf]) -> Self {
+        let riak_sources = Sources { include: riak_include.into(), builtin: sources.builtin, ..Sources::default() };
+        let mut graph = Self::default();
+        for path in &sources.files {
+            graph.add_root(files::read_input(sources, path), path, UnitRole::Input);
+        }
+        let input_count = graph.units.len();
+        let services = files::read_by_name(&riak_sources, SERVICES_FILE).expect("the overlay is built in");
+        graph.add_root(services, Path::new(SERVICES_FILE), UnitRole::Overlay);
+        for root in 0..graph.units.len() {
+            graph.read_imports(if root < input_count { sources } else { &riak_sources }, root);
+        }
+        graph.checked_and_ordered()
+    }
+
     /// Like [`Self::read`], but reads nothing from disk. Each root is a name, a text and a role. `builtin` has the name
     /// and the text of each file that can be imported, besides protobuf's standard files.
     pub(crate) fn of_texts<'t>(
@@ -80,6 +97,11 @@ impl Graph {
         for root in 0..self.units.len() {
             self.read_imports(sources, root);
         }
+        self.checked_and_ordered()
+    }
+
+    /// Checks and orders a graph whose imports have been read.
+    fn checked_and_ordered(mut self) -> Self {
         // The next two steps compare units with each other, so they need all units.
         self.link_skipped_imports();
         self.merge_duplicates();

@@ -31,6 +31,14 @@ const RECORDED_PROPS: [(&str, &str); 15] = [
     ("write_once", "false"),
 ];
 
+/// What to do about the properties that no export records. `riak admin` takes functions in another form than `call`, and
+/// fails with `badarg` if the module of `chash_keyfun` is not loaded.
+const UNRECORDED_PROPS_ADVICE: &str = r#"The command below lacks the type's hooks and chash_keyfun.
+`riak admin bucket-type status TYPE` shows them in the other cluster. If the type has its own, set them before the import,
+because a later change of chash_keyfun hides objects. On all nodes, install their modules, and load them with
+`riak eval 'code:load_file(MODULE).'`. Then add them to "props", with "postcommit" in the form of "precommit":
+  "chash_keyfun":{"mod":"MODULE","fun":"FUNCTION"},"precommit":[{"mod":"MODULE","fun":"FUNCTION"}]"#;
+
 /// Reports whether the bucket type of a location has the property `datatype`.
 pub(crate) async fn is_for_data_types(riak: &Riak, location: &Location) -> Result<bool, CallError> {
     // The default bucket type is for plain values, although the fetch below would succeed in it: it can also have the
@@ -84,7 +92,8 @@ pub(crate) fn how_to_create(name: &Blob, props: &Map<String, Json>, datatype: Op
         props.insert("dvv_enabled".to_owned(), Json::Bool(false));
     }
     format!(
-        "On one of its nodes, create it:\n  \
+        "{UNRECORDED_PROPS_ADVICE}\n\
+         On one node, create the type:\n  \
          riak admin bucket-type create {name} '{}'\n  \
          riak admin bucket-type activate {name}\n\
          In Riak 2, the command is riak-admin. A riak-node has it with --bucket-type {name}{separator}{}{hint}",

@@ -14,6 +14,7 @@ mod escape;
 mod export;
 mod failure;
 mod get;
+mod hooks;
 mod import;
 mod index;
 mod input;

@@ -11,6 +11,7 @@ use tokio::time::{Instant, sleep};
 use crate::bucket_type::{assignment, props_by_name};
 use crate::cluster::ClusterArgs;
 use crate::failure::{Failure, print_message};
+use crate::hooks::check_hooks_are_kept;
 use crate::location::BucketArgs;
 use crate::output::print;
 
@@ -31,6 +32,11 @@ pub(crate) struct PropsArgs {
 fn parse_pair(text: &str) -> Result<(String, String), String> {
     let (name, value) = text.split_once('=').ok_or_else(|| format!("write {text}=VALUE"))?;
     let pair = (name.trim().to_owned(), value.trim().to_owned());
+    if let name @ ("precommit" | "postcommit" | "chash_keyfun" | "linkfun") = &*pair.0 {
+        return Err(format!(
+            "`props` cannot set {name}: use `riak-cli call RpbSetBucketReq`, as in \"Hooks and functions\" of cli.md"
+        ));
+    }
     // Checked here, so that an invalid property is reported as an error in the arguments.
     bucket_props::parse(std::slice::from_ref(&pair)).map(|_| pair)
 }
@@ -49,6 +55,7 @@ pub(crate) async fn run(cluster: &ClusterArgs, args: PropsArgs) -> Result<(), Fa
         let props = bucket_props::parse(&args.assignments).map_err(Failure::Usage)?;
         let set = RpbSetBucketReq { r#type: bucket_type.name, ..RpbSetBucketReq::new(bucket, props.clone()) };
         let riak = cluster.connect().await?;
+        check_hooks_are_kept(cluster, &riak, &get, &props).await?;
         let warning = n_val_warning(&riak, &get, &props).await?;
         riak.buckets().set_props(set).await?;
         if let Some(warning) = warning {

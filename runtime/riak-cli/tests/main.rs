@@ -3,6 +3,7 @@
 mod copies;
 mod existing_objects;
 mod gate;
+mod hooks;
 mod interruptions;
 mod listings;
 mod mixed_values;

@@ -9,6 +9,7 @@ use std::future;
 use std::io::{self, IsTerminal};
 use std::time::Duration;
 
+use riak_client::riak::RpbBucketProps;
 use riak_client::riak_kv::RpbGetReq;
 use riak_client::{Blob, Location, Riak, ServerErrorKind};
 use serde_json::{Map, Value as Json};
@@ -313,18 +314,29 @@ impl Import<'_> {
             }
             StoreError::Interrupted => format!("{name}: the import was interrupted"),
             StoreError::Invalid(text) => format!("{name}: {text}"),
-            StoreError::Siblings => {
-                let argument = |name: &Blob| shell_word(&text::to_line(name)).into_owned();
-                let type_option =
-                    location.bucket_type().map(|name| format!(" -t {}", argument(name))).unwrap_or_default();
-                format!(
-                    "{name}: the object has siblings, and this bucket keeps none: `{} props{type_option} {} \
-                     allow_mult=true` changes that",
-                    self.cluster.command_prefix(),
-                    argument(location.bucket())
-                )
+            StoreError::Siblings(props) => {
+                let advice = self.how_to_keep_siblings(location, &props);
+                format!("{name}: the object has siblings, and this bucket keeps none: {advice}")
             }
         }
+    }
+
+    /// Says what to do about a bucket whose `props` keep no siblings.
+    fn how_to_keep_siblings(&self, location: &Location, props: &RpbBucketProps) -> String {
+        for (name, value) in [("write_once", props.write_once), ("consistent", props.consistent)] {
+            if value == Some(true) {
+                return format!("{name}=true cannot be changed, so select another bucket type with -t");
+            }
+        }
+        let argument = |name: &Blob| shell_word(&text::to_line(name)).into_owned();
+        let type_option = location.bucket_type().map(|name| format!(" -t {}", argument(name))).unwrap_or_default();
+        let allow_mult = if props.allow_mult == Some(true) { "" } else { " allow_mult=true" };
+        let last_write_wins = if props.last_write_wins == Some(true) { " last_write_wins=false" } else { "" };
+        format!(
+            "`{} props{type_option} {}{allow_mult}{last_write_wins}` changes that",
+            self.cluster.command_prefix(),
+            argument(location.bucket())
+        )
     }
 
     /// Checks that a bucket type exists, and otherwise says how to create it.

@@ -11,7 +11,7 @@
 //! ```
 //!
 //! Invariant: each line of the input is sent once, in order. Only the lines of one value are in memory at a time, apart
-//! from [`MAX_VALUES_AHEAD`].
+//! from [`MAX_VALUES_AHEAD`], and from lines that end with only a carriage return, which are read together.
 
 use std::collections::VecDeque;
 use std::io::{self, BufRead, BufReader, Read};
@@ -107,7 +107,11 @@ impl<R: BufRead> Lines<R> {
             if self.input.read_until(b'\n', &mut line)? == 0 {
                 return Ok(&[]);
             }
-            self.read_ahead.push_back(line);
+            if line.trim_ascii_end().contains(&b'\r') {
+                self.read_ahead.extend(split_at_carriage_returns(&line));
+            } else {
+                self.read_ahead.push_back(line);
+            }
         }
         Ok(&self.read_ahead[index])
     }
@@ -134,6 +138,13 @@ impl<R: BufRead> Read for LineReader<'_, R> {
             (self.index, self.position) = (self.index + 1, 0);
         }
     }
+}
+
+/// Returns the lines of `text`, with line feeds in place of carriage returns. That changes no value, because JSON
+/// escapes both within strings.
+fn split_at_carriage_returns(text: &[u8]) -> impl Iterator<Item = Vec<u8>> {
+    let lines = text.split_inclusive(|byte| *byte == b'\r').filter(|line| *line != b"\n");
+    lines.map(|line| line.iter().map(|&byte| if byte == b'\r' { b'\n' } else { byte }).collect())
 }
 
 /// Reports whether a line is the beginning of a JSON value.

@@ -16,6 +16,7 @@ use std::time::Duration;
 
 use riak_client::client::{Cluster, With};
 use riak_client::object::ConcurrentWrites;
+use riak_client::riak::{RpbBucketProps, RpbGetBucketReq};
 use riak_client::riak_dt::DtUpdateReq;
 use riak_client::riak_kv::{RpbGetReq, RpbPutReq};
 use riak_client::{CallError, CallOptions, Fetched, Location, Riak, ServerErrorKind, VClock};
@@ -44,8 +45,8 @@ pub(crate) enum StoreError {
     /// An increment of a counter has no response. It may have been applied, and is not repeated, because it would count
     /// twice.
     IncrementUnconfirmed(CallError),
-    /// The object has siblings, and its bucket keeps none.
-    Siblings,
+    /// The object has siblings, and its bucket, which has these properties, keeps none.
+    Siblings(Box<RpbBucketProps>),
     /// No request can store this object, for the reason in the text.
     Invalid(String),
     /// The import was interrupted before the object was written.
@@ -194,9 +195,14 @@ impl ObjectWriter {
     }
 
     async fn check_siblings_are_kept(&self, location: &Location) -> Result<(), StoreError> {
-        match self.riak.objects().concurrent_writes(location).await? {
+        let get = RpbGetBucketReq {
+            r#type: location.bucket_type().cloned(),
+            ..RpbGetBucketReq::new(location.bucket().clone())
+        };
+        let props = self.riak.buckets().get_props(get).await?.props;
+        match ConcurrentWrites::from(&props) {
             ConcurrentWrites::Kept => Ok(()),
-            _ => Err(StoreError::Siblings),
+            _ => Err(StoreError::Siblings(Box::new(props))),
         }
     }
 

@@ -191,6 +191,35 @@ async fn siblings_are_not_written_to_a_bucket_that_keeps_none() {
     riak(&node, &["get", "users", "ada"]).assert_fails(1, "2 siblings");
 }
 
+const SIBLINGS: &[u8] = br#"{"bucket":"users","key":"ada","values":[{"value":"1"},{"value":"2"}]}"#;
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_advice_for_siblings_turns_off_last_write_wins() {
+    for (allow_mult, advice) in [
+        ("allow_mult=true", "props users last_write_wins=false"),
+        ("allow_mult=false", "props users allow_mult=true last_write_wins=false"),
+    ] {
+        let node = node().await;
+        riak(&node, &["props", "users", allow_mult, "last_write_wins=true"]).text();
+        riak_with_input(&node, &["import"], SIBLINGS).assert_fails(4, &format!("{advice}`"));
+        riak(&node, &advice.split(' ').collect::<Vec<_>>()).text();
+        riak_with_input(&node, &["import"], SIBLINGS).text();
+        riak(&node, &["get", "users", "ada"]).assert_fails(1, "2 siblings");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_advice_for_siblings_is_another_type_if_no_property_helps() {
+    for (name, props) in [
+        ("write_once", RpbBucketProps { write_once: Some(true), ..RpbBucketProps::default() }),
+        ("consistent", RpbBucketProps { consistent: Some(true), ..RpbBucketProps::default() }),
+    ] {
+        let node = Node::builder().bucket_type("fixed", &props).start().await.unwrap();
+        riak_with_input(&node, &["import", "-t", "fixed"], SIBLINGS)
+            .assert_fails(4, &format!("{name}=true cannot be changed, so select another bucket type with -t"));
+    }
+}
+
 /// Starts a node whose only object is the data type `b/k`.
 async fn node_with_data_type(bucket_type: &'static str, update: Update) -> Node {
     let node = node().await;
@@ -468,6 +497,21 @@ async fn the_lines_of_exports_can_be_sorted() {
         let rest = [&lines[..missing], &lines[missing + 1..]].concat();
         riak_with_input(&copy, &["import"], rest.join("\n").as_bytes()).assert_fails(4, error);
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn lines_can_end_with_only_a_carriage_return() {
+    let node = node().await;
+    riak(&node, &["put", "users", "ada", "x\ry"]).text();
+    let exported = (riak(&node, &["export", "users"]).text().to_owned() + &indented_object("1")).replace('\n', "\r");
+    for input in [&exported, exported.trim_end(), &format!("{exported}\n")] {
+        let copy = crate::node().await;
+        let imported = riak_with_input(&copy, &["import"], input.as_bytes());
+        assert_eq!((imported.code, &*imported.stderr), (0, "objects written: 2\n"));
+        assert_eq!(riak(&copy, &["get", "users", "ada"]).text(), "x\ry");
+    }
+    let mixed = b"\r{\"end\":{\"objects\":0}}\r\n\r{\"bucket\":\"b\"}\r";
+    riak_with_input(&node, &["import"], mixed).assert_fails(4, "line 4, column 14: missing field `key`");
 }
 
 #[tokio::test(flavor = "multi_thread")]

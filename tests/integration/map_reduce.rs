@@ -285,7 +285,30 @@ async fn a_reduce_phase_that_returns_keys_of_a_bucket_type_is_explained() {
         let text = job.all::<Value>().await.unwrap_err().to_string();
         assert!(text.contains("bucket type") && text.contains("without phases"), "{text}");
     }
-    let locations = job().all::<Value>().await.unwrap();
-    assert!(matches!(&locations[..], [location] if location[1] == "ulm"), "{locations:?}");
+    for inputs in [Inputs::bucket("towns"), Inputs::bucket_by_scanning_the_cluster("towns"), Inputs::keys([location])] {
+        let job = riak.map_reduce_over(inputs.of_type("siblings"));
+        let locations = job.all::<(String, String, Option<String>, String)>().await.unwrap();
+        assert!(matches!(&locations[..], [(_, key, _, name)] if key == "ulm" && name == "siblings"), "{locations:?}");
+    }
     assert_eq!(job().reduce_sort().map_object_value().all::<String>().await.unwrap(), ["Ulm"]);
+}
+
+#[tokio::test]
+async fn links_lead_into_the_default_type_unless_a_second_job_names_the_type() {
+    let riak = connect().await;
+    let (ada, ulm) = (Location::new("people", "ada").of_type("plain"), Location::new("towns", "ulm"));
+    riak.objects().store_blindly(&ulm, RpbContent::new("in default")).await.unwrap();
+    // On a real node, the bucket's name has a suffix, which the relay does not add to links.
+    let (towns, _): (String, String) = riak.map_reduce_over(Inputs::keys([ulm.clone()])).all().await.unwrap().remove(0);
+    let link =
+        RpbLink { bucket: Some(towns.into()), key: Some("ulm".into()), tag: Some("home".into()), ..RpbLink::default() };
+    riak.objects().store_blindly(&ada, RpbContent { links: vec![link], ..RpbContent::new("Ada") }).await.unwrap();
+    riak.objects().store_blindly(&ulm.of_type("plain"), RpbContent::new("in plain")).await.unwrap();
+    let homes = || riak.map_reduce_over(Inputs::keys([ada.clone()])).link("_", "home");
+    assert_eq!(homes().map_object_value().all::<String>().await.unwrap(), ["in default"]);
+
+    let links = homes().all::<(String, String, String)>().await.unwrap();
+    let targets = Inputs::keys(links.into_iter().map(|(bucket, key, _tag)| Location::new(bucket, key)));
+    let values = riak.map_reduce_over(targets.of_type("plain")).map_object_value().all::<String>().await.unwrap();
+    assert_eq!(values, ["in plain"]);
 }

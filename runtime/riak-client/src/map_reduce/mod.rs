@@ -135,6 +135,9 @@ impl<C: Call> MapReduce<'_, C> {
 
     /// Adds a phase that follows the links of the objects to this bucket with this tag; `"_"` stands for any bucket or
     /// tag. Riak refuses this phase if security is on.
+    ///
+    /// Links have no bucket type, so they lead into the default type, even from an object in another type. To stay in
+    /// that type, see "Phases" in `docs/map-reduce.md`.
     pub fn link(self, bucket: &str, tag: &str) -> Self {
         self.phase("link", json!({ "bucket": bucket, "tag": tag }))
     }

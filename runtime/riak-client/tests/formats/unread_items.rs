@@ -23,6 +23,7 @@ enum Event {
     #[serde(alias = "Aborted")]
     Cancelled,
     Cached(#[serde(skip_deserializing)] u8),
+    Failed(#[serde(skip_deserializing)] Option<String>),
     #[serde(other)]
     Other,
 }
@@ -112,6 +113,8 @@ fn a_hand_written_visitor_cannot_stop_early() {
 fn cbor_skips_items_that_the_type_itself_writes() {
     assert_eq!(Cbor::decode(&hex("829f010203ff83040506")), Ok([Size(1, 2, 0), Size(4, 5, 0)]));
     assert_eq!(read_cbor(&Event::Cached(7)), Ok(Event::Cached(0)));
+    let failures = [Event::Failed(Some("timeout".into())), Event::Failed(None)];
+    assert_eq!(read_cbor(&failures), Ok([Event::Failed(None), Event::Failed(None)]));
     assert_eq!(read_cbor(&cbor!({"Scale" => [1, 2, 3]}).unwrap()), Ok(Event::Resize(1, 2, 0)));
     assert_eq!(read_cbor(&[Size(1, 2, 3), Size(1, 2, 4)]), Ok(BTreeSet::from([Size(1, 2, 0)])));
     let unordered: HashMap<_, _> = (0..50).map(|n| (n, (n % 2 == 0).then_some(Size(n, n, 0)))).collect();
@@ -144,6 +147,8 @@ fn an_item_that_the_type_writes_does_not_make_up_for_another() {
     assert_eq!(read_cbor::<Vec<Size>>(&([1, 2], [1, 2, 3, 4])), Err("[1]".into()));
     let events = cbor!([{"Resize" => [1, 2]}, {"Move" => [1, 2, 3]}]).unwrap();
     assert_eq!(read_cbor::<Vec<Event>>(&events), Err("[1].Move".into()));
+    let events = cbor!([{"Failed" => null}, {"Cancelled" => null}, {"Cancelled" => "fraud"}]).unwrap();
+    assert_eq!(read_cbor::<Vec<Event>>(&events), Err("[2]".into()));
     assert_eq!(read_cbor(&([1, 2, 3], [1, 2])), Ok((WithSum(1, 2, 3), (1_u8, 2_u8))));
     assert_eq!(read_cbor::<(WithSum, (u8, u8))>(&([1, 2, 3], [1, 2, 3])), Err("[1]".into()));
 }
@@ -168,6 +173,31 @@ fn the_error_has_the_whole_path() {
     let tagged = Value::Tag(9, cbor!([1, 2, 3]).unwrap().into());
     let stored = cbor!({"a" => [], "b" => [{}, {6 => [1, 2], 7 => tagged}], "c" => []}).unwrap();
     assert_eq!(read_cbor::<Nested>(&stored), Err("b[1].7".into()));
+}
+
+/// The remedies of `docs/stored-values.md`.
+#[test]
+fn an_extended_type_reads_the_short_and_the_long_form() {
+    #[derive(Debug, PartialEq, Serialize, Deserialize)]
+    struct Point(u8, u8, #[serde(default)] u8);
+
+    #[derive(Debug, PartialEq, Serialize, Deserialize)]
+    enum OldState {
+        Cancelled,
+    }
+
+    #[derive(Debug, PartialEq, Serialize, Deserialize)]
+    enum State {
+        Cancelled(String),
+        #[serde(untagged)]
+        Old(OldState),
+    }
+
+    assert_both_read(&cbor!([[1, 2, 3], [4, 5]]).unwrap(), &[Point(1, 2, 3), Point(4, 5, 0)]);
+    let stored = cbor!([{"Cancelled" => "fraud"}, "Cancelled"]).unwrap();
+    let states = [State::Cancelled("fraud".into()), State::Old(OldState::Cancelled)];
+    assert_both_read(&stored, &states);
+    assert_eq!(Cbor::encode(&states), Cbor::encode(&stored));
 }
 
 /// The remedy of `docs/upgrading.md`.

@@ -43,8 +43,8 @@ use super::{Format, ValueFault};
 ///   of a variant, which is raised after the whole value has been read.
 /// - The data of an unknown variant, for `#[serde(other)]`.
 /// - An item that the type writes but does not read, as in `Size(u8, u8, #[serde(skip_deserializing)] u8)`. To recognize
-///   it, `decode` encodes the value and reads it again, which takes about four times as long. So the item is an error if
-///   it is then not written, for example because of `skip_serializing_if`.
+///   it, `decode` encodes the value and reads it again, which takes several times as long. The item is an error if it
+///   is then not written, for example because of `skip_serializing_if`: remove `skip_deserializing` in that case.
 #[derive(Clone, Copy, Debug)]
 pub struct Cbor;
 
@@ -75,6 +75,10 @@ fn check_partial_reads<T: Serialize + DeserializeOwned>(
     bytes: &[u8],
     stored: PartialReads,
 ) -> Result<T, ValueFault> {
+    stored.remove_null_data();
+    if stored.is_empty() {
+        return Ok(value);
+    }
     let rewritten = PartialReads::default();
     // After an error, `rewritten` is incomplete, which only makes the comparison stricter.
     if let Ok(bytes) = Cbor::encode(&value) {
@@ -207,12 +211,13 @@ impl<'de> Cursor<'de, '_> {
     /// Records that the type has asked neither for the current item of `inner`, nor for the items after it.
     #[cold]
     fn record_partial_read(&self, inner: &mut Self, container: Container, target: Target) -> Result<(), Error> {
+        let is_null_data = container == Container::Enum && inner.is_null();
         let mut unread_items = 1;
         while inner.advance()? {
             unread_items += 1;
         }
-        let (_, body) = self.untagged_header()?;
-        self.syntax.partial_reads.push(PartialRead { container, target, unread_items, bytes_to_end: body.len() });
+        let bytes_to_end = self.untagged_header()?.1.len();
+        self.syntax.partial_reads.push(PartialRead { container, target, unread_items, is_null_data, bytes_to_end });
         Ok(())
     }
 

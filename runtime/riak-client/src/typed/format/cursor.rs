@@ -196,14 +196,18 @@ impl<'de, S: Syntax> Cursor<'de, S> {
         }
     }
 
-    /// Reports whether the current item of an enum is data other than null, and belongs to one of `variants`. `variant`
-    /// begins with the stored name. A type that accepts an unknown name, as `#[serde(other)]` does, asks to drop its data.
+    /// Reports whether the current item of an enum is the data of one of `variants`. `variant` begins with the stored
+    /// name. A type that accepts an unknown name, as `#[serde(other)]` does, asks to drop its data.
     #[cold]
     pub(super) fn is_data_of_known_variant(&self, variant: &'de [u8], variants: &[&str]) -> bool {
         let mut name = Self::at_value(variant, self.syntax);
-        !self.is_at_key()
-            && <()>::deserialize(S::deserializer(&mut self.clone())).is_err()
-            && S::deserializer(&mut name).deserialize_identifier(IsOneOf(variants)) != Ok(false)
+        !self.is_at_key() && S::deserializer(&mut name).deserialize_identifier(IsOneOf(variants)) != Ok(false)
+    }
+
+    /// Reports whether the current item is null.
+    #[cold]
+    pub(super) fn is_null(&self) -> bool {
+        <()>::deserialize(S::deserializer(&mut self.clone())).is_ok()
     }
 
     /// Skips the remaining items, and returns the bytes after the array or map.

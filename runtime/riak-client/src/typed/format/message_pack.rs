@@ -371,7 +371,7 @@ impl<'de> Deserializer<'de> for &mut Cursor<'de> {
         let mut inner = self.enter_enum()?;
         let variant = inner.bytes();
         let value = visitor.visit_enum(&mut inner)?;
-        if inner.advance()? && inner.is_data_of_known_variant(variant, variants) {
+        if inner.advance()? && inner.is_data_of_known_variant(variant, variants) && !inner.is_null() {
             return Err(unread_data());
         }
         self.leave(&mut inner).map(|()| value)

@@ -19,6 +19,9 @@ pub(super) struct PartialRead {
     pub(super) container: Container,
     pub(super) target: Target,
     pub(super) unread_items: usize,
+    /// Whether the unread item is the null in `{"Variant": null}`. In a stored value, that is no loss. In the type's own
+    /// output, it shows that the variant writes data, such as an `Option` with `skip_deserializing`.
+    pub(super) is_null_data: bool,
     /// The position, as the number of bytes from the container's first item to the end of the whole value.
     pub(super) bytes_to_end: usize,
 }
@@ -69,6 +72,10 @@ impl PartialReads {
 
     pub(super) fn push(&self, read: PartialRead) {
         self.0.borrow_mut().push(read);
+    }
+
+    pub(super) fn remove_null_data(&self) {
+        self.0.borrow_mut().retain(|read| !read.is_null_data);
     }
 
     /// Removes the partial reads within `suffix`, the last bytes of the value.

@@ -338,17 +338,15 @@ impl<'de> Deserializer<'de> for &mut Cursor<'de, '_> {
 
     #[inline]
     fn deserialize_f64<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
-        let float = match self.bytes() {
-            [FLOAT_16, body @ ..] => {
-                body.split_first_chunk().map(|(bits, rest)| (f16::from_be_bytes(*bits).to_f64_const(), rest))
-            }
-            [FLOAT_32, body @ ..] => {
-                body.split_first_chunk().map(|(bits, rest)| (f32::from_be_bytes(*bits).into(), rest))
-            }
-            [FLOAT_64, body @ ..] => body.split_first_chunk().map(|(bits, rest)| (f64::from_be_bytes(*bits), rest)),
-            _ => return visitor.visit_f64(self.take_float()?),
+        let (float, rest) = if let Some(([FLOAT_64, bits @ ..], rest)) = self.bytes().split_first_chunk::<9>() {
+            (f64::from_be_bytes(*bits), rest)
+        } else if let Some(([FLOAT_32, bits @ ..], rest)) = self.bytes().split_first_chunk::<5>() {
+            (f32::from_be_bytes(*bits).into(), rest)
+        } else if let Some(([FLOAT_16, bits @ ..], rest)) = self.bytes().split_first_chunk::<3>() {
+            (f16::from_be_bytes(*bits).to_f64_const(), rest)
+        } else {
+            return visitor.visit_f64(self.take_float()?);
         };
-        let (float, rest) = float.ok_or_else(truncated)?;
         self.consume(rest);
         visitor.visit_f64(float)
     }

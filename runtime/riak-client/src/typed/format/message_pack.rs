@@ -277,12 +277,21 @@ impl<'de> Deserializer<'de> for &mut Cursor<'de> {
     type Error = Error;
 
     deserialize_primitives! {
-        deserialize_bool deserialize_f32 deserialize_f64
+        deserialize_bool deserialize_f32
         deserialize_i8 deserialize_i16 deserialize_i32 deserialize_i64
         deserialize_u8 deserialize_u16 deserialize_u32 deserialize_u64
     }
 
     serde::forward_to_deserialize_any! { char bytes byte_buf unit map ignored_any }
+
+    // Long arrays of floats are read faster without the match on all markers.
+    #[inline]
+    fn deserialize_f64<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
+        if self.bytes().first() == Some(&Marker::F64.to_u8()) {
+            return visitor.visit_f64(f64::from_be_bytes(self.take()?));
+        }
+        self.visit_primitive(visitor)
+    }
 
     #[inline]
     fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {

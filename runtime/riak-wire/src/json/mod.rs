@@ -35,10 +35,19 @@
 //! [`ProtoOptions`] has the choices that protobuf leaves to programs: whether unknown names are errors, which names are
 //! written, and which types an `Any` may hold.
 //!
-//! A name that an enum does not declare is an error, and so is a number that a closed enum does not declare.
-//! [`ProtoOptions::ignore_unknown`] skips both. An enum that was generated without the setting `json` is written as a
-//! number, and reading any name for it is an error. A number in quotes, such as `"1"`, is read as that number.
-//! A value with the option `(pb.enumvalue.json).string` is written as that string, and also read by its declared name.
+//! Reading fails for these inputs:
+//!
+//! | input | remedy |
+//! |--|--|
+//! | a name that an enum does not declare | Skip it with [`ProtoOptions::ignore_unknown`]. |
+//! | a number that a closed enum, such as one of proto2, does not declare | Skip it in the same way. To keep it, give a derived enum an `#[riak(other)]` variant. |
+//! | any name for an enum that was generated without the setting `json`, and is thus written as a number | Generate the enum with `json`. |
+//! | a fraction for an enum, such as `"1.5"` | Write a name or an integer, which can have quotes. |
+//! | an unquoted `i64::MIN` with a fraction or an exponent | Write it as an integer. |
+//! | `"value": null` in an `Any` that does not hold a `google.protobuf.Value` | Write the value, or leave the `Any` out. |
+//!
+//! An enum value with the option `(pb.enumvalue.json).string` is written as that string, and also read by its declared
+//! name.
 //!
 //! JSON is converted from and to the binary form of messages, so that messages need no generated code for JSON.
 //! Invariant: JSON that was written is read back as the same message, except for unknown fields, which JSON does not

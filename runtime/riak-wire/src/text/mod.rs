@@ -23,6 +23,9 @@
 //! # Ok::<(), riak_runtime::text::TextError>(())
 //! ```
 //!
+//! Reading fails for a map entry with two keys or two values: write one entry for each key. It also fails for an `Any`
+//! with both `value` and `[type.url/Name] { … }`: keep one of the two.
+//!
 //! Bytes that are not protobuf, such as the body of a raw message, are left out. The text then ends with a comment:
 //! `# bytes that are not protobuf: 3`.
 //!

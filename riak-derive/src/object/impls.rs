@@ -133,6 +133,9 @@ impl Object<'_> {
             ObjectPart::Value => None,
             ObjectPart::Key | ObjectPart::Field if self.is_field_of_value(member) => None,
             ObjectPart::Key => Some(quote_spanned!(*span=> object.key::<#ty>(#name)?)),
+            ObjectPart::Field if index.is_some() && meta.is_some() => {
+                Some(quote_spanned!(*span=> object.index_or_meta::<#ty>(#index, #meta, #name)?))
+            }
             ObjectPart::Field if index.is_some() => Some(quote_spanned!(*span=> object.index::<#ty>(#index, #name)?)),
             ObjectPart::Field => meta.map(|meta| quote_spanned!(*span=> object.meta::<#ty>(#meta, #name)?)),
         }

@@ -226,6 +226,21 @@ impl ObjectReader<'_> {
         read_terms(&self.content.usermeta, &name.into(), field)
     }
 
+    /// Reads the terms of an [index](Self::index), or the [metadata](Self::meta) if the object has no entry of that
+    /// index, for example because it was stored before the type had the index.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the terms or the metadata that it reads are of another type.
+    pub fn index_or_meta<T: Terms>(&self, index: &str, meta: &str, field: &str) -> Result<T, ValueFault> {
+        let index = T::Term::KIND.index(index);
+        if self.content.indexes.iter().any(|pair| is_same_name(&pair.key, &index)) {
+            read_terms(&self.content.indexes, &index, field)
+        } else {
+            self.meta(meta, field)
+        }
+    }
+
     /// Returns the clock of the read.
     #[must_use]
     pub fn vclock(&self) -> Option<VClock> {

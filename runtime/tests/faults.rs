@@ -8,7 +8,8 @@ use std::task::{Context, Poll};
 use std::time::Duration;
 
 use crate::echo::{self, *};
-use riak_runtime::client::{self, CallError, Connection, ConnectionConfig, ConnectionError, NotSent};
+use riak_runtime::client::{self, CallError, CallExt, Connection, ConnectionConfig, ConnectionError, NotSent};
+use riak_runtime::server::{ServerConfig, serve_connection, unary};
 use riak_runtime::{Blob, FrameError};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, ReadBuf};
 use tokio::net::TcpListener;
@@ -149,6 +150,28 @@ async fn a_frame_without_a_request_closes_the_connection() {
         tokio::task::yield_now().await;
     }
     assert!(matches!(connection.closed(), Some(ConnectionError::Unasked { code: 10 })));
+    let error = connection.closed().unwrap().to_string();
+    assert!(error.ends_with("check that it speaks this protocol"), "{error}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_error_after_an_idle_timeout_says_that_the_server_has_closed_the_connection() {
+    // Unlike those of `echo`, this request has the default error message, which a server sends before it closes.
+    #[derive(Clone, Debug, Default, riak_derive::RiakMessage)]
+    #[riak(code = 1, response = PingResp)]
+    struct Request;
+
+    let (near, far) = tokio::io::duplex(4000);
+    let (connection, driver) = Connection::new(near, config());
+    let service = unary(|_: Request| async { Ok(PingResp::default()) });
+    let server_config = ServerConfig::new().idle_timeout(Duration::from_secs(1));
+    let _ = tokio::join!(driver, serve_connection(far, &service, &server_config));
+
+    assert!(matches!(connection.closed(), Some(ConnectionError::Unasked { code: 0 })));
+    let error = connection.call(Request).await.unwrap_err().to_string();
+    for text in ["has probably closed the connection", "connect again, or use a Cluster"] {
+        assert!(error.contains(text), "{error}");
+    }
 }
 
 #[tokio::test]

@@ -251,6 +251,11 @@ impl fmt::Display for ConnectionError {
                 "the response to {operation} has message code {code} where {expected} was expected: check that the \
                  server speaks this protocol"
             ),
+            // The default error message has this code, and a server sends it before it closes an idle connection.
+            Self::Unasked { code: 0 } => f.write_str(
+                "the server sent a frame with message code 0 that no request asked for, so it has probably closed the \
+                 connection, as after an idle timeout: connect again, or use a Cluster",
+            ),
             Self::Unasked { code } => write!(
                 f,
                 "the server sent a frame with message code {code} that no request asked for: check that it speaks \

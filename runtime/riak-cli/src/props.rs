@@ -14,6 +14,7 @@ use crate::failure::{Failure, print_message};
 use crate::hooks::check_hooks_are_kept;
 use crate::location::BucketArgs;
 use crate::output::print;
+use crate::text::printable;
 
 /// Print the properties of a bucket, or set some of them
 #[derive(clap::Args)]
@@ -56,9 +57,9 @@ pub(crate) async fn run(cluster: &ClusterArgs, args: PropsArgs) -> Result<(), Fa
         let set = RpbSetBucketReq { r#type: bucket_type.name, ..RpbSetBucketReq::new(bucket, props.clone()) };
         let riak = cluster.connect().await?;
         check_hooks_are_kept(cluster, &riak, &get, &props).await?;
-        let warning = n_val_warning(&riak, &get, &props).await?;
+        let warnings = warnings(&riak, &get, &props).await?;
         riak.buckets().set_props(set).await?;
-        if let Some(warning) = warning {
+        for warning in warnings {
             print_message(&warning);
         }
         return wait_until_set(&riak, &get, &props).await;
@@ -69,28 +70,51 @@ pub(crate) async fn run(cluster: &ClusterArgs, args: PropsArgs) -> Result<(), Fa
     print(lines.as_bytes())
 }
 
-/// Returns a warning if setting `props` raises the bucket's `n_val`. Call this before the properties are set.
-///
-/// Riak does not copy existing objects to the additional replicas, but asks these replicas when it lists keys.
-async fn n_val_warning(
-    riak: &Riak,
-    get: &RpbGetBucketReq,
-    props: &RpbBucketProps,
-) -> Result<Option<String>, CallError> {
-    let Some(new) = props.n_val else { return Ok(None) };
+/// Returns a warning for each of the `new` properties that can hide objects. Call this before the properties are set.
+async fn warnings(riak: &Riak, get: &RpbGetBucketReq, new: &RpbBucketProps) -> Result<Vec<String>, CallError> {
+    if new.n_val.is_none() && new.backend.is_none() {
+        return Ok(Vec::new());
+    }
     let old = match riak.buckets().get_props(get).await {
         Err(error) if error.is(ServerErrorKind::PermissionDenied) => None,
-        response => response?.props.n_val,
+        response => Some(response?.props),
     };
-    let change = match old {
-        Some(old) if old >= new => return Ok(None),
+    Ok([n_val_warning(old.as_ref(), new), backend_warning(old.as_ref(), new)].into_iter().flatten().collect())
+}
+
+/// Returns a warning if `n_val` is raised. `old` is `None` if the user may not read the properties.
+///
+/// Riak does not copy existing objects to the additional replicas, but asks these replicas when it lists keys.
+fn n_val_warning(old: Option<&RpbBucketProps>, new: &RpbBucketProps) -> Option<String> {
+    let new = new.n_val?;
+    let change = match old.and_then(|old| old.n_val) {
+        Some(old) if old >= new => return None,
         Some(old) => format!("n_val was raised from {old} to {new}"),
         None => "n_val may have been raised".to_owned(),
     };
-    Ok(Some(format!(
+    Some(format!(
         "riak-cli: {change}: until each existing object has been read or written again, `ls`, `export` and index queries \
          can miss objects without an error; to list all of them, set the old n_val again"
-    )))
+    ))
+}
+
+/// Returns a warning if `backend` is changed. `old` is `None` if the user may not read the properties.
+///
+/// Riak does not move existing objects, and looks for them only in the new backend.
+fn backend_warning(old: Option<&RpbBucketProps>, new: &RpbBucketProps) -> Option<String> {
+    let new = new.backend.as_ref()?;
+    let change = match old.map(|old| &old.backend) {
+        Some(Some(old)) if old == new => return None,
+        Some(Some(old)) => format!("backend was changed from {} to {}", printable(old), printable(new)),
+        Some(None) => {
+            format!("backend was changed from the default (multi_backend.default in riak.conf) to {}", printable(new))
+        }
+        None => "backend may have been changed".to_owned(),
+    };
+    Some(format!(
+        "riak-cli: {change}: with storage_backend = multi, existing objects stay in the old backend, so reads, `ls` and \
+         `export` can miss them without an error; to find them, set the old backend again, which hides later writes"
+    ))
 }
 
 /// Reads the properties of a bucket until they have the new values. Riak ignores some properties without an error.

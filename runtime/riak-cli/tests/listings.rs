@@ -146,7 +146,34 @@ async fn a_raised_n_val_gets_a_warning() {
     assert!(warning.contains("n_val may have been raised"), "{warning}");
 }
 
-/// Follows the warning's advice. A cluster is needed, because an in-memory node that is alone has all replicas.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_changed_backend_gets_a_warning() {
+    let node = node().await;
+    let messages = |assignments: &[&str]| {
+        let set = riak(&node, &[&["props", "users"], assignments].concat());
+        assert_eq!(set.text(), "");
+        set.stderr
+    };
+    let warning = messages(&["backend=level"]);
+    for text in ["backend was changed from the default", "multi_backend.default", "`export`", "set the old backend"] {
+        assert!(warning.contains(text), "{warning}");
+    }
+    for assignment in ["backend=level", "allow_mult=true"] {
+        assert_eq!(messages(&[assignment]), "");
+    }
+    let warning = messages(&["backend=cask", "n_val=5"]);
+    assert!(warning.contains("backend was changed from level to cask"), "{warning}");
+    assert!(warning.contains("n_val was raised from 3 to 5"), "{warning}");
+
+    let refusal = "Permission denied: User 'ada' does not have 'riak_core.get_bucket' on default/users";
+    node.fail_next(MessageCode::RpbGetBucketReq, refusal, 1);
+    let warning = messages(&["backend=level"]);
+    assert!(warning.contains("backend may have been changed") && !warning.contains("n_val"), "{warning}");
+    assert!(riak(&node, &["props", "users"]).text().contains("backend=level\n"));
+}
+
+/// Follows the advice of the warning about `n_val`. A cluster is needed, because an in-memory node that is alone has
+/// all replicas.
 #[tokio::test(flavor = "multi_thread")]
 async fn listings_are_complete_with_the_old_n_val_or_after_reads() {
     let cluster = Node::builder().nodes(5).start().await.unwrap();

@@ -1,9 +1,11 @@
 //! Each row of "Changing a type" in `docs/stored-values.md`, while two versions of a program update, read and query in turn.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;
+use std::str::FromStr;
 
-use riak_client::{Newest, Riak, RiakObject, RiakTerm, Typed};
+use riak_client::typed::{Cbor, Format, Json, MessagePack};
+use riak_client::{Blob, Fetched, Newest, ObjectError, Riak, RiakObject, RiakTerm, Typed};
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::{Value, json};
 
@@ -14,11 +16,11 @@ trait Version: RiakObject<Key = String> + Debug {
     fn visits(&mut self) -> &mut u32;
 }
 
-/// Declares a version of the type with these additional fields.
+/// Declares a version of the type with these additional fields, in JSON unless it names another format.
 macro_rules! version {
-    ($name:ident { $($fields:tt)* }) => {
+    ($name:ident $(in $format:ident)? { $($fields:tt)* }) => {
         #[derive(Debug, Serialize, Deserialize, RiakObject)]
-        #[riak(bucket = "users")]
+        #[riak(bucket = "users" $(, format = $format)?)]
         struct $name {
             #[riak(key)]
             #[serde(skip)]
@@ -41,11 +43,28 @@ async fn visit<T: Version>(objects: &Typed<T>) -> T {
     objects.get("ada").await.unwrap().unwrap()
 }
 
-/// Returns the stored value without its counter, and the sorted indexes and metadata as `name=term`.
+/// The function of the page.
+async fn rewrite<T: RiakObject>(objects: &Typed<T>, change: impl Fn(&mut T)) -> Result<(), ObjectError> {
+    let mut keys = objects.all().keys();
+    while let Some(key) = keys.next().await {
+        match objects.update(key?, &change).await {
+            Ok(_) | Err(ObjectError::NotFound(_)) => {}
+            Err(error) => return Err(error),
+        }
+    }
+    Ok(())
+}
+
+/// Returns the stored JSON without its counter, and the sorted indexes and metadata as `name=term`.
 async fn stored(riak: &Riak) -> (Value, Vec<String>) {
+    stored_in::<Json>(riak).await
+}
+
+/// Does the same as [`stored`] for a value in the format `F`.
+async fn stored_in<F: Format<Value>>(riak: &Riak) -> (Value, Vec<String>) {
     let found = riak.objects().fetch(&riak.typed::<Minimal>().location("ada")).await.unwrap();
     let content = found.resolve(&Newest).0.unwrap();
-    let mut value: Value = serde_json::from_slice(&content.value).unwrap();
+    let mut value = F::decode(&content.value).unwrap();
     value.as_object_mut().unwrap().remove("visits");
     let pairs = content.indexes.iter().chain(&content.usermeta);
     let mut terms: Vec<_> = pairs.map(|pair| format!("{}={}", pair.key, pair.value.as_ref().unwrap())).collect();
@@ -71,6 +90,7 @@ async fn a_field_is_added_in_two_steps() {
     new.update("ada", |user| (user.city, user.phone) = ("Ulm".into(), Some("555".into()))).await.unwrap();
     let user = visit(&new).await;
     assert_eq!((&*user.city, user.phone.as_deref(), user.visits), ("Ulm", Some("555"), 5));
+    assert_eq!(stored(&riak).await, (json!({"city": "Ulm", "phone": "555"}), vec![]));
 }
 
 #[tokio::test]
@@ -86,7 +106,82 @@ async fn a_field_is_added_in_one_step_if_the_old_version_keeps_unknown_fields() 
     new.update("ada", |user| user.city = "Ulm".into()).await.unwrap();
     visit(&old).await;
     assert_eq!(visit(&new).await.city, "Ulm");
+    assert_eq!(stored(&riak).await, (json!({"city": "Ulm"}), vec![]));
 }
+
+/// Declares a test of `others` with the type of values that the page names for a binary format.
+macro_rules! unknown_binary_fields_test {
+    ($test:ident, $format:ident, $value:ty) => {
+        #[tokio::test]
+        async fn $test() {
+            version!(Old in $format { #[serde(flatten)] others: BTreeMap<String, $value> });
+            version!(WithJsonValues in $format { #[serde(flatten)] others: BTreeMap<String, Value> });
+            version!(New in $format { photo: Blob, limit: f64, scores: BTreeMap<u32, u32> });
+            let riak = connect().await;
+            let (old, new) = (riak.typed::<Old>(), riak.typed::<New>());
+            let (photo, limit, scores) = (Blob::from(vec![0, 255]), f64::INFINITY, BTreeMap::from([(1, 2)]));
+            let ada = New { id: "ada".into(), visits: 0, photo: photo.clone(), limit, scores: scores.clone() };
+            new.save(&ada).await.unwrap();
+            assert!(riak.typed::<WithJsonValues>().update("ada", |_| ()).await.is_err());
+            for _ in 0..2 {
+                visit(&old).await;
+                let user = visit(&new).await;
+                assert_eq!((&user.photo, user.limit, &user.scores), (&photo, limit, &scores));
+            }
+        }
+    };
+}
+
+unknown_binary_fields_test!(unknown_fields_are_kept_in_cbor, Cbor, ciborium::Value);
+unknown_binary_fields_test!(unknown_fields_are_kept_in_message_pack, MessagePack, rmpv::Value);
+
+/// Declares a test of a longer tuple, and of a unit variant that gets data.
+macro_rules! new_forms_test {
+    ($test:ident, $format:ident) => {
+        #[tokio::test]
+        async fn $test() {
+            #[derive(Debug, Serialize, Deserialize)]
+            struct Point(u8, u8, #[serde(default, skip_serializing_if = "Option::is_none")] Option<u8>);
+            #[derive(Debug, Serialize, Deserialize)]
+            enum OldState {
+                Cancelled,
+            }
+            #[derive(Debug, Serialize, Deserialize)]
+            enum State {
+                Cancelled,
+                CancelledBecause(String),
+            }
+            version!(Old in $format { point: (u8, u8), state: OldState, #[riak(index, meta)] age: u32 });
+            version!(New in $format { point: Point, state: State, #[riak(index, meta)] age: u32 });
+            let riak = connect().await;
+            let (old, new) = (riak.typed::<Old>(), riak.typed::<New>());
+            let terms = vec!["age=36".to_owned(), "age_int=36".to_owned()];
+            let ada = Old { id: "ada".into(), visits: 0, point: (1, 2), state: OldState::Cancelled, age: 36 };
+            old.save(&ada).await.unwrap();
+            let old_form = (json!({"point": [1, 2], "state": "Cancelled", "age": 36}), terms.clone());
+            for _ in 0..2 {
+                visit(&new).await;
+                assert_eq!(stored_in::<$format>(&riak).await, old_form);
+                visit(&old).await;
+            }
+            // The second version has the same type as the first, whose updates are the visits.
+            for height in [3, 0] {
+                let change = |user: &mut New| {
+                    (user.point.2, user.state) = (Some(height), State::CancelledBecause("fraud".into()));
+                };
+                new.update("ada", change).await.unwrap();
+                visit(&new).await;
+                assert!(old.update("ada", |_| ()).await.is_err());
+                let value = json!({"point": [1, 2, height], "state": {"CancelledBecause": "fraud"}, "age": 36});
+                assert_eq!(stored_in::<$format>(&riak).await, (value, terms.clone()));
+            }
+        }
+    };
+}
+
+new_forms_test!(a_tuple_and_a_variant_are_extended_in_two_steps_in_json, Json);
+new_forms_test!(a_tuple_and_a_variant_are_extended_in_two_steps_in_cbor, Cbor);
+new_forms_test!(a_tuple_and_a_variant_are_extended_in_two_steps_in_message_pack, MessagePack);
 
 /// Declares a test of renamed fields, whose types have these additional fields.
 macro_rules! renamed_fields_test {
@@ -160,12 +255,14 @@ async fn a_variant_is_renamed_and_another_is_added_in_two_steps() {
         assert_eq!(new.by_state(NewState::Paid).await.unwrap().len(), 1);
         assert_eq!(visit(&new).await.state, NewState::Paid);
         assert_eq!(old.by_state(OldState::Payed).await.unwrap().len(), 1);
+        assert_eq!(stored(&riak).await, (json!({"state": "Payed"}), vec!["state_bin=Payed".into()]));
         assert_eq!(visit(&old).await.state, OldState::Payed);
     }
     // The second step. If the old version still ran, it would fail without a change of the object.
     new.update("ada", |user| user.state = NewState::Refunded).await.unwrap();
     assert!(old.update("ada", |_| ()).await.unwrap_err().to_string().contains("unknown variant `Refunded`"));
     assert_eq!(new.by_state(NewState::Refunded).await.unwrap().len(), 1);
+    assert_eq!(stored(&riak).await, (json!({"state": "Refunded"}), vec!["state_bin=Refunded".into()]));
 }
 
 fn as_text<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::Error> {
@@ -175,18 +272,9 @@ fn as_text<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::Erro
     })
 }
 
-fn as_number<'de, D: Deserializer<'de>>(deserializer: D) -> Result<u32, D::Error> {
-    as_text(deserializer)?.parse().map_err(serde::de::Error::custom)
-}
-
 #[tokio::test]
-async fn the_type_of_a_field_and_of_its_index_is_changed_in_two_steps() {
+async fn the_type_of_a_field_and_of_its_index_is_changed_after_the_old_version_has_stopped() {
     version!(Old {
-        #[riak(index)]
-        zip: u32
-    });
-    version!(ReadsText {
-        #[serde(deserialize_with = "as_number")]
         #[riak(index)]
         zip: u32
     });
@@ -196,20 +284,131 @@ async fn the_type_of_a_field_and_of_its_index_is_changed_in_two_steps() {
         zip: String
     });
     let riak = connect().await;
-    let (old, reads_text, new) = (riak.typed::<Old>(), riak.typed::<ReadsText>(), riak.typed::<New>());
-    old.save(&Old { id: "ada".into(), visits: 0, zip: 89073 }).await.unwrap();
-    assert_eq!((visit(&reads_text).await.zip, visit(&old).await.zip), (89073, 89073));
-    for _ in 0..2 {
-        assert_eq!((&*visit(&new).await.zip, visit(&reads_text).await.zip), ("89073", 89073));
-        assert_eq!(reads_text.by_zip(89073).await.unwrap().len(), 1);
-        assert_eq!(new.by_zip("89073").await.unwrap().len(), 1);
-    }
-    // Each version writes only its own index, so the object is saved again after the upgrade.
-    reads_text.update("ada", |user| user.zip = 10115).await.unwrap();
-    assert!(new.by_zip("10115").await.unwrap().is_empty());
-    new.update("ada", |_| ()).await.unwrap();
-    assert_eq!(new.by_zip("10115").await.unwrap().len(), 1);
-    assert_eq!(stored(&riak).await, (json!({"zip": "10115"}), vec!["zip_bin=10115".into(), "zip_int=10115".into()]));
+    let new = riak.typed::<New>();
+    riak.typed::<Old>().save(&Old { id: "ada".into(), visits: 0, zip: 89073 }).await.unwrap();
+    assert!(new.by_zip("89073").await.unwrap().is_empty());
+    rewrite(&new, |_| ()).await.unwrap();
+    assert_eq!(new.by_zip("89073").await.unwrap().len(), 1);
+    assert_eq!(stored(&riak).await, (json!({"zip": "89073"}), vec!["zip_bin=89073".into(), "zip_int=89073".into()]));
+}
+
+/// This is why a change of type needs a second field while the old version runs.
+#[tokio::test]
+async fn an_old_version_stores_a_number_in_its_own_type() {
+    version!(Old { count: f64, share: f32 });
+    version!(New { count: u64, share: f64 });
+    let riak = connect().await;
+    let new = riak.typed::<New>();
+    new.save(&New { id: "ada".into(), visits: 0, count: 5, share: 0.500_000_000_1 }).await.unwrap();
+    visit(&riak.typed::<Old>()).await;
+    assert_eq!(stored(&riak).await, (json!({"count": 5.0, "share": 0.5}), vec![]));
+    assert!(new.get("ada").await.is_err());
+}
+
+/// Declares a test of the four steps from the field `old` to the field `new`. `stored` is the expected end, in which
+/// `old` was last set to 6, and `new` to 7.
+macro_rules! second_field_test {
+    ($test:ident, $(#[$old:meta])* old: $old_type:ty, $(#[$new:meta])* new: $new_type:ty, stored: $value:tt, $terms:expr) => {
+        #[tokio::test]
+        async fn $test() {
+            version!(Old { $(#[$old])* old: Option<$old_type> });
+            version!(Both { $(#[$old])* old: Option<$old_type>, $(#[$new])* new: Option<$new_type> });
+            version!(New { $(#[$new])* new: Option<$new_type> });
+            let riak = connect().await;
+            let (old, both, new) = (riak.typed::<Old>(), riak.typed::<Both>(), riak.typed::<New>());
+            let set_both = async |to| {
+                both.update("ada", |user| (user.old, user.new) = (parse(to), parse(to))).await.unwrap();
+            };
+            old.save(&Old { id: "ada".into(), visits: 0, old: parse(Some(1)) }).await.unwrap();
+            assert_eq!(visit(&both).await.old, parse(Some(1)));
+
+            // Step 1 runs beside the old version, which leaves the new field outdated.
+            for last_of_old in [None, Some(3)] {
+                set_both(Some(2)).await;
+                assert_eq!(visit(&old).await.old, parse(Some(2)));
+                old.update("ada", |user| user.old = parse(last_of_old)).await.unwrap();
+                assert_eq!(visit(&both).await.old, parse(last_of_old));
+                // Step 2.
+                rewrite(&both, |user| user.new = parse(user.old.as_ref())).await.unwrap();
+                assert_eq!(visit(&both).await.new, parse(last_of_old));
+            }
+            // Steps 1 and 3 have the same type, and differ in the field that they read.
+            for number in [None, Some(4)] {
+                set_both(number).await;
+                let user = visit(&both).await;
+                assert_eq!((user.old, user.new), (parse(number), parse(number)));
+            }
+            // Step 4 runs beside step 3.
+            for number in [None, Some(5)] {
+                new.update("ada", |user| user.new = parse(number)).await.unwrap();
+                assert_eq!(visit(&both).await.new, parse(number));
+                set_both(Some(6)).await;
+                assert_eq!(visit(&new).await.new, parse(Some(6)));
+            }
+            new.update("ada", |user| user.new = parse(Some(7))).await.unwrap();
+            assert_eq!(stored(&riak).await, (json!($value), $terms.map(String::from).to_vec()));
+        }
+    };
+}
+
+/// Converts between numbers and text.
+fn parse<T: FromStr<Err: Debug>>(value: Option<impl ToString>) -> Option<T> {
+    value.map(|value| value.to_string().parse().unwrap())
+}
+
+second_field_test!(a_second_field_moves_data_out_of_the_value,
+    old: String, #[serde(skip)] #[riak(meta)] new: String, stored: {}, ["new=7"]);
+second_field_test!(a_second_field_moves_data_into_the_value,
+    #[serde(skip)] #[riak(index)] old: u32, new: u32, stored: {"new": 7}, ["old_int=6"]);
+second_field_test!(a_second_field_moves_metadata_to_an_index,
+    #[serde(skip)] #[riak(meta)] old: String, #[serde(skip)] #[riak(index)] new: String,
+    stored: {}, ["new_bin=7", "old=6"]);
+second_field_test!(a_second_field_moves_an_index_to_metadata,
+    #[serde(skip)] #[riak(index)] old: String, #[serde(skip)] #[riak(meta)] new: String,
+    stored: {}, ["new=7", "old_bin=6"]);
+second_field_test!(a_second_field_adds_an_index_to_metadata,
+    #[serde(skip)] #[riak(meta)] old: String, #[serde(skip)] #[riak(index, meta)] new: String,
+    stored: {}, ["new=7", "new_bin=7", "old=6"]);
+second_field_test!(a_second_field_changes_the_type_of_a_skipped_index,
+    #[serde(skip)] #[riak(index)] old: u32, #[serde(skip)] #[riak(index)] new: String,
+    stored: {}, ["new_bin=7", "old_int=6"]);
+second_field_test!(a_second_field_changes_the_type_in_the_value,
+    #[riak(index)] old: u32, #[riak(index)] new: String, stored: {"new": "7"}, ["new_bin=7", "old_int=6"]);
+
+#[tokio::test]
+async fn a_removed_field_stays_in_others_until_it_is_removed_by_name() {
+    version!(Old { fax: Option<String>, city: String });
+    version!(New { #[serde(flatten)] others: BTreeMap<String, Value> });
+    let riak = connect().await;
+    let (old, new) = (riak.typed::<Old>(), riak.typed::<New>());
+    old.save(&Old { id: "ada".into(), visits: 0, fax: Some("555".into()), city: "Ulm".into() }).await.unwrap();
+    visit(&new).await;
+    assert_eq!(visit(&old).await.fax.as_deref(), Some("555"));
+    rewrite(&new, |user| drop(user.others.remove("fax"))).await.unwrap();
+    assert_eq!(stored(&riak).await, (json!({"city": "Ulm"}), vec![]));
+}
+
+#[tokio::test]
+async fn rewrite_keeps_the_data_of_older_siblings_only_with_a_merge() {
+    version!(WithoutMerge { tags: Vec<u32> });
+    version!(WithMerge { #[riak(merge = union)] tags: Vec<u32> });
+    let riak = connect().await;
+    let (without_merge, with_merge) = (riak.typed::<WithoutMerge>(), riak.typed::<WithMerge>());
+    let (without_merge, with_merge) = (without_merge.of_type("siblings"), with_merge.of_type("siblings"));
+    let add_sibling = async |tag| {
+        with_merge.save_blindly(&WithMerge { id: "ada".into(), visits: 0, tags: vec![tag] }).await.unwrap();
+    };
+    let stored_tags = async || {
+        let Fetched::Found(found) = with_merge.fetch("ada").await.unwrap() else { panic!("there is one value") };
+        found.content.tags.into_iter().collect::<BTreeSet<_>>()
+    };
+    add_sibling(1).await;
+    add_sibling(2).await;
+    rewrite(&with_merge, |_| ()).await.unwrap();
+    assert_eq!(stored_tags().await, [1, 2].into());
+    add_sibling(3).await;
+    rewrite(&without_merge, |_| ()).await.unwrap();
+    assert_eq!(stored_tags().await, [3].into());
 }
 
 #[tokio::test]
@@ -253,6 +452,7 @@ async fn an_index_is_added_and_all_objects_are_saved_again() {
     // The old version keeps the term, because it could belong to another program.
     old.update("ada", |user| user.city = "Bonn".into()).await.unwrap();
     assert_eq!((count_in("Ulm").await, count_in("Bonn").await), (1, 0));
-    new.update("ada", |_| ()).await.unwrap();
+    rewrite(&new, |_| ()).await.unwrap();
     assert_eq!((count_in("Ulm").await, count_in("Bonn").await), (0, 1));
+    assert_eq!(stored(&riak).await, (json!({"city": "Bonn"}), vec!["city_bin=Bonn".into()]));
 }

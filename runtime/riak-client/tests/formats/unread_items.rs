@@ -175,7 +175,7 @@ fn the_error_has_the_whole_path() {
     assert_eq!(read_cbor::<Nested>(&stored), Err("b[1].7".into()));
 }
 
-/// The remedies of `docs/stored-values.md`.
+/// The remedies for an error about unread items.
 #[test]
 fn an_extended_type_reads_the_short_and_the_long_form() {
     #[derive(Debug, PartialEq, Serialize, Deserialize)]

@@ -203,6 +203,29 @@ async fn a_stream_is_dropped_when_its_client_resets_the_connection() {
     }
 }
 
+/// How `docs/server.md` lets workers wait for a job.
+#[cfg(feature = "client")]
+#[tokio::test]
+async fn a_stream_that_is_abandoned_before_its_first_response_frees_its_connection() {
+    use riak_runtime::client::{CallExt, Cluster};
+
+    let counted = CountingServer::default();
+    let (address, _, _) = serve(ServerConfig::new().max_connections(2), EchoService(counted.clone())).await;
+    let cluster = Cluster::lazy(address).unwrap();
+    for _ in 0..10 {
+        let started = async {
+            while counted.running() == 0 {
+                tokio::time::sleep(Duration::from_millis(1)).await;
+            }
+        };
+        tokio::select! {
+            result = cluster.call_stream(list("hang", 0)) => panic!("the call has ended: {:?}", result.err()),
+            result = tokio::time::timeout(HANG_TIMEOUT, started) => result.expect("the server is full"),
+        }
+        counted.ended().await;
+    }
+}
+
 #[tokio::test]
 async fn an_idle_stream_ends_when_its_client_closes_the_socket() {
     for refuse in [true, false] {

@@ -50,7 +50,8 @@ settings! {
         /// By default, a client opens up to 16 connections for unary calls, and more for streams, long calls, pages and
         /// pings: see `PoolConfig::max_streams`. It also replaces up to 48 connections a minute on which it has
         /// cancelled slow calls. The server holds such a connection until its handler returns, so the unary calls of
-        /// one client can occupy 64 connections, and more if handlers take minutes.
+        /// one client can occupy 64 connections, and more if handlers take minutes. Each long call that it abandons
+        /// occupies another one until its handler returns, without a limit.
         ///
         /// A client cannot tell that a connection is still in the listener's queue, and sends calls on it. These calls
         /// wait, can run after their client has given up, and are reset at a shutdown. The same happens at the limit of
@@ -63,13 +64,14 @@ settings! {
         /// written. Default `None`: idle connections stay open, as in Riak.
         ///
         /// If the errors of the service have [flags](crate::operation::ErrorFlags), as they have by default in a service
-        /// of your own, a request that is in transit during the close is refused, and its client can repeat it. Then
-        /// choose a short time, such as a second, so that idle connections do not keep other clients waiting at
+        /// of your own, a request that is in transit during the close is refused. A `Cluster` repeats it, but a `Pool`
+        /// returns the error, and a `Connection` stays closed. If all clients use a `Cluster`, choose a short time, such
+        /// as a second, so that idle connections do not keep other clients waiting at
         /// [`max_connections`](Self::max_connections) or at the limit of open files. That helps only if clients pause
         /// for that long.
         ///
-        /// Without flags, as with Riak's requests, such a request gets no response. Then choose a longer time than
-        /// clients keep unused connections.
+        /// Without flags, as with Riak's requests, such a request gets no response. Then, and for a `Pool`, choose a
+        /// longer time than clients keep unused connections.
         ///
         /// This time also limits the setup of a connection in [`Server::serve_opened`](super::Server::serve_opened),
         /// such as a login.

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, HashMap};
 use std::fmt::Debug;
 
-use prost::bytes::Bytes;
-use riak_runtime::wire::UnknownFields;
+use prost::bytes::{Bytes, BytesMut};
+use riak_runtime::wire::{Enumeration, UnknownFields};
 use riak_runtime::{Decode, Message, Owned, RiakMessage};
 
 /// Asserts that each codec reads the message from the bytes of the other codec.
@@ -191,6 +191,111 @@ fn oneofs() {
     for payment in [None, Some(Payment::Cents(0)), Some(Payment::Cents(-3)), Some(Payment::Voucher(String::new()))] {
         assert_interchangeable(&Both { payment });
     }
+}
+
+#[test]
+fn fields_without_a_tag_agree_if_the_tags_of_a_oneof_ascend() {
+    #[derive(PartialEq, prost::Oneof, RiakMessage)]
+    #[riak(oneof)]
+    enum Payment {
+        #[prost(uint32, tag = "5")]
+        #[riak(tag = 5)]
+        Cents(u32),
+        #[prost(uint32, tag = "1")]
+        #[riak(tag = 1)]
+        Points(u32),
+    }
+
+    #[derive(PartialEq, prost::Message, RiakMessage)]
+    #[riak(auto_tags)]
+    struct Ascending {
+        #[prost(oneof = "Payment", tags = "5, 1")]
+        #[riak(oneof, tags(1, 5))]
+        payment: Option<Payment>,
+        #[prost(uint32)]
+        #[riak(implicit)]
+        after_oneof: u32,
+        #[prost(uint32, tag = "2")]
+        #[riak(tag = 2, implicit)]
+        tagged: u32,
+        #[prost(uint32)]
+        #[riak(implicit)]
+        after_tag: u32,
+    }
+
+    #[derive(prost::Message, RiakMessage)]
+    #[riak(auto_tags)]
+    struct Descending {
+        #[prost(oneof = "Payment", tags = "5, 1")]
+        #[riak(oneof, tags(5, 1))]
+        payment: Option<Payment>,
+        #[prost(uint32)]
+        #[riak(implicit)]
+        after_oneof: u32,
+    }
+
+    for payment in [None, Some(Payment::Cents(1)), Some(Payment::Points(2))] {
+        assert_interchangeable(&Ascending { payment, after_oneof: 7, tagged: 8, after_tag: 9 });
+    }
+    let descending = Descending { payment: None, after_oneof: 7 };
+    assert_eq!(Message::encode_to_vec(&descending), [2 << 3, 7]);
+    assert_eq!(prost::Message::encode_to_vec(&descending), [6 << 3, 7]);
+}
+
+#[test]
+fn a_derived_enum_has_the_numbers_and_the_default_of_prost() {
+    #[derive(Clone, Copy, Debug, prost::Enumeration)]
+    enum OfProst {
+        Text = 2,
+        Legacy = -3,
+    }
+
+    #[derive(Clone, Copy, Debug, Default, RiakMessage)]
+    #[riak(enum)]
+    enum Ported {
+        #[default]
+        Text = 2,
+        Legacy = -3,
+    }
+
+    assert_eq!(Ported::default().number(), i32::from(OfProst::default()));
+    for number in -4..4 {
+        assert_eq!(Ported::from_number(number).map(Ported::number), OfProst::try_from(number).ok().map(i32::from));
+    }
+}
+
+/// The rows of "Methods" for which this project has no method.
+#[test]
+fn merge_clear_and_encoding_into_bytes_mut() -> Result<(), Box<dyn std::error::Error>> {
+    #[derive(Clone, PartialEq, prost::Message, RiakMessage)]
+    struct Order {
+        #[prost(uint32, tag = "1")]
+        #[riak(tag = 1, implicit)]
+        id: u32,
+        #[prost(uint32, repeated, tag = "2")]
+        #[riak(tag = 2, packed)]
+        items: Vec<u32>,
+        #[prost(message, optional, boxed, tag = "3")]
+        #[riak(tag = 3, message)]
+        parent: Option<Box<Order>>,
+    }
+
+    let leaf = |id, item| Order { id, items: vec![item], parent: None };
+    let mut order = Order { parent: Some(Box::new(leaf(2, 20))), ..leaf(1, 10) };
+    let mut of_prost = order.clone();
+    let bytes = &Message::encode_to_vec(&Order { parent: Some(Box::new(leaf(3, 21))), ..leaf(0, 11) })[..];
+    prost::Message::merge(&mut of_prost, bytes)?;
+    order = Order::decode(&[&order.encode_to_vec()[..], bytes].concat())?;
+    assert_eq!((&order, order.id, &order.items[..]), (&of_prost, 1, &[10, 11][..]));
+
+    let (mut bytes_mut, mut bytes_of_prost) = (BytesMut::from("start"), BytesMut::from("start"));
+    prost::Message::encode(&of_prost, &mut bytes_of_prost)?;
+    bytes_mut.extend_from_slice(&order.encode_to_vec());
+    assert_eq!(bytes_mut, bytes_of_prost);
+
+    prost::Message::clear(&mut of_prost);
+    assert_eq!(of_prost, Order::default());
+    Ok(())
 }
 
 #[derive(Clone, Copy, Debug, prost::Enumeration)]

@@ -311,37 +311,43 @@ macro_rules! second_field_test {
     ($test:ident, $(#[$old:meta])* old: $old_type:ty, $(#[$new:meta])* new: $new_type:ty, stored: $value:tt, $terms:expr) => {
         #[tokio::test]
         async fn $test() {
-            version!(Old { $(#[$old])* old: Option<$old_type> });
+            version!(Before { $(#[$old])* old: Option<$old_type> });
             version!(Both { $(#[$old])* old: Option<$old_type>, $(#[$new])* new: Option<$new_type> });
-            version!(New { $(#[$new])* new: Option<$new_type> });
+            version!(After { $(#[$new])* new: Option<$new_type> });
             let riak = connect().await;
-            let (old, both, new) = (riak.typed::<Old>(), riak.typed::<Both>(), riak.typed::<New>());
+            let (old, both, new) = (riak.typed::<Before>(), riak.typed::<Both>(), riak.typed::<After>());
+            // Steps 1 and 3 have the same type. They differ in the field that they read, and copy in each write.
+            let copy_to_new = |user: &mut Both| user.new = parse(user.old.as_ref());
+            let copy_to_old = |user: &mut Both| user.old = parse(user.new.as_ref());
             let set_both = async |to| {
                 both.update("ada", |user| (user.old, user.new) = (parse(to), parse(to))).await.unwrap();
             };
-            old.save(&Old { id: "ada".into(), visits: 0, old: parse(Some(1)) }).await.unwrap();
-            assert_eq!(visit(&both).await.old, parse(Some(1)));
+            old.save(&Before { id: "ada".into(), visits: 0, old: parse(Some(1)) }).await.unwrap();
+            assert_eq!(both.update("ada", copy_to_new).await.unwrap().old, parse(Some(1)));
 
-            // Step 1 runs beside the old version, which leaves the new field outdated.
             for last_of_old in [None, Some(3)] {
+                // Step 1 runs beside the old version, which leaves the new field outdated.
                 set_both(Some(2)).await;
                 assert_eq!(visit(&old).await.old, parse(Some(2)));
                 old.update("ada", |user| user.old = parse(last_of_old)).await.unwrap();
-                assert_eq!(visit(&both).await.old, parse(last_of_old));
-                // Step 2.
-                rewrite(&both, |user| user.new = parse(user.old.as_ref())).await.unwrap();
-                assert_eq!(visit(&both).await.new, parse(last_of_old));
+                // Step 2, which a write of step 1 overlaps.
+                let mut read_before = both.get("ada").await.unwrap().unwrap();
+                rewrite(&both, copy_to_new).await.unwrap();
+                assert_eq!(both.get("ada").await.unwrap().unwrap().new, parse(last_of_old));
+                copy_to_new(&mut read_before);
+                both.save(&read_before).await.unwrap();
+                assert_eq!(both.get("ada").await.unwrap().unwrap().new, parse(last_of_old));
             }
-            // Steps 1 and 3 have the same type, and differ in the field that they read.
+            // Step 3 runs beside step 1.
             for number in [None, Some(4)] {
                 set_both(number).await;
-                let user = visit(&both).await;
-                assert_eq!((user.old, user.new), (parse(number), parse(number)));
+                assert_eq!(both.update("ada", copy_to_new).await.unwrap().old, parse(number));
+                assert_eq!(both.update("ada", copy_to_old).await.unwrap().new, parse(number));
             }
             // Step 4 runs beside step 3.
             for number in [None, Some(5)] {
                 new.update("ada", |user| user.new = parse(number)).await.unwrap();
-                assert_eq!(visit(&both).await.new, parse(number));
+                assert_eq!(both.update("ada", copy_to_old).await.unwrap().new, parse(number));
                 set_both(Some(6)).await;
                 assert_eq!(visit(&new).await.new, parse(Some(6)));
             }

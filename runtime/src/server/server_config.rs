@@ -70,8 +70,8 @@ settings! {
         /// [`max_connections`](Self::max_connections) or at the limit of open files. That helps only if clients pause
         /// for that long.
         ///
-        /// Without flags, as with Riak's requests, such a request gets no response. Then, and for a `Pool`, choose a
-        /// longer time than clients keep unused connections.
+        /// Without flags, as with Riak's requests, such a request gets no response. In that case, or if clients use a
+        /// `Pool`, choose a longer time than clients keep unused connections.
         ///
         /// This time also limits the setup of a connection in [`Server::serve_opened`](super::Server::serve_opened),
         /// such as a login.

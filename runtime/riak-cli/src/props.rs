@@ -113,7 +113,8 @@ fn backend_warning(old: Option<&RpbBucketProps>, new: &RpbBucketProps) -> Option
     };
     Some(format!(
         "riak-cli: {change}: with storage_backend = multi, existing objects stay in the old backend, so reads, `ls` and \
-         `export` can miss them without an error; to find them, set the old backend again, which hides later writes"
+         `export` can miss them without an error; to find them, set the old backend again, which hides the objects \
+         written since this change"
     ))
 }
 

@@ -3,6 +3,7 @@
 use riak_client::{Newest, Riak, RiakObject};
 use serde::{Deserialize, Serialize};
 
+use super::sorted_terms;
 use crate::connect;
 
 /// Declares a version of the type whose members outside the value have these attributes.
@@ -30,11 +31,7 @@ version!(InBoth: index, meta);
 /// Returns the indexes and the metadata of the photo 1 as sorted `name=term`.
 async fn stored_terms(riak: &Riak) -> Vec<String> {
     let found = riak.objects().fetch(&riak.typed::<InBoth>().location(1)).await.unwrap();
-    let content = found.resolve(&Newest).0.unwrap();
-    let pairs = content.indexes.iter().chain(&content.usermeta);
-    let mut terms: Vec<_> = pairs.map(|pair| format!("{}={}", pair.key, pair.value.as_ref().unwrap())).collect();
-    terms.sort();
-    terms
+    sorted_terms(&found.resolve(&Newest).0.unwrap())
 }
 
 #[tokio::test]

@@ -39,6 +39,14 @@ fn user(name: &str, age: u32) -> User {
     User { name: name.into(), age, emails: Vec::new() }
 }
 
+/// Returns the indexes and the metadata as sorted `name=term`.
+fn sorted_terms(content: &RpbContent) -> Vec<String> {
+    let pairs = content.indexes.iter().chain(&content.usermeta);
+    let mut terms: Vec<_> = pairs.map(|pair| format!("{}={}", pair.key, pair.value.as_ref().unwrap())).collect();
+    terms.sort();
+    terms
+}
+
 #[tokio::test]
 async fn fetch_returns_vclocks_siblings_and_tombstones() {
     // By default, a node removes tombstones after three seconds.

@@ -9,6 +9,7 @@ use riak_client::{Blob, Fetched, Newest, ObjectError, Riak, RiakObject, RiakTerm
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::{Value, json};
 
+use super::sorted_terms;
 use crate::connect;
 
 /// A version of the type, with a counter that updates increment.
@@ -43,7 +44,7 @@ async fn visit<T: Version>(objects: &Typed<T>) -> T {
     objects.get("ada").await.unwrap().unwrap()
 }
 
-/// The function of the page.
+/// A copy of `rewrite` in `docs/stored-values.md`.
 async fn rewrite<T: RiakObject>(objects: &Typed<T>, change: impl Fn(&mut T)) -> Result<(), ObjectError> {
     let mut keys = objects.all().keys();
     while let Some(key) = keys.next().await {
@@ -66,10 +67,7 @@ async fn stored_in<F: Format<Value>>(riak: &Riak) -> (Value, Vec<String>) {
     let content = found.resolve(&Newest).0.unwrap();
     let mut value = F::decode(&content.value).unwrap();
     value.as_object_mut().unwrap().remove("visits");
-    let pairs = content.indexes.iter().chain(&content.usermeta);
-    let mut terms: Vec<_> = pairs.map(|pair| format!("{}={}", pair.key, pair.value.as_ref().unwrap())).collect();
-    terms.sort();
-    (value, terms)
+    (value, sorted_terms(&content))
 }
 
 version!(Minimal {});
@@ -164,7 +162,7 @@ macro_rules! new_forms_test {
                 assert_eq!(stored_in::<$format>(&riak).await, old_form);
                 visit(&old).await;
             }
-            // The second version has the same type as the first, whose updates are the visits.
+            // Both versions have the type `New`: `change` is an update of the second, and `visit` one of the first.
             for height in [3, 0] {
                 let change = |user: &mut New| {
                     (user.point.2, user.state) = (Some(height), State::CancelledBecause("fraud".into()));
@@ -305,8 +303,8 @@ async fn an_old_version_stores_a_number_in_its_own_type() {
     assert!(new.get("ada").await.is_err());
 }
 
-/// Declares a test of the four steps from the field `old` to the field `new`. `stored` is the expected end, in which
-/// `old` was last set to 6, and `new` to 7.
+/// Declares a test of the four steps from the field `old` to the field `new`. `stored` is the expected value,
+/// indexes and metadata after the last step, when `old` was last set to 6, and `new` to 7.
 macro_rules! second_field_test {
     ($test:ident, $(#[$old:meta])* old: $old_type:ty, $(#[$new:meta])* new: $new_type:ty, stored: $value:tt, $terms:expr) => {
         #[tokio::test]

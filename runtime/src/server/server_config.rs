@@ -50,8 +50,8 @@ settings! {
         /// By default, a client opens up to 16 connections for unary calls, and more for streams, long calls, pages and
         /// pings: see `PoolConfig::max_streams`. It also replaces up to 48 connections a minute on which it has
         /// cancelled slow calls. The server holds such a connection until its handler returns, so the unary calls of
-        /// one client can occupy 64 connections, and more if handlers take minutes. Each long call that it abandons
-        /// occupies another one until its handler returns, without a limit.
+        /// one client can occupy 64 connections, and more if handlers take minutes. Each abandoned long call also
+        /// occupies a connection until its handler returns, and the client does not limit their number.
         ///
         /// A client cannot tell that a connection is still in the listener's queue, and sends calls on it. These calls
         /// wait, can run after their client has given up, and are reset at a shutdown. The same happens at the limit of

@@ -227,7 +227,7 @@ impl ObjectReader<'_> {
     }
 
     /// Reads the terms of an [index](Self::index), or the [metadata](Self::meta) if the object has no entry of that
-    /// index, for example because it was stored before the type had the index.
+    /// index, for example because the object was stored before the type had the index.
     ///
     /// # Errors
     ///

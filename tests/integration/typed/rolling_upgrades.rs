@@ -303,8 +303,8 @@ async fn an_old_version_stores_a_number_in_its_own_type() {
     assert!(new.get("ada").await.is_err());
 }
 
-/// Declares a test of the four steps from the field `old` to the field `new`. `stored` is the expected value,
-/// indexes and metadata after the last step, when `old` was last set to 6, and `new` to 7.
+/// Declares a test of the five steps from the field `old` to the field `new`. `stored` is the expected value,
+/// indexes and metadata before `old` is cleared, when `old` was last set to 6, and `new` to 7.
 macro_rules! second_field_test {
     ($test:ident, $(#[$old:meta])* old: $old_type:ty, $(#[$new:meta])* new: $new_type:ty, stored: $value:tt, $terms:expr) => {
         #[tokio::test]
@@ -342,7 +342,7 @@ macro_rules! second_field_test {
                 assert_eq!(both.update("ada", copy_to_new).await.unwrap().old, parse(number));
                 assert_eq!(both.update("ada", copy_to_old).await.unwrap().new, parse(number));
             }
-            // Step 4 runs beside step 3.
+            // From step 3 on, a version without the old field loses nothing, but leaves its index and metadata.
             for number in [None, Some(5)] {
                 new.update("ada", |user| user.new = parse(number)).await.unwrap();
                 assert_eq!(both.update("ada", copy_to_old).await.unwrap().new, parse(number));
@@ -351,6 +351,18 @@ macro_rules! second_field_test {
             }
             new.update("ada", |user| user.new = parse(Some(7))).await.unwrap();
             assert_eq!(stored(&riak).await, (json!($value), $terms.map(String::from).to_vec()));
+
+            // Step 4 runs beside step 3.
+            let clear_old = |user: &mut Both| user.old = None;
+            assert_eq!(both.update("ada", clear_old).await.unwrap().new, parse(Some(7)));
+            assert_eq!(both.update("ada", copy_to_old).await.unwrap().old, parse(Some(7)));
+            // Step 5, whose version without the old field runs beside step 4.
+            rewrite(&both, clear_old).await.unwrap();
+            visit(&new).await;
+            both.update("ada", clear_old).await.unwrap();
+            assert_eq!(visit(&new).await.new, parse(Some(7)));
+            let new_terms = $terms.into_iter().filter(|term| term.starts_with("new")).map(String::from).collect();
+            assert_eq!(stored(&riak).await, (json!($value), new_terms));
         }
     };
 }

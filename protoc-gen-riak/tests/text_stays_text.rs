@@ -114,6 +114,23 @@ fn random_comments_are_inert() {
     }
 }
 
+#[test]
+fn random_pairs_of_comments_are_inert() {
+    const VALUES: usize = 1000;
+    const ENDS: [&str; 5] = ["", "// - item\n", "// 1. item\n//    ```\n", "// ```\n", "// |a|\n// |-|\n"];
+    for seed in 0..rounds(1) {
+        let mut rng = Rng::with_seed(seed);
+        let mut schema = "syntax = \"proto2\"; enum E {".to_owned();
+        for number in 0..VALUES {
+            let (before, after) = (random_comment(&mut rng) + ENDS[number % ENDS.len()], random_comment(&mut rng));
+            writeln!(schema, "{before}V{number} = {number};{after}//Trailing").unwrap();
+        }
+        let texts = by_library(&Files::new(&[("a.proto", schema + "\n}")]).schemas(), &Config::new()).unwrap();
+        assert_inert(&texts["a.rs"]);
+        assert_eq!(texts["a.rs"].matches("Trailing").count(), VALUES, "seed {seed}");
+    }
+}
+
 /// What a reader sees of some documentation.
 #[derive(Default)]
 struct Rendered {

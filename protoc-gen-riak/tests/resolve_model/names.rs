@@ -60,6 +60,44 @@ fn file_and_message_never_share_a_module() {
 }
 
 #[test]
+fn each_declaration_keeps_the_comments_before_and_after_it() {
+    let declarations = [
+        ("message M {", "option (riak.code) = 1;"),
+        ("int32 timeout = 1;", ""),
+        ("oneof o {", "bool b = 2; } }"),
+        ("enum E {", ""),
+        ("A = 0;", "}"),
+        ("service S {", ""),
+        ("rpc Get(M) returns (R);", "} message R { option (riak.code) = 2; }"),
+    ];
+    let text = declarations.map(|(start, rest)| format!("// Limits\n{start} // in milliseconds\n{rest}\n")).concat();
+    let schema = model(&format!("syntax = \"proto3\"; import \"riak_options.proto\";\n{text}"));
+    let (m, e, s) = (message(&schema, "M"), enumeration(&schema, "E"), schema.services().next().unwrap());
+    for docs in
+        [&m.docs, &m.fields[0].docs, &m.oneofs[0].docs, &e.docs, &e.values[0].docs, &s.docs, &s.operations[0].docs]
+    {
+        assert_eq!(docs.lines, ["Limits", "", "in milliseconds"]);
+    }
+}
+
+#[test]
+fn the_second_comment_does_not_continue_a_block_of_the_first() {
+    for (before, after, expected) in [
+        ("// - item", "// [ms]", "- item\n\n\\[ms\\]"),
+        ("// ```\n// code", "// <b>", "```text\ncode\n```\n\n\\<b>"),
+        // Markdown would show this number as 2.
+        ("// 1. item", "// 7. byte", "1. item\n\n```text\n7. byte\n```"),
+        // Within the item, the code block would end before the tag.
+        ("// - item", "\n//   ```\n// <b>\n// ```", "- item\n\n````text\n  ```\n<b>\n```\n````"),
+        ("// -----", "///< after", "after"),
+        ("// before", "//", "before"),
+    ] {
+        let schema = model(&format!("syntax = \"proto3\"; message M {{\n{before}\nbool b = 1; {after}\n\n}}"));
+        assert_eq!(message(&schema, "M").fields[0].docs.lines.join("\n"), expected);
+    }
+}
+
+#[test]
 fn comments_become_docs() {
     let schema = model(
         "// About the file.\n\nsyntax = \"proto2\";\n\n// About [M].\n// See http://x.example.\nmessage M {\n  optional bool b = 1; // behind\n  // above\n  optional bool c = 2;\n  // one of\n  oneof o { bool d = 3; }\n}\n// An enum.\nenum E {\n  // A value.\n  A = 0;\n}",

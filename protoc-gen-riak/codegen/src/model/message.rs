@@ -16,7 +16,7 @@ pub struct Message {
     pub ref_name: String,
     /// The file that declares the message.
     pub file: FileId,
-    /// The comment above the declaration.
+    /// The comments above and after the declaration.
     pub docs: Docs,
     /// Whether the schema marks the message deprecated.
     pub deprecated: bool,
@@ -67,7 +67,7 @@ pub struct Field {
     /// The path of a type that reads and writes the values instead of the runtime's type for [`Field::ty`]. Used for
     /// Rust types that the runtime does not support.
     pub with: Option<String>,
-    /// The comment above or after the declaration.
+    /// The comments above and after the declaration.
     pub docs: Docs,
     /// Whether the schema marks the field deprecated.
     pub deprecated: bool,
@@ -240,7 +240,7 @@ pub struct Oneof {
     pub enum_ref_name: String,
     /// For each field of the oneof, its index in [`Message::fields`] and the Rust name of its variant.
     pub variants: Vec<(usize, String)>,
-    /// The comment above the declaration.
+    /// The comments above and after the declaration.
     pub docs: Docs,
 }
 
@@ -267,7 +267,7 @@ pub struct Enum {
     pub closed: bool,
     /// The values in declaration order, including aliases.
     pub values: Vec<EnumValue>,
-    /// The comment above the declaration.
+    /// The comments above and after the declaration.
     pub docs: Docs,
     /// Whether the schema marks the enum deprecated.
     pub deprecated: bool,
@@ -282,7 +282,7 @@ pub struct EnumValue {
     pub rust_name: String,
     /// The number.
     pub number: i32,
-    /// The comment above or after the declaration.
+    /// The comments above and after the declaration.
     pub docs: Docs,
     /// Whether the schema marks the value deprecated.
     pub deprecated: bool,

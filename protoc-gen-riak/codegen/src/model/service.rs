@@ -13,7 +13,7 @@ pub struct Service {
     pub server_name: String,
     /// The name of the struct that dispatches requests to a server trait by message code, such as `RiakKvService`.
     pub dispatcher_name: String,
-    /// The comment above the declaration.
+    /// The comments above and after the declaration.
     pub docs: Docs,
     /// Whether the schema marks the service deprecated.
     pub deprecated: bool,
@@ -102,7 +102,7 @@ pub struct Operation {
     pub bodyless: bool,
     /// The index of the request's field with the server-side timeout in milliseconds.
     pub timeout: Option<usize>,
-    /// The comment above the declaration.
+    /// The comments above and after the declaration.
     pub docs: Docs,
     /// Whether the schema marks the method deprecated.
     pub deprecated: bool,

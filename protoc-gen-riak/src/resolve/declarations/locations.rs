@@ -69,12 +69,11 @@ impl<'a> Locations<'a> {
         })
     }
 
-    /// Returns the comment before a declaration. If there is none, returns the comment after it.
+    /// Returns the comments before and after a declaration.
     pub(crate) fn docs(&self, path: &[i32]) -> Docs {
         self.by_path
             .get(path)
-            .and_then(|location| location.leading_comments.as_deref().or(location.trailing_comments.as_deref()))
-            .map(docs::from_comment)
+            .map(|location| docs::from_comments(location.leading_comments(), location.trailing_comments()))
             .unwrap_or_default()
     }
 

@@ -50,6 +50,15 @@ pub(super) fn drops_cells(markdown: &str) -> bool {
         })
 }
 
+/// Reports whether `second`, after a blank line, would continue a block of `first`, such as a list. It would then be parsed
+/// differently than when it was checked alone.
+pub(super) fn continues_block(first: &str, second: &str) -> bool {
+    let both = format!("{first}\n\n{second}");
+    let second_start = both.len() - second.trim_start_matches(' ').len();
+    let mut elements = Parser::new_ext(&both, RUSTDOC_OPTIONS).into_offset_iter();
+    elements.any(|(_, range)| range.start < first.len() && range.end > second_start)
+}
+
 fn is_inert_event(event: &Event<'_>) -> bool {
     match event {
         Event::Start(Tag::CodeBlock(CodeBlockKind::Fenced(info))) => fence::language(info) == &**info,

@@ -19,6 +19,21 @@ mod url;
 
 use riak_codegen::model::Docs;
 
+/// Converts the comments before and after a declaration to separate paragraphs. Either comment may be empty.
+pub(crate) fn from_comments(leading: &str, trailing: &str) -> Docs {
+    // Converted separately, because each comment has its own margins, and the first may leave a code block open.
+    let (mut lines, mut trailing_lines) = (from_comment(leading).lines, from_comment(trailing).lines);
+    if !lines.is_empty() && !trailing_lines.is_empty() {
+        if check::continues_block(&lines.join("\n"), &trailing_lines.join("\n")) {
+            // A fence without indentation ends any list.
+            trailing_lines = fence::around(&margins::remove(trailing));
+        }
+        lines.push(String::new());
+    }
+    lines.append(&mut trailing_lines);
+    Docs { lines }
+}
+
 /// Converts a comment to documentation. The comment has the same form as in descriptors: without `//`, `/*` and leading
 /// `*`.
 pub(crate) fn from_comment(comment: &str) -> Docs {

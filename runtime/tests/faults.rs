@@ -154,13 +154,13 @@ async fn a_frame_without_a_request_closes_the_connection() {
     assert!(error.ends_with("check that it speaks this protocol"), "{error}");
 }
 
+/// Unlike those of `echo`, this request has the default error message, which a server sends before it closes.
+#[derive(Clone, Debug, Default, riak_derive::RiakMessage)]
+#[riak(code = 1, response = PingResp)]
+struct Request;
+
 #[tokio::test(start_paused = true)]
 async fn the_error_after_an_idle_timeout_says_that_the_server_has_closed_the_connection() {
-    // Unlike those of `echo`, this request has the default error message, which a server sends before it closes.
-    #[derive(Clone, Debug, Default, riak_derive::RiakMessage)]
-    #[riak(code = 1, response = PingResp)]
-    struct Request;
-
     let (near, far) = tokio::io::duplex(4000);
     let (connection, driver) = Connection::new(near, config());
     let service = unary(|_: Request| async { Ok(PingResp::default()) });
@@ -172,6 +172,21 @@ async fn the_error_after_an_idle_timeout_says_that_the_server_has_closed_the_con
     for text in ["has probably closed the connection", "connect again, or use a Cluster"] {
         assert!(error.contains(text), "{error}");
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_error_of_a_request_in_transit_says_that_the_server_is_closing_the_connection() {
+    // The request stays in the first pipe, so the server is idle.
+    let ((client_writer, _in_transit), (client_reader, far)) = (tokio::io::duplex(4000), tokio::io::duplex(4000));
+    let (connection, driver) = Connection::new(tokio::io::join(client_reader, client_writer), ConnectionConfig::new());
+    let service = unary(|_: Request| async { Ok(PingResp::default()) });
+    let server_config = ServerConfig::new().idle_timeout(Duration::from_secs(1));
+    let (result, ..) = tokio::join!(connection.call(Request), driver, serve_connection(far, &service, &server_config));
+
+    let error = result.unwrap_err();
+    assert_eq!(error.to_string(), "the server is closing the connection (idle timeout or shutdown)");
+    assert!(error.is(client::ServerErrorKind::Overload) && error.is_retryable() && !error.may_have_been_applied());
+    assert_eq!(error.server_error().unwrap().text, "overload");
 }
 
 #[tokio::test]

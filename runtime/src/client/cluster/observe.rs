@@ -136,6 +136,7 @@ pub(super) struct RedactedError<'e>(pub(super) &'e CallError);
 impl std::fmt::Display for RedactedError<'_> {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self.0.server_error() {
+            Some(response) if response.flags().shutting_down => f.write_str("the server is closing the connection"),
             Some(response) if response.trusted_kind() != ServerErrorKind::NotServed => {
                 write!(f, "the server responded with an error: {:?}", response.trusted_kind())
             }

@@ -19,15 +19,21 @@ impl fmt::Display for ServerError {
         if let Some(subject) = &self.subject {
             write!(f, "{}: ", Excerpt(subject))?;
         }
+        let is_closing = self.flags().shutting_down;
+        let event = if is_closing { "is closing the connection" } else { "responded with an error" };
         match &self.node {
-            Some(node) => write!(f, "{node} responded with an error")?,
-            None => f.write_str("the server responded with an error")?,
+            Some(node) => write!(f, "{node} {event}")?,
+            None => write!(f, "the server {event}")?,
         }
         if self.number != 0 {
             write!(f, " (number {})", self.number)?;
         }
         if self.text.is_empty() {
-            return f.write_str(", and does not say which");
+            return if is_closing { Ok(()) } else { f.write_str(", and does not say which") };
+        }
+        // The servers of this crate send this text with the flag, although they are not overloaded.
+        if is_closing && self.text == "overload" {
+            return f.write_str(" (idle timeout or shutdown)");
         }
         write!(f, ": {}", Excerpt(self.printed_text()))?;
         self.advice().map_or(Ok(()), |advice| write!(f, " ({advice})"))

@@ -87,6 +87,19 @@ fn an_error_names_its_node() {
 }
 
 #[test]
+fn an_error_with_the_flag_shutting_down_keeps_the_text_of_a_handler() {
+    for (text, number, flags, expected) in [
+        ("overload", 0, 3, "a:1 responded with an error: overload"),
+        ("overload", 0, 7, "a:1 is closing the connection (idle timeout or shutdown)"),
+        ("maintenance", 9, 4, "a:1 is closing the connection (number 9): maintenance"),
+        ("", 0, 4, "a:1 is closing the connection"),
+    ] {
+        let error = ServerError { flags, ..ServerError::new(text, number) };
+        assert_eq!(error.at(Node::new("a", 1)).to_string(), expected);
+    }
+}
+
+#[test]
 fn an_error_advises_how_to_change_the_request() {
     for (text, expected) in [
         // Riak sends this text for counters of Riak 1.4, which have no bucket type, and for counters of Riak 2, which

@@ -12,6 +12,7 @@
 //! | `waiting` | when calls wait for each other, or for connections |
 //! | `connections` | connections that are lost, interrupted or expired |
 //! | `streams` | how the end of a stream affects the circuit breaker of its node |
+//! | `workers` | many streams and long calls that wait at a service other than Riak |
 //! | `fairness` | streams and servers that never wait |
 //! | `descriptors` | more callers than the client may have open files |
 //! | `discovery` | lists of nodes that change, and sources that fail |
@@ -34,6 +35,7 @@ mod slow;
 mod streams;
 mod unreachable;
 mod waiting;
+mod workers;
 
 use std::time::Duration;
 

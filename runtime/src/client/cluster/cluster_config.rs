@@ -50,6 +50,9 @@ settings! {
         ///
         /// Default `None`: only the program's own short calls show that a node hangs, and long calls in progress at
         /// such a node are not cancelled. A client that `riak-client` configures sends `RpbPingReq::OPERATION`.
+        ///
+        /// If the ping or the probe has [`served_by`](Operation::served_by), all streams and long calls count as Riak's.
+        /// Riak forwards requests, so the failure of one node then also cancels quiet, retryable calls at the others.
         pub ping: Option<&'static Operation> = None,
         /// A request that shows whether a node that was down serves requests again, unlike a ping, to which a starting
         /// node responds. A call that finds a probe due starts the probe in the background, and does not wait for it.
@@ -64,6 +67,15 @@ settings! {
         /// listed node is a member: a node that has not joined the cluster, or has lost its data, acknowledges writes
         /// that are lost.
         pub membership_check: bool = true,
+    }
+}
+
+impl ClusterConfig {
+    /// Reports whether the ping or the probe is a request of Riak, as in the clusters that `riak-client` configures. A call
+    /// alone cannot show that the nodes are not Riak, because programs also send Riak requests without `served_by`.
+    pub(super) fn is_for_riak(&self) -> bool {
+        let operations = [self.ping, self.probe.map(|probe| probe.operation)];
+        operations.into_iter().flatten().any(|operation| operation.served_by.is_some())
     }
 }
 

@@ -114,7 +114,8 @@ impl ClusterInner {
     /// Creates a member that has no connections yet, and is not in the list yet.
     pub(super) fn new_member(&self, node: Node) -> Arc<Member> {
         let config = self.config.clone();
-        let pool = Pool::with_ping(node, Arc::clone(&self.connector), config.pool.clone(), config.ping);
+        let connector = Arc::clone(&self.connector);
+        let pool = Pool::with_ping(node, connector, config.pool.clone(), config.ping, config.is_for_riak());
         Arc::new(Member::new(pool, config, Arc::clone(&self.long_calls)))
     }
 }

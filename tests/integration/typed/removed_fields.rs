@@ -37,12 +37,15 @@ async fn removed_indexes_and_metadata_stay_until_they_are_removed_by_name() {
     let ada = OldPerson { name: "ada".into(), email: "ada@example.com".into(), level: 7, phone: "555".into() };
     old.save(&ada).await.unwrap();
     let place = Location::new("people", "ada");
-    let add_source = |content: Option<RpbContent>| {
+    let add_terms = |content: Option<RpbContent>| {
         let mut content = content?;
         content.indexes.push(RpbPair { value: Some("import".into()), ..RpbPair::new("source_bin") });
+        for name in ["X-Riak-Meta-Phone", "Phone"] {
+            content.usermeta.push(RpbPair { value: Some("555".into()), ..RpbPair::new(name) });
+        }
         Some(content)
     };
-    riak.objects().update(&place, &Newest, add_source).await.unwrap();
+    riak.objects().update(&place, &Newest, add_terms).await.unwrap();
     people.save(&Person { name: "ada".into(), level: "high".into() }).await.unwrap();
     people.update("ada", |_| ()).await.unwrap();
     assert_eq!(old.by_email("ada@example.com").keys().all().await.unwrap(), ["ada"]);
@@ -50,7 +53,8 @@ async fn removed_indexes_and_metadata_stay_until_they_are_removed_by_name() {
     let remove = |content: Option<RpbContent>| {
         let mut content = content?;
         content.indexes.retain(|index| index.key != "email_bin" && index.key != "level_int");
-        content.usermeta.retain(|meta| meta.key != "phone");
+        let names = ["phone", "x-riak-meta-phone"];
+        content.usermeta.retain(|meta| !names.iter().any(|name| meta.key.eq_ignore_ascii_case(name.as_bytes())));
         Some(content)
     };
     let content = riak.objects().update(&place, &Newest, remove).await.unwrap().unwrap();

@@ -6,6 +6,7 @@ use std::str::FromStr;
 
 use riak_client::typed::{Cbor, Format, Json, MessagePack};
 use riak_client::{Blob, Fetched, Newest, ObjectError, Riak, RiakObject, RiakTerm, Typed};
+use riak_runtime::RiakMessage;
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::{Value, json};
 
@@ -46,9 +47,8 @@ async fn visit<T: Version>(objects: &Typed<T>) -> T {
 
 /// A copy of `rewrite` in `docs/stored-values.md`.
 async fn rewrite<T: RiakObject>(objects: &Typed<T>, change: impl Fn(&mut T)) -> Result<(), ObjectError> {
-    let mut keys = objects.all().keys();
-    while let Some(key) = keys.next().await {
-        match objects.update(key?, &change).await {
+    for key in objects.list_keys_by_scanning_the_cluster().all().await? {
+        match objects.update(key, &change).await {
             Ok(_) | Err(ObjectError::NotFound(_)) => {}
             Err(error) => return Err(error),
         }
@@ -89,6 +89,17 @@ async fn a_field_is_added_in_two_steps() {
     let user = visit(&new).await;
     assert_eq!((&*user.city, user.phone.as_deref(), user.visits), ("Ulm", Some("555"), 5));
     assert_eq!(stored(&riak).await, (json!({"city": "Ulm", "phone": "555"}), vec![]));
+}
+
+#[tokio::test]
+async fn an_added_option_with_its_own_deserializer_needs_a_default() {
+    version!(WithoutDefault { #[serde(with = "Option")] phone: Option<String> });
+    version!(WithDefault { #[serde(default, with = "Option")] phone: Option<String> });
+    let riak = connect().await;
+    riak.typed::<Minimal>().save(&Minimal { id: "ada".into(), visits: 0 }).await.unwrap();
+    let error = riak.typed::<WithoutDefault>().get("ada").await.unwrap_err();
+    assert!(error.to_string().contains("missing field `phone`"), "{error}");
+    assert_eq!(visit(&riak.typed::<WithDefault>()).await.phone, None);
 }
 
 #[tokio::test]
@@ -425,6 +436,57 @@ async fn rewrite_keeps_the_data_of_older_siblings_only_with_a_merge() {
     add_sibling(3).await;
     rewrite(&without_merge, |_| ()).await.unwrap();
     assert_eq!(stored_tags().await, [3].into());
+}
+
+#[tokio::test]
+async fn only_the_newest_sibling_keeps_its_undeclared_fields_and_indexes() {
+    version!(Old { #[riak(merge = union)] tags: BTreeSet<u32>, #[serde(flatten)] others: BTreeMap<String, Value> });
+    version!(WithCity { tags: Vec<u32>, #[riak(index)] city: String });
+    version!(WithZip { tags: Vec<u32>, #[riak(index)] zip: u32 });
+    let riak = connect().await;
+    let older = WithCity { id: "ada".into(), visits: 0, tags: vec![1], city: "Ulm".into() };
+    riak.typed::<WithCity>().of_type("siblings").save_blindly(&older).await.unwrap();
+    let newer = WithZip { id: "ada".into(), visits: 0, tags: vec![2], zip: 89073 };
+    riak.typed::<WithZip>().of_type("siblings").save_blindly(&newer).await.unwrap();
+    let old = riak.typed::<Old>().of_type("siblings");
+    let user = visit(&old).await;
+    assert_eq!((user.tags, json!(user.others)), ([1, 2].into(), json!({"zip": 89073})));
+    let content = riak.objects().fetch(&old.location("ada")).await.unwrap().resolve(&Newest).0.unwrap();
+    assert_eq!(sorted_terms(&content), ["zip_int=89073"]);
+}
+
+#[tokio::test]
+async fn a_field_is_removed_from_a_message_with_auto_tags_by_reserving_its_number() {
+    #[derive(Debug, Default, PartialEq, RiakMessage)]
+    #[riak(auto_tags)]
+    struct Old {
+        source: Option<u32>,
+        pages: Option<u32>,
+        origin: Option<u32>,
+    }
+    #[derive(Debug, Default, PartialEq, RiakMessage)]
+    #[riak(auto_tags)]
+    struct Renumbered {
+        pages: Option<u32>,
+        origin: Option<u32>,
+    }
+    #[derive(Debug, Default, PartialEq, RiakMessage)]
+    #[riak(auto_tags, reserved(1))]
+    struct New {
+        pages: Option<u32>,
+        origin: Option<u32>,
+    }
+    #[derive(Debug, RiakObject)]
+    #[riak(bucket = "books", format = protobuf)]
+    struct Book<M>(#[riak(key)] String, #[riak(value)] M);
+
+    let riak = connect().await;
+    let (old, pages, origin) = (riak.typed::<Book<Old>>(), Some(300), Some(7));
+    old.save(&Book("emma".into(), Old { source: None, pages, origin })).await.unwrap();
+    let misread = riak.typed::<Book<Renumbered>>().get("emma").await.unwrap().unwrap();
+    assert_eq!(misread.1, Renumbered { pages: None, origin: pages });
+    assert_eq!(riak.typed::<Book<New>>().update("emma", |_| ()).await.unwrap().1, New { pages, origin });
+    assert_eq!(old.get("emma").await.unwrap().unwrap().1, Old { source: None, pages, origin });
 }
 
 #[tokio::test]

@@ -264,6 +264,21 @@ fn a_derived_enum_has_the_numbers_and_the_default_of_prost() {
     }
 }
 
+#[test]
+fn only_prost_leaves_out_a_zero_in_the_entry_of_a_map() {
+    #[derive(Clone, PartialEq, prost::Message, RiakMessage)]
+    struct Stock {
+        #[prost(btree_map = "string, uint32", tag = "1")]
+        #[riak(tag = 1)]
+        counts: BTreeMap<String, u32>,
+    }
+
+    let stock = Stock { counts: [(String::new(), 5), ("a".into(), 0)].into() };
+    assert_eq!(prost::Message::encode_to_vec(&stock), b"\x0a\x02\x10\x05\x0a\x03\x0a\x01a");
+    assert_eq!(Message::encode_to_vec(&stock), b"\x0a\x04\x0a\x00\x10\x05\x0a\x05\x0a\x01a\x10\x00");
+    assert_interchangeable(&stock);
+}
+
 /// The rows of "Methods" for which this project has no method.
 #[test]
 fn merge_clear_and_encoding_into_bytes_mut() -> Result<(), Box<dyn std::error::Error>> {
@@ -283,9 +298,9 @@ fn merge_clear_and_encoding_into_bytes_mut() -> Result<(), Box<dyn std::error::E
     let leaf = |id, item| Order { id, items: vec![item], parent: None };
     let mut order = Order { parent: Some(Box::new(leaf(2, 20))), ..leaf(1, 10) };
     let mut of_prost = order.clone();
-    let bytes = &Message::encode_to_vec(&Order { parent: Some(Box::new(leaf(3, 21))), ..leaf(0, 11) })[..];
-    prost::Message::merge(&mut of_prost, bytes)?;
-    order = Order::decode(&[&order.encode_to_vec()[..], bytes].concat())?;
+    let bytes = Bytes::from(Message::encode_to_vec(&Order { parent: Some(Box::new(leaf(3, 21))), ..leaf(0, 11) }));
+    prost::Message::merge(&mut of_prost, bytes.clone())?;
+    order = Order::decode(&[&order.encode_to_vec()[..], &bytes].concat())?;
     assert_eq!((&order, order.id, &order.items[..]), (&of_prost, 1, &[10, 11][..]));
 
     let (mut bytes_mut, mut bytes_of_prost) = (BytesMut::from("start"), BytesMut::from("start"));

@@ -47,8 +47,9 @@ async fn visit<T: Version>(objects: &Typed<T>) -> T {
 
 /// A copy of `rewrite` in `docs/stored-values.md`.
 async fn rewrite<T: RiakObject>(objects: &Typed<T>, change: impl Fn(&mut T)) -> Result<(), ObjectError> {
-    for key in objects.list_keys_by_scanning_the_cluster().all().await? {
-        match objects.update(key, &change).await {
+    let mut keys = objects.list_keys_by_scanning_the_cluster();
+    while let Some(key) = keys.next().await {
+        match objects.update(key?, &change).await {
             Ok(_) | Err(ObjectError::NotFound(_)) => {}
             Err(error) => return Err(error),
         }
@@ -455,6 +456,11 @@ async fn only_the_newest_sibling_keeps_its_undeclared_fields_and_indexes() {
     assert_eq!(sorted_terms(&content), ["zip_int=89073"]);
 }
 
+/// Stores a version of a message.
+#[derive(Debug, RiakObject)]
+#[riak(bucket = "books", format = protobuf)]
+struct Book<M>(#[riak(key)] String, #[riak(value)] M);
+
 #[tokio::test]
 async fn a_field_is_removed_from_a_message_with_auto_tags_by_reserving_its_number() {
     #[derive(Debug, Default, PartialEq, RiakMessage)]
@@ -476,10 +482,6 @@ async fn a_field_is_removed_from_a_message_with_auto_tags_by_reserving_its_numbe
         pages: Option<u32>,
         origin: Option<u32>,
     }
-    #[derive(Debug, RiakObject)]
-    #[riak(bucket = "books", format = protobuf)]
-    struct Book<M>(#[riak(key)] String, #[riak(value)] M);
-
     let riak = connect().await;
     let (old, pages, origin) = (riak.typed::<Book<Old>>(), Some(300), Some(7));
     old.save(&Book("emma".into(), Old { source: None, pages, origin })).await.unwrap();
@@ -487,6 +489,20 @@ async fn a_field_is_removed_from_a_message_with_auto_tags_by_reserving_its_numbe
     assert_eq!(misread.1, Renumbered { pages: None, origin: pages });
     assert_eq!(riak.typed::<Book<New>>().update("emma", |_| ()).await.unwrap().1, New { pages, origin });
     assert_eq!(old.get("emma").await.unwrap().unwrap().1, Old { source: None, pages, origin });
+}
+
+/// Without its `tag`, the next field would get the number 1.
+#[tokio::test]
+async fn a_field_with_a_tag_is_removed_by_giving_the_next_field_a_tag() {
+    #[derive(Debug, Default, RiakMessage)]
+    #[riak(auto_tags)]
+    struct Old(#[riak(tag = 2)] Option<u32>, Option<u32>, Option<u32>);
+    #[derive(Debug, Default, PartialEq, RiakMessage)]
+    #[riak(auto_tags, reserved(2))]
+    struct New(#[riak(tag = 3)] Option<u32>, Option<u32>);
+    let riak = connect().await;
+    riak.typed::<Book<Old>>().save(&Book("emma".into(), Old(None, Some(300), Some(7)))).await.unwrap();
+    assert_eq!(riak.typed::<Book<New>>().get("emma").await.unwrap().unwrap().1, New(Some(300), Some(7)));
 }
 
 #[tokio::test]

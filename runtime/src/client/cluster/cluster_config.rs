@@ -71,8 +71,8 @@ settings! {
 }
 
 impl ClusterConfig {
-    /// Reports whether the ping or the probe is a request of Riak, as in the clusters that `riak-client` configures. A call
-    /// alone cannot show that the nodes are not Riak, because programs also send Riak requests without `served_by`.
+    /// Reports whether the ping or the probe is a request of Riak, as in the clusters that `riak-client` configures.
+    /// Checking each call is not enough, because a program's own requests to Riak may lack `served_by`.
     pub(super) fn is_for_riak(&self) -> bool {
         let operations = [self.ping, self.probe.map(|probe| probe.operation)];
         operations.into_iter().flatten().any(|operation| operation.served_by.is_some())

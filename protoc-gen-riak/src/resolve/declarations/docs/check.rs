@@ -50,8 +50,8 @@ pub(super) fn drops_cells(markdown: &str) -> bool {
         })
 }
 
-/// Reports whether `second`, after a blank line, would continue a block of `first`, such as a list. It would then be parsed
-/// differently than when it was checked alone.
+/// Reports whether `second`, after a blank line, would continue a block of `first`, such as a list. In that case,
+/// `second` is parsed differently, so checking it alone is not enough.
 pub(super) fn continues_block(first: &str, second: &str) -> bool {
     let both = format!("{first}\n\n{second}");
     let second_start = both.len() - second.trim_start_matches(' ').len();

@@ -31,7 +31,7 @@ impl fmt::Display for ServerError {
         if self.text.is_empty() {
             return if is_closing { Ok(()) } else { f.write_str(", and does not say which") };
         }
-        // The servers of this crate send this text with the flag, although they are not overloaded.
+        // The servers of this crate send this text with `shutting_down`, although they are not overloaded.
         if is_closing && self.text == "overload" {
             return f.write_str(" (idle timeout or shutdown)");
         }

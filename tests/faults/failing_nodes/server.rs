@@ -63,6 +63,8 @@ struct Behaviour {
     close_time: Duration,
     /// The processor time that a new connection costs, for example to check a password.
     login_time: Duration,
+    /// The time for which a new connection occupies one of the `login_threads`, even if the client has given up.
+    blocking_login_time: Duration,
     /// The idle time after which a firewall drops a connection: later bytes are lost.
     firewall_timeout: Duration,
 }
@@ -73,6 +75,8 @@ pub(crate) struct Server {
     behaviour: Mutex<Behaviour>,
     /// The node's processor, which logins share with the beginning of each request.
     processor: Semaphore,
+    /// The threads for blocking logins.
+    login_threads: Semaphore,
     store: Store,
     /// Closes all connections.
     close_all: Notify,
@@ -97,6 +101,7 @@ impl Server {
                 connect_time: Duration::ZERO,
                 close_time: Duration::ZERO,
                 login_time: Duration::ZERO,
+                blocking_login_time: Duration::ZERO,
                 firewall_timeout: Duration::MAX,
             };
             let port = u16::try_from(servers.len()).unwrap();
@@ -105,6 +110,7 @@ impl Server {
                 state: watch::Sender::new(State::Up),
                 behaviour: Mutex::new(behaviour),
                 processor: Semaphore::new(1),
+                login_threads: Semaphore::new(0),
                 store: Store::new(),
                 close_all: Notify::new(),
                 connects: AtomicUsize::new(0),
@@ -163,6 +169,11 @@ impl Server {
         self.behaviour().login_time = ms(millis);
     }
 
+    pub(crate) fn enable_blocking_logins(&self, millis: u64, threads: usize) {
+        self.behaviour().blocking_login_time = ms(millis);
+        self.login_threads.add_permits(threads);
+    }
+
     pub(crate) fn set_firewall_timeout(&self, millis: u64) {
         self.behaviour().firewall_timeout = ms(millis);
     }
@@ -216,7 +227,7 @@ impl Server {
     /// Takes a new connection, and returns the client's end of it.
     async fn accept(self: Arc<Self>, config: ConnectionConfig) -> Result<Connection, ConnectionError> {
         self.connects.fetch_add(1, Ordering::SeqCst);
-        let Behaviour { connect_time, close_time, login_time, .. } = *self.behaviour();
+        let Behaviour { connect_time, close_time, login_time, blocking_login_time, .. } = *self.behaviour();
         sleep(connect_time).await;
         let (near, far) = tokio::io::duplex(256 * 1024);
         let state = *self.state.borrow();
@@ -235,6 +246,13 @@ impl Server {
             self.wait_until_responsive().await;
             let _turn = self.processor.acquire().await;
             sleep(ms(1)).await;
+        }
+        if !blocking_login_time.is_zero() {
+            let login = tokio::spawn(async move {
+                let _thread = self.login_threads.acquire().await;
+                sleep(blocking_login_time).await;
+            });
+            login.await.map_err(io::Error::other)?;
         }
         let (connection, driver) = Connection::new(near, config);
         tokio::spawn(driver);

@@ -1,12 +1,15 @@
 //! Many workers that wait for jobs in the streams or long calls of a service that is not Riak.
 
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
 use riak_client::ClientConfig;
 use riak_client::riak_kv::RpbListKeysReq;
-use riak_runtime::client::{CallError, CallExt, Cluster, ClusterConfig, ConnectionConfig, PoolConfig, Probe};
-use riak_runtime::{Blob, Request, RiakMessage};
+use riak_runtime::client::{
+    CallError, CallExt, Cluster, ClusterConfig, ConnectionConfig, PoolConfig, Probe, RetryConfig,
+};
+use riak_runtime::{Blob, Coded, Request, RiakMessage};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -92,6 +95,10 @@ fn riak_configs() -> [ClusterConfig; 3] {
 
 /// Starts workers that call again a second after an error, and at once after they have given up.
 fn start_workers(cluster: &Cluster, wait: Wait, give_up_after: Duration) -> JoinSet<()> {
+    start_some_workers(WORKERS, cluster, wait, give_up_after)
+}
+
+fn start_some_workers(count: usize, cluster: &Cluster, wait: Wait, give_up_after: Duration) -> JoinSet<()> {
     let work = |cluster: Cluster| async move {
         loop {
             if let Ok(Err(_)) = timeout(give_up_after, wait.call(&cluster)).await {
@@ -99,7 +106,7 @@ fn start_workers(cluster: &Cluster, wait: Wait, give_up_after: Duration) -> Join
             }
         }
     };
-    (0..WORKERS).map(|_| work(cluster.clone())).collect()
+    (0..count).map(|_| work(cluster.clone())).collect()
 }
 
 fn connected_workers(cluster: &Cluster) -> usize {
@@ -187,6 +194,76 @@ async fn the_number_of_slow_connects_doubles() {
     }
 }
 
+/// Divides the workers among clients, and restarts their server. Returns the time until all workers are back. Meanwhile,
+/// each client makes a unary call every second, which competes for the connections.
+async fn time_to_recover(servers: &[Arc<Server>; 1], clients: usize, give_up_after: Duration) -> Duration {
+    let clusters: Vec<_> = (0..clients).map(|_| own_client(servers, lazy_config())).collect();
+    let mut workers = Vec::new();
+    for cluster in &clusters {
+        workers.push(start_some_workers(WORKERS / clients, cluster, Wait::Stream, give_up_after));
+        wait_until(|| connected_workers(cluster) == WORKERS / clients).await;
+    }
+    stop_for_two_seconds(&servers[0]).await;
+    let (start, mut unary_calls) = (Instant::now(), JoinSet::new());
+    for tenths in 0.. {
+        if clusters.iter().map(connected_workers).sum::<usize>() == WORKERS {
+            break;
+        }
+        assert!(tenths < 3_000, "the workers are not back after five minutes");
+        if tenths % 10 == 0 {
+            unary_calls.extend(clusters.iter().cloned().map(|cluster| async move { cluster.call(Ping).await }));
+        }
+        sleep(ms(100)).await;
+    }
+    start.elapsed()
+}
+
+fn server_with_logins(login_millis: u64, threads: usize) -> [Arc<Server>; 1] {
+    let servers = servers_without_jobs::<1>();
+    servers[0].enable_blocking_logins(login_millis, threads);
+    servers
+}
+
+#[tokio::test(start_paused = true)]
+async fn workers_that_give_up_do_not_overload_a_server_with_slow_logins() {
+    let time = time_to_recover(&server_with_logins(200, 1), 10, ms(30_000)).await;
+    assert!(time <= ms(24_000), "{time:?}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn many_clients_reconnect_at_the_pace_of_slow_logins() {
+    let time = time_to_recover(&server_with_logins(300, 2), 10, DAY).await;
+    assert!(time <= ms(17_000), "{time:?}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn connects_still_double_if_the_server_has_many_threads_or_is_distant() {
+    let time = time_to_recover(&server_with_logins(400, 16), 1, DAY).await;
+    assert!(time <= ms(4_800), "{time:?}");
+    let distant = servers_without_jobs::<1>();
+    distant[0].set_connect_time(600);
+    let time = time_to_recover(&distant, 1, DAY).await;
+    assert!(time <= ms(6_300), "{time:?}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_slowdown_since_before_a_restart_limits_concurrent_connects() {
+    for (connect_time, limit) in [(600, 4), (1_100, 2), (3_100, 1)] {
+        let servers @ [server] = &servers_without_jobs();
+        server.set_connect_time(100);
+        let cluster = own_client(servers, lazy_config());
+        let _workers = start_workers(&cluster, Wait::Stream, DAY);
+        time_until_all_are_connected(&cluster).await;
+        stop_for_two_seconds(server).await;
+        server.set_connect_time(connect_time);
+        sleep(ms(6 * connect_time)).await;
+        let before = server.connects();
+        sleep(ms(10 * connect_time)).await;
+        // Rounded, because a round of connects may begin at either end of this time.
+        assert_eq!((server.connects() - before + 5) / 10, limit, "{connect_time} ms");
+    }
+}
+
 #[tokio::test(start_paused = true)]
 async fn a_load_balancer_without_servers_gets_four_connections_a_second() {
     for connect_time in [0, 20, 100, 150] {
@@ -266,6 +343,79 @@ async fn the_failure_of_a_riak_node_cancels_calls_at_the_others() {
     }
     let config = lazy_config().ping(Ping::OPERATION);
     assert!(repeated_calls(|servers| own_client(servers, config), Wait::StreamOfRiak, State::Down).await > 0);
+}
+
+/// How long the calls of the following tests have run when their server fails.
+const CALL_AGE: Duration = Duration::from_secs(300);
+
+/// Returns settings with a ping, and without retries, so that a cancelled call ends at once.
+fn single_attempt_config() -> ClusterConfig {
+    lazy_config().ping(Ping::OPERATION).retry(RetryConfig::new().max_attempts(1))
+}
+
+/// Lets the server fail during a call, and returns after how many more seconds the call is cancelled.
+async fn seconds_until_cancelled(
+    server: &Server,
+    state: State,
+    call: impl Future<Output = Result<(), CallError>>,
+) -> u64 {
+    let mut call = pin!(call);
+    timeout(CALL_AGE, &mut call).await.unwrap_err();
+    server.set_state(state);
+    if state == State::Down {
+        // A wrong response closes only the connection of the pings. The call keeps its own, as in a shutdown.
+        server.set_responses(|_| Some(frame(Job::CODE, &[])));
+    }
+    let failed_at = Instant::now();
+    let error = timeout(2 * CALL_AGE, call).await.expect("the call is cancelled").unwrap_err();
+    assert!(error.is_timeout(), "{error}");
+    failed_at.elapsed().as_secs()
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_old_stream_leaves_a_server_that_hangs_after_two_minutes() {
+    for state in [State::Frozen, State::Lost] {
+        for interval in [ms(500), DAY] {
+            let servers @ [server] = &Server::start();
+            server.set_latencies(move |request| if request.code == NEXT_JOB { interval } else { ms(1) });
+            server.set_responses(|request| (request.code == NEXT_JOB).then(|| frame(Job::CODE, &[]).repeat(1_000)));
+            let cluster = own_client(servers, single_attempt_config());
+            let read_jobs = async {
+                let mut jobs = cluster.call_stream(WatchJobs).await?;
+                while jobs.next().await.transpose()?.is_some() {}
+                Ok(())
+            };
+            let seconds = seconds_until_cancelled(server, state, read_jobs).await;
+            assert!((118..=122).contains(&seconds), "{state:?}, {interval:?}: {seconds}");
+        }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_old_stream_survives_a_shorter_pause_of_its_server() {
+    let servers @ [server] = &servers_without_jobs();
+    let cluster = own_client(servers, single_attempt_config());
+    let mut call = pin!(Wait::Stream.call(&cluster));
+    for (state, time) in [(State::Up, CALL_AGE), (State::Frozen, ms(100_000)), (State::Up, ms(200_000))] {
+        server.set_state(state);
+        timeout(time, &mut call).await.unwrap_err();
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn long_calls_and_streams_at_riak_or_at_a_stopping_server_wait_as_long_as_they_have_run() {
+    let own_client: fn(&[Arc<Server>], ClusterConfig) -> Cluster = own_client;
+    for (client, wait, state) in [
+        (own_client, Wait::LongCall, State::Frozen),
+        (own_client, Wait::StreamOfRiak, State::Frozen),
+        (riak_client, Wait::Stream, State::Frozen),
+        (own_client, Wait::Stream, State::Down),
+    ] {
+        let servers @ [server] = &servers_without_jobs();
+        let cluster = client(servers, single_attempt_config());
+        let seconds = seconds_until_cancelled(server, state, wait.call(&cluster)).await;
+        assert!(seconds.abs_diff(CALL_AGE.as_secs()) <= 5, "{wait:?}, {state:?}: {seconds}");
+    }
 }
 
 /// Logs have the same text as the statistics.

@@ -79,7 +79,7 @@ pub(crate) async fn run(cluster: &ClusterArgs, args: ImportArgs) -> Result<(), F
         type_props: HashMap::new(),
         unchanged_count: 0,
         is_incomplete: false,
-        progress: Progress::new("objects read"),
+        progress: Progress::hidden("objects read"),
     };
     tokio::select! {
         biased;
@@ -178,6 +178,10 @@ impl Import<'_> {
             }
             if is_empty && value.starts_with(b"\x1f\x8b") {
                 return Err(Failure::Usage("this is a gzip file: zcat FILE | riak-cli import".to_owned()));
+            }
+            if is_empty {
+                // Not earlier, because in `export | import` the line would erase the question whether to scan.
+                self.progress.show();
             }
             is_empty = false;
             // The rest of an invalid value, whose first line was reported.

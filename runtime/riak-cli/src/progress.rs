@@ -18,17 +18,28 @@ pub(crate) struct Progress {
 }
 
 impl Progress {
-    /// Starts to count. `label` says what is counted, such as "objects exported".
+    /// Starts to count, and shows the progress line. `label` says what is counted, such as "objects exported".
     pub(crate) fn new(label: &str) -> Self {
-        // Drawn only once a second, because `export | import` draws two progress lines in the same place.
-        let bar = ProgressBar::with_draw_target(None, ProgressDrawTarget::stderr_with_hz(1));
+        let progress = Self::hidden(label);
+        progress.show();
+        progress
+    }
+
+    /// Starts to count, but draws nothing until [`show`](Self::show) is called.
+    pub(crate) fn hidden(label: &str) -> Self {
+        let bar = ProgressBar::hidden();
         let style = ProgressStyle::with_template(&format!("{{human_pos}} {label}, {{rate}}{{msg}}"));
         let rate = |state: &ProgressState, out: &mut dyn fmt::Write| {
             let _ = write!(out, "{:.0}/s", state.per_sec());
         };
         bar.set_style(style.expect("the template is valid").with_key("rate", rate));
-        bar.enable_steady_tick(Duration::from_secs(1));
         Self { bar, failed: 0, failed_in_a_row: 0 }
+    }
+
+    pub(crate) fn show(&self) {
+        // Drawn only once a second, because `export | import` draws two progress lines in the same place.
+        self.bar.set_draw_target(ProgressDrawTarget::stderr_with_hz(1));
+        self.bar.enable_steady_tick(Duration::from_secs(1));
     }
 
     pub(crate) fn count_done(&mut self) {

@@ -10,6 +10,8 @@ mod mixed_values;
 mod objects;
 mod outages;
 mod outside_nodes;
+#[cfg(unix)]
+mod progress;
 mod requests;
 #[path = "../../../tests/integration/command/schema_dirs.rs"]
 mod schema_dirs;

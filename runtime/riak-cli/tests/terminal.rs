@@ -3,6 +3,7 @@
 use std::ffi::OsStr;
 use std::fs::File;
 use std::io::Read;
+use std::os::fd::OwnedFd;
 use std::os::unix::ffi::OsStrExt;
 use std::process::Stdio;
 
@@ -18,17 +19,23 @@ const CLEAR: &str = "a\x1b[2J\u{9b}2J";
 const CLEAR_ESCAPED: &str = r"a\u001b[2J\u009b2J";
 const CLEAR_IN_BASE64: &str = r#"{"base64":"YRtbMkrCmzJK"}"#;
 
-/// Runs a command whose standard output is a terminal, and returns the output.
-fn on_terminal(node: &Node, args: &[&str]) -> String {
+/// Opens a pseudo-terminal. Returns the end that the test reads, and the end for a command.
+pub(crate) fn open_terminal() -> (File, OwnedFd) {
     let controller = openpt(OpenptFlags::RDWR | OpenptFlags::NOCTTY).unwrap();
     grantpt(&controller).and_then(|()| unlockpt(&controller)).unwrap();
     let path = ptsname(&controller, Vec::new()).unwrap();
     let flags = OFlags::RDWR | OFlags::NOCTTY | OFlags::CLOEXEC;
     let terminal = rustix::fs::open(OsStr::from_bytes(path.as_bytes()), flags, Mode::empty()).unwrap();
+    (controller.into(), terminal)
+}
+
+/// Runs a command whose standard output is a terminal, and returns the output.
+fn on_terminal(node: &Node, args: &[&str]) -> String {
+    let (mut controller, terminal) = open_terminal();
     let mut child = command(node, args).stdout(terminal).stderr(Stdio::null()).spawn().unwrap();
     let mut output = Vec::new();
     // On Linux, the end of the output is an error.
-    let _ = File::from(controller).read_to_end(&mut output);
+    let _ = controller.read_to_end(&mut output);
     assert!(child.wait().unwrap().success(), "{args:?}");
     String::from_utf8(output).unwrap().replace("\r\n", "\n")
 }

@@ -244,6 +244,13 @@ const KNOWN_TEXTS: &[KnownText] = &[
     // The remaining texts begin with the name of another quorum, such as `rw`.
     known("*_val_unsatisfied,*", Kind::QuorumUnmet, "replicas needed: #, responded: #"),
     known("*_val_violation*", Kind::QuorumInvalid, ""),
+    // Sent for listings and other folds by the worker pool of a partition. The second text continues with a stack trace.
+    known("vnode_shutdown", Kind::Other, "a node has stopped during the query: repeat the query when all nodes are up"),
+    known(
+        "{worker_crash,*",
+        Kind::Other,
+        "a node has stopped or failed during the query: repeat the query when all nodes are up",
+    ),
 ];
 
 const PRIMARY_DOWN: &str = "a node that has the data is down";

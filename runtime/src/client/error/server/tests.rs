@@ -147,6 +147,25 @@ fn a_counter_of_more_than_64_bits_is_reported_without_the_stack_trace() {
     }
 }
 
+#[test]
+fn a_query_that_a_stopping_node_has_ended_gets_advice_and_no_retry() {
+    let long_crash =
+        format!("{{worker_crash,\n    {{shutdown,[{}]}},\n    fold}}", "{bitcask,fold_keys,3},".repeat(100));
+    for (reason, cause) in [
+        ("vnode_shutdown", "stopped"),
+        ("{worker_crash,shutdown,fold}", "stopped or failed"),
+        (&long_crash, "stopped or failed"),
+    ] {
+        for text in [reason.to_owned(), format!("{{error,{reason}}}")] {
+            let error = ServerError::new(text, 0);
+            let advice = format!("(a node has {cause} during the query: repeat the query when all nodes are up)");
+            assert!(error.to_string().ends_with(&advice), "{error}");
+            assert_eq!(error.kind(), Kind::Other);
+            assert!(!error.is_retryable() && !error.is_certain_refusal() && !error.is_crash());
+        }
+    }
+}
+
 /// Readers need not know Erlang.
 #[test]
 fn every_erlang_term_is_explained() {

@@ -77,7 +77,7 @@ impl Member<'_> {
     /// Converts the member to a field. Returns `None` if it has errors.
     pub(crate) fn field(
         &self,
-        requirements: &mut Requirements,
+        requirements: &mut Requirements<'_>,
         numbers: &mut FieldNumbers,
         errors: &mut Errors,
     ) -> Option<Field> {
@@ -270,7 +270,7 @@ impl Member<'_> {
         &self,
         field: &mut Field,
         shape: &Shape<'_>,
-        requirements: &mut Requirements,
+        requirements: &mut Requirements<'_>,
         errors: &mut Errors,
     ) -> Option<Literal> {
         let entry = self.attributes.get("default")?;

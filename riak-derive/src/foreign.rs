@@ -15,7 +15,7 @@ pub(crate) fn wire_type(
     runtime: &TokenStream,
     module: &syn::Path,
     field: &Field,
-    ty: &syn::Type,
+    ty: &TokenStream,
 ) -> (Ident, TokenStream) {
     let name = format_ident!("With{}", field.number);
     let wire = quote!(#runtime::wire);

@@ -11,6 +11,7 @@ use crate::attributes::Attributes;
 use crate::context::Context;
 use crate::description;
 use crate::errors::Errors;
+use crate::names::without_self;
 use crate::targets::Target;
 
 /// Emits the impls of a set of frames.
@@ -66,8 +67,8 @@ type Variant<'i> = (&'i Ident, &'i Type);
 
 /// Emits the code of a variant's message, which the compiler looks up.
 fn code_of(context: &Context<'_>, ty: &Type) -> TokenStream {
-    let runtime = context.runtime();
-    quote_spanned!(ty.span()=> <#ty as #runtime::Coded>::CODE)
+    let (runtime, message) = (context.runtime(), without_self(ty, context.input));
+    quote_spanned!(ty.span()=> <#message as #runtime::Coded>::CODE)
 }
 
 /// Emits an assertion for each variant that no earlier variant has the same code.

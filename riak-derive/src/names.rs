@@ -3,8 +3,8 @@
 use std::collections::HashSet;
 
 use proc_macro2::{Group, Ident, Span, TokenStream, TokenTree};
-use quote::ToTokens;
-use syn::{Generics, Type};
+use quote::{ToTokens, quote};
+use syn::{DeriveInput, Generics, Type};
 
 /// Collects the identifiers in tokens. Identifiers after `::` are skipped, because they are resolved relative to the
 /// path before the `::`.
@@ -81,6 +81,17 @@ pub(crate) fn with_path(tokens: TokenStream, name: &str, path: &TokenStream) -> 
         token => TokenStream::from(token),
     };
     tokens.into_iter().map(replace).collect()
+}
+
+/// Replaces `Self` in the type of a field by the declared type, for code outside of the impls of the declared type.
+///
+/// Types have to be classified before this, because the declared type may have a name that the derives know, such as `Bytes`.
+pub(crate) fn without_self(ty: &Type, input: &DeriveInput) -> TokenStream {
+    // With the span of the derive, lints such as clippy's `use_self` do not apply.
+    let mut ident = input.ident.clone();
+    ident.set_span(Span::call_site());
+    let (_, arguments, _) = input.generics.split_for_impl();
+    with_path(ty.to_token_stream(), "Self", &quote!(#ident #arguments))
 }
 
 /// Reports whether a name has the shape of a protobuf identifier. Letters outside ASCII

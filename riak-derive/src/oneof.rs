@@ -122,7 +122,7 @@ fn field(
     variant: &Variant,
     ty: &Type,
     attributes: &Attributes,
-    requirements: &mut Requirements,
+    requirements: &mut Requirements<'_>,
     numbers: &mut FieldNumbers,
     errors: &mut Errors,
 ) -> Option<Field> {

@@ -10,17 +10,17 @@ use riak_codegen::emit::Declared;
 use riak_codegen::model::{Enum, EnumId, Field};
 use syn::punctuated::Punctuated;
 use syn::spanned::Spanned;
-use syn::{GenericParam, Generics, Ident, Token, TypeParamBound, WherePredicate};
+use syn::{DeriveInput, GenericParam, Generics, Ident, Token, TypeParamBound, WherePredicate};
 
 use crate::context::Context;
 use crate::errors::Errors;
 use crate::foreign;
-use crate::names::{all_names, type_names, with_static};
+use crate::names::{all_names, type_names, with_static, without_self};
 use crate::placeholders::placeholder_enum;
 use crate::types::{Value, refers_to};
 
 /// The requirements collected from the fields of a type.
-pub(crate) struct Requirements {
+pub(crate) struct Requirements<'i> {
     /// The declaration of the type, with the bounds that its fields need.
     pub(crate) declared: Declared,
     /// The wire types of foreign fields, and other items for the block of impls.
@@ -29,8 +29,8 @@ pub(crate) struct Requirements {
     pub(crate) enums: Vec<Enum>,
     /// The path of the runtime.
     runtime: TokenStream,
-    /// The name of the type itself.
-    ident: Ident,
+    /// The type itself.
+    input: &'i DeriveInput,
     /// The names of the type's generic parameters, including lifetimes.
     parameters: HashSet<String>,
     /// The const parameters, which need no bound.
@@ -39,8 +39,8 @@ pub(crate) struct Requirements {
     decodable: HashSet<String>,
 }
 
-impl Requirements {
-    pub(crate) fn new(context: &Context<'_>, errors: &mut Errors) -> Self {
+impl<'i> Requirements<'i> {
+    pub(crate) fn new(context: &Context<'i>, errors: &mut Errors) -> Self {
         let generics = &context.input.generics;
         let parameters = generics.params.iter().map(|parameter| match parameter {
             GenericParam::Type(ty) => ty.ident.to_string(),
@@ -52,7 +52,7 @@ impl Requirements {
             items: TokenStream::new(),
             enums: vec![placeholder_enum("Enum", "Value")],
             runtime: context.runtime(),
-            ident: context.input.ident.clone(),
+            input: context.input,
             parameters: parameters.collect(),
             const_parameters: generics.const_params().map(|constant| constant.ident.to_string()).collect(),
             decodable: decode_bounds(generics),
@@ -67,7 +67,7 @@ impl Requirements {
     pub(crate) fn add_message(&mut self, value: &Value<'_>) {
         let ty = value.ty.to_token_stream();
         let names = self.parameters_in(value.ty);
-        if refers_to(value.ty, &self.ident) || names.iter().all(|name| self.const_parameters.contains(name)) {
+        if refers_to(value.ty, &self.input.ident) || names.iter().all(|name| self.const_parameters.contains(name)) {
             return;
         }
         let needs_no_bound = |name: &String| self.decodable.contains(name) || self.const_parameters.contains(name);
@@ -89,13 +89,13 @@ impl Requirements {
     }
 
     /// Returns the parameters that occur in a type, without lifetimes, which need no bound.
-    fn parameters_in(&self, ty: &syn::Type) -> BTreeSet<String> {
+    fn parameters_in(&self, ty: &impl ToTokens) -> BTreeSet<String> {
         let mut names = HashSet::new();
         type_names(ty.to_token_stream(), &mut names);
         names.into_iter().filter(|name| self.parameters.contains(name)).collect()
     }
 
-    fn is_dependent(&self, ty: &syn::Type) -> bool {
+    fn is_dependent(&self, ty: &impl ToTokens) -> bool {
         !self.parameters_in(ty).is_empty()
     }
 
@@ -107,8 +107,9 @@ impl Requirements {
         ty: &syn::Type,
         errors: &mut Errors,
     ) -> Option<String> {
+        let ty = &without_self(ty, self.input);
         let mut names = Vec::new();
-        all_names(ty.to_token_stream(), &mut names);
+        all_names(ty.clone(), &mut names);
         if names.iter().any(|name| self.parameters.contains(name)) {
             errors.add(ty, "a module converts one type: one that depends on no parameter of this type");
             return None;
@@ -120,6 +121,7 @@ impl Requirements {
 
     /// Adds a placeholder enum of this type that has one known value.
     pub(crate) fn add_enum_value(&mut self, ty: &syn::Type, variant: &Ident, errors: &mut Errors) -> EnumId {
+        let ty = &without_self(ty, self.input);
         if self.is_dependent(ty) {
             errors.add(ty, "a default is a value of one enum: write the type that is meant, and no parameter");
         }
@@ -137,11 +139,12 @@ impl Requirements {
         tags: &impl ToTokens,
         errors: &mut Errors,
     ) {
+        let ty = &without_self(ty, self.input);
         if self.is_dependent(ty) {
             errors.add(ty, "a oneof depends on no type parameter: write the type that is meant");
             return;
         }
-        let (runtime, ty) = (&self.runtime, with_static(ty.to_token_stream()));
+        let (runtime, ty) = (&self.runtime, with_static(ty.clone()));
         let listed = listed.iter().map(|number| proc_macro2::Literal::u32_unsuffixed(*number));
         self.items.extend(quote_spanned! {tags.span()=>
             const _: () = ::core::assert!(

@@ -55,18 +55,18 @@ pub(super) fn read(context: &Context<'_>, members: &Fields, errors: &mut Errors)
 }
 
 /// A message with the members that have been added so far.
-struct MessageBuilder {
+struct MessageBuilder<'i> {
     message: Message,
     /// The field numbers and names in use. Reports duplicates, and assigns the numbers for `auto_tags`.
     numbers: FieldNumbers,
     /// What the impls need besides the message: bounds and helper items, and in `declared` the names and spans of the
     /// Rust declaration.
-    requirements: Requirements,
+    requirements: Requirements<'i>,
     /// The fields and oneofs in the order of declaration, each with the Rust type of one value.
     members: Vec<(MemberIndex, TokenStream)>,
 }
 
-impl MessageBuilder {
+impl MessageBuilder<'_> {
     /// Adds the member at `position`. In a tuple struct, the position is also the member's name.
     fn add_member(&mut self, position: usize, declaration: &syn::Field, errors: &mut Errors) {
         let attributes = Attributes::read(&declaration.attrs, errors);

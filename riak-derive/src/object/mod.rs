@@ -22,7 +22,7 @@ use self::objects_type::ObjectsType;
 use crate::attributes::{Attributes, Entry};
 use crate::errors::Errors;
 use crate::local_names::{OBJECT_VARIABLES, with_local_names};
-use crate::names::{type_names, with_span};
+use crate::names::{type_names, with_span, without_self};
 use crate::targets::Target;
 use crate::types::{has_fractions, is_byte_list};
 use crate::warning;
@@ -212,7 +212,7 @@ impl<'i> Object<'i> {
             let text = "an object is read from Riak, so it must own its data: write `String` instead of `&str`";
             errors.add(lifetime, text);
         }
-        let members = members(&data.fields, &client, errors);
+        let members = members(input, &data.fields, &client, errors);
         let merge = attributes.flag("merge", errors).then(|| attributes.span("merge")).flatten();
         if let Some(span) = merge.filter(|_| members.iter().any(|member| member.merge.is_some())) {
             let text = "the type's own merge merges the members, too: remove `merge` here or there";
@@ -279,7 +279,7 @@ fn format(attributes: &Attributes, client: &TokenStream, errors: &mut Errors) ->
     quote!(#client::typed::#name)
 }
 
-fn members(fields: &Fields, client: &TokenStream, errors: &mut Errors) -> Vec<Member> {
+fn members(input: &DeriveInput, fields: &Fields, client: &TokenStream, errors: &mut Errors) -> Vec<Member> {
     let mut members = Vec::new();
     for (member, field) in fields.members().zip(fields) {
         let attributes = Attributes::read(&field.attrs, errors);
@@ -314,7 +314,7 @@ fn members(fields: &Fields, client: &TokenStream, errors: &mut Errors) -> Vec<Me
             skip: attributes.flag("skip", errors).then(|| attributes.span("skip")).flatten(),
             serde,
             allows_warnings: warning::are_allowed(&field.attrs),
-            ty: field.ty.to_token_stream(),
+            ty: without_self(&field.ty, input),
             span: field.ty.span().resolved_at(Span::call_site()),
             ident: member,
             name,

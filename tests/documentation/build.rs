@@ -7,10 +7,11 @@ use std::{env, fs};
 const README: &str = "../../README.md";
 
 /// The schemas: the page, a text that only this schema has on the page, and the file to write.
-const SCHEMAS: [[&str; 3]; 3] = [
+const SCHEMAS: [[&str; 3]; 4] = [
     ["../../docs/extending-riak.md", "service Acme", "acme.proto"],
     ["../../docs/your-own-protocol.md", "service Greeter", "greeter.proto"],
     ["../../docs/your-own-protocol.md", "service Thermostat", "thermostat.proto"],
+    ["../../docs/your-own-protocol.md", "service Health", "health.proto"],
 ];
 
 /// Programs that tests run: the page, a text that only this program has on the page, and the file to write.

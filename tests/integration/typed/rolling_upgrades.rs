@@ -47,9 +47,9 @@ async fn visit<T: Version>(objects: &Typed<T>) -> T {
 
 /// A copy of `rewrite` in `docs/stored-values.md`.
 async fn rewrite<T: RiakObject>(objects: &Typed<T>, change: impl Fn(&mut T)) -> Result<(), ObjectError> {
-    let mut keys = objects.list_keys_by_scanning_the_cluster();
-    while let Some(key) = keys.next().await {
-        match objects.update(key?, &change).await {
+    let keys = objects.list_keys_by_scanning_the_cluster();
+    for key in keys.all().await? {
+        match objects.update(key, &change).await {
             Ok(_) | Err(ObjectError::NotFound(_)) => {}
             Err(error) => return Err(error),
         }

@@ -85,7 +85,7 @@ pub(crate) fn with_path(tokens: TokenStream, name: &str, path: &TokenStream) -> 
 
 /// Replaces `Self` in the type of a field by the declared type, for code outside of the impls of the declared type.
 ///
-/// Types have to be classified before this, because the declared type may have a name that the derives know, such as `Bytes`.
+/// Do not infer a wire type from the result, because a message may have the name of a scalar, such as `Bytes`.
 pub(crate) fn without_self(ty: &Type, input: &DeriveInput) -> TokenStream {
     // With the span of the derive, lints such as clippy's `use_self` do not apply.
     let mut ident = input.ident.clone();

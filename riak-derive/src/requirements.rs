@@ -29,7 +29,7 @@ pub(crate) struct Requirements<'i> {
     pub(crate) enums: Vec<Enum>,
     /// The path of the runtime.
     runtime: TokenStream,
-    /// The type itself.
+    /// The type as the user has written it.
     input: &'i DeriveInput,
     /// The names of the type's generic parameters, including lifetimes.
     parameters: HashSet<String>,

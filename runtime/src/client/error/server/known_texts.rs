@@ -241,7 +241,7 @@ const KNOWN_TEXTS: &[KnownText] = &[
     ),
     known("{dw_val_unsatisfied,*", Kind::QuorumUnmet, "replicas that have to store the write: #, stored: #"),
     known("{node_confirms_val_unsatisfied,*", Kind::QuorumUnmet, "nodes needed for the write: #, responded: #"),
-    // The remaining texts begin with the name of another quorum, such as `rw`.
+    // The next two texts begin with the name of another quorum, such as `rw`.
     known("*_val_unsatisfied,*", Kind::QuorumUnmet, "replicas needed: #, responded: #"),
     known("*_val_violation*", Kind::QuorumInvalid, ""),
     // Sent for listings and other folds by the worker pool of a partition. The second text continues with a stack trace.

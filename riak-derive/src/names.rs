@@ -87,11 +87,17 @@ pub(crate) fn with_path(tokens: TokenStream, name: &str, path: &TokenStream) -> 
 ///
 /// Do not infer a wire type from the result, because a message may have the name of a scalar, such as `Bytes`.
 pub(crate) fn without_self(ty: &Type, input: &DeriveInput) -> TokenStream {
+    let tokens = ty.to_token_stream();
+    // A macro that takes `Self` as an identifier would reject `Tree<T>`.
+    let has_macro = tokens.to_string().contains('!');
+    if has_macro && !input.generics.params.is_empty() {
+        return tokens;
+    }
     // With the span of the derive, lints such as clippy's `use_self` do not apply.
     let mut ident = input.ident.clone();
     ident.set_span(Span::call_site());
     let (_, arguments, _) = input.generics.split_for_impl();
-    with_path(ty.to_token_stream(), "Self", &quote!(#ident #arguments))
+    with_path(tokens, "Self", &quote!(#ident #arguments))
 }
 
 /// Reports whether a name has the shape of a protobuf identifier. Letters outside ASCII

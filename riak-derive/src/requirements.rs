@@ -107,7 +107,9 @@ impl<'i> Requirements<'i> {
         ty: &syn::Type,
         errors: &mut Errors,
     ) -> Option<String> {
-        let ty = &without_self(ty, self.input);
+        // The wire type has no parameters, so it cannot name a generic message. There, `Self` compiles only if the
+        // field's type does not depend on it.
+        let ty = &if self.parameters.is_empty() { without_self(ty, self.input) } else { ty.to_token_stream() };
         let mut names = Vec::new();
         all_names(ty.clone(), &mut names);
         if names.iter().any(|name| self.parameters.contains(name)) {

@@ -187,3 +187,42 @@ fn terms_and_maps_have_fields_with_self() {
     let update = region.change(None, riak_client::riak_dt::MapUpdate::default()).unwrap().encode_to_vec();
     assert!(update.ends_with(b"by"), "{update:?}");
 }
+
+#[test]
+fn a_generic_message_converts_a_type_that_is_the_same_for_every_self() {
+    trait Signed {
+        type Signature;
+    }
+
+    impl<T> Signed for T {
+        type Signature = [u8; 2];
+    }
+
+    #[derive(Clone, Debug, Default, RiakMessage)]
+    struct Letter<'a> {
+        #[riak(tag = 1)]
+        text: &'a str,
+        #[riak(tag = 2, bytes, with = "array")]
+        signature: <Self as Signed>::Signature,
+    }
+
+    assert_eq!(Letter { text: "t", signature: *b"ab" }.encode_to_vec(), b"\x0a\x01t\x12\x02ab");
+}
+
+#[test]
+fn a_generic_object_passes_self_to_a_macro_as_an_identifier() {
+    macro_rules! id_of {
+        ($owner:ident) => { Id<$owner> };
+    }
+
+    #[derive(RiakObject)]
+    #[riak(bucket = "files")]
+    struct File<T> {
+        #[riak(key)]
+        id: id_of!(Self),
+        #[riak(value)]
+        content: T,
+    }
+
+    assert_eq!(File { id: Id(7, PhantomData), content: 1_u8 }.key().0, 7);
+}

@@ -84,13 +84,13 @@ pub(crate) fn with_path(tokens: TokenStream, name: &str, path: &TokenStream) -> 
 }
 
 /// Replaces `Self` in the type of a field by the declared type, for code outside of the impls of the declared type.
+/// A type that calls a macro stays unchanged, because the macro's patterns may not match the replacement.
 ///
 /// Do not infer a wire type from the result, because a message may have the name of a scalar, such as `Bytes`.
 pub(crate) fn without_self(ty: &Type, input: &DeriveInput) -> TokenStream {
     let tokens = ty.to_token_stream();
-    // A macro that takes `Self` as an identifier would reject `Tree<T>`.
-    let has_macro = tokens.to_string().contains('!');
-    if has_macro && !input.generics.params.is_empty() {
+    let calls_macro = tokens.to_string().contains('!');
+    if calls_macro {
         return tokens;
     }
     // With the span of the derive, lints such as clippy's `use_self` do not apply.

@@ -107,8 +107,8 @@ impl<'i> Requirements<'i> {
         ty: &syn::Type,
         errors: &mut Errors,
     ) -> Option<String> {
-        // The wire type has no parameters, so it cannot name a generic message. There, `Self` compiles only if the
-        // field's type does not depend on it.
+        // The wire type has no parameters, so it cannot name a generic message. `Self` then means the wire type, which
+        // compiles only if the field's type is the same for every `Self`.
         let ty = &if self.parameters.is_empty() { without_self(ty, self.input) } else { ty.to_token_stream() };
         let mut names = Vec::new();
         all_names(ty.clone(), &mut names);

@@ -226,3 +226,23 @@ fn a_generic_object_passes_self_to_a_macro_as_an_identifier() {
 
     assert_eq!(File { id: Id(7, PhantomData), content: 1_u8 }.key().0, 7);
 }
+
+#[test]
+fn a_macro_can_match_the_word_self() {
+    macro_rules! key_of {
+        (Self) => {
+            u64
+        };
+    }
+
+    #[derive(RiakObject)]
+    #[riak(bucket = "files")]
+    struct File {
+        #[riak(key)]
+        id: key_of!(Self),
+        #[riak(value)]
+        content: u8,
+    }
+
+    assert_eq!(*File { id: 7, content: 1 }.key(), 7);
+}

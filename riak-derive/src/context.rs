@@ -1,6 +1,6 @@
 //! [`Context`]: the parts of a declaration that do not depend on its fields, for messages, oneofs and enums alike.
 
-use proc_macro2::{Span, TokenStream, TokenTree};
+use proc_macro2::{TokenStream, TokenTree};
 use quote::ToTokens;
 use riak_codegen::emit::{Declared, Options, Pairing};
 use syn::ext::IdentExt;
@@ -8,7 +8,7 @@ use syn::{DeriveInput, Ident};
 
 use crate::attributes::Attributes;
 use crate::errors::Errors;
-use crate::names::{all_names, without_brackets};
+use crate::names::{all_names, call_site_ident, without_brackets};
 
 /// The derived type and the settings of the derive.
 pub(crate) struct Context<'i> {
@@ -27,12 +27,9 @@ impl Context<'_> {
         self.runtime.parse().unwrap_or_default()
     }
 
-    /// Returns the type's name with the span of the macro call, so that lints about
-    /// user code, such as the use of a deprecated type, do not apply.
+    /// Returns the type's name for use in emitted code.
     pub(crate) fn ident(&self) -> Ident {
-        let mut ident = self.input.ident.clone();
-        ident.set_span(Span::call_site());
-        ident
+        call_site_ident(self.input)
     }
 
     pub(crate) fn options(&self) -> Options {

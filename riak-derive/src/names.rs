@@ -83,19 +83,24 @@ pub(crate) fn with_path(tokens: TokenStream, name: &str, path: &TokenStream) -> 
     tokens.into_iter().map(replace).collect()
 }
 
-/// Replaces `Self` in the type of a field by the declared type, for code outside of the impls of the declared type.
-/// A type that calls a macro stays unchanged, because the macro's patterns may not match the replacement.
+/// Returns the type's name with the span of the macro call, so that lints about user code, such as the use of a
+/// deprecated type, do not apply.
+pub(crate) fn call_site_ident(input: &DeriveInput) -> Ident {
+    let mut ident = input.ident.clone();
+    ident.set_span(Span::call_site());
+    ident
+}
+
+/// Replaces `Self` in a field's type by the user's type, for emitted code in which `Self` means something else.
+/// A type that contains `!` is returned unchanged, because a macro's patterns may not match the replacement.
 ///
 /// Do not infer a wire type from the result, because a message may have the name of a scalar, such as `Bytes`.
 pub(crate) fn without_self(ty: &Type, input: &DeriveInput) -> TokenStream {
     let tokens = ty.to_token_stream();
-    let calls_macro = tokens.to_string().contains('!');
-    if calls_macro {
+    if tokens.to_string().contains('!') {
         return tokens;
     }
-    // With the span of the derive, lints such as clippy's `use_self` do not apply.
-    let mut ident = input.ident.clone();
-    ident.set_span(Span::call_site());
+    let ident = call_site_ident(input);
     let (_, arguments, _) = input.generics.split_for_impl();
     with_path(tokens, "Self", &quote!(#ident #arguments))
 }

@@ -15,7 +15,7 @@ use syn::{Data, DeriveInput, Fields, Ident, Type};
 
 use crate::attributes::Attributes;
 use crate::errors::Errors;
-use crate::names::depends_on_parameter;
+use crate::names::{call_site_ident, depends_on_parameter};
 use crate::targets::Target;
 use crate::types::{arguments, is_byte_list, last_name, last_segment, ungroup};
 
@@ -45,8 +45,7 @@ pub(crate) fn derive(input: &DeriveInput) -> TokenStream {
     }
 
     // Use the span of the derive, so that the compiler reports a missing trait there.
-    let mut ident = input.ident.clone();
-    ident.set_span(Span::call_site());
+    let ident = call_site_ident(input);
     let (impl_generics, type_generics, where_clause) = input.generics.split_for_impl();
     let predicates = where_clause.into_iter().flat_map(|clause| &clause.predicates);
     let bounds = bounds(input, &members, &client);

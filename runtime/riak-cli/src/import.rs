@@ -180,7 +180,7 @@ impl Import<'_> {
                 return Err(Failure::Usage("this is a gzip file: zcat FILE | riak-cli import".to_owned()));
             }
             if is_empty {
-                // Not earlier, because in `export | import` the progress line would erase the question whether to scan.
+                // In `export | import`, a progress line before the first input would erase the prompt of `export`.
                 self.progress.show();
             }
             is_empty = false;

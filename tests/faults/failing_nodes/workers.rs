@@ -363,7 +363,7 @@ async fn seconds_until_cancelled(
     timeout(CALL_AGE, &mut call).await.unwrap_err();
     server.set_state(state);
     if state == State::Down {
-        // A wrong response closes only the connection of the pings. The call keeps its own, as in a shutdown.
+        // A wrong response closes the ping's connection. The call's connection stays open, as in a shutdown.
         server.set_responses(|_| Some(frame(Job::CODE, &[])));
     }
     let failed_at = Instant::now();

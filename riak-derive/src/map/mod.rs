@@ -1,7 +1,7 @@
 //! `#[derive(RiakMap)]`: stores a struct as a Riak map, with a field for each member.
 //!
 //! The kind of each map field is an associated constant of the member's type. The derive itself only recognises
-//! `Option`, and types that are common mistakes.
+//! `Option`, maps of the struct itself, and types that are common mistakes.
 
 mod warnings;
 
@@ -11,7 +11,7 @@ use proc_macro2::{Span, TokenStream};
 use quote::{quote, quote_spanned};
 use syn::ext::IdentExt;
 use syn::spanned::Spanned;
-use syn::{Data, DeriveInput, Fields, Ident, Type};
+use syn::{Data, DeriveInput, Fields, Ident, Type, TypePath};
 
 use crate::attributes::Attributes;
 use crate::errors::Errors;
@@ -203,7 +203,7 @@ fn default_check(ty: &Type, client: &TokenStream) -> TokenStream {
     quote_spanned!(span=> const _: () = ::core::assert!(<#ty as #client::MapValue>::DEFAULT_IS_NOTHING, "{}", #error);)
 }
 
-/// Returns the bounds of a generic struct: one for each member whose type depends on a parameter.
+/// Returns the bounds of a generic struct, for the members whose types depend on a parameter.
 fn bounds(input: &DeriveInput, members: &[Member<'_>], client: &TokenStream) -> Vec<TokenStream> {
     if input.generics.type_params().next().is_none() {
         return Vec::new();
@@ -214,6 +214,12 @@ fn bounds(input: &DeriveInput, members: &[Member<'_>], client: &TokenStream) -> 
         if !depends_on_parameter(ty, &input.generics) {
             continue;
         }
+        if member.field.is_some()
+            && let Some(replacement) = recursive_map_bounds(ty, input, client)
+        {
+            bounds.extend(replacement);
+            continue;
+        }
         bounds.push(match (&member.field, member.is_optional) {
             (None, _) => quote!(#ty: ::core::default::Default),
             (Some(_), true) => quote!(#ty: #client::MapValue),
@@ -221,4 +227,33 @@ fn bounds(input: &DeriveInput, members: &[Member<'_>], client: &TokenStream) -> 
         });
     }
     bounds
+}
+
+/// If `ty` is the struct itself, inside any number of `BTreeMap`s and `HashMap`s, returns the bounds of their keys and
+/// hashers. With a bound on the whole type, the impl would require itself (E0275).
+///
+/// Returns `None` for all other types, because the derive does not know their impls: an `Id<Self>` may need its bound.
+fn recursive_map_bounds(ty: &Type, input: &DeriveInput, client: &TokenStream) -> Option<Vec<TokenStream>> {
+    let Type::Path(TypePath { qself: None, path, .. }) = ungroup(ty) else { return None };
+    let segment = path.segments.last()?;
+    // `other::Folder<T>` may be another type with the same name.
+    let is_own_name = path.segments.len() == 1 && segment.ident == input.ident && !segment.arguments.is_empty();
+    if is_own_name || path.is_ident("Self") {
+        return Some(Vec::new());
+    }
+    let key_traits = match segment.ident.to_string().as_str() {
+        "BTreeMap" => quote!(::core::cmp::Ord),
+        "HashMap" => quote!(::core::cmp::Eq + ::core::hash::Hash),
+        _ => return None,
+    };
+    let arguments = arguments(segment);
+    let [key, value, ..] = arguments[..] else { return None };
+    let mut bounds = recursive_map_bounds(value, input, client)?;
+    if depends_on_parameter(key, &input.generics) {
+        bounds.push(quote!(#key: #client::RiakTerm + #key_traits));
+    }
+    if let Some(hasher) = arguments.get(2).filter(|hasher| depends_on_parameter(hasher, &input.generics)) {
+        bounds.push(quote!(#hasher: ::core::hash::BuildHasher + ::core::default::Default));
+    }
+    Some(bounds)
 }

@@ -4,6 +4,7 @@ mod concurrent;
 mod edits;
 mod keyed;
 mod once;
+mod recursive;
 mod unreadable;
 mod updates;
 

@@ -1,0 +1,93 @@
+//! Generic maps that contain or name themselves.
+
+use std::collections::{BTreeMap, HashMap};
+use std::hash::RandomState;
+use std::marker::PhantomData;
+
+use riak_client::data_type::MapFieldType;
+use riak_client::riak_dt::{MapEntry, MapUpdate};
+use riak_client::typed::{MapValue, ValueFault};
+use riak_client::{Counter, RiakMap};
+
+use crate::{block_on, connect};
+
+#[derive(Clone, Debug, Default, PartialEq, RiakMap)]
+struct Folder<T> {
+    note: T,
+    children: BTreeMap<String, Folder<T>>,
+}
+
+/// Stores a map, and returns what a read finds.
+async fn store_and_read<T: RiakMap + Clone + Send + Sync>(map: &T) -> T {
+    let riak = connect().await;
+    let stored = riak.typed_map::<T>("recursive", "k");
+    stored.edit(|stored| stored.clone_from(map)).await.unwrap();
+    stored.get().await.unwrap().unwrap()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn concurrent_edits_of_a_tree_are_merged() {
+    let riak = connect().await;
+    let root = riak.typed_map::<Folder<Counter>>("folders", "root");
+    let visit = |root: &mut Folder<Counter>| {
+        root.children.entry("a".into()).or_default().children.entry("b".into()).or_default().note += 1;
+    };
+    let edit = root.edit(|mine| {
+        block_on(root.edit(visit)).unwrap();
+        visit(mine);
+    });
+    edit.await.unwrap();
+    assert_eq!(root.get().await.unwrap().unwrap().children["a"].children["b"].note.value(), 2);
+}
+
+#[tokio::test]
+async fn keys_and_hashers_may_be_parameters() {
+    #[derive(Clone, Default, RiakMap)]
+    struct Tree<A, B, S> {
+        size: u32,
+        groups: Option<std::collections::BTreeMap<A, HashMap<B, Self, S>>>,
+    }
+
+    let leaves = HashMap::from([("leaf".to_owned(), Tree { size: 1, groups: None })]);
+    let tree: Tree<u8, String, RandomState> = Tree { size: 2, groups: Some([(7, leaves)].into()) };
+    let read = store_and_read(&tree).await;
+    assert_eq!((read.size, read.groups.unwrap()[&7]["leaf"].size), (2, 1));
+}
+
+trait Entity {}
+
+/// A field of a map only if `T` is an [`Entity`].
+#[derive(Clone, Debug, Default, PartialEq)]
+struct Id<T>(u32, PhantomData<T>);
+
+impl<T: Entity> MapValue for Id<T> {
+    const TYPE: MapFieldType = MapFieldType::Register;
+
+    fn read(stored: &MapEntry) -> Result<Self, ValueFault> {
+        u32::read(stored).map(|id| Self(id, PhantomData))
+    }
+
+    fn change(&self, stored: Option<&MapEntry>, update: MapUpdate) -> Option<MapUpdate> {
+        self.0.change(stored, update)
+    }
+}
+
+#[tokio::test]
+async fn a_member_that_only_names_the_type_keeps_its_bound() {
+    #[derive(Clone, Debug, Default, PartialEq, RiakMap)]
+    struct Folder<T> {
+        parent: Option<Id<Self>>,
+        links: BTreeMap<String, Id<Folder<T>>>,
+        /// Another type with the same name.
+        others: BTreeMap<String, self::Folder<T>>,
+    }
+
+    impl Entity for Folder<u8> {}
+
+    let folder = Folder::<u8> {
+        parent: Some(Id(1, PhantomData)),
+        links: [("link".into(), Id(2, PhantomData))].into(),
+        others: [("other".into(), self::Folder { note: 3, children: BTreeMap::new() })].into(),
+    };
+    assert_eq!(store_and_read(&folder).await, folder);
+}

@@ -5,26 +5,24 @@
 //!
 //! ```sh
 //! cargo run -p riak-testkit --bin riak-node # in another terminal
-//! cargo run -p riak-shop                    # RIAK_URL=riak://node-1,node-2?timeout=3s selects other nodes
+//! cargo run -p riak-shop
 //! curl -X PUT localhost:3000/products/nuts --json '{"cents": 450}'
 //! curl localhost:3000/carts/ada/nuts --json '{"count": 2}' # prints the cart, and the number of the next order
 //! curl -X PUT localhost:3000/orders/ada/1
 //! ```
 //!
+//! `RIAK_URL='riak://node-1,node-2?timeout=3s&query_timeout=5s'` selects other nodes.
 //! `SHOP_ADDR=127.0.0.1:4000` makes the shop listen at another address.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 use axum::extract::{Path, Query, State};
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post, put};
 use axum::{Json, Router};
-use riak_client::client::{Cluster, With};
 use riak_client::{
-    Blob, CallError, CallOptions, Counter, NotSent, ObjectError, Riak, RiakMap, RiakObject, ServerError,
-    ServerErrorKind,
+    Blob, CallError, Counter, NotSent, ObjectError, Riak, RiakMap, RiakObject, ServerError, ServerErrorKind,
 };
 use serde::{Deserialize, Serialize};
 
@@ -147,20 +145,15 @@ impl Cart {
 
 #[tokio::main]
 async fn main() -> Result<(), Box<dyn std::error::Error>> {
-    let url = std::env::var("RIAK_URL").unwrap_or("riak://127.0.0.1:8087?timeout=3s".into());
+    let url = std::env::var("RIAK_URL").unwrap_or("riak://127.0.0.1:8087?timeout=3s&query_timeout=5s".into());
     let riak = Riak::connect(url).await?;
     let address = std::env::var("SHOP_ADDR").unwrap_or("127.0.0.1:3000".into());
     let listener = tokio::net::TcpListener::bind(address).await?;
-    axum::serve(listener, shop(&riak)).await?;
+    axum::serve(listener, shop(riak)).await?;
     Ok(())
 }
 
-/// A client whose calls have a deadline.
-type Client = Riak<With<Cluster>>;
-
-fn shop(riak: &Riak) -> Router {
-    // Unlike the option `timeout`, this also limits queries.
-    let riak: Client = riak.with(CallOptions::new().timeout(Duration::from_secs(3)));
+fn shop(riak: Riak) -> Router {
     Router::new()
         .route("/ready", get(ready))
         .route("/products", get(products))
@@ -173,7 +166,7 @@ fn shop(riak: &Riak) -> Router {
 }
 
 /// Reports whether Riak serves requests. It does not matter whether the key exists.
-async fn ready(State(riak): State<Client>) -> Result<(), Failure> {
+async fn ready(State(riak): State<Riak>) -> Result<(), Failure> {
     riak.typed::<Product>().get("any").await?;
     Ok(())
 }
@@ -190,7 +183,7 @@ struct ProductPage {
     next: Option<Blob>,
 }
 
-async fn products(State(riak): State<Client>, Query(query): Query<PageQuery>) -> Result<Json<ProductPage>, Failure> {
+async fn products(State(riak): State<Riak>, Query(query): Query<PageQuery>) -> Result<Json<ProductPage>, Failure> {
     let page = riak.typed::<Product>().by_key(..).after(query.after).page(20).await?;
     Ok(Json(ProductPage { products: page.objects, next: page.next }))
 }
@@ -201,7 +194,7 @@ struct Price {
 }
 
 async fn set_price(
-    State(riak): State<Client>,
+    State(riak): State<Riak>,
     Path(name): Path<String>,
     Json(Price { cents }): Json<Price>,
 ) -> Result<(), Failure> {
@@ -223,7 +216,7 @@ impl CartPage {
     }
 }
 
-async fn cart(State(riak): State<Client>, Path(customer): Path<String>) -> Result<Json<CartPage>, Failure> {
+async fn cart(State(riak): State<Riak>, Path(customer): Path<String>) -> Result<Json<CartPage>, Failure> {
     let cart = riak.typed_map::<Cart>("shop-carts", customer).get().await?;
     Ok(CartPage::of(&cart.unwrap_or_default()))
 }
@@ -234,7 +227,7 @@ struct Change {
 }
 
 async fn add(
-    State(riak): State<Client>,
+    State(riak): State<Riak>,
     Path((customer, product)): Path<(String, String)>,
     Json(change): Json<Change>,
 ) -> Result<Json<CartPage>, Failure> {
@@ -247,7 +240,7 @@ async fn add(
 /// Makes an order, or returns it if it exists. The shop repeats this request before it packs the order, because a
 /// concurrent request may have changed the order after the copy was saved.
 async fn order(
-    State(riak): State<Client>,
+    State(riak): State<Riak>,
     Path((customer, number)): Path<(String, u32)>,
 ) -> Result<Json<Order>, Failure> {
     let cart = riak.typed_map::<Cart>("shop-carts", customer.as_str());
@@ -260,7 +253,7 @@ async fn order(
     Ok(Json(order))
 }
 
-async fn orders(State(riak): State<Client>, Path(customer): Path<String>) -> Result<Json<Vec<Order>>, Failure> {
+async fn orders(State(riak): State<Riak>, Path(customer): Path<String>) -> Result<Json<Vec<Order>>, Failure> {
     Ok(Json(riak.typed::<Order>().by_customer(customer).await?))
 }
 

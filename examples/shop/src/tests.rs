@@ -24,7 +24,7 @@ impl Shop {
         let node = Node::builder().data_types().start().await.unwrap();
         let address = std::env::var("RIAK_ADDR").unwrap_or(node.addr().to_string());
         let time = std::time::SystemTime::UNIX_EPOCH.elapsed().unwrap();
-        let router = super::shop(&Riak::connect(address).await.unwrap());
+        let router = super::shop(Riak::connect(address).await.unwrap());
         (node, Self { router, prefix: format!("{}-", time.as_nanos()) })
     }
 

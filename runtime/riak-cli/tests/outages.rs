@@ -84,6 +84,19 @@ async fn a_listing_fails_if_the_outage_outlasts_the_timeout() {
     riak(&node, &["--url", &url, "ls", "b"]).assert_fails(1, "");
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn an_export_fails_if_a_page_outlasts_the_query_timeout() {
+    let node = GatedNode::start(MessageCode::RpbIndexReq).await;
+    riak(&node, &["put", "b", "k", "v"]).text();
+    let export = |options| riak(&node, &["--url", &format!("{}?{options}", node.url()), "export", "b"]);
+    assert_eq!(export("query_timeout=1h").text().lines().last(), Some(r#"{"end":{"objects":1}}"#));
+
+    node.hold_after(0);
+    let failed = export("timeout=1s&query_timeout=200ms");
+    assert_eq!(failed.code, 1, "{}", failed.stderr);
+    assert!(!String::from_utf8_lossy(&failed.stdout).contains(r#"{"end":"#));
+}
+
 /// Lists the keys `a` and `b`. Its first listing fails between them.
 #[derive(Default)]
 struct BrokenScan {

@@ -10,6 +10,11 @@ pub(super) fn has_server_timeout(request: &Outgoing<'_>) -> bool {
     matches!(request.operation().request, RpbIndexReq::CODE | RpbCSBucketReq::CODE)
 }
 
+/// Reports whether a request queries an index, even if its body is already encoded.
+pub(super) fn is_index_query(request: &Outgoing<'_>) -> bool {
+    request.operation().request == RpbIndexReq::CODE
+}
+
 /// Reports whether a request is a query for a single page, which takes a short time. With a regular expression, Riak
 /// may have to scan many terms to fill the page.
 pub(super) fn is_short(request: &Outgoing<'_>) -> bool {

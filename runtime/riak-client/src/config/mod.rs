@@ -129,6 +129,26 @@ impl ClientConfig {
         self
     }
 
+    /// Sets [`ClusterConfig::query_timeout`](ClusterConfig#structfield.query_timeout): how long each page of an index
+    /// query, or a query without pages, may take, all attempts together. The first attempt at a page normally gets half
+    /// of this time, so choose a value well above the usual time of a page.
+    ///
+    /// Until a query has found its bucket type to exist, the client first looks the type up, for up to a second more.
+    ///
+    /// ```
+    /// use std::time::Duration;
+    /// use riak_client::ClientConfig;
+    ///
+    /// let config = ClientConfig::new(["riak-1.example.com".parse()?]).query_timeout(Duration::from_secs(5));
+    /// assert_eq!(config, "riak://riak-1.example.com?query_timeout=5s".parse()?);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
+    #[must_use]
+    pub fn query_timeout(mut self, timeout: impl Into<Option<Duration>>) -> Self {
+        self.cluster.query_timeout = timeout.into();
+        self
+    }
+
     /// Sets the settings of each connection.
     #[must_use]
     pub fn connection(mut self, connection: ConnectionConfig) -> Self {

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use super::breaker::BreakerConfig;
 use super::probe::Probe;
+use crate::client::outgoing::Outgoing;
 use crate::client::pool::PoolConfig;
 use crate::operation::Operation;
 use crate::settings::settings;
@@ -38,6 +39,14 @@ settings! {
         /// [`call_timeout`](crate::client::ConnectionConfig::call_timeout), and Riak its own timeout of 60
         /// seconds. Set it: only the program knows how long it can wait.
         pub timeout: Option<Duration> = None,
+        /// How long a request of a query may take, all attempts together. It applies to the index requests of
+        /// `riak-client` that have a single response: each page, and a query without pages. It applies to no other call.
+        ///
+        /// As with [`timeout`](Self#structfield.timeout), a call's own deadline replaces it, and a request that sets a
+        /// longer timeout for the server extends it.
+        ///
+        /// Default `None`: only the attempts have limits.
+        pub query_timeout: Option<Duration> = None,
         /// A request without a body that shows whether a node still responds. It is sent:
         ///
         /// - to a node that has sent nothing for a second while a response is outstanding, or while there are streams or
@@ -71,6 +80,12 @@ settings! {
 }
 
 impl ClusterConfig {
+    /// Returns the setting `query_timeout` if it applies to this request.
+    #[inline]
+    pub(super) fn query_timeout_of(&self, request: &Outgoing<'_>) -> Option<Duration> {
+        self.query_timeout.filter(|_| request.uses_query_timeout && request.deadline().is_none())
+    }
+
     /// Reports whether the ping or the probe is a request of Riak, as in the clusters that `riak-client` configures.
     /// Checking each call is not enough, because a program's own requests to Riak may lack `served_by`.
     pub(super) fn is_for_riak(&self) -> bool {

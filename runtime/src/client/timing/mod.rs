@@ -11,7 +11,7 @@
 //!
 //! | time | meaning |
 //! |--|--|
-//! | `own_deadline` | set by the caller for this call; replaces the default deadline |
+//! | `own_deadline` | set by the caller for this call or else, for a query, by the cluster's `query_timeout`; replaces the default deadline |
 //! | `default_deadline` | the start of the call plus the cluster's `timeout` |
 //! | `call_deadline` | ends the call: its own deadline or else, for the kinds marked above, the default deadline |
 //! | `wait_deadline` | ends the wait for a node to be up: the call's own deadline or else, for all kinds, the default deadline |

@@ -15,6 +15,7 @@ mod export;
 mod failure;
 mod get;
 mod hooks;
+mod ignored_props;
 mod import;
 mod index;
 mod input;

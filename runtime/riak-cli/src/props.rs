@@ -1,6 +1,5 @@
 //! `riak-cli props`: prints and sets the properties of a bucket.
 
-use std::fmt::Write;
 use std::time::Duration;
 
 use riak_client::riak::{RpbBucketProps, RpbGetBucketReq, RpbSetBucketReq};
@@ -12,6 +11,7 @@ use crate::bucket_type::{assignment, props_by_name};
 use crate::cluster::ClusterArgs;
 use crate::failure::{Failure, print_message};
 use crate::hooks::check_hooks_are_kept;
+use crate::ignored_props;
 use crate::location::BucketArgs;
 use crate::output::print;
 use crate::text::printable;
@@ -45,10 +45,6 @@ fn parse_pair(text: &str) -> Result<(String, String), String> {
 /// How long it may take until all nodes of a cluster return new properties.
 const PROPAGATION_TIME: Duration = Duration::from_secs(5);
 
-/// Properties that older releases refuse for bucket types as well, each with its first release.
-const NEWER_PROPS: [(&str, &str); 3] =
-    [("hll_precision", "Riak 2.2.0"), ("node_confirms", "Riak 2.2.5"), ("sync_on_write", "Riak 3.0.8")];
-
 pub(crate) async fn run(cluster: &ClusterArgs, args: PropsArgs) -> Result<(), Failure> {
     let BucketArgs { bucket, bucket_type } = args.bucket;
     let get = RpbGetBucketReq { r#type: bucket_type.name.clone(), ..RpbGetBucketReq::new(bucket.clone()) };
@@ -62,7 +58,7 @@ pub(crate) async fn run(cluster: &ClusterArgs, args: PropsArgs) -> Result<(), Fa
         for warning in warnings {
             print_message(&warning);
         }
-        return wait_until_set(&riak, &get, &props).await;
+        return wait_until_set(cluster, &riak, &get, &props).await;
     }
     let response = cluster.connect().await?.buckets().get_props(get).await?;
     let lines =
@@ -119,7 +115,12 @@ fn backend_warning(old: Option<&RpbBucketProps>, new: &RpbBucketProps) -> Option
 }
 
 /// Reads the properties of a bucket until they have the new values. Riak ignores some properties without an error.
-async fn wait_until_set(riak: &Riak, get: &RpbGetBucketReq, props: &RpbBucketProps) -> Result<(), Failure> {
+async fn wait_until_set(
+    cluster: &ClusterArgs,
+    riak: &Riak,
+    get: &RpbGetBucketReq,
+    props: &RpbBucketProps,
+) -> Result<(), Failure> {
     let expected = props_by_name(props);
     let started = Instant::now();
     loop {
@@ -130,23 +131,13 @@ async fn wait_until_set(riak: &Riak, get: &RpbGetBucketReq, props: &RpbBucketPro
             }
             response => props_by_name(&response?.props),
         };
-        let unset = expected.iter().filter(|(name, value)| found.get(*name) != Some(value));
-        let unset: Vec<String> = unset.map(|(name, value)| assignment(name, value)).collect();
+        let mut unset = expected.clone();
+        unset.retain(|name, value| found.get(name) != Some(value));
         if unset.is_empty() {
             return Ok(());
         }
         if started.elapsed() > PROPAGATION_TIME {
-            let mut message = format!(
-                "Riak has ignored {}: an operator can set it for a bucket type, with `riak admin bucket-type update`, or \
-                 `riak-admin bucket-type update` in Riak 2",
-                unset.join(", ")
-            );
-            for (name, release) in NEWER_PROPS {
-                if expected.get(name).is_some_and(|value| found.get(name) != Some(value)) {
-                    write!(message, "; {name} exists since {release}").expect("a string takes any text");
-                }
-            }
-            return Err(Failure::Failed(message));
+            return Err(Failure::Failed(ignored_props::message(cluster, get, unset)));
         }
         sleep(Duration::from_millis(100)).await;
     }

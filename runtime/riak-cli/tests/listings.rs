@@ -210,9 +210,35 @@ impl RiakBucketServer for FixedProps {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_property_that_riak_ignores_is_an_error() {
     let node = Node::builder().with_service(RiakBucketService(FixedProps)).start().await.unwrap();
-    let ignored = riak(&node, &["props", "users", "n_val=3", "node_confirms=2"]);
-    ignored.assert_fails(1, "Riak has ignored node_confirms=2: an operator");
-    ignored.assert_fails(1, "in Riak 2; node_confirms exists since Riak 2.2.5");
+    for default_type in [&[][..], &["-t", "default"]] {
+        let args = ["props", "a/b", "n_val=3", "node_confirms=2", "sync_on_write=one", "has_precommit=false"];
+        let ignored = riak(&node, &[&args, default_type].concat());
+        ignored.assert_fails(1, "Riak has ignored has_precommit=false, node_confirms=2, sync_on_write=ONE");
+        ignored.assert_fails(1, "curl -X PUT http://HOST:8098/buckets/a%2Fb/props");
+        ignored.assert_fails(1, r#"-d '{"props":{"node_confirms":2,"sync_on_write":"one"}}'"#);
+        ignored.assert_fails(1, "node_confirms exists since Riak 2.2.5");
+        // Riak refuses to update the default type.
+        assert!(!ignored.stderr.contains("bucket-type update"), "{}", ignored.stderr);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_advised_reset_lets_a_bucket_follow_its_type_again() {
+    let bucket = r#"{"base64":"/wA="}"#;
+    let ignoring = Node::builder().with_service(RiakBucketService(FixedProps)).start().await.unwrap();
+    let ignored = riak(&ignoring, &["props", "-t", "accounts", bucket, "w=3"]);
+    ignored.assert_fails(1, r#"riak admin bucket-type update accounts '{"props":{"w":3}}'"#);
+    ignored.assert_fails(1, "removes the bucket's other own properties");
+    let (_, rest) = ignored.stderr.split_once(&format!("--url {} call RpbResetBucketReq '", ignoring.url())).unwrap();
+    let (reset, _) = rest.split_once('\'').unwrap();
+
+    let node = node().await;
+    let has = |prop| riak(&node, &["props", "-t", "accounts", bucket]).text().lines().any(|line| line == prop);
+    assert_eq!(riak(&node, &["props", "-t", "accounts", bucket, "r=2"]).stderr, "");
+    riak(&node, &["call", "RpbSetBucketTypeReq", r#"{"type":"accounts","props":{"w":3}}"#]).text();
+    assert!(has("r=2") && !has("w=3"));
+    riak(&node, &["call", "RpbResetBucketReq", reset]).text();
+    assert!(has("w=3") && !has("r=2"));
 }
 
 /// The permissions to read properties are not needed.

@@ -1895,6 +1895,11 @@ impl<C: Call + Clone> RiakBucket<C> {
 
     /// Changes properties of a bucket. Absent properties keep their values.
     ///
+    /// Any change stores a copy of all properties of the bucket's type with the
+    /// bucket. The copy overrides the type, so the bucket misses later changes of
+    /// the type. `RpbResetBucketReq` removes the copy, together with the
+    /// properties that were set for the bucket.
+    ///
     /// A retry can undo what another client has set in the meantime. If the
     /// outcome is unknown, read the properties.
     ///
@@ -1984,6 +1989,11 @@ pub trait RiakBucketServer: Send + Sync + 'static {
     }
 
     /// Changes properties of a bucket. Absent properties keep their values.
+    ///
+    /// Any change stores a copy of all properties of the bucket's type with the
+    /// bucket. The copy overrides the type, so the bucket misses later changes of
+    /// the type. `RpbResetBucketReq` removes the copy, together with the
+    /// properties that were set for the bucket.
     ///
     /// A retry can undo what another client has set in the meantime. If the
     /// outcome is unknown, read the properties.

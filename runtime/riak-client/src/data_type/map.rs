@@ -80,6 +80,9 @@ impl<K: Clone> MapUpdate<K> {
     }
 
     /// Removes an element from a set field.
+    ///
+    /// A removal cancels only the additions that the read saw. So the element stays if the same update, or another client
+    /// since the read, adds it.
     pub fn remove_from_set(self, name: impl Into<Blob>, element: impl Into<Blob>) -> Self
     where
         K: Removes,
@@ -88,6 +91,9 @@ impl<K: Clone> MapUpdate<K> {
     }
 
     /// Disables a flag field.
+    ///
+    /// This cancels only the enabling that the read saw. So the flag stays enabled if the same update, or another client
+    /// since the read, enables it.
     pub fn disable(self, name: impl Into<Blob>) -> Self
     where
         K: Removes,

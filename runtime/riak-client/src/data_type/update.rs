@@ -75,6 +75,9 @@ impl<K> SetUpdate<K> {
     }
 
     /// Removes an element.
+    ///
+    /// A removal cancels only the additions that the read saw. So the element stays if the same update, or another client
+    /// since the read, adds it.
     pub fn remove(mut self, element: impl Into<Blob>) -> Self
     where
         K: Removes,

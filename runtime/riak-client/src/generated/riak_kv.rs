@@ -6247,8 +6247,9 @@ pub struct RpbBucketKeyPreflistItem {
     pub partition: i64,
     /// The Erlang name of the node. It is no network address.
     pub node: Blob,
-    /// Whether the node owns the partition. `false` is a fallback that stands
-    /// in for the owner.
+    /// Whether the node owns the partition. This is always true, because Riak
+    /// takes all members as up for this list: it names stopped nodes, and never
+    /// the fallbacks that stand in for them.
     pub primary: bool,
     /// Fields that the schema does not declare, kept byte for byte.
     pub unknown_fields: wire::UnknownFields,

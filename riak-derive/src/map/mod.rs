@@ -11,7 +11,7 @@ use proc_macro2::{Span, TokenStream};
 use quote::{quote, quote_spanned};
 use syn::ext::IdentExt;
 use syn::spanned::Spanned;
-use syn::{Data, DeriveInput, Fields, Ident, Type, TypePath};
+use syn::{Data, DeriveInput, Fields, Ident, Path, Type, TypePath};
 
 use crate::attributes::Attributes;
 use crate::errors::Errors;
@@ -235,12 +235,12 @@ fn bounds(input: &DeriveInput, members: &[Member<'_>], client: &TokenStream) -> 
 /// Returns `None` for all other types, because the derive does not know their impls: an `Id<Self>` may need its bound.
 fn recursive_map_bounds(ty: &Type, input: &DeriveInput, client: &TokenStream) -> Option<Vec<TokenStream>> {
     let Type::Path(TypePath { qself: None, path, .. }) = ungroup(ty) else { return None };
-    let segment = path.segments.last()?;
-    // `other::Folder<T>` may be another type with the same name.
-    let is_own_name = path.segments.len() == 1 && segment.ident == input.ident && !segment.arguments.is_empty();
-    if is_own_name || path.is_ident("Self") {
+    if is_own_type(path, input) {
         return Some(Vec::new());
     }
+    // `other::HashMap` may be a type of the user.
+    let may_be_std = path.segments.len() == 1 || path.segments.iter().any(|segment| segment.ident == "collections");
+    let segment = path.segments.last().filter(|_| may_be_std)?;
     let key_traits = match segment.ident.to_string().as_str() {
         "BTreeMap" => quote!(::core::cmp::Ord),
         "HashMap" => quote!(::core::cmp::Eq + ::core::hash::Hash),
@@ -256,4 +256,12 @@ fn recursive_map_bounds(ty: &Type, input: &DeriveInput, client: &TokenStream) ->
         bounds.push(quote!(#hasher: ::core::hash::BuildHasher + ::core::default::Default));
     }
     Some(bounds)
+}
+
+/// Reports whether a path is `Self`, or the generic struct's name with its own parameters. `other::Pair<A, B>` and
+/// `Pair<B, A>` may be other types than `Pair<A, B>`.
+fn is_own_type(path: &Path, input: &DeriveInput) -> bool {
+    let text = |tokens: TokenStream| tokens.to_string().replace(char::is_whitespace, "").replace(",>", ">");
+    let (ident, (_, parameters, _)) = (&input.ident, input.generics.split_for_impl());
+    path.is_ident("Self") || text(quote!(#path)) == text(quote!(#ident #parameters))
 }

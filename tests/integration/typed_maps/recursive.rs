@@ -72,6 +72,19 @@ impl<T: Entity> MapValue for Id<T> {
     }
 }
 
+mod other {
+    pub(super) type HashMap<K, V> = std::collections::BTreeMap<K, super::Id<V>>;
+}
+
+/// Cannot be used as a map, but the declaration has to compile, although `B` has no bound.
+#[derive(Default, RiakMap)]
+struct _Swapped<A, B> {
+    first: A,
+    #[riak(skip)]
+    second: B,
+    children: BTreeMap<String, _Swapped<B, A>>,
+}
+
 #[tokio::test]
 async fn a_member_that_only_names_the_type_keeps_its_bound() {
     #[derive(Clone, Debug, Default, PartialEq, RiakMap)]
@@ -90,4 +103,18 @@ async fn a_member_that_only_names_the_type_keeps_its_bound() {
         others: [("other".into(), self::Folder { note: 3, children: BTreeMap::new() })].into(),
     };
     assert_eq!(store_and_read(&folder).await, folder);
+}
+
+#[tokio::test]
+async fn another_type_named_hash_map_keeps_its_bound() {
+    #[derive(Clone, Debug, Default, PartialEq, RiakMap)]
+    struct Page<T> {
+        title: T,
+        links: other::HashMap<u8, Self>,
+    }
+
+    impl Entity for Page<u8> {}
+
+    let page = Page { title: 1_u8, links: [(2, Id(3, PhantomData))].into() };
+    assert_eq!(store_and_read(&page).await, page);
 }

@@ -229,8 +229,8 @@ async fn the_advised_reset_lets_a_bucket_follow_its_type_again() {
     let ignored = riak(&ignoring, &["props", "-t", "accounts", bucket, "w=3"]);
     ignored.assert_fails(1, r#"riak admin bucket-type update accounts '{"props":{"w":3}}'"#);
     ignored.assert_fails(1, "removes the bucket's other own properties");
-    let (_, rest) = ignored.stderr.split_once(&format!("--url {} call RpbResetBucketReq '", ignoring.url())).unwrap();
-    let (reset, _) = rest.split_once('\'').unwrap();
+    let (_, tail) = ignored.stderr.split_once(&format!("--url {} call RpbResetBucketReq '", ignoring.url())).unwrap();
+    let (reset, _) = tail.split_once('\'').unwrap();
 
     let node = node().await;
     let has = |prop| riak(&node, &["props", "-t", "accounts", bucket]).text().lines().any(|line| line == prop);

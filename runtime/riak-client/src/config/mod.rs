@@ -133,7 +133,7 @@ impl ClientConfig {
     /// query, or a query without pages, may take, all attempts together. The first attempt at a page normally gets half
     /// of this time, so choose a value well above the usual time of a page.
     ///
-    /// Until a query has found its bucket type to exist, the client first looks the type up, for up to a second more.
+    /// The first queries in a bucket type can take a second longer, until the client has checked that the type exists.
     ///
     /// ```
     /// use std::time::Duration;

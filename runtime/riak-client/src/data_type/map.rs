@@ -92,8 +92,8 @@ impl<K: Clone> MapUpdate<K> {
 
     /// Disables a flag field.
     ///
-    /// This cancels only the enabling that the read saw. So the flag stays enabled if the same update, or another client
-    /// since the read, enables it.
+    /// Like a removal, this cancels only the changes that the read saw. So the flag stays enabled if the same update, or
+    /// another client since the read, enables it.
     pub fn disable(self, name: impl Into<Blob>) -> Self
     where
         K: Removes,

@@ -33,7 +33,7 @@ settings! {
         /// sets another time for a single call, and so does a request that sets a longer timeout for the server.
         ///
         /// Streams and long calls may take longer. For them, this is only the time for which nodes that cannot be
-        /// connected to are retried.
+        /// connected to are retried, unless [`query_timeout`](Self#structfield.query_timeout) applies.
         ///
         /// Default `None`: each attempt has the connection's
         /// [`call_timeout`](crate::client::ConnectionConfig::call_timeout), and Riak its own timeout of 60

@@ -239,7 +239,8 @@ fn recursive_map_bounds(ty: &Type, input: &DeriveInput, client: &TokenStream) ->
         return Some(Vec::new());
     }
     // `other::HashMap` may be a type of the user.
-    let may_be_std = path.segments.len() == 1 || path.segments.iter().any(|segment| segment.ident == "collections");
+    let may_be_std =
+        path.segments.len() == 1 || matches!(path.segments.first()?.ident.to_string().as_str(), "std" | "alloc");
     let segment = path.segments.last().filter(|_| may_be_std)?;
     let key_traits = match segment.ident.to_string().as_str() {
         "BTreeMap" => quote!(::core::cmp::Ord),
@@ -261,6 +262,7 @@ fn recursive_map_bounds(ty: &Type, input: &DeriveInput, client: &TokenStream) ->
 /// Reports whether a path is `Self`, or the generic struct's name with its own parameters. `other::Pair<A, B>` and
 /// `Pair<B, A>` may be other types than `Pair<A, B>`.
 fn is_own_type(path: &Path, input: &DeriveInput) -> bool {
+    // Spacing and a trailing comma must not affect the comparison.
     let text = |tokens: TokenStream| tokens.to_string().replace(char::is_whitespace, "").replace(",>", ">");
     let (ident, (_, parameters, _)) = (&input.ident, input.generics.split_for_impl());
     path.is_ident("Self") || text(quote!(#path)) == text(quote!(#ident #parameters))

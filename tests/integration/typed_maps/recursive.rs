@@ -76,7 +76,11 @@ mod other {
     pub(super) type HashMap<K, V> = std::collections::BTreeMap<K, super::Id<V>>;
 }
 
-/// Cannot be used as a map, but the declaration has to compile, although `B` has no bound.
+mod collections {
+    pub(super) type HashMap<K, V> = super::other::HashMap<K, V>;
+}
+
+/// Cannot be used as a map, but the declaration has to compile, although `B` has no `MapValue` bound.
 #[derive(Default, RiakMap)]
 struct _Swapped<A, B> {
     first: A,
@@ -116,5 +120,21 @@ async fn another_type_named_hash_map_keeps_its_bound() {
     impl Entity for Page<u8> {}
 
     let page = Page { title: 1_u8, links: [(2, Id(3, PhantomData))].into() };
+    assert_eq!(store_and_read(&page).await, page);
+}
+
+#[tokio::test]
+async fn a_hash_map_in_the_users_module_collections_keeps_its_bound() {
+    #[derive(Clone, Debug, Default, PartialEq, RiakMap)]
+    struct Page<T> {
+        title: T,
+        links: self::collections::HashMap<u8, Self>,
+        backlinks: collections::HashMap<u8, Self>,
+    }
+
+    impl Entity for Page<u8> {}
+
+    let links = || [(2, Id(3, PhantomData))].into();
+    let page = Page { title: 1_u8, links: links(), backlinks: links() };
     assert_eq!(store_and_read(&page).await, page);
 }

@@ -39,11 +39,13 @@ settings! {
         /// [`call_timeout`](crate::client::ConnectionConfig::call_timeout), and Riak its own timeout of 60
         /// seconds. Set it: only the program knows how long it can wait.
         pub timeout: Option<Duration> = None,
-        /// How long a request of a query may take, all attempts together. It applies to the index requests of
-        /// `riak-client` that have a single response: each page, and a query without pages. It applies to no other call.
+        /// How long an index request of `riak-client` with a single response may take, all attempts together: each page,
+        /// or a query without pages. A request that takes longer fails with an error for which
+        /// [`is_timeout`](crate::client::CallError::is_timeout) is true, unless its last attempt has failed for another
+        /// reason, such as a refused connection.
         ///
-        /// As with [`timeout`](Self#structfield.timeout), a call's own deadline replaces it, and a request that sets a
-        /// longer timeout for the server extends it.
+        /// As with [`timeout`](Self#structfield.timeout), a call's own deadline replaces this limit, and a request that
+        /// sets a longer timeout for the server extends the limit.
         ///
         /// Default `None`: only the attempts have limits.
         pub query_timeout: Option<Duration> = None,

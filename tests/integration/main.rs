@@ -15,6 +15,7 @@ mod command;
 mod data_file;
 mod data_types;
 mod first_call;
+mod fold_bounds;
 mod healthy_nodes;
 mod index_pages;
 mod index_ranges;

@@ -62,6 +62,16 @@ async fn errors_name_the_mistake_in_a_request() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_deletion_whose_bounds_riak_would_ignore_is_refused() {
+    let node = node().await;
+    let old = r#"{"bucket":"b","key_range":false,"segment_filter":false,"modified_range":false,
+                  "last_mod_start":0,"last_mod_end":9,"change_method":"local"}"#;
+    for request in ["RpbAaeFoldEraseKeysReq", "RpbAaeFoldReapTombsReq"] {
+        riak(&node, &["call", request, old]).assert_fails(1, "`modified_range` is false");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn the_error_for_invalid_base64_or_hex_is_one_sentence() {
     let node = node().await;
     for (key, start) in [

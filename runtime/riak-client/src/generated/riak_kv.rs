@@ -8989,9 +8989,11 @@ pub struct RpbAaeFoldMergeTreesRangeReq {
     /// Whether only objects that were modified from `last_mod_start` to
     /// `last_mod_end` are included; otherwise all objects are.
     pub modified_range: bool,
-    /// The start of that range, in whole seconds since the Unix epoch.
+    /// The start of that range, in whole seconds since the Unix epoch. Needs
+    /// `modified_range` and `last_mod_end`.
     pub last_mod_start: Option<u32>,
-    /// The end of that range, in whole seconds since the Unix epoch.
+    /// The end of that range, in whole seconds since the Unix epoch. Needs
+    /// `modified_range` and `last_mod_start`.
     pub last_mod_end: Option<u32>,
     /// Whether the stored hashes of the objects are used. `false` hashes each
     /// of them anew, starting from `init_vector`.
@@ -9678,9 +9680,11 @@ pub struct RpbAaeFoldFetchClocksNValReq {
     /// `last_mod_end` are included; otherwise all objects are. Riak 2.9.1 to
     /// 3.0.1 always includes all objects.
     pub modified_range: Option<bool>,
-    /// The start of that range, in whole seconds since the Unix epoch.
+    /// The start of that range, in whole seconds since the Unix epoch. Needs
+    /// `modified_range` and `last_mod_end`.
     pub last_mod_start: Option<u32>,
-    /// The end of that range, in whole seconds since the Unix epoch.
+    /// The end of that range, in whole seconds since the Unix epoch. Needs
+    /// `modified_range` and `last_mod_start`.
     pub last_mod_end: Option<u32>,
     /// Fields that the schema does not declare, kept byte for byte.
     pub unknown_fields: wire::UnknownFields,
@@ -9915,9 +9919,11 @@ pub struct RpbAaeFoldFetchClocksRangeReq {
     /// Whether only objects that were modified from `last_mod_start` to
     /// `last_mod_end` are included; otherwise all objects are.
     pub modified_range: bool,
-    /// The start of that range, in whole seconds since the Unix epoch.
+    /// The start of that range, in whole seconds since the Unix epoch. Needs
+    /// `modified_range` and `last_mod_end`.
     pub last_mod_start: Option<u32>,
-    /// The end of that range, in whole seconds since the Unix epoch.
+    /// The end of that range, in whole seconds since the Unix epoch. Needs
+    /// `modified_range` and `last_mod_start`.
     pub last_mod_end: Option<u32>,
     /// Fields that the schema does not declare, kept byte for byte.
     pub unknown_fields: wire::UnknownFields,
@@ -10305,9 +10311,11 @@ pub struct RpbAaeFoldFindTombsReq {
     /// Whether only objects that were modified from `last_mod_start` to
     /// `last_mod_end` are included; otherwise all objects are.
     pub modified_range: bool,
-    /// The start of that range, in whole seconds since the Unix epoch.
+    /// The start of that range, in whole seconds since the Unix epoch. Needs
+    /// `modified_range` and `last_mod_end`.
     pub last_mod_start: Option<u32>,
-    /// The end of that range, in whole seconds since the Unix epoch.
+    /// The end of that range, in whole seconds since the Unix epoch. Needs
+    /// `modified_range` and `last_mod_start`.
     pub last_mod_end: Option<u32>,
     /// Fields that the schema does not declare, kept byte for byte.
     pub unknown_fields: wire::UnknownFields,
@@ -11083,9 +11091,11 @@ pub struct RpbAaeFoldFindKeysReq {
     /// Whether only objects that were modified from `last_mod_start` to
     /// `last_mod_end` are included; otherwise all objects are.
     pub modified_range: bool,
-    /// The start of that range, in whole seconds since the Unix epoch.
+    /// The start of that range, in whole seconds since the Unix epoch. Needs
+    /// `modified_range` and `last_mod_end`.
     pub last_mod_start: Option<u32>,
-    /// The end of that range, in whole seconds since the Unix epoch.
+    /// The end of that range, in whole seconds since the Unix epoch. Needs
+    /// `modified_range` and `last_mod_start`.
     pub last_mod_end: Option<u32>,
     /// What to look for.
     pub finder: rpb_aae_fold_find_keys_req::FindType,
@@ -11430,9 +11440,11 @@ pub struct RpbAaeFoldObjectStatsReq {
     /// Whether only objects that were modified from `last_mod_start` to
     /// `last_mod_end` are included; otherwise all objects are.
     pub modified_range: bool,
-    /// The start of that range, in whole seconds since the Unix epoch.
+    /// The start of that range, in whole seconds since the Unix epoch. Needs
+    /// `modified_range` and `last_mod_end`.
     pub last_mod_start: Option<u32>,
-    /// The end of that range, in whole seconds since the Unix epoch.
+    /// The end of that range, in whole seconds since the Unix epoch. Needs
+    /// `modified_range` and `last_mod_start`.
     pub last_mod_end: Option<u32>,
     /// Fields that the schema does not declare, kept byte for byte.
     pub unknown_fields: wire::UnknownFields,
@@ -11713,9 +11725,11 @@ pub struct RpbAaeFoldReplKeysReq {
     /// Whether only objects that were modified from `last_mod_start` to
     /// `last_mod_end` are included; otherwise all objects are.
     pub modified_range: bool,
-    /// The start of that range, in whole seconds since the Unix epoch.
+    /// The start of that range, in whole seconds since the Unix epoch. Needs
+    /// `modified_range` and `last_mod_end`.
     pub last_mod_start: Option<u32>,
-    /// The end of that range, in whole seconds since the Unix epoch.
+    /// The end of that range, in whole seconds since the Unix epoch. Needs
+    /// `modified_range` and `last_mod_start`.
     pub last_mod_end: Option<u32>,
     /// The queue.
     pub queuename: Blob,
@@ -12019,9 +12033,11 @@ pub struct RpbAaeFoldRepairKeysReq {
     /// Whether only objects that were modified from `last_mod_start` to
     /// `last_mod_end` are included; otherwise all objects are.
     pub modified_range: bool,
-    /// The start of that range, in whole seconds since the Unix epoch.
+    /// The start of that range, in whole seconds since the Unix epoch. Needs
+    /// `modified_range` and `last_mod_end`.
     pub last_mod_start: Option<u32>,
-    /// The end of that range, in whole seconds since the Unix epoch.
+    /// The end of that range, in whole seconds since the Unix epoch. Needs
+    /// `modified_range` and `last_mod_start`.
     pub last_mod_end: Option<u32>,
     /// Fields that the schema does not declare, kept byte for byte.
     pub unknown_fields: wire::UnknownFields,
@@ -12283,6 +12299,10 @@ impl Coded for RpbAaeFoldRepairKeysReqRef<'_> {
 
 /// Reaps tombstones in a bucket.
 ///
+/// The whole bucket is affected unless `key_range`, `segment_filter` or
+/// `modified_range` is true: Riak ignores each bound whose flag is false.
+/// First run the request with the change method `Count`, and check the count.
+///
 /// The response is `RpbAaeFoldKeyCountResp`.
 #[derive(Clone, Debug, Default, PartialEq)]
 #[cfg_attr(feature = "serde-messages", derive(serde::Deserialize, serde::Serialize))]
@@ -12310,13 +12330,16 @@ pub struct RpbAaeFoldReapTombsReq {
     /// Whether only objects that were modified from `last_mod_start` to
     /// `last_mod_end` are included; otherwise all objects are.
     pub modified_range: bool,
-    /// The start of that range, in whole seconds since the Unix epoch.
+    /// The start of that range, in whole seconds since the Unix epoch. Needs
+    /// `modified_range` and `last_mod_end`.
     pub last_mod_start: Option<u32>,
-    /// The end of that range, in whole seconds since the Unix epoch.
+    /// The end of that range, in whole seconds since the Unix epoch. Needs
+    /// `modified_range` and `last_mod_start`.
     pub last_mod_end: Option<u32>,
     /// Who reaps them, or that they are only counted.
     pub change_method: rpb_aae_fold_reap_tombs_req::ChangeMethod,
-    /// The number of the job. Needed where `change_method` is `job`.
+    /// The number of the job, if `change_method` is `job`. That method is the
+    /// default, and reaps without a number, too.
     pub job_id: Option<u32>,
     /// Fields that the schema does not declare, kept byte for byte.
     pub unknown_fields: wire::UnknownFields,
@@ -12745,6 +12768,10 @@ impl Coded for RpbAaeFoldReapTombsReqRef<'_> {
 
 /// Deletes objects of a bucket.
 ///
+/// The whole bucket is affected unless `key_range`, `segment_filter` or
+/// `modified_range` is true: Riak ignores each bound whose flag is false.
+/// First run the request with the change method `Count`, and check the count.
+///
 /// The response is `RpbAaeFoldKeyCountResp`.
 #[derive(Clone, Debug, Default, PartialEq)]
 #[cfg_attr(feature = "serde-messages", derive(serde::Deserialize, serde::Serialize))]
@@ -12772,13 +12799,16 @@ pub struct RpbAaeFoldEraseKeysReq {
     /// Whether only objects that were modified from `last_mod_start` to
     /// `last_mod_end` are included; otherwise all objects are.
     pub modified_range: bool,
-    /// The start of that range, in whole seconds since the Unix epoch.
+    /// The start of that range, in whole seconds since the Unix epoch. Needs
+    /// `modified_range` and `last_mod_end`.
     pub last_mod_start: Option<u32>,
-    /// The end of that range, in whole seconds since the Unix epoch.
+    /// The end of that range, in whole seconds since the Unix epoch. Needs
+    /// `modified_range` and `last_mod_start`.
     pub last_mod_end: Option<u32>,
     /// Who deletes them, or that they are only counted.
     pub change_method: rpb_aae_fold_erase_keys_req::ChangeMethod,
-    /// The number of the job. Needed where `change_method` is `job`.
+    /// The number of the job, if `change_method` is `job`. That method is the
+    /// default, and deletes without a number, too.
     pub job_id: Option<u32>,
     /// Fields that the schema does not declare, kept byte for byte.
     pub unknown_fields: wire::UnknownFields,

@@ -1920,6 +1920,9 @@ impl<C: Call + Clone> RiakBucket<C> {
     /// Removes a bucket's own properties, so that those of its bucket type apply
     /// again.
     ///
+    /// A bucket that loses its own `allow_mult`, `n_val`, `backend` or
+    /// `chash_keyfun` can lose siblings or hide objects.
+    ///
     /// A retry can remove what another client has set in the meantime.
     ///
     /// Sends [`RpbResetBucketReq`] (code 29) and receives [`RpbResetBucketResp`]
@@ -2007,6 +2010,9 @@ pub trait RiakBucketServer: Send + Sync + 'static {
 
     /// Removes a bucket's own properties, so that those of its bucket type apply
     /// again.
+    ///
+    /// A bucket that loses its own `allow_mult`, `n_val`, `backend` or
+    /// `chash_keyfun` can lose siblings or hide objects.
     ///
     /// A retry can remove what another client has set in the meantime.
     fn reset_props(
@@ -5438,6 +5444,10 @@ impl<C: Call + Clone> RiakAae<C> {
 
     /// Reaps tombstones, or counts them.
     ///
+    /// The whole bucket is affected unless `key_range`, `segment_filter` or
+    /// `modified_range` is true: Riak ignores each bound whose flag is false.
+    /// First run the request with the change method `Count`, and check the count.
+    ///
     /// A retry also reaps the tombstones of objects that were deleted in the
     /// meantime.
     ///
@@ -5457,6 +5467,10 @@ impl<C: Call + Clone> RiakAae<C> {
     }
 
     /// Deletes objects of a bucket, or counts them.
+    ///
+    /// The whole bucket is affected unless `key_range`, `segment_filter` or
+    /// `modified_range` is true: Riak ignores each bound whose flag is false.
+    /// First run the request with the change method `Count`, and check the count.
     ///
     /// A retry also deletes objects that were written in the meantime.
     ///
@@ -5612,6 +5626,10 @@ pub trait RiakAaeServer: Send + Sync + 'static {
 
     /// Reaps tombstones, or counts them.
     ///
+    /// The whole bucket is affected unless `key_range`, `segment_filter` or
+    /// `modified_range` is true: Riak ignores each bound whose flag is false.
+    /// First run the request with the change method `Count`, and check the count.
+    ///
     /// A retry also reaps the tombstones of objects that were deleted in the
     /// meantime.
     fn reap_tombs(
@@ -5623,6 +5641,10 @@ pub trait RiakAaeServer: Send + Sync + 'static {
     }
 
     /// Deletes objects of a bucket, or counts them.
+    ///
+    /// The whole bucket is affected unless `key_range`, `segment_filter` or
+    /// `modified_range` is true: Riak ignores each bound whose flag is false.
+    /// First run the request with the change method `Count`, and check the count.
     ///
     /// A retry also deletes objects that were written in the meantime.
     fn erase_keys(

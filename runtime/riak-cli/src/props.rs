@@ -58,7 +58,7 @@ pub(crate) async fn run(cluster: &ClusterArgs, args: PropsArgs) -> Result<(), Fa
         for warning in warnings {
             print_message(&warning);
         }
-        return wait_until_set(cluster, &riak, &get, &props).await;
+        return wait_until_set(&riak, &get, &props).await;
     }
     let response = cluster.connect().await?.buckets().get_props(get).await?;
     let lines =
@@ -115,12 +115,7 @@ fn backend_warning(old: Option<&RpbBucketProps>, new: &RpbBucketProps) -> Option
 }
 
 /// Reads the properties of a bucket until they have the new values. Riak ignores some properties without an error.
-async fn wait_until_set(
-    cluster: &ClusterArgs,
-    riak: &Riak,
-    get: &RpbGetBucketReq,
-    props: &RpbBucketProps,
-) -> Result<(), Failure> {
+async fn wait_until_set(riak: &Riak, get: &RpbGetBucketReq, props: &RpbBucketProps) -> Result<(), Failure> {
     let expected = props_by_name(props);
     let started = Instant::now();
     loop {
@@ -137,7 +132,7 @@ async fn wait_until_set(
             return Ok(());
         }
         if started.elapsed() > PROPAGATION_TIME {
-            return Err(Failure::Failed(ignored_props::message(cluster, get, unset)));
+            return Err(Failure::Failed(ignored_props::message(get, &found, unset)));
         }
         sleep(Duration::from_millis(100)).await;
     }

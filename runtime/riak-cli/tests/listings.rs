@@ -194,12 +194,14 @@ async fn listings_are_complete_with_the_old_n_val_or_after_reads() {
     assert_eq!(count_with("n_val=5"), keys.len());
 }
 
-/// Ignores new properties, as a real node ignores `node_confirms`.
+/// Ignores new properties, as a real node ignores `node_confirms`. The bucket types `hll` and `set` have the data type
+/// of their name.
 struct FixedProps;
 
 impl RiakBucketServer for FixedProps {
-    async fn get_props(&self, _: RpbGetBucketReq) -> Result<RpbGetBucketResp, Failure> {
-        Ok(RpbGetBucketResp::new(RpbBucketProps { n_val: Some(3), ..RpbBucketProps::default() }))
+    async fn get_props(&self, get: RpbGetBucketReq) -> Result<RpbGetBucketResp, Failure> {
+        let datatype = get.r#type.filter(|name| *name == "hll" || *name == "set");
+        Ok(RpbGetBucketResp::new(RpbBucketProps { n_val: Some(3), datatype, ..RpbBucketProps::default() }))
     }
 
     async fn set_props(&self, _: RpbSetBucketReq) -> Result<RpbSetBucketResp, Failure> {
@@ -210,28 +212,47 @@ impl RiakBucketServer for FixedProps {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_property_that_riak_ignores_is_an_error() {
     let node = Node::builder().with_service(RiakBucketService(FixedProps)).start().await.unwrap();
-    for default_type in [&[][..], &["-t", "default"]] {
+    for (bucket_type, type_in_url) in [(&[][..], "default"), (&["-t", "my accounts"], "my%20accounts")] {
         let args = ["props", "a/b", "n_val=3", "node_confirms=2", "sync_on_write=one", "has_precommit=false"];
-        let ignored = riak(&node, &[&args, default_type].concat());
-        ignored.assert_fails(1, "Riak has ignored has_precommit=false, node_confirms=2, sync_on_write=ONE");
-        ignored.assert_fails(1, "curl -X PUT http://HOST:8098/buckets/a%2Fb/props");
-        ignored.assert_fails(1, r#"-d '{"props":{"node_confirms":2,"sync_on_write":"one"}}'"#);
-        ignored.assert_fails(1, "node_confirms exists since Riak 2.2.5");
-        // Riak refuses to update the default type.
-        assert!(!ignored.stderr.contains("bucket-type update"), "{}", ignored.stderr);
+        let ignored = riak(&node, &[&args, bucket_type].concat());
+        for text in [
+            "Riak has ignored has_precommit=false, node_confirms=2, sync_on_write=ONE",
+            "node_confirms exists since Riak 2.2.5",
+            &format!("curl -X PUT http://HOST:8098/types/{type_in_url}/buckets/a%2Fb/props --fail-with-body"),
+            r#"-d '{"props":{"node_confirms":2,"sync_on_write":"one"}}'"#,
+            "HTTPS",
+            "-u USER",
+            "Riak 3.2 does not report node_confirms or sync_on_write",
+        ] {
+            ignored.assert_fails(1, text);
+        }
+        // A reset can lose siblings, and without one, an update of the type does not reach the bucket.
+        let text = ignored.stderr.to_lowercase();
+        assert!(!text.contains("reset") && !text.contains("bucket-type update"), "{text}");
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_advised_reset_lets_a_bucket_follow_its_type_again() {
-    let bucket = r#"{"base64":"/wA="}"#;
-    let ignoring = Node::builder().with_service(RiakBucketService(FixedProps)).start().await.unwrap();
-    let ignored = riak(&ignoring, &["props", "-t", "accounts", bucket, "w=3"]);
-    ignored.assert_fails(1, r#"riak admin bucket-type update accounts '{"props":{"w":3}}'"#);
-    ignored.assert_fails(1, "removes the bucket's other own properties");
-    let (_, tail) = ignored.stderr.split_once(&format!("--url {} call RpbResetBucketReq '", ignoring.url())).unwrap();
-    let (reset, _) = tail.split_once('\'').unwrap();
+async fn a_command_for_hll_precision_is_advised_only_in_a_type_that_has_it() {
+    let node = Node::builder().with_service(RiakBucketService(FixedProps)).start().await.unwrap();
+    let rule = "only in bucket types with datatype=hll";
+    let alone = riak(&node, &["props", "b", "hll_precision=12"]);
+    alone.assert_fails(1, rule);
+    assert!(!alone.stderr.contains("curl"), "{}", alone.stderr);
 
+    let with_another = riak(&node, &["props", "-t", "set", "b", "hll_precision=12", "aae_tree_exclude=true"]);
+    for text in [rule, "aae_tree_exclude exists since Riak 3.4.0", r#"-d '{"props":{"aae_tree_exclude":true}}'"#] {
+        with_another.assert_fails(1, text);
+    }
+
+    let in_hll = riak(&node, &["props", "-t", "hll", "b", "hll_precision=12"]);
+    in_hll.assert_fails(1, r#"-d '{"props":{"hll_precision":12}}'"#);
+    assert!(!in_hll.stderr.contains(rule) && !in_hll.stderr.contains("does not report"), "{}", in_hll.stderr);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_reset_lets_a_bucket_follow_its_type_again() {
+    let (bucket, reset) = ("users", r#"{"type":"accounts","bucket":"users"}"#);
     let node = node().await;
     let has = |prop| riak(&node, &["props", "-t", "accounts", bucket]).text().lines().any(|line| line == prop);
     assert_eq!(riak(&node, &["props", "-t", "accounts", bucket, "r=2"]).stderr, "");

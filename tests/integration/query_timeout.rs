@@ -4,10 +4,12 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use riak_client::riak_kv::rpb_index_req::IndexQueryType;
-use riak_client::riak_kv::{RpbCSBucketReq, RpbGetReq, RpbIndexReq, RpbListKeysReq, RpbMapRedReq};
+use riak_client::riak_kv::{RpbCSBucketReq, RpbGetReq, RpbIndexReq, RpbIndexResp, RpbListKeysReq, RpbMapRedReq};
 use riak_client::{
-    Blob, CallError, CallOptions, Checked, Message, ObjectError, Quorum, Quorums, Request, Riak, RiakObject, client,
+    Blob, CallError, CallOptions, Checked, Message, MessageCode, ObjectError, Quorum, Quorums, Request, Riak,
+    RiakObject, client,
 };
+use riak_runtime::server::unary;
 use riak_testkit::{Cluster, Network, Node};
 use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep};
@@ -136,4 +138,77 @@ async fn a_slow_reader_gets_all_pages() {
         sleep(Duration::from_secs(10)).await;
     }
     assert!(orders.next().await.is_none());
+}
+
+/// Makes 50 gets and 10 queries a second, while each page takes 6 seconds. Returns the number of gets that fail.
+/// `inject_fault` is called once a second, with the number of that second.
+async fn failed_gets_beside_slow_pages(inject_fault: impl Fn(&Cluster, u32)) -> usize {
+    let slow_pages = unary(|_: RpbIndexReq| async {
+        sleep(Duration::from_secs(6)).await;
+        Ok(RpbIndexResp::default())
+    });
+    let network = Network::new();
+    let cluster = Node::builder().network(&network).with_service(slow_pages).nodes(3).start().await.unwrap();
+    let riak = Riak::connect(in_network(&network, cluster.addrs(), "timeout=2s&query_timeout=5s")).await.unwrap();
+    let mut gets = Vec::new();
+    for step in 0..18_000 {
+        if step % 50 == 0 {
+            inject_fault(&cluster, step / 50);
+        }
+        if step % 5 == 0 {
+            let riak = riak.clone();
+            tokio::spawn(async move { riak.kv().index(page()).await });
+        }
+        let riak = riak.clone();
+        gets.push(tokio::spawn(async move { riak.kv().get(RpbGetReq::new("orders", "0000")).await }));
+        sleep(Duration::from_millis(20)).await;
+    }
+    join_all(gets).await.into_iter().map(Result::unwrap).filter(Result::is_err).count()
+}
+
+#[tokio::test(start_paused = true)]
+async fn beside_slow_pages_gets_are_retried_after_an_overload() {
+    let overload = |cluster: &Cluster, _| cluster[0].fail_next(MessageCode::RpbGetReq, "overload", 1);
+    assert_eq!(failed_gets_beside_slow_pages(overload).await, 0);
+}
+
+#[tokio::test(start_paused = true)]
+async fn beside_slow_pages_gets_leave_a_frozen_node() {
+    // Several times, because the number of retries that the queries have left in the budget varies.
+    let freeze = |cluster: &Cluster, second| match second % 30 {
+        24 => cluster[2].freeze(),
+        29 => cluster[2].thaw(),
+        _ => {}
+    };
+    assert_eq!(failed_gets_beside_slow_pages(freeze).await, 0);
+}
+
+/// Makes queries that Riak fails, until the budget allows them no retry. Returns the number of their retries.
+async fn use_up_retries(cluster: &Cluster, riak: &Riak, options: CallOptions) -> u64 {
+    let before = riak.stats().repeats;
+    for _ in 0..10 {
+        (0..3).for_each(|node| cluster[node].fail_next(MessageCode::RpbIndexReq, "overload", 3));
+        riak.with(options).kv().index(page()).await.unwrap_err();
+    }
+    (0..3).for_each(|node| _ = cluster[node].stop_failing());
+    riak.stats().repeats - before
+}
+
+#[tokio::test(start_paused = true)]
+async fn only_requests_under_the_option_leave_half_of_the_reserve() {
+    let own_deadline = CallOptions::new().timeout(Duration::from_secs(5));
+    for (limit, options, retries) in
+        [("5s", CallOptions::new(), 5), ("5s", own_deadline, 10), ("off", CallOptions::new(), 10)]
+    {
+        let (cluster, riak) = start(&format!("query_timeout={limit}&retry_reserve=10&retry_percent=0")).await;
+        assert_eq!(use_up_retries(&cluster, &riak, options).await, retries, "{limit}, {options:?}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_page_that_cannot_be_retried_gets_all_the_time() {
+    let (cluster, riak) = start("query_timeout=5s&retry_reserve=10&retry_percent=0").await;
+    use_up_retries(&cluster, &riak, CallOptions::new()).await;
+    delay_all_nodes(&cluster, 3_000);
+    assert_eq!(riak.kv().index(page()).await.unwrap().keys.len(), 100);
 }

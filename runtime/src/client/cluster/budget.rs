@@ -12,9 +12,19 @@ const PARTS_PER_TOKEN: u32 = 1000;
 /// The minimum capacity in tokens, so that deposits accumulate even if the reserve is zero.
 const MIN_CAPACITY: u32 = 5;
 
+/// How much of the budget a call may use.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Allowance {
+    All,
+    /// All but half of the reserve, which is left to other calls.
+    AboveHalfReserve,
+}
+
 #[derive(Debug)]
 pub(crate) struct Budget {
     parts: AtomicU32,
+    /// The reserve, in parts.
+    reserve: u32,
     capacity: u32,
     /// The parts that each call deposits.
     parts_per_call: u32,
@@ -27,7 +37,7 @@ impl Budget {
         let parts_per_call = percent.min(100) * (PARTS_PER_TOKEN / 100);
 
         let capacity = if parts_per_call == 0 { reserve } else { reserve.max(MIN_CAPACITY * PARTS_PER_TOKEN) };
-        Self { parts: AtomicU32::new(reserve), capacity, parts_per_call }
+        Self { parts: AtomicU32::new(reserve), reserve, capacity, parts_per_call }
     }
 
     /// Deposits the share of a new call.
@@ -43,26 +53,48 @@ impl Budget {
     }
 
     /// Returns how many retries are allowed now.
-    pub(crate) fn retries(&self) -> u32 {
-        self.parts.load(Ordering::Relaxed) / PARTS_PER_TOKEN
+    pub(crate) fn retries(&self, allowance: Allowance) -> u32 {
+        self.usable_tokens(self.parts.load(Ordering::Relaxed), allowance)
     }
 
     /// Withdraws a token. Returns whether there was one, so that a call may be retried.
     #[allow(deprecated, deprecated_in_future, reason = "`try_update` replaces `fetch_update`, but needs Rust 1.95")]
-    pub(crate) fn withdraw(&self) -> bool {
-        let take = |parts: u32| parts.checked_sub(PARTS_PER_TOKEN);
+    pub(crate) fn withdraw(&self, allowance: Allowance) -> bool {
+        let take = |parts: u32| (self.usable_tokens(parts, allowance) > 0).then(|| parts - PARTS_PER_TOKEN);
         self.parts.fetch_update(Ordering::Relaxed, Ordering::Relaxed, take).is_ok()
+    }
+
+    /// Returns how many tokens a call may withdraw while the budget holds `parts`.
+    fn usable_tokens(&self, parts: u32, allowance: Allowance) -> u32 {
+        let tokens = parts / PARTS_PER_TOKEN;
+        match allowance {
+            Allowance::All => tokens,
+            Allowance::AboveHalfReserve => tokens.saturating_sub(self.reserve / PARTS_PER_TOKEN / 2),
+        }
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use super::Allowance::{AboveHalfReserve, All};
     use super::*;
+
+    #[test]
+    fn half_of_the_reserve_is_left_to_other_calls() {
+        for (reserve, usable, left) in [(0, 0, 0), (1, 1, 0), (5, 3, 2), (100, 50, 50)] {
+            let budget = Budget::new(10, reserve);
+            assert_eq!(budget.retries(AboveHalfReserve), usable);
+            while budget.withdraw(AboveHalfReserve) {}
+            assert_eq!((budget.retries(AboveHalfReserve), budget.retries(All)), (0, left));
+        }
+        // The budget cannot hold even half of this reserve.
+        assert!(Budget::new(10, u32::MAX).withdraw(AboveHalfReserve));
+    }
 
     #[test]
     fn retries_are_a_share_of_the_calls() {
         let budget = Budget::new(10, 5);
-        let spend = || std::iter::repeat_with(|| budget.withdraw()).take_while(|&granted| granted).count();
+        let spend = || std::iter::repeat_with(|| budget.withdraw(All)).take_while(|&granted| granted).count();
         assert_eq!(spend(), 5);
         for _ in 0..29 {
             budget.deposit();
@@ -78,13 +110,13 @@ mod tests {
     #[test]
     fn without_a_reserve_the_share_of_calls_can_be_retried() {
         let (budget, none) = (Budget::new(50, 0), Budget::new(0, 0));
-        assert!(!budget.withdraw() && !none.withdraw());
+        assert!(!budget.withdraw(All) && !none.withdraw(All));
         for budget in [&budget, &none] {
             budget.deposit();
             budget.deposit();
         }
-        assert_eq!((budget.retries(), none.retries()), (1, 0));
-        assert!(budget.withdraw() && !budget.withdraw() && !none.withdraw());
-        assert_eq!(budget.retries(), 0);
+        assert_eq!((budget.retries(All), none.retries(All)), (1, 0));
+        assert!(budget.withdraw(All) && !budget.withdraw(All) && !none.withdraw(All));
+        assert_eq!(budget.retries(All), 0);
     }
 }

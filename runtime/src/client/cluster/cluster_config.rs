@@ -47,6 +47,11 @@ settings! {
         /// As with [`timeout`](Self#structfield.timeout), a call's own deadline replaces this limit, and a request that
         /// sets a longer timeout for the server extends the limit.
         ///
+        /// The setting applies only to requests that pass through `riak_client::Checked`, as those of `Riak`'s methods do.
+        /// `RiakKv::new(riak.carrier())` and `CallService` ignore it, unless you wrap their carrier in `Checked::new`.
+        ///
+        /// Requests that it limits leave half of [`budget_reserve`](RetryConfig#structfield.budget_reserve) to other calls.
+        ///
         /// Default `None`: only the attempts have limits.
         pub query_timeout: Option<Duration> = None,
         /// A request without a body that shows whether a node still responds. It is sent:
@@ -138,7 +143,8 @@ settings! {
         /// 100.
         pub budget_percent: u32 = 10,
         /// The number of retries allowed whatever their share. Default 100; once used up, it fills again with the share
-        /// of later calls.
+        /// of later calls. Requests under [`query_timeout`](ClusterConfig#structfield.query_timeout) leave half of it, rounded
+        /// down, to other calls.
         pub budget_reserve: u32 = 100,
     }
 }

@@ -63,6 +63,7 @@ use std::collections::HashSet;
 
 use proc_macro2::TokenStream;
 use quote::{ToTokens, quote};
+use riak_codegen::emit::disambiguate_where;
 use syn::{Data, DeriveInput, parse_macro_input};
 
 use crate::attributes::Attributes;
@@ -97,6 +98,8 @@ pub fn riak_map(input: proc_macro::TokenStream) -> proc_macro::TokenStream {
 }
 
 fn emit(input: proc_macro::TokenStream, derive: impl Fn(&DeriveInput) -> TokenStream) -> proc_macro::TokenStream {
+    // A macro can emit `where <$ty>::Item: …`, which the compiler accepts, but syn does not.
+    let input = disambiguate_where(input.into()).into();
     let input: DeriveInput = parse_macro_input!(input);
     let tokens = derive(&input);
     let mut names = HashSet::new();

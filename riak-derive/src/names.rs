@@ -45,15 +45,22 @@ pub(crate) fn depends_on_parameter(ty: &Type, generics: &Generics) -> bool {
     names.contains("Self") || parameters.any(|parameter| names.contains(&parameter.to_string()))
 }
 
-/// Replaces all lifetimes by `'static`. Used for constants, which do not depend on lifetimes, and for impls that
-/// declare no lifetimes.
-pub(crate) fn with_static(tokens: TokenStream) -> TokenStream {
+/// Replaces the lifetimes of `generics` by `'static`, for items that cannot declare them, such as constants. Other
+/// lifetimes stay, such as that of `for<'x> fn(&'x str)`.
+pub(crate) fn with_static(tokens: TokenStream, generics: &Generics) -> TokenStream {
+    let is_parameter = |name: &Ident| generics.lifetimes().any(|parameter| parameter.lifetime.ident == *name);
     let mut result = Vec::new();
     let mut follows_apostrophe = false;
     for token in tokens {
         let token = match token {
-            TokenTree::Ident(ident) if follows_apostrophe => Ident::new("static", ident.span()).into(),
-            TokenTree::Group(group) => Group::new(group.delimiter(), with_static(group.stream())).into(),
+            TokenTree::Ident(ident) if follows_apostrophe && is_parameter(&ident) => {
+                Ident::new("static", ident.span()).into()
+            }
+            TokenTree::Group(group) => {
+                let mut replaced = Group::new(group.delimiter(), with_static(group.stream(), generics));
+                replaced.set_span(group.span());
+                replaced.into()
+            }
             token => token,
         };
         follows_apostrophe = matches!(&token, TokenTree::Punct(punct) if punct.as_char() == '\'');

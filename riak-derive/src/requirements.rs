@@ -128,6 +128,7 @@ impl<'i> Requirements<'i> {
             errors.add(ty, "a default is a value of one enum: write the type that is meant, and no parameter");
         }
         let name = format_ident!("DefaultOf{}", self.enums.len());
+        let ty = with_static(ty.clone(), &self.input.generics);
         self.items.extend(quote!(type #name = #ty;));
         self.enums.push(placeholder_enum(&name.to_string(), &variant.to_string()));
         EnumId(self.enums.len() - 1)
@@ -146,7 +147,7 @@ impl<'i> Requirements<'i> {
             errors.add(ty, "a oneof depends on no type parameter: write the type that is meant");
             return;
         }
-        let (runtime, ty) = (&self.runtime, with_static(ty.clone()));
+        let (runtime, ty) = (&self.runtime, with_static(ty.clone(), &self.input.generics));
         let listed = listed.iter().map(|number| proc_macro2::Literal::u32_unsuffixed(*number));
         self.items.extend(quote_spanned! {tags.span()=>
             const _: () = ::core::assert!(

@@ -27,8 +27,8 @@ pub(crate) fn message(context: &Context<'_>, derived: &DerivedMessage) -> TokenS
     let names = message.fields.iter().map(|field| [field.name.clone(), json_name(&field.name)]);
     let ambiguous = have_common_name(names).then(|| quote!(.ambiguous()));
     let (fields, oneofs) = (fields(&runtime, members), quote!(&[#(#oneofs),*]));
-    let [fields, oneofs] =
-        [fields, oneofs].map(|tokens| if derived.declared.of_types { tokens } else { with_static(tokens) });
+    let [fields, oneofs] = [fields, oneofs]
+        .map(|tokens| if derived.declared.of_types { tokens } else { with_static(tokens, &context.input.generics) });
     let reserved = &derived.reserved.names;
     let reserved = (!reserved.is_empty()).then(|| quote!(.reserved(&[#(#reserved),*])));
     let table = quote!(#runtime::table::Table);
@@ -47,7 +47,7 @@ pub(crate) fn oneof(
 ) -> TokenStream {
     let runtime = context.runtime();
     let fields = fields(&runtime, members.iter().zip(types).collect());
-    let fields = if declared.of_types { fields } else { with_static(fields) };
+    let fields = if declared.of_types { fields } else { with_static(fields, &context.input.generics) };
     quote!(const FIELDS: &'static [#runtime::table::Field] = #fields;)
 }
 

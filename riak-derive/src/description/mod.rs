@@ -23,7 +23,7 @@ mod request;
 
 use proc_macro2::{Literal, TokenStream};
 use quote::{ToTokens, quote};
-use riak_codegen::emit::Declared;
+use riak_codegen::emit::{Declared, disambiguate_where};
 use riak_codegen::ident::screaming_snake_case;
 use riak_codegen::model::{self, Docs, Enum, EnumValue, Field, Presence, Schema, Type};
 
@@ -134,11 +134,12 @@ impl<'c> DescriptionEmitter<'c> {
         let (generics, arguments, _) = self.context.input.generics.split_for_impl();
         let predicates = self.context.input.generics.where_clause.iter().flat_map(|clause| &clause.predicates);
         let bounds = self.generic_types.iter().map(|ty| quote!(#ty: #schema_path::Described));
+        let where_clause = disambiguate_where(quote!(where #(#predicates,)* #(#bounds,)*));
         quote! {
             const _: () = {
                 use #schema_path::{Named as _, Unnamed as _};
 
-                impl #generics #schema_path::Described for #ident #arguments where #(#predicates,)* #(#bounds,)* {
+                impl #generics #schema_path::Described for #ident #arguments #where_clause {
                     const DESCRIPTION: #schema_path::Description = #schema_path::Description::#variant;
                     #methods
                 }

@@ -11,11 +11,11 @@ use proc_macro2::{Span, TokenStream};
 use quote::{quote, quote_spanned};
 use syn::ext::IdentExt;
 use syn::spanned::Spanned;
-use syn::{Data, DeriveInput, Fields, Ident, Path, Type, TypePath};
+use syn::{Data, DeriveInput, Fields, Generics, Ident, Path, Type, TypePath};
 
 use crate::attributes::Attributes;
 use crate::errors::Errors;
-use crate::names::{call_site_ident, depends_on_parameter};
+use crate::names::{call_site_ident, depends_on_parameter, with_static};
 use crate::targets::Target;
 use crate::types::{arguments, is_byte_list, last_name, last_segment, ungroup};
 
@@ -60,7 +60,7 @@ pub(crate) fn derive(input: &DeriveInput) -> TokenStream {
         let ty = member.ty;
         let method = Ident::new(if member.is_optional { "optional" } else { "value" }, Span::call_site());
         if !member.is_optional && !depends_on_parameter(ty, &input.generics) {
-            checks.extend(default_check(ty, &client));
+            checks.extend(default_check(ty, &input.generics, &client));
         }
         reads.push(quote!(#ident: #client::MapFields::#method::<#ty>(fields, #field)?));
         let value = if member.is_optional { quote!(self.#ident.as_ref()) } else { quote!(&self.#ident) };
@@ -194,11 +194,12 @@ fn option_argument(ty: &Type) -> Option<&Type> {
 }
 
 /// Emits a check that a field that a map lacks can be read as the default of the member's type.
-fn default_check(ty: &Type, client: &TokenStream) -> TokenStream {
+fn default_check(ty: &Type, generics: &Generics, client: &TokenStream) -> TokenStream {
     let name = quote!(#ty).to_string().replace(' ', "");
     let error = format!("a map may lack this field, and `{name}` has no default for it: write `Option<{name}>`");
     // Use the span of the user's type, so that the compiler reports the error there.
     let span = ty.span().resolved_at(Span::call_site());
+    let ty = with_static(quote!(#ty), generics);
     // The text is not the format string, because a type may contain braces, as in `Code<{ 1 + 1 }>`.
     quote_spanned!(span=> const _: () = ::core::assert!(<#ty as #client::MapValue>::DEFAULT_IS_NOTHING, "{}", #error);)
 }

@@ -18,6 +18,7 @@ mod warnings;
 
 use proc_macro2::TokenStream;
 use quote::quote;
+use riak_codegen::emit::disambiguate_where;
 use syn::{Data, DeriveInput};
 
 use self::newtype::Newtype;
@@ -70,6 +71,7 @@ pub(crate) fn derive(input: &DeriveInput) -> TokenStream {
     }
     let items = if errors.is_some() { Some(placeholder_items(client)) } else { items };
     let (ident, (parameters, arguments, predicates)) = (&input.ident, generics.split_for_impl());
+    let predicates = disambiguate_where(quote!(#predicates));
     quote! {
         #errors
         #warnings

@@ -54,6 +54,31 @@ async fn keys_and_hashers_may_be_parameters() {
     assert_eq!((read.size, read.groups.unwrap()[&7]["leaf"].size), (2, 1));
 }
 
+#[tokio::test]
+async fn a_member_may_name_the_lifetime_of_the_struct() {
+    #[derive(Clone, Default, RiakMap)]
+    struct Section<'a> {
+        #[riak(skip)]
+        source: &'a str,
+        /// The type declares a lifetime of its own.
+        length: <for<'x> fn(&'x str) as Measure>::Output,
+        parts: BTreeMap<String, Section<'a>>,
+    }
+
+    trait Measure {
+        type Output;
+    }
+
+    impl Measure for fn(&str) {
+        type Output = u32;
+    }
+
+    let source = String::from("text");
+    let part = Section { source: &source, length: 4, parts: BTreeMap::new() };
+    let read = store_and_read(&Section { parts: [("one".into(), part)].into(), ..Section::default() }).await;
+    assert_eq!((read.parts["one"].source, read.parts["one"].length), ("", 4));
+}
+
 trait Entity {}
 
 /// A field of a map only if `T` is an [`Entity`].

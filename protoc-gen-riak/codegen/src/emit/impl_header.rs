@@ -19,6 +19,7 @@ use super::Emitter;
 use super::declared::Declared;
 use super::form::Form;
 use super::scope::path;
+use super::where_clause::where_clause;
 use crate::model::Message;
 
 /// The parts of `impl #generics Trait for #name #bounds`.
@@ -121,8 +122,4 @@ impl Declared {
         let parameter_tokens = self.parameters.clone().into_iter().count();
         self.lifetime.is_some() && parameter_tokens == TOKENS_IN_LIFETIME && self.predicates.is_empty()
     }
-}
-
-fn where_clause(predicates: &[TokenStream]) -> TokenStream {
-    if predicates.is_empty() { TokenStream::new() } else { quote!(where #(#predicates,)*) }
 }

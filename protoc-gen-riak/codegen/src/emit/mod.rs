@@ -62,6 +62,7 @@ mod spans;
 mod table;
 #[cfg(feature = "files")]
 mod well_known;
+mod where_clause;
 mod write;
 
 pub use declared::{Declared, Pairing};
@@ -74,6 +75,8 @@ pub use extension::{Extension, Extensions};
 #[cfg(feature = "files")]
 pub use part::{Items, Module, Modules, Part};
 pub use table::{Json, have_common_name, table_field};
+#[doc(hidden)]
+pub use where_clause::disambiguate_where;
 
 use std::collections::{BTreeSet, HashSet};
 

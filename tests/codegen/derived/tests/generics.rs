@@ -223,3 +223,33 @@ fn declaration_may_have_the_bounds_that_the_derive_adds() {
     assert_round_trips(&Bound(Some(Leaf(3)), vec![Page { items: vec![Leaf(4)] }]));
     assert_round_trips(&Where(vec![Leaf(3)], Some(Box::new(Leaf(4)))));
 }
+
+#[test]
+fn the_type_of_an_enum_with_a_default_may_name_the_lifetime() {
+    #[derive(Clone, Copy, Debug, Default, PartialEq, RiakMessage)]
+    #[riak(enum)]
+    enum Level {
+        #[default]
+        Low = 0,
+        High = 1,
+    }
+
+    trait Ranked {
+        type Level;
+    }
+
+    impl Ranked for &str {
+        type Level = Level;
+    }
+
+    #[derive(Default, RiakMessage)]
+    struct Note<'a> {
+        #[riak(tag = 1)]
+        text: &'a str,
+        #[riak(tag = 2, enum, default = High)]
+        level: Option<<&'a str as Ranked>::Level>,
+    }
+
+    let bytes = Note { text: "hi", level: None }.encode_to_vec();
+    assert_eq!(Note::decode(&bytes).unwrap().level(), Level::High);
+}

@@ -4,6 +4,7 @@ use std::collections::HashSet;
 
 use proc_macro2::{Group, Ident, Span, TokenStream, TokenTree};
 use quote::{ToTokens, quote};
+use syn::ext::IdentExt;
 use syn::{DeriveInput, Generics, Type};
 
 /// Collects the identifiers in tokens. Identifiers after `::` are skipped, because they are resolved relative to the
@@ -48,7 +49,8 @@ pub(crate) fn depends_on_parameter(ty: &Type, generics: &Generics) -> bool {
 /// Replaces the lifetimes of `generics` by `'static`, for items that cannot declare them, such as constants. Other
 /// lifetimes stay, such as that of `for<'x> fn(&'x str)`.
 pub(crate) fn with_static(tokens: TokenStream, generics: &Generics) -> TokenStream {
-    let is_parameter = |name: &Ident| generics.lifetimes().any(|parameter| parameter.lifetime.ident == *name);
+    let is_parameter =
+        |name: &Ident| generics.lifetimes().any(|parameter| parameter.lifetime.ident.unraw() == name.unraw());
     let mut result = Vec::new();
     let mut follows_apostrophe = false;
     for token in tokens {

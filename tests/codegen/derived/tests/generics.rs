@@ -253,3 +253,15 @@ fn the_type_of_an_enum_with_a_default_may_name_the_lifetime() {
     let bytes = Note { text: "hi", level: None }.encode_to_vec();
     assert_eq!(Note::decode(&bytes).unwrap().level(), Level::High);
 }
+
+#[test]
+fn a_raw_lifetime_is_the_same_as_its_plain_form() {
+    #[derive(Default, RiakMessage)]
+    struct Text<'a>(#[riak(tag = 1)] &'a str);
+
+    #[derive(Default, RiakMessage)]
+    struct Note<'r#a>(#[riak(tag = 1)] Option<Text<'a>>);
+
+    let bytes = Note(Some(Text("hi"))).encode_to_vec();
+    assert_eq!(Note::decode(&bytes).unwrap().0.unwrap().0, "hi");
+}

@@ -24,7 +24,7 @@ pub(crate) fn message(get: &RpbGetBucketReq, reported: &Map<String, Json>, mut i
     let mut facts = vec![format!("Riak has ignored {}", assignments.join(", "))];
     let is_hll = reported.get("datatype").is_some_and(|datatype| datatype == "hll");
     if !is_hll && ignored.remove("hll_precision").is_some() {
-        facts.push("hll_precision exists only in bucket types with datatype=hll".to_owned());
+        facts.push("hll_precision applies only in bucket types with datatype=hll".to_owned());
     }
     for (name, release) in MIN_RELEASE_BY_PROP {
         if ignored.contains_key(name) {
@@ -43,7 +43,7 @@ pub(crate) fn message(get: &RpbGetBucketReq, reported: &Map<String, Json>, mut i
          {command}\n\
          With security enabled, Riak needs HTTPS: write https:// and the address of `listener.https.internal`, and add \
          `-u USER --cacert CA_FILE`.\n\
-         If the command fails with `badarg`, your release lacks the property.\n\
+         If curl fails with `badarg`, your release lacks one of the properties, and none was set.\n\
          {check}",
         check = how_to_check(&ignored),
         command = curl_command(get, ignored),
@@ -76,7 +76,7 @@ fn how_to_check(props: &Map<String, Json>) -> String {
     }
     format!(
         "{advice} Riak 3.2 does not report {} to `riak-cli props`, so only HTTP shows the value, and you get this error \
-         even after the command has succeeded.",
+         even after curl has succeeded.",
         unreported.join(" or ")
     )
 }

@@ -133,7 +133,7 @@ impl ClientConfig {
     /// query, or a query without pages, may take, all attempts together. The first attempt at a page normally gets half
     /// of this time, so choose a value well above the usual time of a page.
     ///
-    /// The option needs [`Checked`](crate::Checked), through which the methods of [`Riak`](crate::Riak) call.
+    /// The option needs [`Checked`](crate::Checked), which the methods of [`Riak`](crate::Riak) use.
     /// `RiakKv::new(riak.carrier())` and `CallService` ignore it, unless you wrap their carrier in `Checked::new`.
     ///
     /// The first queries in a bucket type can take a second longer, until the client has checked that the type exists.

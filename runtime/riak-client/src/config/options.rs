@@ -63,7 +63,7 @@ pub const PARAMETERS: &[Parameter] = &[
     option!("timeout", TIME_OR_OFF, "off", time_or_off => cluster.timeout,
         "how long a short call or a map-reduce job may take, retries included; without this, only the attempts have limits; with TLS, connecting can take this time plus wait_timeout"),
     option!("query_timeout", TIME_OR_OFF, "off", time_or_off => cluster.query_timeout,
-        "how long each page of an index query, or a query without pages, may take, retries included; a page normally has to arrive within half of this time; does not limit streamed responses, listings, scans or map-reduce"),
+        "how long each page of an index query, or a query without pages, may take, retries included; a page normally has to arrive within half of this time, and within attempt_timeout; does not limit streamed responses, listings, scans or map-reduce"),
     option!("discover", "off, dns or membership", "off", discovery_source => discovery.source,
         "where the list of nodes comes from: the URL, DNS (all addresses of the URL's hosts), or the cluster (Riak 3.0.10 and later)"),
     option!("user", "text", "none", user => user, "the user to authenticate as; can also be written before the @"),

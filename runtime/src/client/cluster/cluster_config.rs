@@ -50,7 +50,7 @@ settings! {
         /// The setting applies only to requests that pass through `riak_client::Checked`, as those of `Riak`'s methods do.
         /// `RiakKv::new(riak.carrier())` and `CallService` ignore it, unless you wrap their carrier in `Checked::new`.
         ///
-        /// Requests that it limits leave half of [`budget_reserve`](RetryConfig#structfield.budget_reserve) to other calls.
+        /// Queries under this limit leave half of [`budget_reserve`](RetryConfig#structfield.budget_reserve) to other calls.
         ///
         /// Default `None`: only the attempts have limits.
         pub query_timeout: Option<Duration> = None,

@@ -58,11 +58,7 @@ pub(crate) fn with_static(tokens: TokenStream, generics: &Generics) -> TokenStre
             TokenTree::Ident(ident) if follows_apostrophe && is_parameter(&ident) => {
                 Ident::new("static", ident.span()).into()
             }
-            TokenTree::Group(group) => {
-                let mut replaced = Group::new(group.delimiter(), with_static(group.stream(), generics));
-                replaced.set_span(group.span());
-                replaced.into()
-            }
+            TokenTree::Group(group) => with_contents(&group, with_static(group.stream(), generics)),
             token => token,
         };
         follows_apostrophe = matches!(&token, TokenTree::Punct(punct) if punct.as_char() == '\'');
@@ -82,14 +78,17 @@ pub(crate) fn with_path(tokens: TokenStream, name: &str, path: &TokenStream) -> 
             });
             tokens.collect()
         }
-        TokenTree::Group(group) => {
-            let mut replaced = Group::new(group.delimiter(), with_path(group.stream(), name, path));
-            replaced.set_span(group.span());
-            TokenTree::from(replaced).into()
-        }
+        TokenTree::Group(group) => with_contents(&group, with_path(group.stream(), name, path)).into(),
         token => TokenStream::from(token),
     };
     tokens.into_iter().map(replace).collect()
+}
+
+/// Replaces the tokens in a group, and keeps its delimiters and span.
+fn with_contents(group: &Group, contents: TokenStream) -> TokenTree {
+    let mut replaced = Group::new(group.delimiter(), contents);
+    replaced.set_span(group.span());
+    replaced.into()
 }
 
 /// Returns the type's name with the span of the macro call, so that lints about user code, such as the use of a

@@ -52,7 +52,7 @@ pub(crate) fn message(get: &RpbGetBucketReq, reported: &Map<String, Json>, mut i
 
 /// Returns a command that sets these properties of the bucket, and keeps its others.
 ///
-/// An update of the bucket type would not do: it reaches the bucket only after a reset, which can lose siblings.
+/// An update of the bucket type is not advised, because it reaches the bucket only after a reset, which can lose siblings.
 fn curl_command(get: &RpbGetBucketReq, mut props: Map<String, Json>) -> String {
     // The protobuf enum has upper-case names, but Riak's JSON needs lower case.
     if let Some(Json::String(value)) = props.get_mut("sync_on_write") {

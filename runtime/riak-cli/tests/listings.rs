@@ -212,7 +212,9 @@ impl RiakBucketServer for FixedProps {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_property_that_riak_ignores_is_an_error() {
     let node = Node::builder().with_service(RiakBucketService(FixedProps)).start().await.unwrap();
-    for (bucket_type, type_in_url) in [(&[][..], "default"), (&["-t", "my accounts"], "my%20accounts")] {
+    for (bucket_type, type_in_url) in
+        [(&[][..], "default"), (&["-t", "default"], "default"), (&["-t", "my accounts"], "my%20accounts")]
+    {
         let args = ["props", "a/b", "n_val=3", "node_confirms=2", "sync_on_write=one", "has_precommit=false"];
         let ignored = riak(&node, &[&args, bucket_type].concat());
         for text in [
@@ -252,7 +254,7 @@ async fn a_command_for_hll_precision_is_advised_only_in_a_type_that_has_it() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_reset_lets_a_bucket_follow_its_type_again() {
-    let (bucket, reset) = ("users", r#"{"type":"accounts","bucket":"users"}"#);
+    let (bucket, reset) = (r#"{"base64":"/wA="}"#, r#"{"type":"accounts","bucket":{"base64":"/wA="}}"#);
     let node = node().await;
     let has = |prop| riak(&node, &["props", "-t", "accounts", bucket]).text().lines().any(|line| line == prop);
     assert_eq!(riak(&node, &["props", "-t", "accounts", bucket, "r=2"]).stderr, "");

@@ -16,7 +16,7 @@ const MIN_CAPACITY: u32 = 5;
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Allowance {
     All,
-    /// All but half of the reserve, which is left to other calls.
+    /// The call leaves half of the reserve to other calls.
     AboveHalfReserve,
 }
 

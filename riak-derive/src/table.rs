@@ -31,10 +31,10 @@ pub(crate) fn message(context: &Context<'_>, derived: &DerivedMessage) -> TokenS
         .map(|tokens| if derived.declared.of_types { tokens } else { with_static(tokens, &context.input.generics) });
     let reserved = &derived.reserved.names;
     let reserved = (!reserved.is_empty()).then(|| quote!(.reserved(&[#(#reserved),*])));
-    let table = quote!(#runtime::table::Table);
+    let (table, name) = (quote!(#runtime::table::Table), quote!(<Self as #runtime::Message>::NAME));
     quote! {
         const TABLE: &'static #table =
-            &#table::new(Self::NAME, &#runtime::table::Types::NONE, #fields).separate_oneofs(#oneofs) #reserved #ambiguous;
+            &#table::new(#name, &#runtime::table::Types::NONE, #fields).separate_oneofs(#oneofs) #reserved #ambiguous;
     }
 }
 

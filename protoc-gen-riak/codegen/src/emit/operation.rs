@@ -43,7 +43,7 @@ impl Emitter<'_> {
                 impl #request for #view<'_> {
                     type Owned = #owned;
                     type Response = #response;
-                    const OPERATION: &'static #operation_type = #owned::OPERATION;
+                    const OPERATION: &'static #operation_type = <#owned as #request>::OPERATION;
                     #error_flags
                     #constants
                     #methods

@@ -163,8 +163,8 @@ impl Emitter<'_> {
         let oneofs = (0..message.oneofs.len()).map(|index| entries(&|field| field.presence == Presence::Oneof(index)));
         let oneofs = (!message.oneofs.is_empty()).then(|| quote!(.oneofs(&[#(#oneofs),*])));
         let reserved = json.reserved.get(&message.full_name).map(|names| quote!(.reserved(&[#(#names),*])));
-        let root = scope.relative(&[]);
-        quote!(&#module::Table::new(Self::NAME, &#root TYPES, #fields) #oneofs #reserved #ambiguous)
+        let (root, message_trait) = (scope.relative(&[]), scope.runtime("Message"));
+        quote!(&#module::Table::new(<Self as #message_trait>::NAME, &#root TYPES, #fields) #oneofs #reserved #ambiguous)
     }
 
     /// Returns an expression for the table of a field's type.

@@ -46,7 +46,7 @@ impl Message for RpbErrorResp {
     const NAME: &'static str = "RpbErrorResp";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "errmsg", table::Type::Bytes),
@@ -215,7 +215,7 @@ impl Message for RpbPair {
     const NAME: &'static str = "RpbPair";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "key", table::Type::Bytes),
@@ -373,7 +373,7 @@ impl Message for RpbModFun {
     const NAME: &'static str = "RpbModFun";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "module", table::Type::Bytes),
@@ -547,7 +547,7 @@ impl Message for RpbGetServerInfoResp {
     const NAME: &'static str = "RpbGetServerInfoResp";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "node", table::Type::Bytes),
@@ -707,7 +707,7 @@ impl Message for RpbAuthReq {
     const NAME: &'static str = "RpbAuthReq";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "user", table::Type::Bytes),
@@ -876,7 +876,7 @@ impl Message for RpbGetBucketReq {
     const NAME: &'static str = "RpbGetBucketReq";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "bucket", table::Type::Bytes),
@@ -1027,7 +1027,7 @@ impl Message for RpbGetBucketResp {
     const NAME: &'static str = "RpbGetBucketResp";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(
@@ -1193,7 +1193,7 @@ impl Message for RpbSetBucketReq {
     const NAME: &'static str = "RpbSetBucketReq";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "bucket", table::Type::Bytes),
@@ -1387,7 +1387,7 @@ impl Message for RpbResetBucketReq {
     const NAME: &'static str = "RpbResetBucketReq";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "bucket", table::Type::Bytes),
@@ -1540,7 +1540,7 @@ impl Message for RpbGetBucketTypeReq {
     const NAME: &'static str = "RpbGetBucketTypeReq";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[table::Field::new(1, "type", table::Type::Bytes)],
     );
@@ -1687,7 +1687,7 @@ impl Message for RpbSetBucketTypeReq {
     const NAME: &'static str = "RpbSetBucketTypeReq";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "type", table::Type::Bytes),
@@ -1870,7 +1870,7 @@ impl Message for RpbCommitHook {
     const NAME: &'static str = "RpbCommitHook";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(
@@ -2361,7 +2361,7 @@ impl Message for RpbBucketProps {
     const NAME: &'static str = "RpbBucketProps";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "n_val", table::Type::Uint32).json("nVal"),

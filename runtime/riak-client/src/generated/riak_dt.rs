@@ -39,7 +39,7 @@ impl Message for MapField {
     const NAME: &'static str = "MapField";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "name", table::Type::Bytes),
@@ -269,7 +269,7 @@ impl Message for MapEntry {
     const NAME: &'static str = "MapEntry";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(
@@ -614,7 +614,7 @@ impl Message for DtFetchReq {
     const NAME: &'static str = "DtFetchReq";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "bucket", table::Type::Bytes),
@@ -906,7 +906,7 @@ impl Message for DtValue {
     const NAME: &'static str = "DtValue";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "counter_value", table::Type::Sint64)
@@ -1134,7 +1134,7 @@ impl Message for DtFetchResp {
     const NAME: &'static str = "DtFetchResp";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "context", table::Type::Bytes),
@@ -1316,7 +1316,7 @@ impl Message for CounterOp {
     const NAME: &'static str = "CounterOp";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[table::Field::new(1, "increment", table::Type::Sint64)],
     );
@@ -1441,7 +1441,7 @@ impl Message for SetOp {
     const NAME: &'static str = "SetOp";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "adds", table::Type::Bytes).repeated(),
@@ -1580,7 +1580,7 @@ impl Message for GSetOp {
     const NAME: &'static str = "GSetOp";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[table::Field::new(1, "adds", table::Type::Bytes).repeated()],
     );
@@ -1705,7 +1705,7 @@ impl Message for HllOp {
     const NAME: &'static str = "HllOp";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[table::Field::new(1, "adds", table::Type::Bytes).repeated()],
     );
@@ -1876,7 +1876,7 @@ impl Message for MapUpdate {
     const NAME: &'static str = "MapUpdate";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(
@@ -2130,7 +2130,7 @@ impl Message for MapOp {
     const NAME: &'static str = "MapOp";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(
@@ -2328,7 +2328,7 @@ impl Message for DtOp {
     const NAME: &'static str = "DtOp";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(
@@ -2663,7 +2663,7 @@ impl Message for DtUpdateReq {
     const NAME: &'static str = "DtUpdateReq";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "bucket", table::Type::Bytes),
@@ -3009,7 +3009,7 @@ impl Message for DtUpdateResp {
     const NAME: &'static str = "DtUpdateResp";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "key", table::Type::Bytes),

@@ -40,7 +40,7 @@ impl Message for RpbGetClientIdResp {
     const NAME: &'static str = "RpbGetClientIdResp";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[table::Field::new(1, "client_id", table::Type::Bytes).json("clientId")],
     );
@@ -184,7 +184,7 @@ impl Message for RpbSetClientIdReq {
     const NAME: &'static str = "RpbSetClientIdReq";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[table::Field::new(1, "client_id", table::Type::Bytes).json("clientId")],
     );
@@ -439,7 +439,7 @@ impl Message for RpbContent {
     const NAME: &'static str = "RpbContent";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "value", table::Type::Bytes),
@@ -744,7 +744,7 @@ impl Message for RpbLink {
     const NAME: &'static str = "RpbLink";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "bucket", table::Type::Bytes),
@@ -1013,7 +1013,7 @@ impl Message for RpbGetReq {
     const NAME: &'static str = "RpbGetReq";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "bucket", table::Type::Bytes),
@@ -1298,7 +1298,7 @@ impl Message for RpbGetResp {
     const NAME: &'static str = "RpbGetResp";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(
@@ -1670,7 +1670,7 @@ impl Message for RpbPutReq {
     const NAME: &'static str = "RpbPutReq";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "bucket", table::Type::Bytes),
@@ -2002,7 +2002,7 @@ impl Message for RpbPutResp {
     const NAME: &'static str = "RpbPutResp";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(
@@ -2294,7 +2294,7 @@ impl Message for RpbDelReq {
     const NAME: &'static str = "RpbDelReq";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "bucket", table::Type::Bytes),
@@ -2564,7 +2564,7 @@ impl Message for RpbListBucketsReq {
     const NAME: &'static str = "RpbListBucketsReq";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "timeout", table::Type::Uint32),
@@ -2724,7 +2724,7 @@ impl Message for RpbListBucketsResp {
     const NAME: &'static str = "RpbListBucketsResp";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "buckets", table::Type::Bytes).repeated(),
@@ -2901,7 +2901,7 @@ impl Message for RpbListKeysReq {
     const NAME: &'static str = "RpbListKeysReq";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "bucket", table::Type::Bytes),
@@ -3075,7 +3075,7 @@ impl Message for RpbListKeysResp {
     const NAME: &'static str = "RpbListKeysResp";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "keys", table::Type::Bytes).repeated(),
@@ -3385,7 +3385,7 @@ impl Message for RpbIndexReq {
     const NAME: &'static str = "RpbIndexReq";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "bucket", table::Type::Bytes),
@@ -3726,7 +3726,7 @@ impl Message for RpbIndexResp {
     const NAME: &'static str = "RpbIndexResp";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "keys", table::Type::Bytes).repeated(),
@@ -3941,7 +3941,7 @@ impl Message for RpbIndexBodyResp {
     const NAME: &'static str = "RpbIndexBodyResp";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(
@@ -4122,7 +4122,7 @@ impl Message for RpbIndexObject {
     const NAME: &'static str = "RpbIndexObject";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "key", table::Type::Bytes),
@@ -4397,7 +4397,7 @@ impl Message for RpbCSBucketReq {
     const NAME: &'static str = "RpbCSBucketReq";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "bucket", table::Type::Bytes),
@@ -4648,7 +4648,7 @@ impl Message for RpbCSBucketResp {
     const NAME: &'static str = "RpbCSBucketResp";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(
@@ -4835,7 +4835,7 @@ impl Message for RpbMapRedReq {
     const NAME: &'static str = "RpbMapRedReq";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "request", table::Type::Bytes),
@@ -5013,7 +5013,7 @@ impl Message for RpbMapRedResp {
     const NAME: &'static str = "RpbMapRedResp";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "phase", table::Type::Uint32),
@@ -5233,7 +5233,7 @@ impl Message for RpbCounterUpdateReq {
     const NAME: &'static str = "RpbCounterUpdateReq";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "bucket", table::Type::Bytes),
@@ -5446,7 +5446,7 @@ impl Message for RpbCounterUpdateResp {
     const NAME: &'static str = "RpbCounterUpdateResp";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[table::Field::new(1, "value", table::Type::Sint64)],
     );
@@ -5623,7 +5623,7 @@ impl Message for RpbCounterGetReq {
     const NAME: &'static str = "RpbCounterGetReq";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "bucket", table::Type::Bytes),
@@ -5822,7 +5822,7 @@ impl Message for RpbCounterGetResp {
     const NAME: &'static str = "RpbCounterGetResp";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[table::Field::new(1, "value", table::Type::Sint64)],
     );
@@ -5955,7 +5955,7 @@ impl Message for RpbGetBucketKeyPreflistReq {
     const NAME: &'static str = "RpbGetBucketKeyPreflistReq";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "bucket", table::Type::Bytes),
@@ -6124,7 +6124,7 @@ impl Message for RpbGetBucketKeyPreflistResp {
     const NAME: &'static str = "RpbGetBucketKeyPreflistResp";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(
@@ -6272,7 +6272,7 @@ impl Message for RpbBucketKeyPreflistItem {
     const NAME: &'static str = "RpbBucketKeyPreflistItem";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "partition", table::Type::Int64),
@@ -6505,7 +6505,7 @@ impl Message for RpbCoverageReq {
     const NAME: &'static str = "RpbCoverageReq";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "type", table::Type::Bytes),
@@ -6709,7 +6709,7 @@ impl Message for RpbCoverageResp {
     const NAME: &'static str = "RpbCoverageResp";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(
@@ -6864,7 +6864,7 @@ impl Message for RpbCoverageEntry {
     const NAME: &'static str = "RpbCoverageEntry";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "ip", table::Type::Bytes),
@@ -7055,7 +7055,7 @@ impl Message for RpbMembershipReq {
     const NAME: &'static str = "RpbMembershipReq";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[table::Field::new(1, "queuename", table::Type::Bytes)],
     );
@@ -7197,7 +7197,7 @@ impl Message for RpbMembershipResp {
     const NAME: &'static str = "RpbMembershipResp";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(
@@ -7340,7 +7340,7 @@ impl Message for RpbClusterMemberEntry {
     const NAME: &'static str = "RpbClusterMemberEntry";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "ip", table::Type::Bytes),
@@ -7587,7 +7587,7 @@ impl Message for RpbRTEReq {
     const NAME: &'static str = "RpbRTEReq";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "bucket", table::Type::Bytes),
@@ -7823,7 +7823,7 @@ impl Message for RpbFetchReq {
     const NAME: &'static str = "RpbFetchReq";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "queuename", table::Type::Bytes),
@@ -8041,7 +8041,7 @@ impl Message for RpbFetchResp {
     const NAME: &'static str = "RpbFetchResp";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "queue_empty", table::Type::Bool).json("queueEmpty"),
@@ -8279,7 +8279,7 @@ impl Message for RpbPushReq {
     const NAME: &'static str = "RpbPushReq";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "queuename", table::Type::Bytes),
@@ -8492,7 +8492,7 @@ impl Message for RpbPushResp {
     const NAME: &'static str = "RpbPushResp";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "queuename", table::Type::Bytes),
@@ -8682,7 +8682,7 @@ impl Message for RpbAaeFoldMergeRootNValReq {
     const NAME: &'static str = "RpbAaeFoldMergeRootNValReq";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[table::Field::new(1, "n_val", table::Type::Uint32).json("nVal")],
     );
@@ -8824,7 +8824,7 @@ impl Message for RpbAaeFoldMergeBranchNValReq {
     const NAME: &'static str = "RpbAaeFoldMergeBranchNValReq";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "n_val", table::Type::Uint32).json("nVal"),
@@ -9098,7 +9098,7 @@ impl Message for RpbAaeFoldMergeTreesRangeReq {
     const NAME: &'static str = "RpbAaeFoldMergeTreesRangeReq";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "type", table::Type::Bytes),
@@ -9493,7 +9493,7 @@ impl Message for RpbAaeFoldTreeResp {
     const NAME: &'static str = "RpbAaeFoldTreeResp";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(
@@ -9734,7 +9734,7 @@ impl Message for RpbAaeFoldFetchClocksNValReq {
     const NAME: &'static str = "RpbAaeFoldFetchClocksNValReq";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "n_val", table::Type::Uint32).json("nVal"),
@@ -10011,7 +10011,7 @@ impl Message for RpbAaeFoldFetchClocksRangeReq {
     const NAME: &'static str = "RpbAaeFoldFetchClocksRangeReq";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "type", table::Type::Bytes),
@@ -10403,7 +10403,7 @@ impl Message for RpbAaeFoldFindTombsReq {
     const NAME: &'static str = "RpbAaeFoldFindTombsReq";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "type", table::Type::Bytes),
@@ -10716,7 +10716,7 @@ impl Message for RpbAaeFoldKeyValueResp {
     const NAME: &'static str = "RpbAaeFoldKeyValueResp";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "response_type", table::Type::Bytes)
@@ -10909,7 +10909,7 @@ impl Message for RpbKeysValue {
     const NAME: &'static str = "RpbKeysValue";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "type", table::Type::Bytes),
@@ -11171,7 +11171,7 @@ impl Message for RpbAaeFoldFindKeysReq {
     const NAME: &'static str = "RpbAaeFoldFindKeysReq";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "type", table::Type::Bytes),
@@ -11507,7 +11507,7 @@ impl Message for RpbAaeFoldObjectStatsReq {
     const NAME: &'static str = "RpbAaeFoldObjectStatsReq";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "type", table::Type::Bytes),
@@ -11800,7 +11800,7 @@ impl Message for RpbAaeFoldReplKeysReq {
     const NAME: &'static str = "RpbAaeFoldReplKeysReq";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "type", table::Type::Bytes),
@@ -12100,7 +12100,7 @@ impl Message for RpbAaeFoldRepairKeysReq {
     const NAME: &'static str = "RpbAaeFoldRepairKeysReq";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "type", table::Type::Bytes),
@@ -12437,7 +12437,7 @@ impl Message for RpbAaeFoldReapTombsReq {
     const NAME: &'static str = "RpbAaeFoldReapTombsReq";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "type", table::Type::Bytes),
@@ -12906,7 +12906,7 @@ impl Message for RpbAaeFoldEraseKeysReq {
     const NAME: &'static str = "RpbAaeFoldEraseKeysReq";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "type", table::Type::Bytes),
@@ -13279,7 +13279,7 @@ impl Message for RpbAaeFoldKeyCountResp {
     const NAME: &'static str = "RpbAaeFoldKeyCountResp";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "response_type", table::Type::Bytes)
@@ -13467,7 +13467,7 @@ impl Message for RpbKeysCount {
     const NAME: &'static str = "RpbKeysCount";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "tag", table::Type::Bytes),
@@ -13637,7 +13637,7 @@ impl Message for RpbAaeFoldListBucketsReq {
     const NAME: &'static str = "RpbAaeFoldListBucketsReq";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[table::Field::new(1, "n_val", table::Type::Uint32).json("nVal")],
     );
@@ -13759,7 +13759,7 @@ impl Message for RpbAaeFoldListBucketsResp {
     const NAME: &'static str = "RpbAaeFoldListBucketsResp";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(
@@ -13909,7 +13909,7 @@ impl Message for RpbAaeFoldBucket {
     const NAME: &'static str = "RpbAaeFoldBucket";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "type", table::Type::Bytes),

@@ -142,7 +142,7 @@ impl Message for RpbReplGetReq {
     const NAME: &'static str = "RpbReplGetReq";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "bucket", table::Type::Bytes),
@@ -377,7 +377,7 @@ impl Message for RpbReplGetClusterIdReq {
     const NAME: &'static str = "RpbReplGetClusterIdReq";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[],
     );
@@ -487,7 +487,7 @@ impl Message for RpbReplGetClusterIdResp {
     const NAME: &'static str = "RpbReplGetClusterIdResp";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[table::Field::new(1, "cluster_id", table::Type::Bytes).json("clusterId")],
     );

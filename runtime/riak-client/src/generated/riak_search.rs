@@ -122,7 +122,7 @@ impl Message for RpbSearchQueryReq {
     const NAME: &'static str = "RpbSearchQueryReq";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "q", table::Type::Bytes),
@@ -344,7 +344,7 @@ impl Message for RpbSearchDoc {
     const NAME: &'static str = "RpbSearchDoc";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "fields", table::Type::Message(table::table::<RpbPair>))
@@ -482,7 +482,7 @@ impl Message for RpbSearchQueryResp {
     const NAME: &'static str = "RpbSearchQueryResp";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(

@@ -89,7 +89,7 @@ impl Message for RpbPingReq {
     const NAME: &'static str = "riak.RpbPingReq";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[],
     );
@@ -186,7 +186,7 @@ impl Message for RpbPingResp {
     const NAME: &'static str = "riak.RpbPingResp";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[],
     );
@@ -283,7 +283,7 @@ impl Message for RpbGetClientIdReq {
     const NAME: &'static str = "riak.RpbGetClientIdReq";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[],
     );
@@ -380,7 +380,7 @@ impl Message for RpbSetClientIdResp {
     const NAME: &'static str = "riak.RpbSetClientIdResp";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[],
     );
@@ -477,7 +477,7 @@ impl Message for RpbGetServerInfoReq {
     const NAME: &'static str = "riak.RpbGetServerInfoReq";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[],
     );
@@ -575,7 +575,7 @@ impl Message for RpbDelResp {
     const NAME: &'static str = "riak.RpbDelResp";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[],
     );
@@ -672,7 +672,7 @@ impl Message for RpbSetBucketResp {
     const NAME: &'static str = "riak.RpbSetBucketResp";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[],
     );
@@ -769,7 +769,7 @@ impl Message for RpbResetBucketResp {
     const NAME: &'static str = "riak.RpbResetBucketResp";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[],
     );
@@ -866,7 +866,7 @@ impl Message for RpbRTEResp {
     const NAME: &'static str = "riak.RpbRTEResp";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[],
     );
@@ -963,7 +963,7 @@ impl Message for RpbAuthResp {
     const NAME: &'static str = "riak.RpbAuthResp";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[],
     );
@@ -1061,7 +1061,7 @@ impl Message for RpbStartTls {
     const NAME: &'static str = "riak.RpbStartTls";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[],
     );
@@ -1160,7 +1160,7 @@ impl Message for TsTtbMsg {
     const NAME: &'static str = "riak.TsTtbMsg";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[],
     );
@@ -1264,7 +1264,7 @@ impl Request for RpbPingReq {
 impl Request for RpbPingReqRef<'_> {
     type Owned = RpbPingReq;
     type Response = RpbPingResp;
-    const OPERATION: &'static Operation = RpbPingReq::OPERATION;
+    const OPERATION: &'static Operation = <RpbPingReq as Request>::OPERATION;
 }
 
 impl Request for RpbGetServerInfoReq {
@@ -1287,7 +1287,7 @@ impl Request for RpbGetServerInfoReq {
 impl Request for RpbGetServerInfoReqRef<'_> {
     type Owned = RpbGetServerInfoReq;
     type Response = RpbGetServerInfoResp;
-    const OPERATION: &'static Operation = RpbGetServerInfoReq::OPERATION;
+    const OPERATION: &'static Operation = <RpbGetServerInfoReq as Request>::OPERATION;
 }
 
 impl Request for RpbGetClientIdReq {
@@ -1310,7 +1310,7 @@ impl Request for RpbGetClientIdReq {
 impl Request for RpbGetClientIdReqRef<'_> {
     type Owned = RpbGetClientIdReq;
     type Response = RpbGetClientIdResp;
-    const OPERATION: &'static Operation = RpbGetClientIdReq::OPERATION;
+    const OPERATION: &'static Operation = <RpbGetClientIdReq as Request>::OPERATION;
 }
 
 impl Request for RpbSetClientIdReq {
@@ -1333,7 +1333,7 @@ impl Request for RpbSetClientIdReq {
 impl Request for RpbSetClientIdReqRef<'_> {
     type Owned = RpbSetClientIdReq;
     type Response = RpbSetClientIdResp;
-    const OPERATION: &'static Operation = RpbSetClientIdReq::OPERATION;
+    const OPERATION: &'static Operation = <RpbSetClientIdReq as Request>::OPERATION;
 }
 
 /// The server itself. A node responds to these requests as soon as it accepts
@@ -1548,7 +1548,7 @@ impl Request for RpbStartTls {
 impl Request for RpbStartTlsRef<'_> {
     type Owned = RpbStartTls;
     type Response = RpbStartTls;
-    const OPERATION: &'static Operation = RpbStartTls::OPERATION;
+    const OPERATION: &'static Operation = <RpbStartTls as Request>::OPERATION;
 }
 
 impl Request for RpbAuthReq {
@@ -1571,7 +1571,7 @@ impl Request for RpbAuthReq {
 impl Request for RpbAuthReqRef<'_> {
     type Owned = RpbAuthReq;
     type Response = RpbAuthResp;
-    const OPERATION: &'static Operation = RpbAuthReq::OPERATION;
+    const OPERATION: &'static Operation = <RpbAuthReq as Request>::OPERATION;
 }
 
 /// Connection setup for a cluster with security enabled: TLS first, then
@@ -1731,7 +1731,7 @@ impl Request for RpbGetBucketReq {
 impl Request for RpbGetBucketReqRef<'_> {
     type Owned = RpbGetBucketReq;
     type Response = RpbGetBucketResp;
-    const OPERATION: &'static Operation = RpbGetBucketReq::OPERATION;
+    const OPERATION: &'static Operation = <RpbGetBucketReq as Request>::OPERATION;
 
     fn bucket_type(&self) -> Option<&[u8]> {
         self.r#type
@@ -1762,7 +1762,7 @@ impl Request for RpbSetBucketReq {
 impl Request for RpbSetBucketReqRef<'_> {
     type Owned = RpbSetBucketReq;
     type Response = RpbSetBucketResp;
-    const OPERATION: &'static Operation = RpbSetBucketReq::OPERATION;
+    const OPERATION: &'static Operation = <RpbSetBucketReq as Request>::OPERATION;
 
     fn bucket_type(&self) -> Option<&[u8]> {
         self.r#type
@@ -1793,7 +1793,7 @@ impl Request for RpbResetBucketReq {
 impl Request for RpbResetBucketReqRef<'_> {
     type Owned = RpbResetBucketReq;
     type Response = RpbResetBucketResp;
-    const OPERATION: &'static Operation = RpbResetBucketReq::OPERATION;
+    const OPERATION: &'static Operation = <RpbResetBucketReq as Request>::OPERATION;
 
     fn bucket_type(&self) -> Option<&[u8]> {
         self.r#type
@@ -1823,7 +1823,7 @@ impl Request for RpbGetBucketTypeReq {
 impl Request for RpbGetBucketTypeReqRef<'_> {
     type Owned = RpbGetBucketTypeReq;
     type Response = RpbGetBucketResp;
-    const OPERATION: &'static Operation = RpbGetBucketTypeReq::OPERATION;
+    const OPERATION: &'static Operation = <RpbGetBucketTypeReq as Request>::OPERATION;
 
     fn bucket_type(&self) -> Option<&[u8]> {
         Some(self.r#type)
@@ -1854,7 +1854,7 @@ impl Request for RpbSetBucketTypeReq {
 impl Request for RpbSetBucketTypeReqRef<'_> {
     type Owned = RpbSetBucketTypeReq;
     type Response = RpbSetBucketResp;
-    const OPERATION: &'static Operation = RpbSetBucketTypeReq::OPERATION;
+    const OPERATION: &'static Operation = <RpbSetBucketTypeReq as Request>::OPERATION;
 
     fn bucket_type(&self) -> Option<&[u8]> {
         Some(self.r#type)
@@ -2121,7 +2121,7 @@ impl Request for RpbGetReq {
 impl Request for RpbGetReqRef<'_> {
     type Owned = RpbGetReq;
     type Response = RpbGetResp;
-    const OPERATION: &'static Operation = RpbGetReq::OPERATION;
+    const OPERATION: &'static Operation = <RpbGetReq as Request>::OPERATION;
 
     fn server_timeout(&self) -> Option<Duration> {
         self.timeout.map(|millis| Duration::from_millis(u64::from(millis)))
@@ -2161,7 +2161,7 @@ impl Request for RpbPutReq {
 impl Request for RpbPutReqRef<'_> {
     type Owned = RpbPutReq;
     type Response = RpbPutResp;
-    const OPERATION: &'static Operation = RpbPutReq::OPERATION;
+    const OPERATION: &'static Operation = <RpbPutReq as Request>::OPERATION;
 
     fn server_timeout(&self) -> Option<Duration> {
         self.timeout.map(|millis| Duration::from_millis(u64::from(millis)))
@@ -2201,7 +2201,7 @@ impl Request for RpbDelReq {
 impl Request for RpbDelReqRef<'_> {
     type Owned = RpbDelReq;
     type Response = RpbDelResp;
-    const OPERATION: &'static Operation = RpbDelReq::OPERATION;
+    const OPERATION: &'static Operation = <RpbDelReq as Request>::OPERATION;
 
     fn server_timeout(&self) -> Option<Duration> {
         self.timeout.map(|millis| Duration::from_millis(u64::from(millis)))
@@ -2253,7 +2253,7 @@ impl Request for RpbListBucketsReq {
 impl Request for RpbListBucketsReqRef<'_> {
     type Owned = RpbListBucketsReq;
     type Response = RpbListBucketsResp;
-    const OPERATION: &'static Operation = RpbListBucketsReq::OPERATION;
+    const OPERATION: &'static Operation = <RpbListBucketsReq as Request>::OPERATION;
 
     fn asks_for_stream(&self) -> Option<bool> {
         self.stream
@@ -2300,7 +2300,7 @@ impl Request for RpbListKeysReq {
 impl Request for RpbListKeysReqRef<'_> {
     type Owned = RpbListKeysReq;
     type Response = RpbListKeysResp;
-    const OPERATION: &'static Operation = RpbListKeysReq::OPERATION;
+    const OPERATION: &'static Operation = <RpbListKeysReq as Request>::OPERATION;
 
     fn server_timeout(&self) -> Option<Duration> {
         self.timeout.map(|millis| Duration::from_millis(u64::from(millis)))
@@ -2361,7 +2361,7 @@ impl Request for RpbIndexReq {
 impl Request for RpbIndexReqRef<'_> {
     type Owned = RpbIndexReq;
     type Response = RpbIndexResp;
-    const OPERATION: &'static Operation = RpbIndexReq::OPERATION;
+    const OPERATION: &'static Operation = <RpbIndexReq as Request>::OPERATION;
 
     fn asks_for_stream(&self) -> Option<bool> {
         self.stream
@@ -2408,7 +2408,7 @@ impl Request for RpbCSBucketReq {
 impl Request for RpbCSBucketReqRef<'_> {
     type Owned = RpbCSBucketReq;
     type Response = RpbCSBucketResp;
-    const OPERATION: &'static Operation = RpbCSBucketReq::OPERATION;
+    const OPERATION: &'static Operation = <RpbCSBucketReq as Request>::OPERATION;
 
     fn server_timeout(&self) -> Option<Duration> {
         self.timeout.map(|millis| Duration::from_millis(u64::from(millis)))
@@ -2438,7 +2438,7 @@ impl Request for RpbCounterUpdateReq {
 impl Request for RpbCounterUpdateReqRef<'_> {
     type Owned = RpbCounterUpdateReq;
     type Response = RpbCounterUpdateResp;
-    const OPERATION: &'static Operation = RpbCounterUpdateReq::OPERATION;
+    const OPERATION: &'static Operation = <RpbCounterUpdateReq as Request>::OPERATION;
 }
 
 impl Request for RpbCounterGetReq {
@@ -2461,7 +2461,7 @@ impl Request for RpbCounterGetReq {
 impl Request for RpbCounterGetReqRef<'_> {
     type Owned = RpbCounterGetReq;
     type Response = RpbCounterGetResp;
-    const OPERATION: &'static Operation = RpbCounterGetReq::OPERATION;
+    const OPERATION: &'static Operation = <RpbCounterGetReq as Request>::OPERATION;
 }
 
 impl Request for RpbGetBucketKeyPreflistReq {
@@ -2487,7 +2487,7 @@ impl Request for RpbGetBucketKeyPreflistReq {
 impl Request for RpbGetBucketKeyPreflistReqRef<'_> {
     type Owned = RpbGetBucketKeyPreflistReq;
     type Response = RpbGetBucketKeyPreflistResp;
-    const OPERATION: &'static Operation = RpbGetBucketKeyPreflistReq::OPERATION;
+    const OPERATION: &'static Operation = <RpbGetBucketKeyPreflistReq as Request>::OPERATION;
 
     fn bucket_type(&self) -> Option<&[u8]> {
         self.r#type
@@ -2518,7 +2518,7 @@ impl Request for RpbCoverageReq {
 impl Request for RpbCoverageReqRef<'_> {
     type Owned = RpbCoverageReq;
     type Response = RpbCoverageResp;
-    const OPERATION: &'static Operation = RpbCoverageReq::OPERATION;
+    const OPERATION: &'static Operation = <RpbCoverageReq as Request>::OPERATION;
 
     fn bucket_type(&self) -> Option<&[u8]> {
         self.r#type
@@ -2548,7 +2548,7 @@ impl Request for RpbRTEReq {
 impl Request for RpbRTEReqRef<'_> {
     type Owned = RpbRTEReq;
     type Response = RpbRTEResp;
-    const OPERATION: &'static Operation = RpbRTEReq::OPERATION;
+    const OPERATION: &'static Operation = <RpbRTEReq as Request>::OPERATION;
 
     fn bucket_type(&self) -> Option<&[u8]> {
         self.r#type
@@ -3271,7 +3271,7 @@ impl Request for DtFetchReq {
 impl Request for DtFetchReqRef<'_> {
     type Owned = DtFetchReq;
     type Response = DtFetchResp;
-    const OPERATION: &'static Operation = DtFetchReq::OPERATION;
+    const OPERATION: &'static Operation = <DtFetchReq as Request>::OPERATION;
 
     fn bucket_type(&self) -> Option<&[u8]> {
         Some(self.r#type)
@@ -3306,7 +3306,7 @@ impl Request for DtUpdateReq {
 impl Request for DtUpdateReqRef<'_> {
     type Owned = DtUpdateReq;
     type Response = DtUpdateResp;
-    const OPERATION: &'static Operation = DtUpdateReq::OPERATION;
+    const OPERATION: &'static Operation = <DtUpdateReq as Request>::OPERATION;
 
     fn server_timeout(&self) -> Option<Duration> {
         self.timeout.map(|millis| Duration::from_millis(u64::from(millis)))
@@ -3466,7 +3466,7 @@ impl Request for RpbMapRedReq {
 impl Request for RpbMapRedReqRef<'_> {
     type Owned = RpbMapRedReq;
     type Response = RpbMapRedResp;
-    const OPERATION: &'static Operation = RpbMapRedReq::OPERATION;
+    const OPERATION: &'static Operation = <RpbMapRedReq as Request>::OPERATION;
 }
 
 /// MapReduce jobs.
@@ -3576,7 +3576,7 @@ impl Request for RpbSearchQueryReq {
 impl Request for RpbSearchQueryReqRef<'_> {
     type Owned = RpbSearchQueryReq;
     type Response = RpbSearchQueryResp;
-    const OPERATION: &'static Operation = RpbSearchQueryReq::OPERATION;
+    const OPERATION: &'static Operation = <RpbSearchQueryReq as Request>::OPERATION;
 }
 
 impl Request for RpbYokozunaIndexGetReq {
@@ -3599,7 +3599,7 @@ impl Request for RpbYokozunaIndexGetReq {
 impl Request for RpbYokozunaIndexGetReqRef<'_> {
     type Owned = RpbYokozunaIndexGetReq;
     type Response = RpbYokozunaIndexGetResp;
-    const OPERATION: &'static Operation = RpbYokozunaIndexGetReq::OPERATION;
+    const OPERATION: &'static Operation = <RpbYokozunaIndexGetReq as Request>::OPERATION;
 }
 
 impl Request for RpbYokozunaIndexPutReq {
@@ -3628,7 +3628,7 @@ impl Request for RpbYokozunaIndexPutReq {
 impl Request for RpbYokozunaIndexPutReqRef<'_> {
     type Owned = RpbYokozunaIndexPutReq;
     type Response = RpbPutResp;
-    const OPERATION: &'static Operation = RpbYokozunaIndexPutReq::OPERATION;
+    const OPERATION: &'static Operation = <RpbYokozunaIndexPutReq as Request>::OPERATION;
 
     fn server_timeout(&self) -> Option<Duration> {
         self.timeout.map(|millis| Duration::from_millis(u64::from(millis)))
@@ -3655,7 +3655,7 @@ impl Request for RpbYokozunaIndexDeleteReq {
 impl Request for RpbYokozunaIndexDeleteReqRef<'_> {
     type Owned = RpbYokozunaIndexDeleteReq;
     type Response = RpbDelResp;
-    const OPERATION: &'static Operation = RpbYokozunaIndexDeleteReq::OPERATION;
+    const OPERATION: &'static Operation = <RpbYokozunaIndexDeleteReq as Request>::OPERATION;
 }
 
 impl Request for RpbYokozunaSchemaGetReq {
@@ -3677,7 +3677,7 @@ impl Request for RpbYokozunaSchemaGetReq {
 impl Request for RpbYokozunaSchemaGetReqRef<'_> {
     type Owned = RpbYokozunaSchemaGetReq;
     type Response = RpbYokozunaSchemaGetResp;
-    const OPERATION: &'static Operation = RpbYokozunaSchemaGetReq::OPERATION;
+    const OPERATION: &'static Operation = <RpbYokozunaSchemaGetReq as Request>::OPERATION;
 }
 
 impl Request for RpbYokozunaSchemaPutReq {
@@ -3700,7 +3700,7 @@ impl Request for RpbYokozunaSchemaPutReq {
 impl Request for RpbYokozunaSchemaPutReqRef<'_> {
     type Owned = RpbYokozunaSchemaPutReq;
     type Response = RpbPutResp;
-    const OPERATION: &'static Operation = RpbYokozunaSchemaPutReq::OPERATION;
+    const OPERATION: &'static Operation = <RpbYokozunaSchemaPutReq as Request>::OPERATION;
 }
 
 /// Full-text search: queries, and the indexes and schemas behind them.
@@ -3988,7 +3988,7 @@ impl Request for TsQueryReq {
 impl Request for TsQueryReqRef<'_> {
     type Owned = TsQueryReq;
     type Response = TsQueryResp;
-    const OPERATION: &'static Operation = TsQueryReq::OPERATION;
+    const OPERATION: &'static Operation = <TsQueryReq as Request>::OPERATION;
 
     fn asks_for_stream(&self) -> Option<bool> {
         self.stream
@@ -4015,7 +4015,7 @@ impl Request for TsPutReq {
 impl Request for TsPutReqRef<'_> {
     type Owned = TsPutReq;
     type Response = TsPutResp;
-    const OPERATION: &'static Operation = TsPutReq::OPERATION;
+    const OPERATION: &'static Operation = <TsPutReq as Request>::OPERATION;
 }
 
 impl Request for TsGetReq {
@@ -4043,7 +4043,7 @@ impl Request for TsGetReq {
 impl Request for TsGetReqRef<'_> {
     type Owned = TsGetReq;
     type Response = TsGetResp;
-    const OPERATION: &'static Operation = TsGetReq::OPERATION;
+    const OPERATION: &'static Operation = <TsGetReq as Request>::OPERATION;
 
     fn server_timeout(&self) -> Option<Duration> {
         self.timeout.map(|millis| Duration::from_millis(u64::from(millis)))
@@ -4075,7 +4075,7 @@ impl Request for TsDelReq {
 impl Request for TsDelReqRef<'_> {
     type Owned = TsDelReq;
     type Response = TsDelResp;
-    const OPERATION: &'static Operation = TsDelReq::OPERATION;
+    const OPERATION: &'static Operation = <TsDelReq as Request>::OPERATION;
 
     fn server_timeout(&self) -> Option<Duration> {
         self.timeout.map(|millis| Duration::from_millis(u64::from(millis)))
@@ -4110,7 +4110,7 @@ impl Request for TsListKeysReq {
 impl Request for TsListKeysReqRef<'_> {
     type Owned = TsListKeysReq;
     type Response = TsListKeysResp;
-    const OPERATION: &'static Operation = TsListKeysReq::OPERATION;
+    const OPERATION: &'static Operation = <TsListKeysReq as Request>::OPERATION;
 
     fn server_timeout(&self) -> Option<Duration> {
         self.timeout.map(|millis| Duration::from_millis(u64::from(millis)))
@@ -4137,7 +4137,7 @@ impl Request for TsCoverageReq {
 impl Request for TsCoverageReqRef<'_> {
     type Owned = TsCoverageReq;
     type Response = TsCoverageResp;
-    const OPERATION: &'static Operation = TsCoverageReq::OPERATION;
+    const OPERATION: &'static Operation = <TsCoverageReq as Request>::OPERATION;
 }
 
 impl Request for TsTtbMsg {
@@ -4159,7 +4159,7 @@ impl Request for TsTtbMsg {
 impl Request for TsTtbMsgRef<'_> {
     type Owned = TsTtbMsg;
     type Response = TsTtbMsg;
-    const OPERATION: &'static Operation = TsTtbMsg::OPERATION;
+    const OPERATION: &'static Operation = <TsTtbMsg as Request>::OPERATION;
 }
 
 /// Time-series tables. Served by Riak TS only.
@@ -4539,7 +4539,7 @@ impl Request for RpbMembershipReq {
 impl Request for RpbMembershipReqRef<'_> {
     type Owned = RpbMembershipReq;
     type Response = RpbMembershipResp;
-    const OPERATION: &'static Operation = RpbMembershipReq::OPERATION;
+    const OPERATION: &'static Operation = <RpbMembershipReq as Request>::OPERATION;
 }
 
 impl Request for RpbFetchReq {
@@ -4561,7 +4561,7 @@ impl Request for RpbFetchReq {
 impl Request for RpbFetchReqRef<'_> {
     type Owned = RpbFetchReq;
     type Response = RpbFetchResp;
-    const OPERATION: &'static Operation = RpbFetchReq::OPERATION;
+    const OPERATION: &'static Operation = <RpbFetchReq as Request>::OPERATION;
 }
 
 impl Request for RpbPushReq {
@@ -4583,7 +4583,7 @@ impl Request for RpbPushReq {
 impl Request for RpbPushReqRef<'_> {
     type Owned = RpbPushReq;
     type Response = RpbPushResp;
-    const OPERATION: &'static Operation = RpbPushReq::OPERATION;
+    const OPERATION: &'static Operation = <RpbPushReq as Request>::OPERATION;
 }
 
 impl Request for RpbReplGetReq {
@@ -4605,7 +4605,7 @@ impl Request for RpbReplGetReq {
 impl Request for RpbReplGetReqRef<'_> {
     type Owned = RpbReplGetReq;
     type Response = RpbGetResp;
-    const OPERATION: &'static Operation = RpbReplGetReq::OPERATION;
+    const OPERATION: &'static Operation = <RpbReplGetReq as Request>::OPERATION;
 }
 
 impl Request for RpbReplGetClusterIdReq {
@@ -4626,7 +4626,7 @@ impl Request for RpbReplGetClusterIdReq {
 impl Request for RpbReplGetClusterIdReqRef<'_> {
     type Owned = RpbReplGetClusterIdReq;
     type Response = RpbReplGetClusterIdResp;
-    const OPERATION: &'static Operation = RpbReplGetClusterIdReq::OPERATION;
+    const OPERATION: &'static Operation = <RpbReplGetClusterIdReq as Request>::OPERATION;
 }
 
 /// Replication between clusters, and cluster membership.
@@ -4868,7 +4868,7 @@ impl Request for RpbAaeFoldMergeRootNValReq {
 impl Request for RpbAaeFoldMergeRootNValReqRef<'_> {
     type Owned = RpbAaeFoldMergeRootNValReq;
     type Response = RpbAaeFoldTreeResp;
-    const OPERATION: &'static Operation = RpbAaeFoldMergeRootNValReq::OPERATION;
+    const OPERATION: &'static Operation = <RpbAaeFoldMergeRootNValReq as Request>::OPERATION;
 }
 
 impl Request for RpbAaeFoldMergeBranchNValReq {
@@ -4891,7 +4891,7 @@ impl Request for RpbAaeFoldMergeBranchNValReq {
 impl Request for RpbAaeFoldMergeBranchNValReqRef<'_> {
     type Owned = RpbAaeFoldMergeBranchNValReq;
     type Response = RpbAaeFoldTreeResp;
-    const OPERATION: &'static Operation = RpbAaeFoldMergeBranchNValReq::OPERATION;
+    const OPERATION: &'static Operation = <RpbAaeFoldMergeBranchNValReq as Request>::OPERATION;
 }
 
 impl Request for RpbAaeFoldFetchClocksNValReq {
@@ -4914,7 +4914,7 @@ impl Request for RpbAaeFoldFetchClocksNValReq {
 impl Request for RpbAaeFoldFetchClocksNValReqRef<'_> {
     type Owned = RpbAaeFoldFetchClocksNValReq;
     type Response = RpbAaeFoldKeyValueResp;
-    const OPERATION: &'static Operation = RpbAaeFoldFetchClocksNValReq::OPERATION;
+    const OPERATION: &'static Operation = <RpbAaeFoldFetchClocksNValReq as Request>::OPERATION;
 }
 
 impl Request for RpbAaeFoldMergeTreesRangeReq {
@@ -4941,7 +4941,7 @@ impl Request for RpbAaeFoldMergeTreesRangeReq {
 impl Request for RpbAaeFoldMergeTreesRangeReqRef<'_> {
     type Owned = RpbAaeFoldMergeTreesRangeReq;
     type Response = RpbAaeFoldTreeResp;
-    const OPERATION: &'static Operation = RpbAaeFoldMergeTreesRangeReq::OPERATION;
+    const OPERATION: &'static Operation = <RpbAaeFoldMergeTreesRangeReq as Request>::OPERATION;
 
     fn bucket_type(&self) -> Option<&[u8]> {
         self.r#type
@@ -4972,7 +4972,7 @@ impl Request for RpbAaeFoldFetchClocksRangeReq {
 impl Request for RpbAaeFoldFetchClocksRangeReqRef<'_> {
     type Owned = RpbAaeFoldFetchClocksRangeReq;
     type Response = RpbAaeFoldKeyValueResp;
-    const OPERATION: &'static Operation = RpbAaeFoldFetchClocksRangeReq::OPERATION;
+    const OPERATION: &'static Operation = <RpbAaeFoldFetchClocksRangeReq as Request>::OPERATION;
 
     fn bucket_type(&self) -> Option<&[u8]> {
         self.r#type
@@ -5003,7 +5003,7 @@ impl Request for RpbAaeFoldFindKeysReq {
 impl Request for RpbAaeFoldFindKeysReqRef<'_> {
     type Owned = RpbAaeFoldFindKeysReq;
     type Response = RpbAaeFoldKeyCountResp;
-    const OPERATION: &'static Operation = RpbAaeFoldFindKeysReq::OPERATION;
+    const OPERATION: &'static Operation = <RpbAaeFoldFindKeysReq as Request>::OPERATION;
 
     fn bucket_type(&self) -> Option<&[u8]> {
         self.r#type
@@ -5034,7 +5034,7 @@ impl Request for RpbAaeFoldObjectStatsReq {
 impl Request for RpbAaeFoldObjectStatsReqRef<'_> {
     type Owned = RpbAaeFoldObjectStatsReq;
     type Response = RpbAaeFoldKeyCountResp;
-    const OPERATION: &'static Operation = RpbAaeFoldObjectStatsReq::OPERATION;
+    const OPERATION: &'static Operation = <RpbAaeFoldObjectStatsReq as Request>::OPERATION;
 
     fn bucket_type(&self) -> Option<&[u8]> {
         self.r#type
@@ -5065,7 +5065,7 @@ impl Request for RpbAaeFoldReplKeysReq {
 impl Request for RpbAaeFoldReplKeysReqRef<'_> {
     type Owned = RpbAaeFoldReplKeysReq;
     type Response = RpbAaeFoldKeyCountResp;
-    const OPERATION: &'static Operation = RpbAaeFoldReplKeysReq::OPERATION;
+    const OPERATION: &'static Operation = <RpbAaeFoldReplKeysReq as Request>::OPERATION;
 
     fn bucket_type(&self) -> Option<&[u8]> {
         self.r#type
@@ -5096,7 +5096,7 @@ impl Request for RpbAaeFoldFindTombsReq {
 impl Request for RpbAaeFoldFindTombsReqRef<'_> {
     type Owned = RpbAaeFoldFindTombsReq;
     type Response = RpbAaeFoldKeyValueResp;
-    const OPERATION: &'static Operation = RpbAaeFoldFindTombsReq::OPERATION;
+    const OPERATION: &'static Operation = <RpbAaeFoldFindTombsReq as Request>::OPERATION;
 
     fn bucket_type(&self) -> Option<&[u8]> {
         self.r#type
@@ -5127,7 +5127,7 @@ impl Request for RpbAaeFoldRepairKeysReq {
 impl Request for RpbAaeFoldRepairKeysReqRef<'_> {
     type Owned = RpbAaeFoldRepairKeysReq;
     type Response = RpbAaeFoldKeyCountResp;
-    const OPERATION: &'static Operation = RpbAaeFoldRepairKeysReq::OPERATION;
+    const OPERATION: &'static Operation = <RpbAaeFoldRepairKeysReq as Request>::OPERATION;
 
     fn bucket_type(&self) -> Option<&[u8]> {
         self.r#type
@@ -5155,7 +5155,7 @@ impl Request for RpbAaeFoldListBucketsReq {
 impl Request for RpbAaeFoldListBucketsReqRef<'_> {
     type Owned = RpbAaeFoldListBucketsReq;
     type Response = RpbAaeFoldListBucketsResp;
-    const OPERATION: &'static Operation = RpbAaeFoldListBucketsReq::OPERATION;
+    const OPERATION: &'static Operation = <RpbAaeFoldListBucketsReq as Request>::OPERATION;
 }
 
 impl Request for RpbAaeFoldReapTombsReq {
@@ -5182,7 +5182,7 @@ impl Request for RpbAaeFoldReapTombsReq {
 impl Request for RpbAaeFoldReapTombsReqRef<'_> {
     type Owned = RpbAaeFoldReapTombsReq;
     type Response = RpbAaeFoldKeyCountResp;
-    const OPERATION: &'static Operation = RpbAaeFoldReapTombsReq::OPERATION;
+    const OPERATION: &'static Operation = <RpbAaeFoldReapTombsReq as Request>::OPERATION;
 
     fn bucket_type(&self) -> Option<&[u8]> {
         self.r#type
@@ -5213,7 +5213,7 @@ impl Request for RpbAaeFoldEraseKeysReq {
 impl Request for RpbAaeFoldEraseKeysReqRef<'_> {
     type Owned = RpbAaeFoldEraseKeysReq;
     type Response = RpbAaeFoldKeyCountResp;
-    const OPERATION: &'static Operation = RpbAaeFoldEraseKeysReq::OPERATION;
+    const OPERATION: &'static Operation = <RpbAaeFoldEraseKeysReq as Request>::OPERATION;
 
     fn bucket_type(&self) -> Option<&[u8]> {
         self.r#type

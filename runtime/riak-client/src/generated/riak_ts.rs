@@ -121,7 +121,7 @@ impl Message for TsColumnDescription {
     const NAME: &'static str = "TsColumnDescription";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "name", table::Type::Bytes),
@@ -335,7 +335,7 @@ impl Message for TsCell {
     const NAME: &'static str = "TsCell";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "varchar_value", table::Type::Bytes)
@@ -493,7 +493,7 @@ impl Message for TsRow {
     const NAME: &'static str = "TsRow";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "cells", table::Type::Message(table::table::<TsCell>))
@@ -623,7 +623,7 @@ impl Message for TsInterpolation {
     const NAME: &'static str = "TsInterpolation";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "base", table::Type::Bytes),
@@ -825,7 +825,7 @@ impl Message for TsQueryReq {
     const NAME: &'static str = "TsQueryReq";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(
@@ -1013,7 +1013,7 @@ impl Message for TsQueryResp {
     const NAME: &'static str = "TsQueryResp";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(
@@ -1209,7 +1209,7 @@ impl Message for TsPutReq {
     const NAME: &'static str = "TsPutReq";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "table", table::Type::Bytes),
@@ -1381,7 +1381,7 @@ impl Message for TsPutResp {
     const NAME: &'static str = "TsPutResp";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[],
     );
@@ -1511,7 +1511,7 @@ impl Message for TsGetReq {
     const NAME: &'static str = "TsGetReq";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "table", table::Type::Bytes),
@@ -1689,7 +1689,7 @@ impl Message for TsGetResp {
     const NAME: &'static str = "TsGetResp";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(
@@ -1872,7 +1872,7 @@ impl Message for TsDelReq {
     const NAME: &'static str = "TsDelReq";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "table", table::Type::Bytes),
@@ -2033,7 +2033,7 @@ impl Message for TsDelResp {
     const NAME: &'static str = "TsDelResp";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[],
     );
@@ -2154,7 +2154,7 @@ impl Message for TsListKeysReq {
     const NAME: &'static str = "TsListKeysReq";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "table", table::Type::Bytes),
@@ -2316,7 +2316,7 @@ impl Message for TsListKeysResp {
     const NAME: &'static str = "TsListKeysResp";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "keys", table::Type::Message(table::table::<TsRow>))
@@ -2496,7 +2496,7 @@ impl Message for TsCoverageReq {
     const NAME: &'static str = "TsCoverageReq";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(
@@ -2699,7 +2699,7 @@ impl Message for TsCoverageResp {
     const NAME: &'static str = "TsCoverageResp";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(
@@ -2855,7 +2855,7 @@ impl Message for TsCoverageEntry {
     const NAME: &'static str = "TsCoverageEntry";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "ip", table::Type::Bytes),
@@ -3067,7 +3067,7 @@ impl Message for TsRange {
     const NAME: &'static str = "TsRange";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "field_name", table::Type::Bytes).json("fieldName"),

@@ -54,7 +54,7 @@ impl Message for RpbYokozunaIndex {
     const NAME: &'static str = "RpbYokozunaIndex";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "name", table::Type::Bytes),
@@ -219,7 +219,7 @@ impl Message for RpbYokozunaIndexGetReq {
     const NAME: &'static str = "RpbYokozunaIndexGetReq";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[table::Field::new(1, "name", table::Type::Bytes)],
     );
@@ -350,7 +350,7 @@ impl Message for RpbYokozunaIndexGetResp {
     const NAME: &'static str = "RpbYokozunaIndexGetResp";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(
@@ -490,7 +490,7 @@ impl Message for RpbYokozunaIndexPutReq {
     const NAME: &'static str = "RpbYokozunaIndexPutReq";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(
@@ -650,7 +650,7 @@ impl Message for RpbYokozunaIndexDeleteReq {
     const NAME: &'static str = "RpbYokozunaIndexDeleteReq";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[table::Field::new(1, "name", table::Type::Bytes)],
     );
@@ -801,7 +801,7 @@ impl Message for RpbYokozunaSchema {
     const NAME: &'static str = "RpbYokozunaSchema";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(1, "name", table::Type::Bytes),
@@ -955,7 +955,7 @@ impl Message for RpbYokozunaSchemaPutReq {
     const NAME: &'static str = "RpbYokozunaSchemaPutReq";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(
@@ -1107,7 +1107,7 @@ impl Message for RpbYokozunaSchemaGetReq {
     const NAME: &'static str = "RpbYokozunaSchemaGetReq";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[table::Field::new(1, "name", table::Type::Bytes)],
     );
@@ -1247,7 +1247,7 @@ impl Message for RpbYokozunaSchemaGetResp {
     const NAME: &'static str = "RpbYokozunaSchemaGetResp";
     #[cfg(feature = "json")]
     const TABLE: &'static table::Table = &table::Table::new(
-        Self::NAME,
+        <Self as Message>::NAME,
         &super::TYPES,
         &[
             table::Field::new(

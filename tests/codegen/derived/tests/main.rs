@@ -13,6 +13,7 @@ mod json;
 mod macros;
 mod objects;
 mod operations;
+mod own_constants;
 mod qualified_paths;
 mod self_type;
 mod unusual_declarations;

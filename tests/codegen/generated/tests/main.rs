@@ -10,6 +10,7 @@ mod extensions;
 mod forms;
 mod json;
 mod openriak;
+mod own_constants;
 mod presence;
 mod reports;
 #[allow(unreachable_pub, reason = "also a module of a library")]

@@ -70,7 +70,7 @@ use crate::attributes::Attributes;
 use crate::context::Context;
 use crate::errors::Errors;
 use crate::local_names::{MAP_VARIABLES, MESSAGE_VARIABLES, TERM_VARIABLES, with_local_names};
-use crate::names::{type_names, with_path, without_lints};
+use crate::names::{hide_lifetimes_from_lints, type_names, with_path, without_lints};
 
 #[doc = include_str!("docs.md")]
 #[proc_macro_derive(RiakMessage, attributes(riak))]
@@ -100,7 +100,8 @@ pub fn riak_map(input: proc_macro::TokenStream) -> proc_macro::TokenStream {
 fn emit(input: proc_macro::TokenStream, derive: impl Fn(&DeriveInput) -> TokenStream) -> proc_macro::TokenStream {
     // A macro can emit `where <$ty>::Item: …`, which the compiler accepts, but syn does not.
     let input = disambiguate_where(input.into()).into();
-    let input: DeriveInput = parse_macro_input!(input);
+    let mut input: DeriveInput = parse_macro_input!(input);
+    hide_lifetimes_from_lints(&mut input.generics);
     let tokens = derive(&input);
     let mut names = HashSet::new();
     type_names(input.into_token_stream(), &mut names);

@@ -5,7 +5,7 @@ use std::collections::HashSet;
 use proc_macro2::{Group, Ident, Span, TokenStream, TokenTree};
 use quote::{ToTokens, quote};
 use syn::ext::IdentExt;
-use syn::{DeriveInput, Generics, Type};
+use syn::{DeriveInput, Generics, LifetimeParam, Type};
 
 /// Collects the identifiers in tokens. Identifiers after `::` are skipped, because they are resolved relative to the
 /// path before the `::`.
@@ -138,6 +138,19 @@ pub(crate) fn with_span(span: Span, tokens: &TokenStream) -> TokenStream {
         .collect()
 }
 
+/// Gives the lifetime parameters the span of the derive, so that `single_use_lifetimes` is not reported for impls such as
+/// `impl<'a, M> Message for Page<'a, M>`. An `#[allow]` would be an error in a crate that forbids the lint.
+pub(crate) fn hide_lifetimes_from_lints(generics: &mut Generics) {
+    for LifetimeParam { lifetime, .. } in generics.lifetimes_mut() {
+        let (name, span) = (lifetime.ident.to_string(), lifetime.span().resolved_at(Span::call_site()));
+        // The span of the derive has the edition of this crate, in which these names are keywords.
+        if matches!(name.as_str(), "async" | "await" | "dyn" | "gen" | "try") {
+            lifetime.ident = Ident::new_raw(&name, span);
+        }
+        lifetime.set_span(span);
+    }
+}
+
 /// Gives all tokens, including tokens from the declaration, the span of the derive. The reason is that the compiler
 /// does not report uses of deprecated items in code that a macro emits. An `#[allow(deprecated)]` would be an error in
 /// a crate that forbids the lint.
@@ -154,4 +167,18 @@ pub(crate) fn without_lints(tokens: TokenStream) -> TokenStream {
         token
     };
     tokens.into_iter().map(with_derive_span).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// A crate of the edition 2021 can declare `'gen`.
+    #[test]
+    fn a_lifetime_that_is_a_keyword_in_a_later_edition_becomes_raw() {
+        let mut generics: Generics = syn::parse_str("<'gen, 'a>").unwrap();
+        hide_lifetimes_from_lints(&mut generics);
+        let names: Vec<String> = generics.lifetimes().map(|parameter| parameter.lifetime.ident.to_string()).collect();
+        assert_eq!(names, ["r#gen", "a"]);
+    }
 }

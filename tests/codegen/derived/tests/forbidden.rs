@@ -1,5 +1,8 @@
 //! Every derive compiles in a module that forbids the lints that strict crates forbid. In such a module, a warning
 //! about emitted code is an error, and so is an `#[allow]` of a forbidden lint.
+//!
+//! The word `deprecated` in a declaration turns off most lints in its derived code. So each form of each derive also has to
+//! be declared without that word.
 
 #[forbid(
     dead_code,
@@ -170,9 +173,171 @@ mod strict {
             Ok(())
         }
     }
+
+    #[forbid(non_camel_case_types, non_upper_case_globals, unused_extern_crates, unused_qualifications)]
+    pub(super) mod without_deprecated {
+        use std::collections::{BTreeMap, BTreeSet};
+        use std::marker::PhantomData;
+
+        use riak_client::typed::{check_map_round_trip, check_round_trip};
+        use riak_client::{Counter, RiakMap, RiakObject, RiakTerm};
+        use riak_runtime::{Blob, Decode, DecodeError, Message, RiakMessage, View};
+
+        #[derive(Clone, Copy, Debug, Default, PartialEq, RiakTerm)]
+        enum Plan {
+            #[default]
+            Free,
+        }
+
+        #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, RiakTerm)]
+        struct Id(u64);
+
+        #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, RiakTerm)]
+        #[riak(text)]
+        struct Code(u64);
+
+        #[derive(Clone, Copy, Debug, Default, PartialEq, RiakTerm)]
+        struct Marked<T, M>(T, PhantomData<M>);
+
+        #[derive(Clone, Debug, Default, PartialEq, RiakObject)]
+        #[riak(bucket = "prices", format = protobuf)]
+        struct Offer<T: RiakTerm + Default = Blob> {
+            #[riak(key)]
+            id: T,
+            #[riak(index, merge = newest)]
+            plan: Plan,
+            #[riak(value)]
+            price: Price,
+        }
+
+        #[derive(Clone, Debug, Default, PartialEq, RiakMap)]
+        struct Cart<T> {
+            items: BTreeMap<Id, Counter>,
+            codes: BTreeSet<Code>,
+            note: Option<T>,
+        }
+
+        #[derive(Clone, Debug, Default, PartialEq, RiakMap)]
+        struct Labelled<'a> {
+            count: Counter,
+            #[riak(skip)]
+            label: &'a str,
+        }
+
+        #[derive(Clone, Debug, Default, PartialEq, RiakMessage)]
+        #[riak(code = 250, response = Price, retry = "safe", borrowed = PriceOfRef)]
+        struct PriceOf {
+            #[riak(tag = 1)]
+            item: Blob,
+            #[riak(tag = 2, enum)]
+            currency: Option<Currency>,
+            #[riak(oneof, tags(3, 4))]
+            discount: Option<Discount>,
+        }
+
+        #[derive(Clone, Debug, Default, PartialEq, RiakMessage)]
+        #[riak(code = 250, response = Price, retry = "safe", owned = PriceOf)]
+        struct PriceOfRef<'a> {
+            #[riak(tag = 1)]
+            item: &'a [u8],
+            #[riak(tag = 2, enum)]
+            currency: Option<Currency>,
+            #[riak(oneof, tags(3, 4))]
+            discount: Option<DiscountRef<'a>>,
+        }
+
+        #[derive(Clone, Copy, Debug, Default, PartialEq, RiakMessage)]
+        #[riak(code = 251)]
+        struct Price(#[riak(tag = 1)] u64);
+
+        /// Has no owned form.
+        #[derive(Debug, Default, PartialEq, RiakMessage)]
+        struct Note<'a> {
+            #[riak(tag = 1)]
+            text: &'a str,
+        }
+
+        #[derive(Default, PartialEq, RiakMessage)]
+        #[riak(code = 252)]
+        struct Page<'a, M> {
+            #[riak(tag = 1, secret)]
+            token: &'a str,
+            #[riak(tag = 2, default = 10)]
+            size: Option<u32>,
+            #[riak(tag = 3)]
+            items: Vec<M>,
+            #[riak(oneof, tags(4, 5))]
+            next: Option<Next<'a>>,
+        }
+
+        #[derive(Debug, Default, PartialEq, RiakMessage)]
+        #[riak(code = 253, raw)]
+        struct Raw<'a> {
+            body: &'a [u8],
+        }
+
+        #[derive(Clone, Copy, Debug, Default, PartialEq, RiakMessage)]
+        #[riak(enum)]
+        enum Currency {
+            #[default]
+            Euro = 0,
+        }
+
+        #[derive(Clone, Debug, PartialEq, RiakMessage)]
+        #[riak(oneof)]
+        enum Discount {
+            #[riak(tag = 3)]
+            Percent(u32),
+            #[riak(tag = 4)]
+            Coupon(String),
+        }
+
+        #[derive(Clone, Debug, PartialEq, RiakMessage)]
+        #[riak(oneof, owned = Discount)]
+        enum DiscountRef<'a> {
+            #[riak(tag = 3)]
+            Percent(u32),
+            #[riak(tag = 4)]
+            Coupon(&'a str),
+        }
+
+        #[derive(Debug, PartialEq, RiakMessage)]
+        #[riak(oneof)]
+        enum Next<'a> {
+            #[riak(tag = 4)]
+            Key(&'a str),
+            #[riak(tag = 5)]
+            Offset(u64),
+        }
+
+        #[derive(Clone, Debug, PartialEq, RiakMessage)]
+        #[riak(frames)]
+        enum Frames {
+            PriceOf(PriceOf),
+            Price(Price),
+        }
+
+        /// Uses each of the types.
+        pub(in super::super) fn check() -> Result<(), DecodeError> {
+            let discount = Some(Discount::Coupon("spring".into()));
+            let price = PriceOf { item: "nuts".into(), discount, ..PriceOf::default() };
+            assert_eq!(PriceOfRef::decode(&price.encode_to_vec())?.owned(), price);
+            let page = Page { token: "x", size: None, items: vec![Note { text: "new" }], next: Some(Next::Key("k")) };
+            assert_eq!(Page::decode(&page.encode_to_vec())?, page);
+            assert_eq!(page.size(), 10);
+            assert_eq!(Raw::decode(b"text")?, Raw { body: b"text" });
+            let frames = [Frames::PriceOf(price), Frames::Price(Price(7))];
+            assert_eq!((frames[0].code(), frames[1].code()), (250, 251));
+            assert_eq!(check_round_trip([Offer { id: Marked(Id(7), PhantomData::<()>), ..Offer::default() }]), Ok(()));
+            assert_eq!(check_map_round_trip([Cart { note: Some(Id(7)), ..Cart::default() }]), Ok(()));
+            assert_eq!(check_map_round_trip([Labelled::default()]), Ok(()));
+            Ok(())
+        }
+    }
 }
 
 #[test]
 fn derives_compile_where_lints_are_forbidden() {
     strict::without_serde::check().unwrap();
+    strict::without_deprecated::check().unwrap();
 }

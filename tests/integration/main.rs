@@ -43,6 +43,7 @@ mod shared_data;
 mod slow_links;
 mod typed;
 mod typed_maps;
+mod wrong_bucket_types;
 
 use std::net::SocketAddr;
 

@@ -3,14 +3,14 @@
 use std::fs;
 use std::process::Command;
 
-use riak_client::Frame;
 use riak_client::operation::ErrorFrame;
-use riak_client::riak_kv::{RpbPutReq, RpbPutResp};
+use riak_client::riak_kv::{RpbAaeFoldEraseKeysReq, RpbIndexReq, RpbPutReq, RpbPutResp};
 use riak_client::server::{ErrorReply, Failure, Outbox, Server, Service, unary};
+use riak_client::{Coded, Frame, MessageCode};
 use riak_testkit::Node;
 use serde_json::{Value, json};
 
-use crate::{PROGRAM, node, riak, riak_with_input, run};
+use crate::{PROGRAM, command_for, node, riak, riak_with_input, run};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn any_request_can_be_sent_as_json() {
@@ -69,6 +69,50 @@ async fn a_deletion_whose_bounds_riak_would_ignore_is_refused() {
     for request in ["RpbAaeFoldEraseKeysReq", "RpbAaeFoldReapTombsReq"] {
         riak(&node, &["call", request, old]).assert_fails(1, "`modified_range` is false");
     }
+}
+
+/// Never responds to a query or an `erase_keys`, like a real node if their bucket type does not exist.
+struct Silent;
+
+impl Service for Silent {
+    fn serves(&self, code: u8) -> bool {
+        matches!(code, RpbIndexReq::CODE | RpbAaeFoldEraseKeysReq::CODE)
+    }
+
+    fn error_frame(&self, _: Option<u8>) -> Option<ErrorFrame> {
+        None
+    }
+
+    async fn call(&self, _: Frame, _: &mut Outbox) -> Result<(), Failure> {
+        std::future::pending().await
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_query_or_fold_with_a_wrong_bucket_type_fails() {
+    let node = Node::builder().with_service(Silent).start().await.unwrap();
+    // The timeout only reports a hang.
+    let url = format!("{}?long_timeout=60s", node.url());
+    let query = json!({"bucket": "b", "index": "age_int", "qtype": "eq", "key": "1"});
+    let erase = json!({
+        "bucket": "b", "key_range": false, "segment_filter": false, "modified_range": false, "change_method": "local"
+    });
+    for (request, mut fields) in [("RpbIndexReq", query), ("RpbAaeFoldEraseKeysReq", erase)] {
+        for (bucket_type, error) in [("acounts", "riak-cli: acounts: "), ("", "the bucket type is empty")] {
+            fields["type"] = json!(bucket_type);
+            run(command_for(&url, &["call", request, &fields.to_string()]), b"").assert_fails(1, error);
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_query_is_sent_if_its_bucket_type_may_not_be_looked_up() {
+    let node = node().await;
+    riak(&node, &["put", "-t", "accounts", "users", "ada", "v", "--index", "age_int=1"]).text();
+    let refusal = "Permission denied: User 'ada' does not have 'riak_kv.get' on accounts/b";
+    node.fail_next(MessageCode::RpbGetReq, refusal, usize::MAX);
+    let query = r#"{"type":"accounts","bucket":"users","index":"age_int","qtype":"eq","key":"1"}"#;
+    assert_eq!(riak(&node, &["call", "RpbIndexReq", query]).text(), "{\"keys\":[\"ada\"]}\n");
 }
 
 #[tokio::test(flavor = "multi_thread")]

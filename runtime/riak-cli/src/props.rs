@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use riak_client::riak::{RpbBucketProps, RpbGetBucketReq, RpbSetBucketReq};
-use riak_client::{CallError, Riak, ServerErrorKind};
+use riak_client::{CallError, ConcurrentWrites, Riak, ServerErrorKind};
 use riak_dynamic::bucket_props;
 use tokio::time::{Instant, sleep};
 
@@ -66,16 +66,22 @@ pub(crate) async fn run(cluster: &ClusterArgs, args: PropsArgs) -> Result<(), Fa
     print(lines.as_bytes())
 }
 
-/// Returns a warning for each of the `new` properties that can hide objects. Call this before the properties are set.
+/// Returns a warning for each of the `new` properties that can hide objects or lose siblings. Call this before the
+/// properties are set.
 async fn warnings(riak: &Riak, get: &RpbGetBucketReq, new: &RpbBucketProps) -> Result<Vec<String>, CallError> {
-    if new.n_val.is_none() && new.backend.is_none() {
+    if new.n_val.is_none()
+        && new.backend.is_none()
+        && new.allow_mult != Some(false)
+        && new.last_write_wins != Some(true)
+    {
         return Ok(Vec::new());
     }
     let old = match riak.buckets().get_props(get).await {
         Err(error) if error.is(ServerErrorKind::PermissionDenied) => None,
         response => Some(response?.props),
     };
-    Ok([n_val_warning(old.as_ref(), new), backend_warning(old.as_ref(), new)].into_iter().flatten().collect())
+    let checks = [n_val_warning, backend_warning, allow_mult_warning, last_write_wins_warning];
+    Ok(checks.iter().filter_map(|warning| warning(old.as_ref(), new)).collect())
 }
 
 /// Returns a warning if `n_val` is raised. `old` is `None` if the user may not read the properties.
@@ -112,6 +118,36 @@ fn backend_warning(old: Option<&RpbBucketProps>, new: &RpbBucketProps) -> Option
          `export` can miss them without an error; to find them, set the old backend again, which hides the objects \
          written since this change"
     ))
+}
+
+/// Returns a warning if `allow_mult=false` makes a bucket stop keeping siblings. `old` is `None` if the user may not read the
+/// properties.
+fn allow_mult_warning(old: Option<&RpbBucketProps>, new: &RpbBucketProps) -> Option<String> {
+    let verb = if old.is_some() { "was" } else { "may have been" };
+    (new.allow_mult == Some(false) && old.is_none_or(keeps_siblings)).then(|| {
+        format!(
+            "riak-cli: allow_mult {verb} changed to false: gets and `export` show only one sibling of an object, and its \
+             next write destroys the others; to restore the siblings of the objects that were not written since this \
+             change, set allow_mult=true again"
+        )
+    })
+}
+
+/// Returns a warning if `last_write_wins=true` makes a bucket stop keeping siblings. `old` is `None` if the user may not read
+/// the properties.
+fn last_write_wins_warning(old: Option<&RpbBucketProps>, new: &RpbBucketProps) -> Option<String> {
+    let verb = if old.is_some() { "was" } else { "may have been" };
+    (new.last_write_wins == Some(true) && old.is_none_or(keeps_siblings)).then(|| {
+        format!(
+            "riak-cli: last_write_wins {verb} changed to true: the next write of an object destroys its siblings, and the \
+             next increment of a counter of Riak 1.4 loses its total; to protect the objects that were not written \
+             since this change, set last_write_wins=false again"
+        )
+    })
+}
+
+fn keeps_siblings(props: &RpbBucketProps) -> bool {
+    ConcurrentWrites::from(props) == ConcurrentWrites::Kept
 }
 
 /// Reads the properties of a bucket until they have the new values. Riak ignores some properties without an error.

@@ -49,7 +49,9 @@ async fn a_scan_of_the_cluster_needs_the_option_scan() {
         riak(&node, args).assert_fails(2, "add --scan");
     }
     assert_eq!(riak(&node, &["ls", "--scan"]).text(), "users\n");
-    riak(&node, &["ls", "users", "--index", "age_int=1"]).assert_fails(1, "storage backend with indexes");
+    let query = riak(&node, &["ls", "users", "--index", "age_int=1"]);
+    query.assert_fails(1, "storage backend with indexes");
+    query.assert_fails(1, "Riak does not move existing objects");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -144,6 +146,44 @@ async fn a_raised_n_val_gets_a_warning() {
     node.fail_next(MessageCode::RpbGetBucketReq, refusal, usize::MAX);
     let warning = messages("n_val=5");
     assert!(warning.contains("n_val may have been raised"), "{warning}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_bucket_that_stops_keeping_siblings_gets_a_warning() {
+    const HIDDEN: &str = "allow_mult was changed to false";
+    const OVERWRITTEN: &str = "last_write_wins was changed to true";
+    let node = node().await;
+    let messages = |assignments: &[&str]| {
+        let set = riak(&node, &[&["props", "users"], assignments].concat());
+        assert_eq!(set.text(), "");
+        set.stderr
+    };
+    let states = [(false, false), (false, true), (true, false), (true, true)];
+    let assignments = |(mult, wins)| [format!("allow_mult={mult}"), format!("last_write_wins={wins}")];
+    for (old, new) in states.into_iter().flat_map(|old| states.map(|new| (old, new))) {
+        messages(&assignments(old).each_ref().map(String::as_str));
+        let warnings = messages(&assignments(new).each_ref().map(String::as_str));
+        let kept_siblings = old == (true, false);
+        let expected = [kept_siblings && !new.0, kept_siblings && new.1];
+        assert_eq!([HIDDEN, OVERWRITTEN].map(|text| warnings.contains(text)), expected, "{old:?} {new:?}: {warnings}");
+        assert_eq!(warnings.lines().count(), usize::from(expected[0]) + usize::from(expected[1]), "{warnings}");
+    }
+
+    let refusal = "Permission denied: User 'ada' does not have 'riak_core.get_bucket' on default/users";
+    for (assignment, change, remedy) in [
+        ("allow_mult=false", HIDDEN, "set allow_mult=true again"),
+        ("last_write_wins=true", OVERWRITTEN, "set last_write_wins=false again"),
+    ] {
+        assert_eq!(messages(&["allow_mult=true", "last_write_wins=false"]), "");
+        let warning = messages(&[assignment]);
+        assert!(warning.contains(change) && warning.contains(remedy), "{warning}");
+        node.fail_next(MessageCode::RpbGetBucketReq, refusal, 1);
+        let warning = messages(&[assignment]);
+        assert!(warning.contains(&change.replace("was", "may have been")), "{warning}");
+    }
+    // The bucket has `allow_mult` from its type.
+    let set = riak(&node, &["props", "-t", "accounts", "users", "allow_mult=false"]);
+    assert!(set.text().is_empty() && set.stderr.contains(HIDDEN), "{}", set.stderr);
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -159,7 +159,9 @@ impl ServerErrorKind {
                 "read the object, and store one value with the vector clock of that read, as `objects().update` does"
             }
             Self::NoIndexes => {
-                "keep the bucket in a storage backend with indexes, such as leveled, or before Riak 2.9 leveldb"
+                "keep the bucket in a storage backend with indexes, such as leveled, or before Riak 2.9 leveldb; Riak \
+                 does not move existing objects to another backend, so export all buckets before you change \
+                 storage_backend, and import them afterwards"
             }
             Self::NotServed => "wait until the server has started, or check that its release serves this request",
             Self::NoSuchBucketType => {

@@ -32,7 +32,8 @@ Examples:
   riak-cli export users | riak-cli --url riak://new-1.example.com import
 
 Objects that are written meanwhile may be exported or not. An object that cannot be read is
-reported, and the exit code is then 4.")]
+reported, and the exit code is then 4. After a node was frozen, an export can succeed and still
+lack objects: see \"Incomplete listings after a freeze\" in operating.md.")]
 pub(crate) struct ExportArgs {
     #[command(flatten)]
     bucket: BucketArgs,

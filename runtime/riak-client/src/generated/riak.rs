@@ -1997,8 +1997,10 @@ pub struct RpbBucketProps {
     /// `default` says no; types that were created by an operator say yes
     /// unless told otherwise.
     pub allow_mult: Option<bool>,
-    /// Whether the write with the latest timestamp replaces all others,
-    /// without regard to vector clocks.
+    /// Whether a write replaces the stored values, so that there are no
+    /// siblings. Reads still compare the replicas by their vector clocks. A write
+    /// without a clock starts a new clock, so read repair can replace it with an
+    /// older value or a tombstone.
     pub last_write_wins: Option<bool>,
     /// Hooks that run before a write, and may refuse it. Ignored unless
     /// `has_precommit` is true.

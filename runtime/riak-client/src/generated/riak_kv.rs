@@ -12316,8 +12316,10 @@ pub struct RpbAaeFoldReapTombsReq {
     /// otherwise all keys are.
     pub key_range: bool,
     /// The first key of the range, inclusive. Used where `key_range` is true.
+    /// Keys are compared as bytes, so "1" to "5" includes "10" and "42".
     pub start_key: Option<Blob>,
     /// The last key of the range, inclusive. Used where `key_range` is true.
+    /// Keys are compared as bytes, not as numbers.
     pub end_key: Option<Blob>,
     /// Whether only the segments in `id_filter` are included; otherwise all
     /// segments are.
@@ -12766,7 +12768,8 @@ impl Coded for RpbAaeFoldReapTombsReqRef<'_> {
     const CODE: u8 = 230;
 }
 
-/// Deletes objects of a bucket.
+/// Deletes objects of a bucket. Use it only for objects that nobody writes any
+/// more: the operation `EraseKeys` says why.
 ///
 /// The whole bucket is affected unless `key_range`, `segment_filter` or
 /// `modified_range` is true: Riak ignores each bound whose flag is false.
@@ -12785,8 +12788,10 @@ pub struct RpbAaeFoldEraseKeysReq {
     /// otherwise all keys are.
     pub key_range: bool,
     /// The first key of the range, inclusive. Used where `key_range` is true.
+    /// Keys are compared as bytes, so "1" to "5" includes "10" and "42".
     pub start_key: Option<Blob>,
     /// The last key of the range, inclusive. Used where `key_range` is true.
+    /// Keys are compared as bytes, not as numbers.
     pub end_key: Option<Blob>,
     /// Whether only the segments in `id_filter` are included; otherwise all
     /// segments are.

@@ -1900,6 +1900,9 @@ impl<C: Call + Clone> RiakBucket<C> {
     /// the type. `RpbResetBucketReq` removes the copy, together with the
     /// properties that were set for the bucket.
     ///
+    /// A change of `allow_mult`, `last_write_wins`, `n_val`, `backend` or
+    /// `chash_keyfun` can lose siblings or hide objects.
+    ///
     /// A retry can undo what another client has set in the meantime. If the
     /// outcome is unknown, read the properties.
     ///
@@ -1958,6 +1961,9 @@ impl<C: Call + Clone> RiakBucket<C> {
 
     /// Changes properties of a bucket type, which must exist.
     ///
+    /// A change of `allow_mult`, `last_write_wins`, `n_val`, `backend` or
+    /// `chash_keyfun` can lose siblings or hide objects.
+    ///
     /// A retry can undo what another client has set in the meantime.
     ///
     /// Sends [`RpbSetBucketTypeReq`] (code 32) and receives [`RpbSetBucketResp`]
@@ -1998,6 +2004,9 @@ pub trait RiakBucketServer: Send + Sync + 'static {
     /// the type. `RpbResetBucketReq` removes the copy, together with the
     /// properties that were set for the bucket.
     ///
+    /// A change of `allow_mult`, `last_write_wins`, `n_val`, `backend` or
+    /// `chash_keyfun` can lose siblings or hide objects.
+    ///
     /// A retry can undo what another client has set in the meantime. If the
     /// outcome is unknown, read the properties.
     fn set_props(
@@ -2035,6 +2044,9 @@ pub trait RiakBucketServer: Send + Sync + 'static {
     }
 
     /// Changes properties of a bucket type, which must exist.
+    ///
+    /// A change of `allow_mult`, `last_write_wins`, `n_val`, `backend` or
+    /// `chash_keyfun` can lose siblings or hide objects.
     ///
     /// A retry can undo what another client has set in the meantime.
     fn set_type_props(
@@ -5448,6 +5460,9 @@ impl<C: Call + Clone> RiakAae<C> {
     /// `modified_range` is true: Riak ignores each bound whose flag is false.
     /// First run the request with the change method `Count`, and check the count.
     ///
+    /// On bitcask, this needs `tictacaae_storeheads = enabled` in `riak.conf`.
+    /// Otherwise, it succeeds and reaps nothing.
+    ///
     /// A retry also reaps the tombstones of objects that were deleted in the
     /// meantime.
     ///
@@ -5471,6 +5486,14 @@ impl<C: Call + Clone> RiakAae<C> {
     /// The whole bucket is affected unless `key_range`, `segment_filter` or
     /// `modified_range` is true: Riak ignores each bound whose flag is false.
     /// First run the request with the change method `Count`, and check the count.
+    ///
+    /// Use this only for objects that nobody writes any more. Riak responds first
+    /// and deletes later, without checking the time range again, so it also deletes
+    /// objects that were updated after the response, unless the bucket keeps
+    /// siblings. After a node was frozen, one stale replica is enough to delete an
+    /// updated object, even if the count was 0; do not rely on siblings then. For
+    /// objects that can be renewed, such as sessions, use the recipe under
+    /// "Queries" in the manual's page `client.md`.
     ///
     /// A retry also deletes objects that were written in the meantime.
     ///
@@ -5630,6 +5653,9 @@ pub trait RiakAaeServer: Send + Sync + 'static {
     /// `modified_range` is true: Riak ignores each bound whose flag is false.
     /// First run the request with the change method `Count`, and check the count.
     ///
+    /// On bitcask, this needs `tictacaae_storeheads = enabled` in `riak.conf`.
+    /// Otherwise, it succeeds and reaps nothing.
+    ///
     /// A retry also reaps the tombstones of objects that were deleted in the
     /// meantime.
     fn reap_tombs(
@@ -5645,6 +5671,14 @@ pub trait RiakAaeServer: Send + Sync + 'static {
     /// The whole bucket is affected unless `key_range`, `segment_filter` or
     /// `modified_range` is true: Riak ignores each bound whose flag is false.
     /// First run the request with the change method `Count`, and check the count.
+    ///
+    /// Use this only for objects that nobody writes any more. Riak responds first
+    /// and deletes later, without checking the time range again, so it also deletes
+    /// objects that were updated after the response, unless the bucket keeps
+    /// siblings. After a node was frozen, one stale replica is enough to delete an
+    /// updated object, even if the count was 0; do not rely on siblings then. For
+    /// objects that can be renewed, such as sessions, use the recipe under
+    /// "Queries" in the manual's page `client.md`.
     ///
     /// A retry also deletes objects that were written in the meantime.
     fn erase_keys(

@@ -4,7 +4,7 @@ use riak_client::client::{Call, NotSent, Outgoing};
 use riak_client::operation::Request;
 use riak_client::riak_kv::rpb_index_req::IndexQueryType;
 use riak_client::riak_kv::*;
-use riak_client::{Blob, CallError, Checked, MessageCode, Riak, ServerErrorKind};
+use riak_client::{Blob, CallError, Checked, Message, MessageCode, Riak, ServerErrorKind};
 use riak_testkit::Node;
 
 use crate::in_memory::start_in_memory;
@@ -84,5 +84,17 @@ async fn requests_are_sent_if_the_type_exists_or_the_lookup_fails() {
     errors.extend(all_errors(&node, &riak, "unreadable").await);
     for error in errors {
         assert!(error.to_string().contains(ARRIVED), "{error}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_type_of_a_replaced_body_counts() {
+    let (_node, riak) = start_in_memory(Node::builder().data_types(), "").await;
+    let query = |name| RpbIndexReq::new("users", "age_int", IndexQueryType::Eq).with_key("1").with_type(name);
+    let checked = Checked::new(riak.carrier());
+    for (original, sent, is_refused) in [("", "sets", false), ("sets", "", true)] {
+        let (original, body) = (query(original), Blob::from(query(sent).encode_to_vec()));
+        let error = checked.unary(&Outgoing::unary(&original).with_body(&body)).await.err();
+        assert_eq!(error.is_some(), is_refused, "{error:?}");
     }
 }

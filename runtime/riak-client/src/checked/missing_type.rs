@@ -36,7 +36,7 @@ pub(super) async fn fail_if_missing<T>(
     let queried_type = type_of_query_or_fold(request);
     if queried_type.as_ref().is_some_and(|name| name.is_empty()) {
         let reason =
-            "the bucket type is empty, so Riak would never respond: name a type, or leave it out for the default type";
+            "the bucket type is empty, which Riak does not accept: name a type, or leave it out for the default type";
         return Err(NotSent::Refused { reason }.into());
     }
     let bucket_type = queried_type.as_deref().or(request.bucket_type());
@@ -101,8 +101,6 @@ fn type_of_query_or_fold(request: &Outgoing<'_>) -> Option<Blob> {
 
 /// Returns the bucket type of a request with the message code of `R`; `None` if it has none, or its body is malformed.
 fn type_of<R: Request + Owned>(request: &Outgoing<'_>) -> Option<Blob> {
-    match request.original::<R>() {
-        Some(message) => message.bucket_type().map(Blob::from),
-        None => R::decode_blob(&request.body().ok()?).ok()?.bucket_type().map(Blob::from),
-    }
+    // Reads the body, and not the original message, because a wrapper may have replaced it.
+    R::decode_blob(&request.body().ok()?).ok()?.bucket_type().map(Blob::from)
 }

@@ -5460,8 +5460,9 @@ impl<C: Call + Clone> RiakAae<C> {
     /// `modified_range` is true: Riak ignores each bound whose flag is false.
     /// First run the request with the change method `Count`, and check the count.
     ///
-    /// On bitcask, this needs `tictacaae_storeheads = enabled` in `riak.conf`.
-    /// Otherwise, it succeeds and reaps nothing.
+    /// On bitcask, this needs `tictacaae_storeheads = enabled` in `riak.conf`,
+    /// from before the objects are deleted. Otherwise, it succeeds, and does not
+    /// reap their tombstones.
     ///
     /// A retry also reaps the tombstones of objects that were deleted in the
     /// meantime.
@@ -5653,8 +5654,9 @@ pub trait RiakAaeServer: Send + Sync + 'static {
     /// `modified_range` is true: Riak ignores each bound whose flag is false.
     /// First run the request with the change method `Count`, and check the count.
     ///
-    /// On bitcask, this needs `tictacaae_storeheads = enabled` in `riak.conf`.
-    /// Otherwise, it succeeds and reaps nothing.
+    /// On bitcask, this needs `tictacaae_storeheads = enabled` in `riak.conf`,
+    /// from before the objects are deleted. Otherwise, it succeeds, and does not
+    /// reap their tombstones.
     ///
     /// A retry also reaps the tombstones of objects that were deleted in the
     /// meantime.

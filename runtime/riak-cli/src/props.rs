@@ -69,19 +69,18 @@ pub(crate) async fn run(cluster: &ClusterArgs, args: PropsArgs) -> Result<(), Fa
 /// Returns a warning for each of the `new` properties that can hide objects or lose siblings. Call this before the
 /// properties are set.
 async fn warnings(riak: &Riak, get: &RpbGetBucketReq, new: &RpbBucketProps) -> Result<Vec<String>, CallError> {
-    if new.n_val.is_none()
-        && new.backend.is_none()
-        && new.allow_mult != Some(false)
-        && new.last_write_wins != Some(true)
-    {
+    let compare = |old: Option<&RpbBucketProps>| -> Vec<String> {
+        n_val_warning(old, new).into_iter().chain(backend_warning(old, new)).chain(sibling_warnings(old, new)).collect()
+    };
+    // Unknown old properties give every warning that is possible, so the read is skipped if there is none.
+    if compare(None).is_empty() {
         return Ok(Vec::new());
     }
     let old = match riak.buckets().get_props(get).await {
         Err(error) if error.is(ServerErrorKind::PermissionDenied) => None,
         response => Some(response?.props),
     };
-    let checks = [n_val_warning, backend_warning, allow_mult_warning, last_write_wins_warning];
-    Ok(checks.iter().filter_map(|warning| warning(old.as_ref(), new)).collect())
+    Ok(compare(old.as_ref()))
 }
 
 /// Returns a warning if `n_val` is raised. `old` is `None` if the user may not read the properties.
@@ -120,34 +119,30 @@ fn backend_warning(old: Option<&RpbBucketProps>, new: &RpbBucketProps) -> Option
     ))
 }
 
-/// Returns a warning if `allow_mult=false` makes a bucket stop keeping siblings. `old` is `None` if the user may not read the
-/// properties.
-fn allow_mult_warning(old: Option<&RpbBucketProps>, new: &RpbBucketProps) -> Option<String> {
-    let verb = if old.is_some() { "was" } else { "may have been" };
-    (new.allow_mult == Some(false) && old.is_none_or(keeps_siblings)).then(|| {
-        format!(
+/// Returns a warning for each property that makes a bucket stop keeping siblings. `old` is `None` if the user may not read
+/// the properties.
+fn sibling_warnings(old: Option<&RpbBucketProps>, new: &RpbBucketProps) -> Vec<String> {
+    let verb = match old.map(ConcurrentWrites::from) {
+        Some(ConcurrentWrites::Kept) => "was",
+        Some(_) => return Vec::new(),
+        None => "may have been",
+    };
+    let mut warnings = Vec::new();
+    if new.allow_mult == Some(false) {
+        warnings.push(format!(
             "riak-cli: allow_mult {verb} changed to false: gets and `export` show only one sibling of an object, and its \
              next write destroys the others; to restore the siblings of the objects that were not written since this \
              change, set allow_mult=true again"
-        )
-    })
-}
-
-/// Returns a warning if `last_write_wins=true` makes a bucket stop keeping siblings. `old` is `None` if the user may not read
-/// the properties.
-fn last_write_wins_warning(old: Option<&RpbBucketProps>, new: &RpbBucketProps) -> Option<String> {
-    let verb = if old.is_some() { "was" } else { "may have been" };
-    (new.last_write_wins == Some(true) && old.is_none_or(keeps_siblings)).then(|| {
-        format!(
+        ));
+    }
+    if new.last_write_wins == Some(true) {
+        warnings.push(format!(
             "riak-cli: last_write_wins {verb} changed to true: the next write of an object destroys its siblings, and the \
              next increment of a counter of Riak 1.4 loses its total; to protect the objects that were not written \
              since this change, set last_write_wins=false again"
-        )
-    })
-}
-
-fn keeps_siblings(props: &RpbBucketProps) -> bool {
-    ConcurrentWrites::from(props) == ConcurrentWrites::Kept
+        ));
+    }
+    warnings
 }
 
 /// Reads the properties of a bucket until they have the new values. Riak ignores some properties without an error.

@@ -129,14 +129,18 @@ async fn the_values_of_enums_may_be_in_any_letter_case() {
     riak(&node, &["props", "users", "sync_on_write=some"]).assert_fails(2, "BACKEND or ONE or ALL");
 }
 
+/// Sets properties of the bucket `users`, and returns the messages of the command.
+#[track_caller]
+fn set_props(node: &Node, assignments: &[&str]) -> String {
+    let set = riak(node, &[&["props", "users"], assignments].concat());
+    assert_eq!(set.text(), "");
+    set.stderr
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn a_raised_n_val_gets_a_warning() {
     let node = node().await;
-    let messages = |assignment| {
-        let set = riak(&node, &["props", "users", assignment]);
-        assert_eq!(set.text(), "");
-        set.stderr
-    };
+    let messages = |assignment| set_props(&node, &[assignment]);
     let warning = messages("n_val=5");
     assert!(warning.contains("n_val was raised from 3 to 5") && warning.contains("`export`"), "{warning}");
     for assignment in ["n_val=5", "n_val=3", "allow_mult=true"] {
@@ -153,11 +157,7 @@ async fn a_bucket_that_stops_keeping_siblings_gets_a_warning() {
     const HIDDEN: &str = "allow_mult was changed to false";
     const OVERWRITTEN: &str = "last_write_wins was changed to true";
     let node = node().await;
-    let messages = |assignments: &[&str]| {
-        let set = riak(&node, &[&["props", "users"], assignments].concat());
-        assert_eq!(set.text(), "");
-        set.stderr
-    };
+    let messages = |assignments: &[&str]| set_props(&node, assignments);
     let states = [(false, false), (false, true), (true, false), (true, true)];
     let assignments = |(mult, wins)| [format!("allow_mult={mult}"), format!("last_write_wins={wins}")];
     for (old, new) in states.into_iter().flat_map(|old| states.map(|new| (old, new))) {
@@ -189,11 +189,7 @@ async fn a_bucket_that_stops_keeping_siblings_gets_a_warning() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_changed_backend_gets_a_warning() {
     let node = node().await;
-    let messages = |assignments: &[&str]| {
-        let set = riak(&node, &[&["props", "users"], assignments].concat());
-        assert_eq!(set.text(), "");
-        set.stderr
-    };
+    let messages = |assignments: &[&str]| set_props(&node, assignments);
     let warning = messages(&["backend=level"]);
     for text in ["backend was changed from the default", "multi_backend.default", "`export`", "set the old backend"] {
         assert!(warning.contains(text), "{warning}");

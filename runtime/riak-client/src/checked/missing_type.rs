@@ -26,8 +26,8 @@ static EXISTING_BUCKET_TYPES: BucketTypeCache = BucketTypeCache::new();
 /// The timeout of the first lookup. After the same time without a response, a cached type is looked up again.
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// Waits for the response to a long request. Fails if the request's bucket type does not exist, or if that of a
-/// query or fold is empty.
+/// Waits for the response to a long request. Fails if the request's bucket type does not exist, or if a query or fold
+/// has an empty bucket type.
 pub(super) async fn fail_if_missing<T>(
     call: &impl Call,
     request: &Outgoing<'_>,
@@ -101,6 +101,6 @@ fn type_of_query_or_fold(request: &Outgoing<'_>) -> Option<Blob> {
 
 /// Returns the bucket type of a request with the message code of `R`; `None` if it has none, or its body is malformed.
 fn type_of<R: Request + Owned>(request: &Outgoing<'_>) -> Option<Blob> {
-    // Reads the body, and not the original message, because a wrapper may have replaced it.
+    // Reads the body, because a wrapper may send another body than that of the original message.
     R::decode_blob(&request.body().ok()?).ok()?.bucket_type().map(Blob::from)
 }

@@ -1999,8 +1999,8 @@ pub struct RpbBucketProps {
     pub allow_mult: Option<bool>,
     /// Whether a write replaces the stored values, so that there are no
     /// siblings. Reads still compare the replicas by their vector clocks. A write
-    /// without a clock starts a new clock, so read repair can replace it with an
-    /// older value or a tombstone.
+    /// without a clock starts a new clock, so read repair can replace the written
+    /// value with an older value or a tombstone.
     pub last_write_wins: Option<bool>,
     /// Hooks that run before a write, and may refuse it. Ignored unless
     /// `has_precommit` is true.

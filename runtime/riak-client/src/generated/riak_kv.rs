@@ -12768,8 +12768,8 @@ impl Coded for RpbAaeFoldReapTombsReqRef<'_> {
     const CODE: u8 = 230;
 }
 
-/// Deletes objects of a bucket. Use it only for objects that nobody writes any
-/// more: the operation `EraseKeys` says why.
+/// Deletes objects of a bucket. Use this request only for objects that nobody
+/// writes any more: the operation `EraseKeys` says why.
 ///
 /// The whole bucket is affected unless `key_range`, `segment_filter` or
 /// `modified_range` is true: Riak ignores each bound whose flag is false.

@@ -5460,9 +5460,9 @@ impl<C: Call + Clone> RiakAae<C> {
     /// `modified_range` is true: Riak ignores each bound whose flag is false.
     /// First run the request with the change method `Count`, and check the count.
     ///
-    /// On bitcask, this needs `tictacaae_storeheads = enabled` in `riak.conf`,
-    /// from before the objects are deleted. Otherwise, it succeeds, and does not
-    /// reap their tombstones.
+    /// On bitcask, set `tictacaae_storeheads = enabled` in `riak.conf` before the
+    /// objects are deleted. Otherwise, the request succeeds, and does not reap
+    /// their tombstones.
     ///
     /// A retry also reaps the tombstones of objects that were deleted in the
     /// meantime.
@@ -5654,9 +5654,9 @@ pub trait RiakAaeServer: Send + Sync + 'static {
     /// `modified_range` is true: Riak ignores each bound whose flag is false.
     /// First run the request with the change method `Count`, and check the count.
     ///
-    /// On bitcask, this needs `tictacaae_storeheads = enabled` in `riak.conf`,
-    /// from before the objects are deleted. Otherwise, it succeeds, and does not
-    /// reap their tombstones.
+    /// On bitcask, set `tictacaae_storeheads = enabled` in `riak.conf` before the
+    /// objects are deleted. Otherwise, the request succeeds, and does not reap
+    /// their tombstones.
     ///
     /// A retry also reaps the tombstones of objects that were deleted in the
     /// meantime.

@@ -72,7 +72,7 @@ async fn warnings(riak: &Riak, get: &RpbGetBucketReq, new: &RpbBucketProps) -> R
     let compare = |old: Option<&RpbBucketProps>| -> Vec<String> {
         n_val_warning(old, new).into_iter().chain(backend_warning(old, new)).chain(sibling_warnings(old, new)).collect()
     };
-    // Unknown old properties give every warning that is possible, so the read is skipped if there is none.
+    // `compare(None)` returns every possible warning. If it returns no warning, the old properties are not needed.
     if compare(None).is_empty() {
         return Ok(Vec::new());
     }

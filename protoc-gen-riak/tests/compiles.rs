@@ -44,6 +44,27 @@ fn compiles_as_private_modules_in_earlier_editions() {
     }
 }
 
+/// `gen` is a keyword in the edition of this workspace, so only another crate can declare this lifetime.
+#[test]
+fn a_recursive_map_may_have_the_lifetime_gen_in_edition_2021() {
+    let extra_dependencies = &riak_client("features = ['derive']");
+    let scratch = Scratch::new(&Setup { name: "lifetime-gen", edition: "2021", extra_dependencies, ..Setup::PLAIN });
+    let library = "
+        #[derive(Default, riak_client::RiakMap)]
+        pub struct Tree<'gen, T> {
+            pub value: T,
+            pub children: std::collections::BTreeMap<String, Tree<'gen, T>>,
+            #[riak(skip)]
+            pub source: &'gen str,
+        }
+
+        pub fn empty() -> impl riak_client::RiakMap {
+            Tree::<u32>::default()
+        }";
+    scratch.write("src/lib.rs", &format!("{DENY_WARNINGS}{library}"));
+    scratch.check(&[]).unwrap_or_else(|error| panic!("{error}"));
+}
+
 /// Turns on all lints of the installed compiler and clippy, so that lints of later releases are noticed. If generated code
 /// triggers a new lint, add the lint to the lists in `codegen/src/emit/lints.rs`.
 #[test]

@@ -263,8 +263,10 @@ fn recursive_map_bounds(ty: &Type, input: &DeriveInput, client: &TokenStream) ->
 /// Reports whether a path is `Self`, or the generic struct's name with its own parameters. `other::Pair<A, B>` and
 /// `Pair<B, A>` may be other types than `Pair<A, B>`.
 fn is_own_type(path: &Path, input: &DeriveInput) -> bool {
-    // Spacing and a trailing comma must not affect the comparison.
-    let text = |tokens: TokenStream| tokens.to_string().replace(char::is_whitespace, "").replace(",>", ">");
+    // Spacing, a trailing comma and the raw form of a lifetime must not affect the comparison.
+    let text = |tokens: TokenStream| {
+        tokens.to_string().replace(char::is_whitespace, "").replace(",>", ">").replace("'r#", "'")
+    };
     let (ident, (_, parameters, _)) = (&input.ident, input.generics.split_for_impl());
     path.is_ident("Self") || text(quote!(#path)) == text(quote!(#ident #parameters))
 }

@@ -265,3 +265,18 @@ fn a_raw_lifetime_is_the_same_as_its_plain_form() {
     let bytes = Note(Some(Text("hi"))).encode_to_vec();
     assert_eq!(Note::decode(&bytes).unwrap().0.unwrap().0, "hi");
 }
+
+#[test]
+fn a_map_may_contain_itself_with_the_plain_form_of_its_raw_lifetime() {
+    #[derive(Debug, Default, PartialEq, riak_client::RiakMap)]
+    struct Folder<'r#a, T> {
+        value: T,
+        children: std::collections::BTreeMap<String, Folder<'a, T>>,
+        #[riak(skip)]
+        source: &'a str,
+    }
+
+    let leaf = Folder { value: 1_u32, ..Folder::default() };
+    let root = Folder { value: 2, children: [("leaf".into(), leaf)].into(), source: "" };
+    riak_client::typed::check_map_round_trip([root]).unwrap();
+}

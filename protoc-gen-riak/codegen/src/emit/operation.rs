@@ -340,7 +340,11 @@ fn server_timeout(scope: &Scope<'_>, field: &Field) -> TokenStream {
     let (option, some) = (scope.prelude("Option"), scope.prelude("Some"));
     let (member, duration) = (member(field), scope.std("::core::time", "Duration"));
     let convert = match field.ty {
-        Type::Uint32 | Type::Fixed32 => quote!(#duration::from_millis(u64::from(millis))),
+        Type::Uint32 | Type::Fixed32 => {
+            // Names the trait, because another trait in scope, such as `num_traits::NumCast`, may have a `from` too.
+            let from = scope.std("::core::convert", "From");
+            quote!(#duration::from_millis(<u64 as #from<_>>::from(millis)))
+        }
         Type::Uint64 | Type::Fixed64 => quote!(#duration::from_millis(millis)),
         _ => {
             // `TryFrom` is imported, because it is not in the prelude of edition 2018.

@@ -2122,7 +2122,10 @@ impl Request for RpbGetReq {
     }
 
     fn server_timeout(&self) -> Option<Duration> {
-        self.timeout.map(|millis| Duration::from_millis(u64::from(millis)))
+        self.timeout
+            .map(|millis| Duration::from_millis(
+                <u64 as ::core::convert::From<_>>::from(millis),
+            ))
     }
 
     fn bucket_type(&self) -> Option<&[u8]> {
@@ -2136,7 +2139,10 @@ impl Request for RpbGetReqRef<'_> {
     const OPERATION: &'static Operation = <RpbGetReq as Request>::OPERATION;
 
     fn server_timeout(&self) -> Option<Duration> {
-        self.timeout.map(|millis| Duration::from_millis(u64::from(millis)))
+        self.timeout
+            .map(|millis| Duration::from_millis(
+                <u64 as ::core::convert::From<_>>::from(millis),
+            ))
     }
 
     fn bucket_type(&self) -> Option<&[u8]> {
@@ -2162,7 +2168,10 @@ impl Request for RpbPutReq {
     }
 
     fn server_timeout(&self) -> Option<Duration> {
-        self.timeout.map(|millis| Duration::from_millis(u64::from(millis)))
+        self.timeout
+            .map(|millis| Duration::from_millis(
+                <u64 as ::core::convert::From<_>>::from(millis),
+            ))
     }
 
     fn bucket_type(&self) -> Option<&[u8]> {
@@ -2176,7 +2185,10 @@ impl Request for RpbPutReqRef<'_> {
     const OPERATION: &'static Operation = <RpbPutReq as Request>::OPERATION;
 
     fn server_timeout(&self) -> Option<Duration> {
-        self.timeout.map(|millis| Duration::from_millis(u64::from(millis)))
+        self.timeout
+            .map(|millis| Duration::from_millis(
+                <u64 as ::core::convert::From<_>>::from(millis),
+            ))
     }
 
     fn bucket_type(&self) -> Option<&[u8]> {
@@ -2202,7 +2214,10 @@ impl Request for RpbDelReq {
     }
 
     fn server_timeout(&self) -> Option<Duration> {
-        self.timeout.map(|millis| Duration::from_millis(u64::from(millis)))
+        self.timeout
+            .map(|millis| Duration::from_millis(
+                <u64 as ::core::convert::From<_>>::from(millis),
+            ))
     }
 
     fn bucket_type(&self) -> Option<&[u8]> {
@@ -2216,7 +2231,10 @@ impl Request for RpbDelReqRef<'_> {
     const OPERATION: &'static Operation = <RpbDelReq as Request>::OPERATION;
 
     fn server_timeout(&self) -> Option<Duration> {
-        self.timeout.map(|millis| Duration::from_millis(u64::from(millis)))
+        self.timeout
+            .map(|millis| Duration::from_millis(
+                <u64 as ::core::convert::From<_>>::from(millis),
+            ))
     }
 
     fn bucket_type(&self) -> Option<&[u8]> {
@@ -2254,7 +2272,10 @@ impl Request for RpbListBucketsReq {
     }
 
     fn server_timeout(&self) -> Option<Duration> {
-        self.timeout.map(|millis| Duration::from_millis(u64::from(millis)))
+        self.timeout
+            .map(|millis| Duration::from_millis(
+                <u64 as ::core::convert::From<_>>::from(millis),
+            ))
     }
 
     fn bucket_type(&self) -> Option<&[u8]> {
@@ -2272,7 +2293,10 @@ impl Request for RpbListBucketsReqRef<'_> {
     }
 
     fn server_timeout(&self) -> Option<Duration> {
-        self.timeout.map(|millis| Duration::from_millis(u64::from(millis)))
+        self.timeout
+            .map(|millis| Duration::from_millis(
+                <u64 as ::core::convert::From<_>>::from(millis),
+            ))
     }
 
     fn bucket_type(&self) -> Option<&[u8]> {
@@ -2301,7 +2325,10 @@ impl Request for RpbListKeysReq {
     }
 
     fn server_timeout(&self) -> Option<Duration> {
-        self.timeout.map(|millis| Duration::from_millis(u64::from(millis)))
+        self.timeout
+            .map(|millis| Duration::from_millis(
+                <u64 as ::core::convert::From<_>>::from(millis),
+            ))
     }
 
     fn bucket_type(&self) -> Option<&[u8]> {
@@ -2315,7 +2342,10 @@ impl Request for RpbListKeysReqRef<'_> {
     const OPERATION: &'static Operation = <RpbListKeysReq as Request>::OPERATION;
 
     fn server_timeout(&self) -> Option<Duration> {
-        self.timeout.map(|millis| Duration::from_millis(u64::from(millis)))
+        self.timeout
+            .map(|millis| Duration::from_millis(
+                <u64 as ::core::convert::From<_>>::from(millis),
+            ))
     }
 
     fn bucket_type(&self) -> Option<&[u8]> {
@@ -2362,7 +2392,10 @@ impl Request for RpbIndexReq {
     }
 
     fn server_timeout(&self) -> Option<Duration> {
-        self.timeout.map(|millis| Duration::from_millis(u64::from(millis)))
+        self.timeout
+            .map(|millis| Duration::from_millis(
+                <u64 as ::core::convert::From<_>>::from(millis),
+            ))
     }
 
     fn bucket_type(&self) -> Option<&[u8]> {
@@ -2380,7 +2413,10 @@ impl Request for RpbIndexReqRef<'_> {
     }
 
     fn server_timeout(&self) -> Option<Duration> {
-        self.timeout.map(|millis| Duration::from_millis(u64::from(millis)))
+        self.timeout
+            .map(|millis| Duration::from_millis(
+                <u64 as ::core::convert::From<_>>::from(millis),
+            ))
     }
 
     fn bucket_type(&self) -> Option<&[u8]> {
@@ -2409,7 +2445,10 @@ impl Request for RpbCSBucketReq {
     }
 
     fn server_timeout(&self) -> Option<Duration> {
-        self.timeout.map(|millis| Duration::from_millis(u64::from(millis)))
+        self.timeout
+            .map(|millis| Duration::from_millis(
+                <u64 as ::core::convert::From<_>>::from(millis),
+            ))
     }
 
     fn bucket_type(&self) -> Option<&[u8]> {
@@ -2423,7 +2462,10 @@ impl Request for RpbCSBucketReqRef<'_> {
     const OPERATION: &'static Operation = <RpbCSBucketReq as Request>::OPERATION;
 
     fn server_timeout(&self) -> Option<Duration> {
-        self.timeout.map(|millis| Duration::from_millis(u64::from(millis)))
+        self.timeout
+            .map(|millis| Duration::from_millis(
+                <u64 as ::core::convert::From<_>>::from(millis),
+            ))
     }
 
     fn bucket_type(&self) -> Option<&[u8]> {
@@ -3307,7 +3349,10 @@ impl Request for DtUpdateReq {
     }
 
     fn server_timeout(&self) -> Option<Duration> {
-        self.timeout.map(|millis| Duration::from_millis(u64::from(millis)))
+        self.timeout
+            .map(|millis| Duration::from_millis(
+                <u64 as ::core::convert::From<_>>::from(millis),
+            ))
     }
 
     fn bucket_type(&self) -> Option<&[u8]> {
@@ -3321,7 +3366,10 @@ impl Request for DtUpdateReqRef<'_> {
     const OPERATION: &'static Operation = <DtUpdateReq as Request>::OPERATION;
 
     fn server_timeout(&self) -> Option<Duration> {
-        self.timeout.map(|millis| Duration::from_millis(u64::from(millis)))
+        self.timeout
+            .map(|millis| Duration::from_millis(
+                <u64 as ::core::convert::From<_>>::from(millis),
+            ))
     }
 
     fn bucket_type(&self) -> Option<&[u8]> {
@@ -3633,7 +3681,10 @@ impl Request for RpbYokozunaIndexPutReq {
     }
 
     fn server_timeout(&self) -> Option<Duration> {
-        self.timeout.map(|millis| Duration::from_millis(u64::from(millis)))
+        self.timeout
+            .map(|millis| Duration::from_millis(
+                <u64 as ::core::convert::From<_>>::from(millis),
+            ))
     }
 }
 
@@ -3643,7 +3694,10 @@ impl Request for RpbYokozunaIndexPutReqRef<'_> {
     const OPERATION: &'static Operation = <RpbYokozunaIndexPutReq as Request>::OPERATION;
 
     fn server_timeout(&self) -> Option<Duration> {
-        self.timeout.map(|millis| Duration::from_millis(u64::from(millis)))
+        self.timeout
+            .map(|millis| Duration::from_millis(
+                <u64 as ::core::convert::From<_>>::from(millis),
+            ))
     }
 }
 
@@ -4048,7 +4102,10 @@ impl Request for TsGetReq {
     }
 
     fn server_timeout(&self) -> Option<Duration> {
-        self.timeout.map(|millis| Duration::from_millis(u64::from(millis)))
+        self.timeout
+            .map(|millis| Duration::from_millis(
+                <u64 as ::core::convert::From<_>>::from(millis),
+            ))
     }
 }
 
@@ -4058,7 +4115,10 @@ impl Request for TsGetReqRef<'_> {
     const OPERATION: &'static Operation = <TsGetReq as Request>::OPERATION;
 
     fn server_timeout(&self) -> Option<Duration> {
-        self.timeout.map(|millis| Duration::from_millis(u64::from(millis)))
+        self.timeout
+            .map(|millis| Duration::from_millis(
+                <u64 as ::core::convert::From<_>>::from(millis),
+            ))
     }
 }
 
@@ -4080,7 +4140,10 @@ impl Request for TsDelReq {
     }
 
     fn server_timeout(&self) -> Option<Duration> {
-        self.timeout.map(|millis| Duration::from_millis(u64::from(millis)))
+        self.timeout
+            .map(|millis| Duration::from_millis(
+                <u64 as ::core::convert::From<_>>::from(millis),
+            ))
     }
 }
 
@@ -4090,7 +4153,10 @@ impl Request for TsDelReqRef<'_> {
     const OPERATION: &'static Operation = <TsDelReq as Request>::OPERATION;
 
     fn server_timeout(&self) -> Option<Duration> {
-        self.timeout.map(|millis| Duration::from_millis(u64::from(millis)))
+        self.timeout
+            .map(|millis| Duration::from_millis(
+                <u64 as ::core::convert::From<_>>::from(millis),
+            ))
     }
 }
 
@@ -4115,7 +4181,10 @@ impl Request for TsListKeysReq {
     }
 
     fn server_timeout(&self) -> Option<Duration> {
-        self.timeout.map(|millis| Duration::from_millis(u64::from(millis)))
+        self.timeout
+            .map(|millis| Duration::from_millis(
+                <u64 as ::core::convert::From<_>>::from(millis),
+            ))
     }
 }
 
@@ -4125,7 +4194,10 @@ impl Request for TsListKeysReqRef<'_> {
     const OPERATION: &'static Operation = <TsListKeysReq as Request>::OPERATION;
 
     fn server_timeout(&self) -> Option<Duration> {
-        self.timeout.map(|millis| Duration::from_millis(u64::from(millis)))
+        self.timeout
+            .map(|millis| Duration::from_millis(
+                <u64 as ::core::convert::From<_>>::from(millis),
+            ))
     }
 }
 

@@ -2,9 +2,10 @@
 #![deny(warnings)]
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use riak_client::typed::{check_map_round_trip, check_round_trip};
-use riak_runtime::{Message, View};
+use riak_runtime::{Message, Request, RiakMessage, View};
 
 use crate::assert_round_trips;
 
@@ -213,4 +214,35 @@ fn a_function_of_the_user_may_have_the_name_of_a_variable() {
     let mut span = Span { id: [1, 1], ends: (2, 3) };
     riak_client::RiakObject::merge_older(&mut span, Span { id: [1, 1], ends: (1, 2) });
     assert_eq!(span.ends, (1, 3));
+}
+
+#[test]
+fn a_timeout_is_converted_beside_a_function_from_and_a_type_from() {
+    /// Gives integers a second function `from`, as `num_traits::NumCast` does.
+    #[allow(dead_code, reason = "only the name matters")]
+    trait NumCast {
+        fn from(_: u32) {}
+    }
+
+    impl NumCast for u64 {}
+
+    /// The sender of a mail.
+    #[derive(Clone, Default, RiakMessage)]
+    struct From;
+
+    #[derive(Clone, Default, RiakMessage)]
+    #[riak(code = 240, response = declarations::Reply, done = "")]
+    struct Optional(#[riak(tag = 1, timeout)] Option<u32>, #[riak(tag = 2)] From);
+
+    #[derive(Clone, Default, RiakMessage)]
+    #[riak(code = 240, response = declarations::Reply, done = "")]
+    struct Required(#[riak(tag = 1, fixed32, timeout)] u32);
+
+    #[derive(Clone, Default, RiakMessage)]
+    #[riak(code = 240, response = declarations::Reply, done = "")]
+    struct Implicit(#[riak(tag = 1, implicit, timeout)] u32);
+
+    let timeouts =
+        [Optional(Some(5), From).server_timeout(), Required(5).server_timeout(), Implicit(5).server_timeout()];
+    assert_eq!(timeouts, [Some(Duration::from_millis(5)); 3]);
 }

@@ -210,8 +210,10 @@ fn nested_requests_are_paired_and_named_after_their_parents() {
     assert_eq!(
         warnings,
         [
-            "codes.csv:1:3: Get.Req (1) gets the response Get.Resp (2) in one frame, according to their names",
-            "codes.csv:3:3: Put.Req (3) gets the response Put.Resp (4) in one frame, according to their names",
+            "codes.csv:1:3: Get.Req (1) gets the response Get.Resp (2) in one frame, according to their names; \
+             the method is `get`",
+            "codes.csv:3:3: Put.Req (3) gets the response Put.Resp (4) in one frame, according to their names; \
+             the method is `put`",
             "codes.csv:5:3: no code belongs to a message Ping.Resp: Ping.Req (5) gets a type and a code, but no \
              method; declare an rpc to give it one",
         ]
@@ -228,8 +230,33 @@ fn a_declared_service_gives_the_operations_of_a_table_its_error_frame() {
     assert_eq!(schema.services().next().unwrap().error.unwrap().code, 9);
     assert_eq!(
         warnings,
-        ["codes.csv:1:3: GetReq (1) gets the response GetResp (2) in one frame, according to their names"]
+        ["codes.csv:1:3: GetReq (1) gets the response GetResp (2) in one frame, according to their names; \
+          the method is `get`"]
     );
+}
+
+/// Resolves a schema with a request and a response for each name. Returns the methods that the warnings name.
+fn methods_in_warnings(names: &[&str], declarations: &str) -> Vec<String> {
+    let messages = names.iter().flat_map(|name| [format!("{name}Req"), format!("{name}Resp")]);
+    let (messages, rows): (String, String) = messages
+        .zip(232..)
+        .map(|(message, code)| (format!("message {message} {{}}\n"), format!("{code},{message},own\n")))
+        .unzip();
+    let (_, warnings) = resolve_with_table(&(messages + declarations), &rows);
+    warnings.iter().filter_map(|warning| Some(warning.split_once("; the method is ")?.1.to_owned())).collect()
+}
+
+#[test]
+fn the_warning_about_a_pair_shows_that_a_new_row_renames_its_method() {
+    assert_eq!(methods_in_warnings(&["CountKeys"], ""), ["`keys`"]);
+    assert_eq!(methods_in_warnings(&["CountKeys", "DropKeys"], ""), ["`count_keys`", "`drop_keys`"]);
+}
+
+#[test]
+fn the_warning_about_a_pair_has_the_final_name_if_the_usual_one_is_taken() {
+    assert_eq!(methods_in_warnings(&["CartNew", "CartType"], ""), ["`new_`", "`r#type`"]);
+    let service = "service Own { rpc Keys(CountAllReq) returns (CountAllResp); }";
+    assert_eq!(methods_in_warnings(&["CountKeys", "CountAll"], service), ["`keys_`"]);
 }
 
 #[test]

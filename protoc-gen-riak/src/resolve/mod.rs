@@ -151,12 +151,16 @@ fn add_operations(
     frames::claim_declared(decls, schema, &mut registry, report);
     let omitted = ServiceResolver::resolve(decls, names, options.codes.as_ref(), schema, &mut registry, report);
     // Requests that no declared service sends get their operations from the names in a table.
+    let mut pair_warnings = Vec::new();
     for table in code_tables(decls, options, &registry) {
-        infer::Inference::new(&table, names, schema, &mut registry, report).apply();
+        pair_warnings.extend(infer::Inference::new(&table, names, schema, &mut registry, report).apply());
     }
 
     // The remaining steps need all operations, both declared and inferred.
     method_names::apply(schema, names);
+    for warning in pair_warnings {
+        warning.report(schema, report);
+    }
     name_conflicts::report_methods(decls, schema, report);
     error_frames::report_unsent_errors(schema, &registry, report);
     registry.finish(schema);

@@ -11,6 +11,7 @@ use riak_codegen::suggest::did_you_mean;
 
 use super::frames::{Claim, CodeRegistry, Role, named_direction};
 use super::inferred_services::{ServiceId, ServiceKey};
+use super::pairs::PairWarning;
 use super::table_rows::{can_refer_to, files_named, is_named, messages_named};
 use crate::lookup::last_part;
 use crate::resolve::declarations::messages::empty_message;
@@ -32,6 +33,7 @@ pub(crate) struct Inference<'r> {
     extra_file: Option<FileId>,
     /// The services to which operations were added.
     pub(super) services: HashMap<ServiceKey, ServiceId>,
+    pub(super) pair_warnings: Vec<PairWarning>,
 }
 
 impl<'r> Inference<'r> {
@@ -43,10 +45,21 @@ impl<'r> Inference<'r> {
         report: &'r mut Report,
     ) -> Self {
         let declared_messages = schema.messages.len();
-        Self { table, names, schema, registry, report, declared_messages, extra_file: None, services: HashMap::new() }
+        Self {
+            table,
+            names,
+            schema,
+            registry,
+            report,
+            declared_messages,
+            extra_file: None,
+            services: HashMap::new(),
+            pair_warnings: Vec::new(),
+        }
     }
 
-    pub(crate) fn apply(mut self) {
+    /// Applies the table. Returns the warnings that the caller has to report after it has named the methods.
+    pub(crate) fn apply(mut self) -> Vec<PairWarning> {
         let mut unread_rows: BTreeMap<String, Vec<&CodeRow>> = BTreeMap::new();
         let mut raw = Vec::new();
         for row in &self.table.rows {
@@ -87,6 +100,7 @@ impl<'r> Inference<'r> {
             self.add_raw_operation(row, id);
         }
         self.warn_without_requests();
+        self.pair_warnings
     }
 
     /// Adds a warning if no operation was inferred because no message name in the table ends in `Req`.

@@ -19,7 +19,7 @@
 //!
 //! Each operation is a guess, so it causes a warning, unless Riak's own code table has the same request.
 
-use riak_codegen::model::{MessageId, Mode, Operation};
+use riak_codegen::model::{MessageId, Mode, Operation, Schema};
 
 use super::frames::{Claim, Role};
 use super::ignored_end_flags::flag_named;
@@ -30,6 +30,27 @@ use super::table_rows::{is_named, is_top_level, short_name};
 use crate::lookup::{is_within, last_part, scopes};
 use crate::resolve::declarations::externs::is_generated;
 use crate::resolve::options::codes::CodeRow;
+use crate::resolve::report::{Report, SourceLocation};
+use crate::riak_schema::is_in_riaks_table;
+
+/// The warning about an inferred pair. It is reported after all methods are named, because a method gets another name if
+/// its usual name is taken, such as `new_` for `new`.
+pub(crate) struct PairWarning {
+    request_code: u8,
+    location: SourceLocation,
+    text: String,
+}
+
+impl PairWarning {
+    /// Reports the warning, with the name that the pair's method has in `schema`.
+    pub(crate) fn report(&self, schema: &Schema, report: &mut Report) {
+        let mut operations = schema.services().flat_map(|service| &service.operations);
+        // The operation is missing only if its codes have caused an error.
+        if let Some(operation) = operations.find(|operation| operation.request_code == self.request_code) {
+            report.warn(&self.location, format!("{}; the method is `{}`", self.text, operation.rust_name));
+        }
+    }
+}
 
 impl Inference<'_> {
     /// Adds an operation for a row whose name ends in `Req`, if there is a matching response.
@@ -50,11 +71,11 @@ impl Inference<'_> {
             return;
         };
         let mode = self.mode(request, response);
-        let frames = self.describe_frames(mode, response_code);
-        self.warn(
-            row,
-            format!("{shown_row} gets the response {shown_responses} in {frames}, according to their names"),
-        );
+        if !is_in_riaks_table(row.code, &row.name) {
+            let frames = self.describe_frames(mode, response_code);
+            let text = format!("{shown_row} gets the response {shown_responses} in {frames}, according to their names");
+            self.pair_warnings.push(PairWarning { request_code: row.code, location: row.location.clone(), text });
+        }
         self.add_operation(row, Operation { response, response_code, mode, ..self.request_half(row, request) });
     }
 

@@ -46,6 +46,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     }
     fs::write(out.join("mod.rs"), root)?;
     readme(&out.join("readme"))?;
+    checked_clients(out)?;
     without_client(&out.join("without_client"))
 }
 
@@ -78,6 +79,19 @@ fn without_client(out: &Path) -> Result<(), Box<dyn std::error::Error>> {
         // The programs share the module `generated`, so that it is compiled once.
         let (_, program) = program.split_once("\n}\n").ok_or("the program does not begin with a module")?;
         fs::write(out.join(format!("{name}_program.rs")), for_test(program))?;
+    }
+    Ok(())
+}
+
+/// Copies the two statements that give a generated client `Checked`, each as an expression that returns the client.
+fn checked_clients(out: &Path) -> Result<(), Box<dyn std::error::Error>> {
+    for [page, file] in [
+        ["../../docs/without-riak-client.md", "checked_connection.rs"],
+        ["../../docs/extending-riak.md", "checked_carrier.rs"],
+    ] {
+        let statement = code_block(page, "rust", "Checked::new")?.replace(r#""127.0.0.1:8087""#, "node.addr()");
+        let expression = statement.strip_prefix("let kv = ").and_then(|rest| rest.strip_suffix(';'));
+        fs::write(out.join(file), for_test(expression.ok_or_else(|| format!("{page} does not declare kv"))?))?;
     }
     Ok(())
 }

@@ -215,6 +215,8 @@ impl<C: Call> Riak<C> {
     }
 
     /// Returns the [`Call`] that carries the calls, so that clients of other schemas can share it.
+    ///
+    /// The carrier sends requests as they are, even those that Riak mishandles, unless you wrap it in [`Checked`].
     pub const fn carrier(&self) -> &C {
         &self.call
     }

@@ -2,7 +2,10 @@
 //! would take as long to link as this one.
 
 mod certificates;
+mod checked;
 mod extending;
+#[path = "../../integration/in_memory.rs"]
+mod in_memory;
 mod links;
 mod programs;
 mod proxy;

@@ -4,7 +4,7 @@ use riak_client::riak_kv::{RpbContent, RpbPutReq};
 
 use crate::programs::{Main, TestNode};
 
-mod generated {
+pub(crate) mod generated {
     include!(concat!(env!("OUT_DIR"), "/without_client/mod.rs"));
 }
 

@@ -2655,6 +2655,10 @@ impl Answer for RiakKvIndexAnswer {
 
 /// Objects: storing, fetching and deleting them, finding their keys, and
 /// locating their replicas.
+///
+/// A client sends requests as they are, even those that Riak mishandles, unless
+/// it calls through `riak_client::Checked`, as the client from
+/// `riak_client::Riak::kv` does.
 #[cfg(feature = "client")]
 #[derive(Clone, Copy, Debug)]
 pub struct RiakKv<C> {
@@ -2995,6 +2999,10 @@ impl<C: Call + Clone> RiakKv<C> {
 
 /// Objects: storing, fetching and deleting them, finding their keys, and
 /// locating their replicas.
+///
+/// A client sends requests as they are, even those that Riak mishandles, unless
+/// it calls through `riak_client::Checked`, as the client from
+/// `riak_client::Riak::kv` does.
 ///
 /// By default, each method responds with the error "Unknown message code".
 /// By default, a method `…_stream` sends the response of the method without `_stream`.
@@ -3379,6 +3387,10 @@ impl Request for DtUpdateReqRef<'_> {
 
 /// Conflict-free replicated data types (CRDTs): counters, sets, grow-only
 /// sets, maps and HyperLogLogs.
+///
+/// A client sends requests as they are, even those that Riak mishandles, unless
+/// it calls through `riak_client::Checked`, as the client from
+/// `riak_client::Riak::data_types` does.
 #[cfg(feature = "client")]
 #[derive(Clone, Copy, Debug)]
 pub struct RiakDt<C> {
@@ -3438,6 +3450,10 @@ impl<C: Call + Clone> RiakDt<C> {
 
 /// Conflict-free replicated data types (CRDTs): counters, sets, grow-only
 /// sets, maps and HyperLogLogs.
+///
+/// A client sends requests as they are, even those that Riak mishandles, unless
+/// it calls through `riak_client::Checked`, as the client from
+/// `riak_client::Riak::data_types` does.
 ///
 /// By default, each method responds with the error "Unknown message code".
 #[cfg(feature = "server")]
@@ -4714,6 +4730,10 @@ impl Request for RpbReplGetClusterIdReqRef<'_> {
 }
 
 /// Replication between clusters, and cluster membership.
+///
+/// A client sends requests as they are, even those that Riak mishandles, unless
+/// it calls through `riak_client::Checked`, as the client from
+/// `riak_client::Riak::replication` does.
 #[cfg(feature = "client")]
 #[derive(Clone, Copy, Debug)]
 pub struct RiakRepl<C> {
@@ -4822,6 +4842,10 @@ impl<C: Call + Clone> RiakRepl<C> {
 }
 
 /// Replication between clusters, and cluster membership.
+///
+/// A client sends requests as they are, even those that Riak mishandles, unless
+/// it calls through `riak_client::Checked`, as the client from
+/// `riak_client::Riak::replication` does.
 ///
 /// By default, each method responds with the error "Unknown message code".
 #[cfg(feature = "server")]
@@ -5307,6 +5331,10 @@ impl Request for RpbAaeFoldEraseKeysReqRef<'_> {
 /// Anti-entropy folds: each walks the keys and vector clocks of many objects and
 /// returns one response with all results. A fold may take up to an hour; no
 /// request can change that limit. The node must run Tictac AAE.
+///
+/// A client sends requests as they are, even those that Riak mishandles, unless
+/// it calls through `riak_client::Checked`, as the client from
+/// `riak_client::Riak::anti_entropy` does.
 #[cfg(feature = "client")]
 #[derive(Clone, Copy, Debug)]
 pub struct RiakAae<C> {
@@ -5474,6 +5502,10 @@ impl<C: Call + Clone> RiakAae<C> {
     /// Before Riak 3.2, nodes return no vector clocks, and respond with
     /// `RpbAaeFoldKeyCountResp`. The crate `riak-client` converts that response.
     ///
+    /// On bitcask, set `tictacaae_storeheads = enabled` in `riak.conf` before the
+    /// objects are deleted. Otherwise, the request succeeds, and does not find
+    /// their tombstones.
+    ///
     /// A retry changes nothing.
     ///
     /// Sends [`RpbAaeFoldFindTombsReq`] (code 218) and receives
@@ -5590,6 +5622,10 @@ impl<C: Call + Clone> RiakAae<C> {
 /// returns one response with all results. A fold may take up to an hour; no
 /// request can change that limit. The node must run Tictac AAE.
 ///
+/// A client sends requests as they are, even those that Riak mishandles, unless
+/// it calls through `riak_client::Checked`, as the client from
+/// `riak_client::Riak::anti_entropy` does.
+///
 /// By default, each method responds with the error "Unknown message code".
 #[cfg(feature = "server")]
 pub trait RiakAaeServer: Send + Sync + 'static {
@@ -5688,6 +5724,10 @@ pub trait RiakAaeServer: Send + Sync + 'static {
     ///
     /// Before Riak 3.2, nodes return no vector clocks, and respond with
     /// `RpbAaeFoldKeyCountResp`. The crate `riak-client` converts that response.
+    ///
+    /// On bitcask, set `tictacaae_storeheads = enabled` in `riak.conf` before the
+    /// objects are deleted. Otherwise, the request succeeds, and does not find
+    /// their tombstones.
     ///
     /// A retry changes nothing.
     fn find_tombs(

@@ -217,7 +217,7 @@ fn a_function_of_the_user_may_have_the_name_of_a_variable() {
 }
 
 #[test]
-fn a_timeout_is_converted_beside_a_function_from_and_a_type_from() {
+fn a_timeout_compiles_if_the_name_from_is_ambiguous() {
     /// Gives integers a second function `from`, as `num_traits::NumCast` does.
     #[allow(dead_code, reason = "only the name matters")]
     trait NumCast {

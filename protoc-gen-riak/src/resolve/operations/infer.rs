@@ -33,7 +33,6 @@ pub(crate) struct Inference<'r> {
     extra_file: Option<FileId>,
     /// The services to which operations were added.
     pub(super) services: HashMap<ServiceKey, ServiceId>,
-    pub(super) pair_warnings: Vec<PairWarning>,
 }
 
 impl<'r> Inference<'r> {
@@ -45,17 +44,7 @@ impl<'r> Inference<'r> {
         report: &'r mut Report,
     ) -> Self {
         let declared_messages = schema.messages.len();
-        Self {
-            table,
-            names,
-            schema,
-            registry,
-            report,
-            declared_messages,
-            extra_file: None,
-            services: HashMap::new(),
-            pair_warnings: Vec::new(),
-        }
+        Self { table, names, schema, registry, report, declared_messages, extra_file: None, services: HashMap::new() }
     }
 
     /// Applies the table. Returns the warnings that the caller has to report after it has named the methods.
@@ -91,16 +80,17 @@ impl<'r> Inference<'r> {
             );
             self.report.warn(&first.location, text);
         }
+        let mut pair_warnings = Vec::new();
         for row in &self.table.rows {
             if named_direction(&row.name) == Direction::Request {
-                self.add_paired_operation(row);
+                pair_warnings.extend(self.add_paired_operation(row));
             }
         }
         for (row, id) in raw {
             self.add_raw_operation(row, id);
         }
         self.warn_without_requests();
-        self.pair_warnings
+        pair_warnings
     }
 
     /// Adds a warning if no operation was inferred because no message name in the table ends in `Req`.

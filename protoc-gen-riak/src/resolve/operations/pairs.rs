@@ -53,9 +53,10 @@ impl PairWarning {
 }
 
 impl Inference<'_> {
-    /// Adds an operation for a row whose name ends in `Req`, if there is a matching response.
-    pub(super) fn add_paired_operation(&mut self, row: &CodeRow) {
-        let Some(request) = self.request_without_operation(row) else { return };
+    /// Adds an operation for a row whose name ends in `Req`, if there is a matching response. Returns the warning about
+    /// the pair, unless Riak's own table has the row.
+    pub(super) fn add_paired_operation(&mut self, row: &CodeRow) -> Option<PairWarning> {
+        let request = self.request_without_operation(row)?;
         let shown_row = format!("{} ({})", row.name, row.code);
         let responses = self.possible_responses(row, request);
         let show = |&(code, id): &(u8, MessageId)| format!("{} ({code})", self.schema.message(id).full_name);
@@ -68,15 +69,15 @@ impl Inference<'_> {
             };
             let consequence = "gets a type and a code, but no method; declare an rpc to give it one";
             self.warn(row, format!("{reason}: {shown_row} {consequence}"));
-            return;
+            return None;
         };
         let mode = self.mode(request, response);
-        if !is_in_riaks_table(row.code, &row.name) {
+        self.add_operation(row, Operation { response, response_code, mode, ..self.request_half(row, request) });
+        (!is_in_riaks_table(row.code, &row.name)).then(|| {
             let frames = self.describe_frames(mode, response_code);
             let text = format!("{shown_row} gets the response {shown_responses} in {frames}, according to their names");
-            self.pair_warnings.push(PairWarning { request_code: row.code, location: row.location.clone(), text });
-        }
-        self.add_operation(row, Operation { response, response_code, mode, ..self.request_half(row, request) });
+            PairWarning { request_code: row.code, location: row.location.clone(), text }
+        })
     }
 
     /// Adds an operation for a row such as `104,TsTtbMsg`, whose body is not protobuf. Its response has the same code.

@@ -131,7 +131,7 @@ async fn scanned_keys(riak: &Riak, bucket: &BucketArgs) -> Result<NameStream, Fa
             Err(ScanError::File(error)) => return Err(temp_file_error(error)),
         }
     };
-    let key = |line: io::Result<String>| text::parse_argument(&line.map_err(temp_file_error)?).map_err(Failure::Failed);
+    let key = |line: io::Result<String>| text::from_line(&line.map_err(temp_file_error)?).map_err(Failure::Failed);
     Ok(stream::iter(BufReader::new(file).lines().map(key)).boxed())
 }
 

@@ -156,6 +156,31 @@ async fn a_scan_finds_the_same_objects() {
     assert_eq!(objects_by_key(scanned.text()), objects_by_key(riak(&node, &EXPORT_ARGS).text()));
 }
 
+/// Riak stores a data type under the empty key, but refuses to read it as an object.
+#[tokio::test(flavor = "multi_thread")]
+async fn an_empty_key_does_not_end_a_listing_or_an_export() {
+    for node in [node().await, without_indexes(node().await)] {
+        let client = Riak::connect(node.addr()).await.unwrap();
+        for key in ["a", "", "b"] {
+            let location = Location::new("pages", key).of_type("counters");
+            client.convergent().update(&location, Update::increment(1)).await.unwrap();
+        }
+        let listed = riak(&node, &["ls", "--scan", "-t", "counters", "pages"]);
+        let mut keys: Vec<&str> = listed.text().lines().collect();
+        keys.sort_unstable();
+        assert_eq!(keys, ["", "a", "b"]);
+
+        let exported = riak(&node, &["export", "--scan", "-t", "counters", "pages"]);
+        assert_eq!(exported.code, 4, "{}", exported.stderr);
+        for text in ["counters/pages/: ", "objects exported: 2, could not be read: 1"] {
+            assert!(exported.stderr.contains(text), "{}", exported.stderr);
+        }
+        let copy = crate::node().await;
+        riak_with_input(&copy, &["import"], &exported.stdout).assert_fails(4, "the input is not complete");
+        assert_eq!(riak(&copy, &["ls", "-t", "counters", "pages"]).text(), "a\nb\n");
+    }
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn siblings_that_an_interrupted_import_has_left_out_are_added() {
     let (node, copy) = (node().await, crate::node().await);

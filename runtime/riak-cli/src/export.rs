@@ -66,8 +66,7 @@ pub(crate) async fn run(cluster: &ClusterArgs, args: ExportArgs) -> Result<(), F
     let bucket = args.bucket;
     let bucket_name = text::to_line(&bucket.bucket);
     if let Some(file) = args.file {
-        let text = format!("objects are written to standard output: riak-cli export {bucket_name} > {file}");
-        return Err(Failure::Usage(text));
+        return Err(Failure::Usage(format!("objects are written to standard output: write `>` before {file}")));
     }
     let (riak, start) = cluster.connect_for_copy().await?;
     let mut out = BufWriter::with_capacity(64 * 1024, io::stdout().lock());

@@ -71,6 +71,14 @@ pub(crate) fn error_text(error: &CallError) -> String {
     }
 }
 
+/// Returns the advice to pass the input file through `filter`.
+///
+/// The advice contains no whole command: without the user's options, a command would write to another cluster or bucket,
+/// and with them, it could show a password.
+pub(crate) fn how_to_pipe(filter: &str) -> String {
+    format!("pipe `{filter} FILE` into the same command, without `< FILE`")
+}
+
 /// Puts the subject of an error, such as an object, in front of the error's text, unless the text already names the
 /// subject.
 pub(crate) fn with_subject(subject: &impl Display, text: String) -> String {

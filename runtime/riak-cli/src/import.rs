@@ -20,7 +20,7 @@ use crate::bucket_type::{how_to_create, is_for_data_types};
 use crate::cluster::{ClusterArgs, are_all_nodes_down};
 use crate::data_type::DataTypeValue;
 use crate::export::ExportMark;
-use crate::failure::{Failure, error_text, print_message, with_subject};
+use crate::failure::{Failure, error_text, how_to_pipe, print_message, with_subject};
 use crate::input;
 use crate::location::object_name;
 use crate::membership::CopyStart;
@@ -64,8 +64,11 @@ pub(crate) struct ImportArgs {
 
 pub(crate) async fn run(cluster: &ClusterArgs, args: ImportArgs) -> Result<(), Failure> {
     if args.file.is_some() || io::stdin().is_terminal() {
-        let file = args.file.as_deref().unwrap_or("users.jsonl");
-        return Err(Failure::Usage(format!("objects are read from standard input: riak-cli import < {file}")));
+        let advice = match args.file {
+            Some(file) => format!("write `<` before {file}"),
+            None => "add `< FILE` to the command".to_owned(),
+        };
+        return Err(Failure::Usage(format!("objects are read from standard input: {advice}")));
     }
     let (riak, start) = cluster.connect_for_copy().await?;
     let mut import = Import {
@@ -94,7 +97,7 @@ fn describe_invalid_line(line: usize, value: &[u8], error: &serde_json::Error) -
         return format!("line {line}: {fault}");
     }
     if value.trim_ascii_start().starts_with(b"[") {
-        return format!("line {line}: this is a JSON array, not an object: jq -c '.[]' FILE | riak-cli import");
+        return format!("line {line}: this is a JSON array, not an object: {}", how_to_pipe("jq -c '.[]'"));
     }
     let column = if error.line() == 1 { format!(", column {}", error.column()) } else { String::new() };
     format!("line {line}{column}: {}", text::json_error(error))
@@ -177,7 +180,7 @@ impl Import<'_> {
                 continue;
             }
             if is_empty && value.starts_with(b"\x1f\x8b") {
-                return Err(Failure::Usage("this is a gzip file: zcat FILE | riak-cli import".to_owned()));
+                return Err(Failure::Usage(format!("this is a gzip file: {}", how_to_pipe("zcat"))));
             }
             if is_empty {
                 // In `export | import`, a progress line before the first input would erase the prompt of `export`.

@@ -8,7 +8,7 @@ use std::collections::HashMap;
 use riak_client::{Blob, Location};
 use serde_json::json;
 
-use crate::failure::Failure;
+use crate::failure::{Failure, how_to_pipe};
 use crate::location::{location, object_name};
 use crate::text::{self, Text, shell_word};
 
@@ -38,11 +38,11 @@ impl Target {
         let first_source = self.first_sources.entry(type_and_bucket(&target)).or_insert_with(|| source.clone());
         if type_and_bucket(first_source) != type_and_bucket(source) {
             return Err(Failure::Usage(format!(
-                "the import ends before {}, because it would be stored in the same bucket as {}: import one bucket at a \
-                 time, as in: grep -F {} FILE | riak-cli import --bucket NAME",
+                "the import ends before {}, because it would be stored in the same bucket as {}: to import one bucket at \
+                 a time, {}, and select another bucket with --bucket",
                 object_name(source),
                 object_name(first_source),
-                shell_word(&start_of_object_lines(source))
+                how_to_pipe(&format!("grep -F {}", shell_word(&start_of_object_lines(source))))
             )));
         }
         Ok(target)

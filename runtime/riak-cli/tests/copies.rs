@@ -559,7 +559,7 @@ async fn errors_describe_invalid_lines() {
         (br#"{"bucket":"b"}"#, "line 1, column 14: missing field `key`\n"),
         (br#"{"bucket":"b","key":"k"}"#, "default/b/k: the line has neither `values` nor `data`\n"),
         (br#"{"bucket":"b","key":"k","values":[{"value":"x"}],"data":{"counter":1}}"#, "both `values` and `data`"),
-        (br#"[{"bucket":"b","key":"k","values":[]}]"#, "line 1: this is a JSON array, not an object: jq -c '.[]'"),
+        (br#"[{"bucket":"b","key":"k","values":[]}]"#, "line 1: this is a JSON array, not an object"),
         (b"\n[\n  {\n    \"bucket\": \"b\"\n  }\n]\n", "line 2: this is a JSON array"),
         (b"{\"bucket\":\"b\",\"key\":\"Zo\xeb\"}", "line 1: this is not UTF-8: convert it"),
         (b"{\n\"bucket\":\"b\",\n\"key\":\"Zo\xeb\"}\n", "line 1: this is not UTF-8: convert it"),
@@ -567,8 +567,37 @@ async fn errors_describe_invalid_lines() {
     ] {
         riak_with_input(&node, &["import"], line).assert_fails(4, description);
     }
-    riak_with_input(&node, &["import"], b"\x1f\x8b\x08\0\0")
-        .assert_fails(2, "this is a gzip file: zcat FILE | riak-cli import");
+}
+
+/// A whole command would lack the user's options, and so use another cluster, bucket type or bucket.
+#[tokio::test(flavor = "multi_thread")]
+async fn hints_say_what_to_change_in_the_command() {
+    let node = node().await;
+    let import = ["import", "-t", "accounts", "--bucket", "restored"];
+    let two_buckets = br#"{"bucket":"a","key":"k","values":[{"value":"of a"}]}
+{"bucket":"b","key":"k","values":[{"value":"of b"}]}"#;
+    for (args, input, code, hint) in [
+        (&["export", "-t", "accounts", "users", "users.jsonl"][..], &b""[..], 2, "write `>` before users.jsonl"),
+        (&["import", "--bucket", "restored", "users.jsonl"], b"", 2, "write `<` before users.jsonl"),
+        (&import, b"\x1f\x8b\x08\0\0", 2, "this is a gzip file: pipe `zcat FILE` into the same command"),
+        (&import, b"[]\n", 4, "pipe `jq -c '.[]' FILE` into the same command"),
+        (&import, two_buckets, 2, "into the same command, without `< FILE`, and select another bucket with --bucket"),
+    ] {
+        let refused = riak_with_input(&node, args, input);
+        refused.assert_fails(code, hint);
+        assert!(!refused.stderr.contains("riak-cli "), "{}", refused.stderr);
+    }
+}
+
+#[cfg(unix)]
+#[tokio::test(flavor = "multi_thread")]
+async fn an_import_from_a_terminal_says_what_to_add_to_the_command() {
+    let node = node().await;
+    let (_controller, terminal) = crate::terminal::open_terminal();
+    let refused = crate::command(&node, &["import", "--bucket", "restored"]).stdin(terminal).output().unwrap();
+    assert_eq!(refused.status.code(), Some(2));
+    let message = String::from_utf8(refused.stderr).unwrap();
+    assert_eq!(message, "riak-cli: objects are read from standard input: add `< FILE` to the command\n");
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -92,8 +92,6 @@ async fn errors_about_arguments_say_what_to_write() {
         (&["get", "users"], "<KEY>"),
         (&["get", "", "k"], "it is empty"),
         (&["lst"], "ls"),
-        (&["import", "users.jsonl"], "riak-cli import < users.jsonl"),
-        (&["export", "users", "users.jsonl"], "riak-cli export users > users.jsonl"),
     ] {
         riak(&node, args).assert_fails(2, hint);
     }

@@ -136,6 +136,18 @@ async fn a_change_that_fails_or_changes_the_key_writes_nothing() {
 }
 
 #[tokio::test]
+async fn the_advice_for_a_changed_key_keeps_an_object_that_has_the_new_key() {
+    let riak = connect().await;
+    let users = riak.typed::<User>();
+    users.save(&user("ada", 36)).await.unwrap();
+    users.save(&user("bob", 7)).await.unwrap();
+    let error = users.update("ada", |user| user.name = "bob".into()).await.unwrap_err().to_string();
+    assert!(error.contains("`create` the object with the new key, and if that succeeds, delete"), "{error}");
+    assert!(matches!(users.create(&user("bob", 36)).await, Err(ObjectError::Exists(_))));
+    assert_eq!(users.get("bob").await.unwrap(), Some(user("bob", 7)));
+}
+
+#[tokio::test]
 async fn the_bucket_is_named_at_run_time() {
     let riak = connect().await;
     let archive = riak.typed::<User>().in_bucket("users-2026").of_type("default");

@@ -65,6 +65,29 @@ fn a_recursive_map_may_have_the_lifetime_gen_in_edition_2021() {
     scratch.check(&[]).unwrap_or_else(|error| panic!("{error}"));
 }
 
+#[test]
+fn a_module_may_have_the_name_of_the_lifetime_gen_in_edition_2021() {
+    let runtime_features = &["derive"];
+    let scratch = Scratch::new(&Setup { name: "module-gen", edition: "2021", runtime_features, ..Setup::PLAIN });
+    let library = "
+        pub mod r#gen {
+            #[derive(riak_runtime::RiakMessage)]
+            #[riak(oneof)]
+            pub enum Choice<'a> {
+                #[riak(tag = 1)]
+                Text(&'a str),
+            }
+        }
+
+        #[derive(Default, riak_runtime::RiakMessage)]
+        pub struct Note<'gen> {
+            #[riak(oneof, tags(1))]
+            pub choice: Option<r#gen::Choice<'gen>>,
+        }";
+    scratch.write("src/lib.rs", &format!("{DENY_WARNINGS}{library}"));
+    scratch.check(&[]).unwrap_or_else(|error| panic!("{error}"));
+}
+
 /// Turns on all lints of the installed compiler and clippy, so that lints of later releases are noticed. If generated code
 /// triggers a new lint, add the lint to the lists in `codegen/src/emit/lints.rs`.
 #[test]

@@ -31,7 +31,8 @@ pub(crate) struct Requirements<'i> {
     runtime: TokenStream,
     /// The type as the user has written it.
     input: &'i DeriveInput,
-    /// The names of the type's generic parameters, including lifetimes.
+    /// The names of the type's generic parameters. A lifetime keeps its apostrophe, so that `'msg` differs from a
+    /// module `msg`.
     parameters: HashSet<String>,
     /// The const parameters, which need no bound.
     const_parameters: HashSet<String>,
@@ -45,7 +46,7 @@ impl<'i> Requirements<'i> {
         let parameters = generics.params.iter().map(|parameter| match parameter {
             GenericParam::Type(ty) => ty.ident.to_string(),
             GenericParam::Const(constant) => constant.ident.to_string(),
-            GenericParam::Lifetime(lifetime) => lifetime.lifetime.ident.to_string(),
+            GenericParam::Lifetime(lifetime) => lifetime.lifetime.to_string(),
         });
         Self {
             declared: context.declaration(errors),
@@ -112,7 +113,8 @@ impl<'i> Requirements<'i> {
         let ty = &if self.parameters.is_empty() { without_self(ty, self.input) } else { ty.to_token_stream() };
         let mut names = Vec::new();
         all_names(ty.clone(), &mut names);
-        if names.iter().any(|name| self.parameters.contains(name)) {
+        let has_lifetime_parameter = with_static(ty.clone(), &self.input.generics).to_string() != ty.to_string();
+        if has_lifetime_parameter || names.iter().any(|name| self.parameters.contains(name)) {
             errors.add(ty, "a module converts one type: one that depends on no parameter of this type");
             return None;
         }

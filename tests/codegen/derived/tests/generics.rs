@@ -280,3 +280,55 @@ fn a_map_may_contain_itself_with_the_plain_form_of_its_raw_lifetime() {
     let root = Folder { value: 2, children: [("leaf".into(), leaf)].into(), source: "" };
     riak_client::typed::check_map_round_trip([root]).unwrap();
 }
+
+#[test]
+fn a_module_may_have_the_name_of_the_lifetime() {
+    mod msg {
+        use riak_runtime::RiakMessage;
+
+        #[derive(Debug, PartialEq, RiakMessage)]
+        #[riak(oneof)]
+        pub(super) enum Choice<'msg> {
+            #[riak(tag = 1)]
+            Text(&'msg str),
+        }
+
+        #[derive(Clone, Copy, Debug, Default, PartialEq, RiakMessage)]
+        #[riak(enum)]
+        pub(super) enum Level {
+            #[default]
+            Low = 0,
+            High = 1,
+        }
+
+        #[derive(Debug, Default, PartialEq, RiakMessage)]
+        pub(super) struct Title<'msg>(#[riak(tag = 1)] pub(super) &'msg str);
+
+        pub(super) type Id = [u8; 16];
+
+        pub(super) fn to_wire(id: &Id) -> &Id {
+            id
+        }
+
+        pub(super) fn from_wire(bytes: &[u8]) -> Option<Id> {
+            bytes.try_into().ok()
+        }
+    }
+
+    #[derive(Debug, Default, PartialEq, RiakMessage)]
+    struct Note<'msg> {
+        #[riak(oneof, tags(1))]
+        choice: Option<msg::Choice<'msg>>,
+        #[riak(tag = 2, enum, default = High)]
+        level: Option<msg::Level>,
+        #[riak(tag = 3, bytes, with = "msg")]
+        id: Option<msg::Id>,
+        #[riak(tag = 4)]
+        title: Option<msg::Title<'msg>>,
+    }
+
+    let note =
+        Note { choice: Some(msg::Choice::Text("hi")), level: None, id: Some([7; 16]), title: Some(msg::Title("a")) };
+    assert_eq!(Note::decode(&note.encode_to_vec()).unwrap(), note);
+    assert_eq!(note.level(), msg::Level::High);
+}

@@ -244,4 +244,20 @@ mod flatten {
     }
 }
 
+mod with_on_a_parameter {
+    use riak_runtime::RiakMessage;
+
+    mod msg {}
+
+    #[derive(Default, RiakMessage)]
+    struct Message<'msg, T> {
+        #[riak(tag = 1, string, with = "msg")]
+        borrowed: &'msg str,
+        //~^ ERROR: a module converts one type: one that depends on no parameter of this type
+        #[riak(tag = 2, string, with = "msg")]
+        generic: Option<T>,
+        //~^ ERROR: a module converts one type: one that depends on no parameter of this type
+    }
+}
+
 fn main() {}

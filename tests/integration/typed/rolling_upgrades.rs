@@ -49,7 +49,7 @@ async fn visit<T: Version>(objects: &Typed<T>) -> T {
 async fn rewrite<T: RiakObject>(objects: &Typed<T>, change: impl Fn(&mut T)) -> Result<(), ObjectError> {
     let keys = objects.list_keys_by_scanning_the_cluster();
     for key in keys.all().await? {
-        match objects.update(key, &change).await {
+        match objects.update(&key, &change).await {
             Ok(_) | Err(ObjectError::NotFound(_)) => {}
             Err(error) => return Err(error),
         }

@@ -1358,7 +1358,8 @@ impl Coded for RpbSetBucketReqRef<'_> {
 pub struct RpbResetBucketReq {
     /// The bucket.
     pub bucket: Blob,
-    /// The bucket type; absent means `default`. Empty bytes are an error.
+    /// The bucket type; absent means `default`. An empty or unknown type is not an
+    /// error, and nothing is reset.
     pub r#type: Option<Blob>,
     /// Fields that the schema does not declare, kept byte for byte.
     pub unknown_fields: wire::UnknownFields,

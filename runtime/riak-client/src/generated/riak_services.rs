@@ -1893,7 +1893,8 @@ impl<C: Call + Clone> RiakBucket<C> {
         client::unary(self.call.clone(), request)
     }
 
-    /// Changes properties of a bucket. Absent properties keep their values.
+    /// Changes properties of a bucket. Absent properties keep their values. Other
+    /// nodes can apply the change some seconds after the response.
     ///
     /// Any change stores a copy of all properties of the bucket's type with the
     /// bucket. The copy overrides the type, so the bucket misses later changes of
@@ -1997,7 +1998,8 @@ pub trait RiakBucketServer: Send + Sync + 'static {
         unserved(19)
     }
 
-    /// Changes properties of a bucket. Absent properties keep their values.
+    /// Changes properties of a bucket. Absent properties keep their values. Other
+    /// nodes can apply the change some seconds after the response.
     ///
     /// Any change stores a copy of all properties of the bucket's type with the
     /// bucket. The copy overrides the type, so the bucket misses later changes of

@@ -12,7 +12,8 @@ pub enum ConcurrentWrites {
     /// Riak keeps all values as siblings, which the next update resolves. No value is lost unless
     /// [`Resolve`](crate::Resolve) drops it.
     ///
-    /// The bucket has `allow_mult=true` and `last_write_wins=false`, the defaults of bucket types that an operator creates.
+    /// The bucket has `allow_mult=true`, and neither `last_write_wins` nor `write_once`. These are the defaults of bucket
+    /// types that an operator creates.
     Kept,
     /// The first write succeeds, and the other writes fail.
     ///

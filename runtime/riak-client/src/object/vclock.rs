@@ -13,9 +13,9 @@ use super::Location;
 
 /// The vector clock of a read: which writes the read has seen, in bytes that only Riak understands.
 ///
-/// A write or delete with this clock replaces exactly the values that were read. A clock that was stored elsewhere is
-/// restored by [`VClock::from_bytes`]. A data type's [`Context`](crate::Context) is not a clock, and is not accepted as
-/// one:
+/// A write or delete with this clock replaces the values that were read, and in a bucket without siblings, any later
+/// value. A clock that was stored elsewhere is restored by [`VClock::from_bytes`]. A data type's
+/// [`Context`](crate::Context) is not a clock, and is not accepted as one:
 ///
 /// ```compile_fail
 /// # async fn example(riak: riak_client::Riak, context: riak_client::data_type::Context) {

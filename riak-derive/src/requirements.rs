@@ -111,9 +111,11 @@ impl<'i> Requirements<'i> {
         // The wire type has no parameters, so it cannot name a generic message. `Self` then means the wire type, which
         // compiles only if the field's type is the same for every `Self`.
         let ty = &if self.parameters.is_empty() { without_self(ty, self.input) } else { ty.to_token_stream() };
-        let mut names = Vec::new();
+        let (mut names, mut static_names) = (Vec::new(), Vec::new());
         all_names(ty.clone(), &mut names);
-        let has_lifetime_parameter = with_static(ty.clone(), &self.input.generics).to_string() != ty.to_string();
+        all_names(with_static(ty.clone(), &self.input.generics), &mut static_names);
+        // Compares names, because the texts of equal tokens can differ in their spacing.
+        let has_lifetime_parameter = names != static_names;
         if has_lifetime_parameter || names.iter().any(|name| self.parameters.contains(name)) {
             errors.add(ty, "a module converts one type: one that depends on no parameter of this type");
             return None;

@@ -332,3 +332,40 @@ fn a_module_may_have_the_name_of_the_lifetime() {
     assert_eq!(Note::decode(&note.encode_to_vec()).unwrap(), note);
     assert_eq!(note.level(), msg::Level::High);
 }
+
+/// The compiler prints the tokens of these types with other spacing after the derive has copied them.
+#[test]
+fn a_converted_type_may_contain_a_macro_or_a_block() {
+    mod id {
+        pub(super) const LEN: usize = 16;
+
+        pub(super) type Array<const N: usize> = [u8; N];
+
+        pub(super) fn to_wire(id: &[u8; LEN]) -> &[u8] {
+            id
+        }
+
+        pub(super) fn from_wire(bytes: &[u8]) -> Option<[u8; LEN]> {
+            bytes.try_into().ok()
+        }
+    }
+
+    macro_rules! array {
+        ($len:expr) => {
+            [u8; $len]
+        };
+    }
+
+    #[derive(Debug, Default, PartialEq, RiakMessage)]
+    struct Note<'a> {
+        #[riak(tag = 1)]
+        text: &'a str,
+        #[riak(tag = 2, bytes, with = "id")]
+        author: Option<array!(id::LEN)>,
+        #[riak(tag = 3, bytes, with = "id")]
+        reader: Option<id::Array<{ id::LEN }>>,
+    }
+
+    let note = Note { text: "hi", author: Some([1; 16]), reader: Some([2; 16]) };
+    assert_eq!(Note::decode(&note.encode_to_vec()).unwrap(), note);
+}

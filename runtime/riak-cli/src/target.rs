@@ -39,7 +39,7 @@ impl Target {
         if type_and_bucket(first_source) != type_and_bucket(source) {
             return Err(Failure::Usage(format!(
                 "the import ends before {}, because it would be stored in the same bucket as {}: to import one bucket at \
-                 a time, {}, and select another bucket with --bucket",
+                 a time, {}, and with another name for --bucket",
                 object_name(source),
                 object_name(first_source),
                 how_to_pipe(&format!("grep -F {}", shell_word(&start_of_object_lines(source))))

@@ -581,7 +581,7 @@ async fn hints_say_what_to_change_in_the_command() {
         (&["import", "--bucket", "restored", "users.jsonl"], b"", 2, "write `<` before users.jsonl"),
         (&import, b"\x1f\x8b\x08\0\0", 2, "this is a gzip file: pipe `zcat FILE` into the same command"),
         (&import, b"[]\n", 4, "pipe `jq -c '.[]' FILE` into the same command"),
-        (&import, two_buckets, 2, "into the same command, without `< FILE`, and select another bucket with --bucket"),
+        (&import, two_buckets, 2, "into the same command, without `< FILE`, and with another name for --bucket"),
     ] {
         let refused = riak_with_input(&node, args, input);
         refused.assert_fails(code, hint);

@@ -142,7 +142,7 @@ async fn the_advice_for_a_changed_key_keeps_an_object_that_has_the_new_key() {
     users.save(&user("ada", 36)).await.unwrap();
     users.save(&user("bob", 7)).await.unwrap();
     let error = users.update("ada", |user| user.name = "bob".into()).await.unwrap_err().to_string();
-    assert!(error.contains("`create` the object with the new key, and if that succeeds, delete"), "{error}");
+    assert!(error.contains("`create` it with the new key, and if that succeeds, delete"), "{error}");
     assert!(matches!(users.create(&user("bob", 36)).await, Err(ObjectError::Exists(_))));
     assert_eq!(users.get("bob").await.unwrap(), Some(user("bob", 7)));
 }

@@ -114,7 +114,7 @@ impl<'i> Requirements<'i> {
         let (mut names, mut static_names) = (Vec::new(), Vec::new());
         all_names(ty.clone(), &mut names);
         all_names(with_static(ty.clone(), &self.input.generics), &mut static_names);
-        // Compares names, because the texts of equal tokens can differ in their spacing.
+        // `with_static` renames only lifetime parameters. Comparing `to_string()` would also compare the spacing.
         let has_lifetime_parameter = names != static_names;
         if has_lifetime_parameter || names.iter().any(|name| self.parameters.contains(name)) {
             errors.add(ty, "a module converts one type: one that depends on no parameter of this type");

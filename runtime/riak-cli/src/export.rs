@@ -64,7 +64,6 @@ pub(crate) enum ExportMark {
 
 pub(crate) async fn run(cluster: &ClusterArgs, args: ExportArgs) -> Result<(), Failure> {
     let bucket = args.bucket;
-    let bucket_name = text::to_line(&bucket.bucket);
     if let Some(file) = args.file {
         return Err(Failure::Usage(format!("objects are written to standard output: write `>` before {file}")));
     }
@@ -90,6 +89,7 @@ pub(crate) async fn run(cluster: &ClusterArgs, args: ExportArgs) -> Result<(), F
     }
     print_message(&match objects {
         0 => {
+            let bucket_name = text::to_line(&bucket.bucket);
             let bucket_type = bucket.bucket_type.name.as_deref().map_or("default".into(), text::to_line);
             format!("the bucket {bucket_name} has no objects in the bucket type {bucket_type}")
         }

@@ -559,7 +559,10 @@ async fn errors_describe_invalid_lines() {
         (br#"{"bucket":"b"}"#, "line 1, column 14: missing field `key`\n"),
         (br#"{"bucket":"b","key":"k"}"#, "default/b/k: the line has neither `values` nor `data`\n"),
         (br#"{"bucket":"b","key":"k","values":[{"value":"x"}],"data":{"counter":1}}"#, "both `values` and `data`"),
-        (br#"[{"bucket":"b","key":"k","values":[]}]"#, "line 1: this is a JSON array, not an object"),
+        (
+            br#"[{"bucket":"b","key":"k","values":[]}]"#,
+            "line 1: this is a JSON array, not an object: pipe `jq -c '.[]'",
+        ),
         (b"\n[\n  {\n    \"bucket\": \"b\"\n  }\n]\n", "line 2: this is a JSON array"),
         (b"{\"bucket\":\"b\",\"key\":\"Zo\xeb\"}", "line 1: this is not UTF-8: convert it"),
         (b"{\n\"bucket\":\"b\",\n\"key\":\"Zo\xeb\"}\n", "line 1: this is not UTF-8: convert it"),

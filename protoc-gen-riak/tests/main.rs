@@ -9,6 +9,7 @@ mod attributes;
 mod built_in_inputs;
 mod entry_points;
 mod errors;
+mod foreign_options;
 mod linear_work;
 mod omissions;
 mod output_directory;

@@ -26,6 +26,7 @@ use super::types::{FieldInfo, Lookup, SymbolKind, Types, ValueType};
 use crate::Diagnostic;
 use crate::lookup::join;
 use crate::resolve::options::annotations::{alternative, error, fact, number, operation};
+use crate::resolve::options::foreign::is_riak_option;
 
 /// Removes the parts of overlays that refer to missing declarations. Returns the warnings about them.
 pub(crate) fn prune(graph: &mut Graph) -> Vec<Diagnostic> {
@@ -215,7 +216,7 @@ impl<'a> Pruner<'a> {
         }
     }
 
-    /// Returns the fields that an option sets, if the option is the extension with this number.
+    /// Returns the fields that an option sets, if it is Riak's option with this number.
     fn option_fields(&self, scope: &str, option: &'a OptionAssignment, number: u32) -> Option<Vec<OptionField<'a>>> {
         let name = option.name.first().filter(|part| part.is_extension)?;
         let Lookup::Found(SymbolKind::Extension(id)) = self.types.lookup_any(self.unit_index, scope, &name.text) else {
@@ -223,7 +224,7 @@ impl<'a> Pruner<'a> {
         };
         let extension = &self.types.extensions[id].field;
         let ValueType::Message(message) = extension.ty else { return None };
-        if extension.number != i64::from(number) {
+        if extension.number != i64::from(number) || !is_riak_option(extension.name, number) {
             return None;
         }
         Some(match (option.name.as_slice(), &option.value.kind) {

@@ -26,6 +26,7 @@ use crate::features::Features;
 use crate::lookup::without_dot;
 use crate::new_fields;
 use crate::path::{self, child, step};
+use crate::resolve::options::foreign::ForeignOptions;
 use crate::resolve::options::{self, Options, annotations};
 use crate::resolve::report::{Report, SourceLocation};
 
@@ -94,12 +95,13 @@ impl<'r> FieldResolver<'r> {
     pub(super) fn resolve(&mut self, decl: &FieldDecl<'_>, oneof: Option<usize>, report: &mut Report) -> Option<Field> {
         let field = self.bare_field(decl, oneof);
         let mut field = field.map_err(|error| report.error(&decl.name_location(), error)).ok()?;
-        field.kind = Self::kind(decl, report);
+        let foreign_options = &self.decls.files[decl.file.0].foreign_options;
+        field.kind = Self::kind(decl, foreign_options, report);
         // The default is parsed for the declared type, so this comes before a rule can turn a string into bytes.
         field.default = self.default(decl, field.ty, report);
         self.apply_bytes_rules(&decl.full_name, &mut field);
         self.warn_about_utf8_validation(decl, &field, report);
-        if self.redaction.applies_to(decl.proto) {
+        if self.redaction.applies_to(decl.proto, foreign_options) {
             self.redacted.insert(decl.full_name.clone());
         }
         Some(field)
@@ -128,8 +130,8 @@ impl<'r> FieldResolver<'r> {
     }
 
     /// Reads the option `riak.kind`, which says what the field means, such as a key or a quorum.
-    fn kind(decl: &FieldDecl<'_>, report: &mut Report) -> Kind {
-        match annotations::read_kind(decl.proto.options.special_fields.unknown_fields()) {
+    fn kind(decl: &FieldDecl<'_>, foreign_options: &ForeignOptions<'_>, report: &mut Report) -> Kind {
+        match annotations::read_kind(decl.proto.options.special_fields.unknown_fields(), foreign_options) {
             Ok(kind) => kind.unwrap_or_default(),
             Err(error) => {
                 let option_path = child(&decl.path, &[path::field::OPTIONS, step(annotations::number::KIND)]);

@@ -14,6 +14,7 @@ use super::locations::Locations;
 use crate::builtin::{DESCRIPTOR_FILE, is_options_or_feature_set};
 use crate::lookup::{with_enclosing_names, without_dot};
 use crate::resolve::options::Options;
+use crate::resolve::options::foreign::{ForeignOptions, OptionDecl};
 use crate::resolve::report::{Report, SourceLocation};
 
 /// Returns the files of a set in alphabetical order, except that each file comes after its imports. The lists of their
@@ -41,9 +42,11 @@ pub(crate) fn resolve<'a>(
             );
         }
     }
+    let option_decls: Vec<_> = by_name.values().flat_map(|file| OptionDecl::all_in(file)).collect();
     let files = imports_first(&by_name).into_iter().map(|proto| FileDecl {
         proto,
         locations: Locations::new(proto),
+        foreign_options: ForeignOptions::of(proto, &by_name, &option_decls, report),
         emit: emitted.contains(proto.name()),
         root: root(proto).map(str::to_owned),
         messages: Vec::new(),

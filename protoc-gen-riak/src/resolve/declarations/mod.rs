@@ -40,6 +40,7 @@ use crate::features::Features;
 use crate::lookup::{join, last_part, look_up, scopes, without_dot};
 use crate::new_fields;
 use crate::path::{child, file, message, step};
+use crate::resolve::options::foreign::ForeignOptions;
 use crate::resolve::report::Report;
 use crate::suggestions::SuggestionBudget;
 use locations::Locations;
@@ -49,6 +50,7 @@ use locations::Locations;
 pub(crate) struct FileDecl<'a> {
     pub(crate) proto: &'a FileDescriptorProto,
     pub(crate) locations: Locations<'a>,
+    pub(crate) foreign_options: ForeignOptions<'a>,
     /// Whether code is emitted for the file.
     pub(crate) emit: bool,
     /// The crate to which an extern path maps the file.

@@ -16,6 +16,7 @@ use protobuf::descriptor::{EnumValueDescriptorProto, FieldDescriptorProto};
 
 use super::{Decls, TypeDecl};
 use crate::new_fields::{ENUM_VALUE_DEBUG_REDACT, FIELD_DEBUG_REDACT, FIELD_RETENTION, RETENTION_SOURCE};
+use crate::resolve::options::foreign::ForeignOptions;
 use crate::resolve::options::wire;
 
 /// The message that the custom options of fields extend.
@@ -38,14 +39,15 @@ impl<'a> Redaction<'a> {
         Self { decls, extensions }
     }
 
-    /// Reports whether the options of a field make it a secret.
-    pub(super) fn applies_to(&self, field: &FieldDescriptorProto) -> bool {
+    /// Reports whether the options of a field make it a secret. `foreign_options` are those of the field's file.
+    pub(super) fn applies_to(&self, field: &FieldDescriptorProto, foreign_options: &ForeignOptions<'_>) -> bool {
         let options = field.options.special_fields.unknown_fields();
         // The messages that have yet to be searched: the name of each type, and the encoded value.
         let mut pending = vec![(FIELD_OPTIONS, options.write_to_bytes())];
         while let Some((type_name, encoded)) = pending.pop() {
             for entry in wire::entries(&encoded) {
-                let declared = self.fields_of(type_name).find(|it| it.number().cast_unsigned() == entry.number);
+                let mut candidates = self.fields_of(type_name).filter(|it| it.number().cast_unsigned() == entry.number);
+                let declared = candidates.find(|it| !foreign_options.excludes(it));
                 let Some(ty) = declared.and_then(|declared| declared.type_name.as_deref()) else { continue };
                 if self.redacted_values(ty).any(|value| entry.has_enum_number(value.number())) {
                     return true;

@@ -154,8 +154,8 @@ impl CodeRegistry {
 pub(crate) fn claim_declared(decls: &Decls<'_>, schema: &Schema, registry: &mut CodeRegistry, report: &mut Report) {
     for (index, decl) in decls.messages.iter().enumerate() {
         let options = decl.proto.options.special_fields.unknown_fields();
-        let Some(number) = annotations::read_code(options) else { continue };
         let file = &decls.files[decl.file.0];
+        let Some(number) = annotations::read_code(options, &file.foreign_options) else { continue };
         let option = [message::OPTIONS, step(annotations::number::CODE)];
         let location = file.locations.find(&child(&decl.path, &option));
         match code(number, &decl.full_name) {

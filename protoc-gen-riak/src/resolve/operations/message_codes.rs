@@ -33,13 +33,16 @@ pub(super) fn message_codes(
 ) -> HashMap<MessageId, MessageCode> {
     let in_option = |number| MessageCode { number, source: CodeSource::Option };
     let codes = decls.messages.iter().enumerate().filter_map(|(index, decl)| {
-        let code = annotations::read_code(decl.proto.options.special_fields.unknown_fields())?;
+        let foreign_options = &decls.files[decl.file.0].foreign_options;
+        let code = annotations::read_code(decl.proto.options.special_fields.unknown_fields(), foreign_options)?;
         Some((MessageId(index), in_option(code)))
     });
     let mut codes: HashMap<MessageId, MessageCode> = codes.collect();
-    let services = decls.files.iter().flat_map(|file| &file.proto.service);
-    for method in services.flat_map(|service| &service.method) {
-        let Some(operation) = operation_options(method) else { continue };
+    let operations = decls.files.iter().flat_map(|file| {
+        let methods = file.proto.service.iter().flat_map(|service| &service.method);
+        methods.filter_map(move |method| Some((method, operation_options(file, method)?)))
+    });
+    for (method, operation) in operations {
         for (name, code) in [(method.input_type(), operation.request), (method.output_type(), operation.response)] {
             if let (Some(TypeDecl::Message(id)), Some(code)) = (decls.symbol(name), code) {
                 codes.entry(id).or_insert(in_option(code));

@@ -18,7 +18,7 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use protobuf::descriptor::{MethodDescriptorProto, ServiceDescriptorProto};
+use protobuf::descriptor::MethodDescriptorProto;
 use riak_codegen::model::{MessageId, Operation, Schema, Service, Type};
 
 use super::frames::{self, Claim, CodeRegistry};
@@ -74,7 +74,7 @@ impl<'r, 'd> ServiceResolver<'r, 'd> {
         let all_services = (0..decls.files.len()).flat_map(services_in);
         // Only one method may send a request. Services with Riak's options come first, so that they get their requests.
         let (with_options, without_options): (Vec<_>, Vec<_>) =
-            all_services.partition(|&(file, index)| has_riak_options(&decls.files[file].proto.service[index]));
+            all_services.partition(|&(file, index)| has_riak_options(&decls.files[file], index));
         let mut in_declared_order = BTreeMap::new();
         for (file, index) in with_options.into_iter().chain(without_options) {
             in_declared_order.insert((file, index), resolver.service(file, index));
@@ -91,13 +91,14 @@ impl<'r, 'd> ServiceResolver<'r, 'd> {
         let proto = &file.proto.service[index];
         let full_name = join(file.proto.package(), proto.name());
         let site = DeclSite { file, path: vec![path::file::SERVICE, step(index)], full_name };
-        if !has_riak_options(proto)
+        if !has_riak_options(file, index)
             && let Some(reason) = self.omission_reason(proto)
         {
             self.omit(site, proto, reason);
             return None;
         }
-        let error_option = annotations::read_error(proto.options.special_fields.unknown_fields());
+        let error_option =
+            annotations::read_error(proto.options.special_fields.unknown_fields(), &file.foreign_options);
         let error = error_option.and_then(|option| self.error_frame(&site, &option).ok());
         let operations = self.operations(&site, &proto.method);
         self.check_requests_are_local(&site, &operations);
@@ -120,7 +121,7 @@ impl<'r, 'd> ServiceResolver<'r, 'd> {
         let operations = methods.iter().enumerate().filter_map(|(index, proto)| {
             let path = child(&service.path, &[path::service::METHOD, step(index)]);
             let site = DeclSite { file: service.file, path, full_name: join(&service.full_name, proto.name()) };
-            let options = operation_options(proto).unwrap_or_default();
+            let options = operation_options(service.file, proto).unwrap_or_default();
             self.operation(DeclaredMethod { site, proto, options }).ok()
         });
         operations.collect()
@@ -228,12 +229,13 @@ impl DeclSite<'_> {
 }
 
 /// Returns the option `riak.operation` of a method.
-pub(super) fn operation_options(method: &MethodDescriptorProto) -> Option<annotations::Operation> {
-    annotations::read_operation(method.options.special_fields.unknown_fields())
+pub(super) fn operation_options(file: &FileDecl<'_>, method: &MethodDescriptorProto) -> Option<annotations::Operation> {
+    annotations::read_operation(method.options.special_fields.unknown_fields(), &file.foreign_options)
 }
 
-/// Reports whether a service or one of its methods has one of Riak's options.
-fn has_riak_options(service: &ServiceDescriptorProto) -> bool {
-    annotations::read_error(service.options.special_fields.unknown_fields()).is_some()
-        || service.method.iter().any(|method| operation_options(method).is_some())
+/// Reports whether the service with this index, or one of its methods, has one of Riak's options.
+fn has_riak_options(file: &FileDecl<'_>, index: usize) -> bool {
+    let service = &file.proto.service[index];
+    annotations::read_error(service.options.special_fields.unknown_fields(), &file.foreign_options).is_some()
+        || service.method.iter().any(|method| operation_options(file, method).is_some())
 }

@@ -1,11 +1,14 @@
 //! Reads the options of `riak_options.proto` by field number.
 //!
+//! Each function takes the [`ForeignOptions`] of the file that sets the options, and ignores their values.
+//!
 //! Invariant: the numbers are the same as in that file. An option that is not set is `None`. If an option is mandatory,
 //! the code that uses it reports that it is missing.
 
 use protobuf::UnknownFields;
 use riak_codegen::model::{Absent, Cost, Kind, Retry};
 
+use super::foreign::ForeignOptions;
 use super::wire::{self, Entry};
 
 /// Extension numbers.
@@ -111,7 +114,8 @@ pub(crate) struct FieldFact {
 }
 
 /// Reads `(riak.operation)` of a method.
-pub(crate) fn read_operation(options: &UnknownFields) -> Option<Operation> {
+pub(crate) fn read_operation(options: &UnknownFields, foreign: &ForeignOptions<'_>) -> Option<Operation> {
+    let options = foreign.for_riak(options, number::OPERATION)?;
     let mut read = Operation::default();
     for entry in wire::message(options, number::OPERATION)? {
         let flag = || entry.integer() == Some(1);
@@ -137,7 +141,8 @@ pub(crate) fn read_operation(options: &UnknownFields) -> Option<Operation> {
 }
 
 /// Reads `(riak.error)` of a service.
-pub(crate) fn read_error(options: &UnknownFields) -> Option<ErrorFrame> {
+pub(crate) fn read_error(options: &UnknownFields, foreign: &ForeignOptions<'_>) -> Option<ErrorFrame> {
+    let options = foreign.for_riak(options, number::ERROR)?;
     let mut read = ErrorFrame::default();
     for entry in wire::message(options, number::ERROR)? {
         match entry.number {
@@ -153,7 +158,8 @@ pub(crate) fn read_error(options: &UnknownFields) -> Option<ErrorFrame> {
 }
 
 /// Reads all `(riak.field)` options of a file, in order.
-pub(crate) fn read_facts(options: &UnknownFields) -> Vec<FieldFact> {
+pub(crate) fn read_facts(options: &UnknownFields, foreign: &ForeignOptions<'_>) -> Vec<FieldFact> {
+    let Some(options) = foreign.for_riak(options, number::FIELD) else { return Vec::new() };
     let fact = |bytes: &[u8]| {
         let mut read = FieldFact::default();
         for entry in wire::entries(bytes) {
@@ -170,7 +176,8 @@ pub(crate) fn read_facts(options: &UnknownFields) -> Vec<FieldFact> {
 }
 
 /// Reads `(riak.code)` of a message.
-pub(crate) fn read_code(options: &UnknownFields) -> Option<u64> {
+pub(crate) fn read_code(options: &UnknownFields, foreign: &ForeignOptions<'_>) -> Option<u64> {
+    let options = foreign.for_riak(options, number::CODE)?;
     wire::integer(options, number::CODE)
 }
 
@@ -180,7 +187,8 @@ pub(crate) fn read_code(options: &UnknownFields) -> Option<u64> {
 ///
 /// Returns an error message if the number is not a known kind. Such a number may come from a `protoc` that reads
 /// another version of `riak_options.proto`.
-pub(crate) fn read_kind(options: &UnknownFields) -> Result<Option<Kind>, String> {
+pub(crate) fn read_kind(options: &UnknownFields, foreign: &ForeignOptions<'_>) -> Result<Option<Kind>, String> {
+    let Some(options) = foreign.for_riak(options, number::KIND) else { return Ok(None) };
     wire::integer(options, number::KIND).map(kind).transpose()
 }
 

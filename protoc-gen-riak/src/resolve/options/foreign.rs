@@ -1,0 +1,189 @@
+//! [`ForeignOptions`]: tells Riak's options from a schema's own options with the same numbers.
+//!
+//! Protobuf leaves the numbers 50000 to 99999 to each organisation, and a descriptor has only the number of an option
+//! that is set. An option is *foreign* if it has the number and the extendee of one of Riak's options, but another name.
+//! Only the short name is compared, so that a copy of `riak_options.proto` may have any path and package.
+//!
+//! The built-in parser refuses two declarations of a number, but `protoc` only warns. So each file is judged by the
+//! declarations that it imports, because it can set no others.
+//!
+//! Foreign options stay in the descriptors, because their values can make a field a secret: see `redaction`.
+
+use std::collections::{BTreeMap, HashSet};
+use std::ptr;
+
+use protobuf::descriptor::field_descriptor_proto::{Label, Type};
+use protobuf::descriptor::{DescriptorProto, FieldDescriptorProto, FileDescriptorProto};
+use protobuf::{Message, UnknownFields};
+
+use super::annotations::number;
+use super::wire;
+use crate::new_fields::FILE_OPTION_DEPENDENCY;
+use crate::resolve::report::{Report, SourceLocation};
+
+/// An option that `riak_options.proto` declares.
+#[derive(Debug)]
+struct RiakOption {
+    name: &'static str,
+    number: u32,
+    extendee: &'static str,
+}
+
+const RIAK_OPTIONS: [RiakOption; 5] = [
+    RiakOption { name: "operation", number: number::OPERATION, extendee: ".google.protobuf.MethodOptions" },
+    RiakOption { name: "error", number: number::ERROR, extendee: ".google.protobuf.ServiceOptions" },
+    RiakOption { name: "field", number: number::FIELD, extendee: ".google.protobuf.FileOptions" },
+    RiakOption { name: "code", number: number::CODE, extendee: ".google.protobuf.MessageOptions" },
+    RiakOption { name: "kind", number: number::KIND, extendee: ".google.protobuf.FieldOptions" },
+];
+
+/// Reports whether an option with this short name and number is one of Riak's.
+pub(crate) fn is_riak_option(name: &str, number: u32) -> bool {
+    RIAK_OPTIONS.iter().any(|option| option.name == name && option.number == number)
+}
+
+impl RiakOption {
+    /// Returns the option that has the number and the extendee of `extension`.
+    fn numbered_like(extension: &FieldDescriptorProto) -> Option<&'static Self> {
+        let number = extension.number().cast_unsigned();
+        RIAK_OPTIONS.iter().find(|option| option.number == number && option.extendee == extension.extendee())
+    }
+
+    /// Reports whether the values of `extension` can have the wire type of this option. Values of other wire types are
+    /// never read as Riak's.
+    fn shares_wire_type_with(&self, extension: &FieldDescriptorProto) -> bool {
+        let is_varint = matches!(self.number, number::CODE | number::KIND);
+        match extension.type_() {
+            Type::TYPE_STRING | Type::TYPE_BYTES | Type::TYPE_MESSAGE | Type::TYPE_GROUP => !is_varint,
+            // Repeated numbers can be packed, which makes them length-delimited.
+            _ if !is_varint => extension.label() == Label::LABEL_REPEATED,
+            Type::TYPE_FLOAT
+            | Type::TYPE_DOUBLE
+            | Type::TYPE_FIXED32
+            | Type::TYPE_FIXED64
+            | Type::TYPE_SFIXED32
+            | Type::TYPE_SFIXED64 => false,
+            _ => true,
+        }
+    }
+
+    /// Reports whether a file sets an option with the number and the extendee of this option.
+    fn is_number_set_in(&self, file: &FileDescriptorProto) -> bool {
+        let is_set = |options: &UnknownFields| options.get(self.number).is_some();
+        let mut services = file.service.iter();
+        match self.number {
+            number::OPERATION => services.flat_map(|it| &it.method).any(|it| is_set(it.options.unknown_fields())),
+            number::ERROR => services.any(|it| is_set(it.options.unknown_fields())),
+            number::FIELD => is_set(file.options.unknown_fields()),
+            number::CODE => messages(file).any(|it| is_set(it.options.unknown_fields())),
+            _ => {
+                let mut fields = messages(file).flat_map(|it| &it.field).chain(extensions(file));
+                fields.any(|it| is_set(it.options.unknown_fields()))
+            }
+        }
+    }
+}
+
+/// The declaration of `riak_option`, or of a foreign option with its number.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct OptionDecl<'a> {
+    file_name: &'a str,
+    proto: &'a FieldDescriptorProto,
+    riak_option: &'static RiakOption,
+}
+
+impl<'a> OptionDecl<'a> {
+    /// Returns the declarations in a file, including those in its messages.
+    pub(crate) fn all_in(file: &'a FileDescriptorProto) -> impl Iterator<Item = Self> {
+        let file_name = file.name();
+        extensions(file)
+            .filter_map(move |proto| Some(Self { file_name, proto, riak_option: RiakOption::numbered_like(proto)? }))
+    }
+
+    fn is_foreign(&self) -> bool {
+        !is_riak_option(self.proto.name(), self.riak_option.number)
+    }
+}
+
+/// The foreign options that one file can set.
+#[derive(Debug, Default)]
+pub(crate) struct ForeignOptions<'a>(Vec<OptionDecl<'a>>);
+
+impl<'a> ForeignOptions<'a> {
+    /// Selects the options of `file` from the `declarations` of all `files`. Reports an error if `file` has a value that
+    /// may belong to either Riak's option or a foreign one.
+    pub(crate) fn of(
+        file: &FileDescriptorProto,
+        files: &BTreeMap<&str, &FileDescriptorProto>,
+        declarations: &[OptionDecl<'a>],
+        report: &mut Report,
+    ) -> Self {
+        if !declarations.iter().any(OptionDecl::is_foreign) {
+            return Self::default();
+        }
+        let visible_files = visible_files(file, files);
+        let visible = declarations.iter().copied().filter(|decl| visible_files.contains(decl.file_name));
+        let (foreign, riaks): (Vec<_>, Vec<_>) = visible.partition(OptionDecl::is_foreign);
+        for OptionDecl { file_name, proto, riak_option } in &foreign {
+            let RiakOption { name: riaks_name, number, .. } = riak_option;
+            let can_set_both = riaks.iter().any(|decl| decl.riak_option.number == *number);
+            if can_set_both && riak_option.shares_wire_type_with(proto) && riak_option.is_number_set_in(file) {
+                let name = proto.name();
+                let text = format!(
+                    "this file sets the option with the number {number}, which can be `{name}` or Riak's \
+                     `{riaks_name}`: give `{name}` in {file_name} another number"
+                );
+                report.error(&SourceLocation { file: file.name().to_owned(), ..SourceLocation::default() }, text);
+            }
+        }
+        Self(foreign)
+    }
+
+    /// Returns `options`, unless a foreign value in them could be read as Riak's option with this number.
+    pub(super) fn for_riak<'o>(&self, options: &'o UnknownFields, number: u32) -> Option<&'o UnknownFields> {
+        let is_foreign = self.with_number(number).any(|decl| decl.riak_option.shares_wire_type_with(decl.proto));
+        (!is_foreign).then_some(options)
+    }
+
+    /// Reports whether the number of `field` belongs to another declaration in the file's options.
+    pub(crate) fn excludes(&self, field: &FieldDescriptorProto) -> bool {
+        RiakOption::numbered_like(field).is_some_and(|option| match self.with_number(option.number).next() {
+            Some(foreign) => !ptr::eq(foreign.proto, field),
+            None => !is_riak_option(field.name(), option.number),
+        })
+    }
+
+    fn with_number(&self, number: u32) -> impl Iterator<Item = &OptionDecl<'a>> {
+        self.0.iter().filter(move |decl| decl.riak_option.number == number)
+    }
+}
+
+/// Returns the names of the files whose options `file` can set: itself, its imports, and what they import publicly.
+fn visible_files<'a>(
+    file: &'a FileDescriptorProto,
+    files: &BTreeMap<&str, &'a FileDescriptorProto>,
+) -> HashSet<&'a str> {
+    let option_imports = wire::messages(file.unknown_fields(), FILE_OPTION_DEPENDENCY);
+    let option_imports = option_imports.into_iter().filter_map(|name| str::from_utf8(name).ok());
+    let mut pending: Vec<&str> = file.dependency.iter().map(String::as_str).chain(option_imports).collect();
+    let mut visible = HashSet::from([file.name()]);
+    while let Some(name) = pending.pop() {
+        if let Some(import) = files.get(name)
+            && visible.insert(name)
+        {
+            let public = import.public_dependency.iter().filter_map(|&index| usize::try_from(index).ok());
+            pending.extend(public.filter_map(|index| import.dependency.get(index)).map(String::as_str));
+        }
+    }
+    visible
+}
+
+/// Returns the messages of a file, including nested ones.
+fn messages(file: &FileDescriptorProto) -> impl Iterator<Item = &DescriptorProto> {
+    let mut pending: Vec<_> = file.message_type.iter().collect();
+    std::iter::from_fn(move || pending.pop().inspect(|message| pending.extend(&message.nested_type)))
+}
+
+fn extensions(file: &FileDescriptorProto) -> impl Iterator<Item = &FieldDescriptorProto> {
+    file.extension.iter().chain(messages(file).flat_map(|message| &message.extension))
+}

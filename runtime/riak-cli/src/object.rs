@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use crate::data_type::DataTypeValue;
 use crate::index::stored_name;
 use crate::location::location;
-use crate::text::Text;
+use crate::text::{LinkPart, Text};
 
 /// The content types that Riak gives to stored data types.
 const DATA_TYPE_CONTENT_TYPES: [&[u8]; 5] = [
@@ -59,7 +59,7 @@ pub(crate) struct Sibling {
     metadata: Vec<(Text, Text)>,
     /// Buckets, keys and tags.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    links: Vec<(Text, Text, Text)>,
+    links: Vec<(LinkPart, LinkPart, LinkPart)>,
     /// Whether this is the tombstone of a delete that was concurrent with other writes.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) deleted: bool,
@@ -146,6 +146,15 @@ impl Sibling {
         value.metadata.sort_unstable();
         value
     }
+
+    /// Like [`Self::normalized`], but also makes the empty parts of links absent.
+    pub(crate) fn without_empty_link_parts(&self) -> Self {
+        let mut value = self.normalized();
+        for LinkPart(part) in value.links.iter_mut().flat_map(|(bucket, key, tag)| [bucket, key, tag]) {
+            part.take_if(|bytes| bytes.is_empty());
+        }
+        value
+    }
 }
 
 impl From<RpbContent> for Sibling {
@@ -153,10 +162,7 @@ impl From<RpbContent> for Sibling {
         let pairs = |pairs: Vec<RpbPair>| {
             pairs.into_iter().map(|pair| (Text(pair.key), Text(pair.value.unwrap_or_default()))).collect()
         };
-        let link = |link: RpbLink| {
-            let [bucket, key, tag] = [link.bucket, link.key, link.tag].map(|name| Text(name.unwrap_or_default()));
-            (bucket, key, tag)
-        };
+        let link = |link: RpbLink| (LinkPart(link.bucket), LinkPart(link.key), LinkPart(link.tag));
         let micros = content.last_mod_usecs.unwrap_or_default();
         let last_modified = content.last_mod.map(|seconds| i64::from(seconds) * 1_000_000 + i64::from(micros));
         Self {
@@ -179,9 +185,8 @@ impl From<Sibling> for RpbContent {
         let pairs = |pairs: Vec<(Text, Text)>| {
             pairs.into_iter().map(|(key, value)| RpbPair { value: Some(value.0), ..RpbPair::new(key.0) }).collect()
         };
-        let name = |Text(name): Text| Some(name).filter(|name| !name.is_empty());
         let link =
-            |(bucket, key, tag)| RpbLink { bucket: name(bucket), key: name(key), tag: name(tag), ..RpbLink::default() };
+            |(LinkPart(bucket), LinkPart(key), LinkPart(tag))| RpbLink { bucket, key, tag, ..RpbLink::default() };
         let text = |text: Option<Text>| text.map(|Text(text)| text);
         Self {
             content_type: text(value.content_type),

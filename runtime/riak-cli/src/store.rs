@@ -290,14 +290,14 @@ impl SiblingPlan {
 /// An interrupted import leaves an object with the first values of `imported`. If the `existing` values are any others,
 /// an application has written the object, for example to resolve its siblings, so nothing is added.
 fn siblings_to_add(mut imported: Vec<Sibling>, existing: &[Sibling]) -> Vec<Sibling> {
-    let contains = |siblings: &[Sibling], wanted: &Sibling| {
-        siblings.iter().any(|sibling| sibling.normalized() == wanted.normalized())
+    let count_written = |normalize: fn(&Sibling) -> Sibling| {
+        let contains = |siblings: &[Sibling], wanted| siblings.iter().any(|it| normalize(it) == normalize(wanted));
+        let count = imported.iter().take_while(|sibling| contains(existing, sibling)).count();
+        existing.iter().all(|sibling| contains(&imported[..count], sibling)).then_some(count)
     };
-    let written_count = imported.iter().take_while(|sibling| contains(existing, sibling)).count();
-    if existing.iter().any(|sibling| !contains(&imported[..written_count], sibling)) {
-        return Vec::new();
-    }
-    imported.split_off(written_count)
+    // The file or the existing values may come from an older build, which made the empty parts of links absent.
+    let written_count = count_written(Sibling::normalized).or_else(|| count_written(Sibling::without_empty_link_parts));
+    written_count.map_or_else(Vec::new, |count| imported.split_off(count))
 }
 
 impl From<CallError> for StoreError {

@@ -125,6 +125,45 @@ impl<'de> Visitor<'de> for TextVisitor {
     }
 }
 
+/// The bucket, key or tag of a link, which can be absent. In JSON, `""` is an absent part, because existing files have
+/// that form. So an empty part is `{"base64":""}`. Other parts are written like a [`Text`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct LinkPart(pub(crate) Option<Blob>);
+
+impl Serialize for LinkPart {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        match &self.0 {
+            None => serializer.serialize_str(""),
+            Some(bytes) if bytes.is_empty() => json::base64_object(bytes).serialize(serializer),
+            Some(bytes) => Text(bytes.clone()).serialize(serializer),
+        }
+    }
+}
+
+impl<'de> Deserialize<'de> for LinkPart {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        deserializer.deserialize_any(LinkPartVisitor)
+    }
+}
+
+struct LinkPartVisitor;
+
+impl<'de> Visitor<'de> for LinkPartVisitor {
+    type Value = LinkPart;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        TextVisitor.expecting(f)
+    }
+
+    fn visit_str<E: Error>(self, text: &str) -> Result<LinkPart, E> {
+        Ok(LinkPart((!text.is_empty()).then(|| text.to_owned().into())))
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, map: A) -> Result<LinkPart, A::Error> {
+        TextVisitor.visit_map(map).map(|Text(bytes)| LinkPart(Some(bytes)))
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

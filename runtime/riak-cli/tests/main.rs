@@ -5,6 +5,7 @@ mod existing_objects;
 mod gate;
 mod hooks;
 mod interruptions;
+mod links;
 mod listings;
 mod mixed_values;
 mod objects;

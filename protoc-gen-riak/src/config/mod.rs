@@ -214,8 +214,8 @@ impl Config {
         self
     }
 
-    /// Sets whether to emit a client for each service. Default: true. Clients need the runtime's default feature
-    /// `client`.
+    /// Sets whether to emit a client for each service. Default: true. Clients need only the runtime's feature
+    /// `connection`, which its default features include.
     #[must_use]
     pub fn client(mut self, emit: bool) -> Self {
         self.settings.emit.client = emit;

@@ -33,7 +33,7 @@ Examples:
 
 Objects that are written meanwhile may be exported or not. An object that cannot be read is
 reported, and the exit code is then 4. After a node was frozen, an export can succeed and still
-lack objects: see \"Incomplete listings after a freeze\" in operating.md.")]
+lack objects: see \"Incomplete listings after a freeze\" in copying.md.")]
 pub(crate) struct ExportArgs {
     #[command(flatten)]
     bucket: BucketArgs,

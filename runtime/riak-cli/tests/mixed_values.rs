@@ -78,7 +78,7 @@ async fn a_counter_with_a_plain_sibling_fails_to_be_exported() {
     assert_eq!(riak(&node, &["get", "b", "mixed"]).text(), "5\n");
 }
 
-/// The steps of `docs/cli.md` for a key that `export` fails for.
+/// The steps of `docs/copying.md` for a key that `export` fails for.
 async fn check_one_value_is_kept(bucket_type: &str, removed: &str, kept: &str) {
     let node = node().await;
     let client = Riak::connect(node.addr()).await.unwrap();

@@ -14,7 +14,10 @@ use super::Location;
 /// The vector clock of a read: which writes the read has seen, in bytes that only Riak understands.
 ///
 /// A write or delete with this clock replaces the values that were read, and in a bucket without siblings, any later
-/// value. A clock that was stored elsewhere is restored by [`VClock::from_bytes`]. A data type's
+/// value. But a strongly consistent bucket refuses an old clock. And by Riak's source, with `write_once` even a single
+/// writer's update can be undone, so write each key of such a bucket once.
+///
+/// A clock that was stored elsewhere is restored by [`VClock::from_bytes`]. A data type's
 /// [`Context`](crate::Context) is not a clock, and is not accepted as one:
 ///
 /// ```compile_fail

@@ -5,12 +5,13 @@
 
 use std::io::{Read, Write};
 
-use protobuf::descriptor::FileDescriptorSet;
+use protobuf::descriptor::{FileDescriptorProto, FileDescriptorSet};
 use protobuf::plugin::{CodeGeneratorRequest, CodeGeneratorResponse, code_generator_response};
 use protobuf::{Message as _, UnknownValue};
 
 use crate::builtin::SERVICES_FILE;
 use crate::generate::{self, GeneratorOutput};
+use crate::resolve::options::{foreign, wire};
 use crate::settings::Settings;
 use crate::source::{Loaded, riaks_overlay};
 use crate::{Diagnostic, Diagnostics, Error, encoding, new_fields};
@@ -20,6 +21,8 @@ const SUPPORTED_FEATURES: u64 = 1 | 2;
 /// The fields `minimum_edition` and `maximum_edition` of the response, with their values. The descriptors of the crate
 /// `protobuf` do not have these fields.
 const SUPPORTED_EDITIONS: [(u32, u64); 2] = [(3, new_fields::EDITION_PROTO2), (4, new_fields::EDITION_2026)];
+/// The field `source_file_descriptors` of the request, which the crate `protobuf` lacks, too.
+const SOURCE_FILE_DESCRIPTORS: u32 = 17;
 
 /// Reads a request of `protoc` from `input`, writes the response to `output`, and passes warnings to `notice`. Errors
 /// in the schema are reported in the response.
@@ -50,9 +53,12 @@ pub fn respond(request: &[u8], mut notice: impl FnMut(&Diagnostic)) -> Result<Ve
         return Err(Error::Request { message: "it is empty".to_owned() });
     }
     let bytes = request;
-    let request = encoding::parse(bytes).map_err(request_error)?;
+    let mut request = encoding::parse(bytes).map_err(request_error)?;
     for file in encoding::non_utf8_files(bytes, &request) {
         notice(&Diagnostic::new(file, 0, 0, encoding::NOT_UTF_8_WARNING));
+    }
+    if foreign::has_number_conflict(&request.proto_file) {
+        restore_options(&mut request).map_err(request_error)?;
     }
     let mut response = CodeGeneratorResponse::new();
     response.set_supported_features(SUPPORTED_FEATURES);
@@ -71,6 +77,17 @@ pub fn respond(request: &[u8], mut notice: impl FnMut(&Diagnostic)) -> Result<Ve
         Err(error) => response.set_error(error.to_string()),
     }
     response.write_to_bytes().map_err(request_error)
+}
+
+/// Replaces each descriptor whose options `protoc` has encoded again by the original, which the request also contains.
+fn restore_options(request: &mut CodeGeneratorRequest) -> protobuf::Result<()> {
+    for encoded in wire::messages(request.special_fields.unknown_fields(), SOURCE_FILE_DESCRIPTORS) {
+        let original: FileDescriptorProto = encoding::parse(encoded)?;
+        if let Some(file) = request.proto_file.iter_mut().find(|file| file.name == original.name) {
+            *file = original;
+        }
+    }
+    Ok(())
 }
 
 fn generate(request: CodeGeneratorRequest) -> Result<GeneratorOutput, Error> {

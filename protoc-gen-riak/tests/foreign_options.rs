@@ -115,6 +115,42 @@ fn the_plugin_reads_the_option_that_each_file_imports() {
     }
 }
 
+/// `protoc` encodes the options of its inputs again, with the first declaration of each number that it has read.
+#[test]
+fn an_option_of_an_unrelated_file_changes_no_value_of_riaks_options() {
+    let riaks = format!(
+        "{WITH_RIAKS_OPTIONS} option (riak.field) = {{ path: 'Login.pin' kind: SECRET }};
+        message Login {{ string pin = 1; string password = 2 [(riak.kind) = SECRET]; }}"
+    );
+    for (extendee, declaration) in [
+        ("MessageOptions", "bool own = 50103"),
+        ("FileOptions", "string own = 50102"),
+        ("FieldOptions", "bool own = 50104"),
+        ("FieldOptions", "repeated uint32 own = 50104"),
+        ("FieldOptions", "uint32 own = 50104 [retention = RETENTION_SOURCE]"),
+        ("MethodOptions", "Limits own = 50100"),
+        ("ServiceOptions", "Limits own = 50101"),
+    ] {
+        let files = [("own.proto", &*declaring(extendee, declaration)), ("store.proto", &riaks)];
+        let code = compare(protoc, &files, &[]);
+        assert!(code["store.rs"].contains("const CODE: u8 = 240"));
+        #[cfg(feature = "protoc")]
+        {
+            let config = protoc_gen_riak::Config::new().protoc(protoc_bin_vendored::protoc_bin_path().unwrap());
+            assert_same(&generating::by_library(&proto3(&files).schemas(), &config).unwrap(), &code, declaration);
+        }
+    }
+}
+
+#[test]
+fn two_own_options_with_one_number_keep_a_secret() {
+    let first = declaring("FieldOptions", "Level level = 50104");
+    let second = "import 'z.proto'; import 'google/protobuf/descriptor.proto';
+        extend google.protobuf.FieldOptions { string own = 50104; }";
+    let schema = "import 'z.proto'; import 'own.proto'; message A { string pin = 1 [(level) = PRIVATE]; }";
+    compare(protoc, &[("a.proto", schema), ("own.proto", second), ("z.proto", &first)], &[]);
+}
+
 #[test]
 fn a_file_that_imports_both_declarations_cannot_set_their_number() {
     for (extendee, declaration, schema) in CASES {

@@ -8,6 +8,7 @@ use std::io;
 use std::path::Path;
 
 use super::{Loaded, Sources, files, riaks_overlay};
+use crate::resolve::options::foreign;
 use crate::{Diagnostic, Diagnostics};
 
 /// Reads files and their imports with the `protoc` at a path.
@@ -41,19 +42,29 @@ fn run(protoc: &Path, sources: &Sources<'_>) -> Result<Loaded, Diagnostics> {
     let find = |name: &Path| include.iter().map(|dir| dir.join(name)).find(|path| path.is_file());
     let inputs = sources.files.iter().chain(&sources.overlays);
     let inputs = inputs.map(|path| if path.is_file() { path.clone() } else { find(path).unwrap_or(path.clone()) });
-    let parsed = protobuf_parse::Parser::new()
-        .protoc()
-        .protoc_path(protoc)
-        .protoc_extra_args(["--include_source_info"])
-        .capture_stderr()
-        .includes(&include)
-        .inputs(inputs)
-        .parse_and_typecheck()
-        .map_err(|error| {
-            let text = format!("{error:#}");
-            let errors: Vec<Diagnostic> = text.lines().filter_map(parse_error).collect();
-            if errors.is_empty() { plain(text) } else { Diagnostics::sorted(errors, []) }
-        })?;
+    let parse = |flags: &[&str]| {
+        protobuf_parse::Parser::new()
+            .protoc()
+            .protoc_path(protoc)
+            .protoc_extra_args(flags.iter().chain(&["--include_source_info"]))
+            .capture_stderr()
+            .includes(&include)
+            .inputs(inputs.clone())
+            .parse_and_typecheck()
+            .map_err(|error| format!("{error:#}"))
+    };
+    let mut parsed = parse(&[]);
+    if parsed.as_ref().is_ok_and(|parsed| foreign::has_number_conflict(&parsed.file_descriptors)) {
+        match parse(&["--retain_options"]) {
+            // Old versions of `protoc` lack the flag, because they retain all options.
+            Err(text) if text.contains("flag: --retain_options") => {}
+            retained => parsed = retained,
+        }
+    }
+    let parsed = parsed.map_err(|text| {
+        let errors: Vec<Diagnostic> = text.lines().filter_map(parse_error).collect();
+        if errors.is_empty() { plain(text) } else { Diagnostics::sorted(errors, []) }
+    })?;
     let mut loaded =
         Loaded { to_generate: parsed.relative_paths.iter().map(ToString::to_string).collect(), ..Loaded::default() };
     loaded.set.file = parsed.file_descriptors;

@@ -290,6 +290,7 @@ mod tests {
 
     use super::*;
     use crate::resolve::declarations::locations::Locations;
+    use crate::resolve::options::foreign::ForeignOptions;
 
     #[test]
     fn each_file_has_its_own_module() {
@@ -307,6 +308,7 @@ mod tests {
         let files = protos.each_ref().map(|proto| FileDecl {
             proto,
             locations: Locations::new(proto),
+            foreign_options: ForeignOptions::default(),
             emit: true,
             root: None,
             messages: Vec::new(),

@@ -115,7 +115,9 @@ pub(crate) struct FieldFact {
 
 /// Reads `(riak.operation)` of a method.
 pub(crate) fn read_operation(options: &UnknownFields, foreign: &ForeignOptions<'_>) -> Option<Operation> {
-    let options = foreign.for_riak(options, number::OPERATION)?;
+    if foreign.shadows(number::OPERATION) {
+        return None;
+    }
     let mut read = Operation::default();
     for entry in wire::message(options, number::OPERATION)? {
         let flag = || entry.integer() == Some(1);
@@ -142,7 +144,9 @@ pub(crate) fn read_operation(options: &UnknownFields, foreign: &ForeignOptions<'
 
 /// Reads `(riak.error)` of a service.
 pub(crate) fn read_error(options: &UnknownFields, foreign: &ForeignOptions<'_>) -> Option<ErrorFrame> {
-    let options = foreign.for_riak(options, number::ERROR)?;
+    if foreign.shadows(number::ERROR) {
+        return None;
+    }
     let mut read = ErrorFrame::default();
     for entry in wire::message(options, number::ERROR)? {
         match entry.number {
@@ -159,7 +163,9 @@ pub(crate) fn read_error(options: &UnknownFields, foreign: &ForeignOptions<'_>) 
 
 /// Reads all `(riak.field)` options of a file, in order.
 pub(crate) fn read_facts(options: &UnknownFields, foreign: &ForeignOptions<'_>) -> Vec<FieldFact> {
-    let Some(options) = foreign.for_riak(options, number::FIELD) else { return Vec::new() };
+    if foreign.shadows(number::FIELD) {
+        return Vec::new();
+    }
     let fact = |bytes: &[u8]| {
         let mut read = FieldFact::default();
         for entry in wire::entries(bytes) {
@@ -177,7 +183,9 @@ pub(crate) fn read_facts(options: &UnknownFields, foreign: &ForeignOptions<'_>) 
 
 /// Reads `(riak.code)` of a message.
 pub(crate) fn read_code(options: &UnknownFields, foreign: &ForeignOptions<'_>) -> Option<u64> {
-    let options = foreign.for_riak(options, number::CODE)?;
+    if foreign.shadows(number::CODE) {
+        return None;
+    }
     wire::integer(options, number::CODE)
 }
 
@@ -188,7 +196,9 @@ pub(crate) fn read_code(options: &UnknownFields, foreign: &ForeignOptions<'_>) -
 /// Returns an error message if the number is not a known kind. Such a number may come from a `protoc` that reads
 /// another version of `riak_options.proto`.
 pub(crate) fn read_kind(options: &UnknownFields, foreign: &ForeignOptions<'_>) -> Result<Option<Kind>, String> {
-    let Some(options) = foreign.for_riak(options, number::KIND) else { return Ok(None) };
+    if foreign.shadows(number::KIND) {
+        return Ok(None);
+    }
     wire::integer(options, number::KIND).map(kind).transpose()
 }
 

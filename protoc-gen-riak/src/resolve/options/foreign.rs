@@ -1,11 +1,11 @@
-//! [`ForeignOptions`]: tells Riak's options from a schema's own options with the same numbers.
+//! [`ForeignOptions`]: distinguishes Riak's options from a schema's own options with the same numbers.
 //!
 //! Protobuf leaves the numbers 50000 to 99999 to each organisation, and a descriptor has only the number of an option
 //! that is set. An option is *foreign* if it has the number and the extendee of one of Riak's options, but another name.
 //! Only the short name is compared, so that a copy of `riak_options.proto` may have any path and package.
 //!
-//! The built-in parser refuses two declarations of a number, but `protoc` only warns. So each file is judged by the
-//! declarations that it imports, because it can set no others.
+//! The built-in parser refuses two declarations of a number, but `protoc` only warns. So for each file, only the
+//! declarations that it imports count, because it can set no other options.
 //!
 //! Foreign options stay in the descriptors, because their values can make a field a secret: see `redaction`.
 
@@ -42,9 +42,18 @@ pub(crate) fn is_riak_option(name: &str, number: u32) -> bool {
     RIAK_OPTIONS.iter().any(|option| option.name == name && option.number == number)
 }
 
+/// Reports whether the files declare both one of Riak's options and a foreign option with its number.
+///
+/// The usual descriptors of `protoc` can then have wrong values. To remove options with `RETENTION_SOURCE`, it encodes
+/// all options again, with the first declaration of each number: a foreign `bool` turns the message code 240 into 1.
+pub(crate) fn has_number_conflict(files: &[FileDescriptorProto]) -> bool {
+    let declarations = files.iter().flat_map(OptionDecl::all_in);
+    let (foreign, riak_decls): (Vec<_>, Vec<_>) = declarations.partition(OptionDecl::is_foreign);
+    foreign.iter().any(|foreign| riak_decls.iter().any(|decl| decl.proto.number() == foreign.proto.number()))
+}
+
 impl RiakOption {
-    /// Returns the option that has the number and the extendee of `extension`.
-    fn numbered_like(extension: &FieldDescriptorProto) -> Option<&'static Self> {
+    fn with_number_and_extendee_of(extension: &FieldDescriptorProto) -> Option<&'static Self> {
         let number = extension.number().cast_unsigned();
         RIAK_OPTIONS.iter().find(|option| option.number == number && option.extendee == extension.extendee())
     }
@@ -84,7 +93,7 @@ impl RiakOption {
     }
 }
 
-/// The declaration of `riak_option`, or of a foreign option with its number.
+/// The declaration of one of Riak's options, or of a foreign option.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct OptionDecl<'a> {
     file_name: &'a str,
@@ -96,8 +105,9 @@ impl<'a> OptionDecl<'a> {
     /// Returns the declarations in a file, including those in its messages.
     pub(crate) fn all_in(file: &'a FileDescriptorProto) -> impl Iterator<Item = Self> {
         let file_name = file.name();
-        extensions(file)
-            .filter_map(move |proto| Some(Self { file_name, proto, riak_option: RiakOption::numbered_like(proto)? }))
+        extensions(file).filter_map(move |proto| {
+            Some(Self { file_name, proto, riak_option: RiakOption::with_number_and_extendee_of(proto)? })
+        })
     }
 
     fn is_foreign(&self) -> bool {
@@ -123,15 +133,15 @@ impl<'a> ForeignOptions<'a> {
         }
         let visible_files = visible_files(file, files);
         let visible = declarations.iter().copied().filter(|decl| visible_files.contains(decl.file_name));
-        let (foreign, riaks): (Vec<_>, Vec<_>) = visible.partition(OptionDecl::is_foreign);
+        let (foreign, riak_decls): (Vec<_>, Vec<_>) = visible.partition(OptionDecl::is_foreign);
         for OptionDecl { file_name, proto, riak_option } in &foreign {
-            let RiakOption { name: riaks_name, number, .. } = riak_option;
-            let can_set_both = riaks.iter().any(|decl| decl.riak_option.number == *number);
+            let RiakOption { name: riak_name, number, .. } = riak_option;
+            let can_set_both = riak_decls.iter().any(|decl| decl.riak_option.number == *number);
             if can_set_both && riak_option.shares_wire_type_with(proto) && riak_option.is_number_set_in(file) {
                 let name = proto.name();
                 let text = format!(
                     "this file sets the option with the number {number}, which can be `{name}` or Riak's \
-                     `{riaks_name}`: give `{name}` in {file_name} another number"
+                     `{riak_name}`: give `{name}` in {file_name} another number"
                 );
                 report.error(&SourceLocation { file: file.name().to_owned(), ..SourceLocation::default() }, text);
             }
@@ -139,18 +149,21 @@ impl<'a> ForeignOptions<'a> {
         Self(foreign)
     }
 
-    /// Returns `options`, unless a foreign value in them could be read as Riak's option with this number.
-    pub(super) fn for_riak<'o>(&self, options: &'o UnknownFields, number: u32) -> Option<&'o UnknownFields> {
-        let is_foreign = self.with_number(number).any(|decl| decl.riak_option.shares_wire_type_with(decl.proto));
-        (!is_foreign).then_some(options)
+    /// Reports whether the file's values with this number may be foreign, so that they must not be read as Riak's.
+    pub(super) fn shadows(&self, number: u32) -> bool {
+        self.with_number(number).any(|decl| decl.riak_option.shares_wire_type_with(decl.proto))
     }
 
-    /// Reports whether the number of `field` belongs to another declaration in the file's options.
-    pub(crate) fn excludes(&self, field: &FieldDescriptorProto) -> bool {
-        RiakOption::numbered_like(field).is_some_and(|option| match self.with_number(option.number).next() {
-            Some(foreign) => !ptr::eq(foreign.proto, field),
-            None => !is_riak_option(field.name(), option.number),
-        })
+    /// Reports whether the file's options must not be decoded with `declaration`. That applies to a foreign option that
+    /// the file does not import, and to Riak's option if the file imports a foreign one with its number.
+    pub(crate) fn excludes(&self, declaration: &FieldDescriptorProto) -> bool {
+        let Some(option) = RiakOption::with_number_and_extendee_of(declaration) else { return false };
+        let mut imported = self.with_number(option.number);
+        if is_riak_option(declaration.name(), option.number) {
+            imported.next().is_some()
+        } else {
+            !imported.any(|decl| ptr::eq(decl.proto, declaration))
+        }
     }
 
     fn with_number(&self, number: u32) -> impl Iterator<Item = &OptionDecl<'a>> {

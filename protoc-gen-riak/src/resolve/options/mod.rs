@@ -1,8 +1,8 @@
 //! The options of a run, and the options in a schema.
 //!
 //! This file has the options of a run that change the model. `codes` reads the message-code table, which one of these
-//! options sets. `annotations` reads Riak's options in a schema, `foreign` tells them from other options with the same
-//! numbers, and `descriptor_features` reads the features of protobuf's editions.
+//! options sets. `annotations` reads Riak's options in a schema, `foreign` distinguishes them from other options with
+//! the same numbers, and `descriptor_features` reads the features of protobuf's editions.
 //!
 //! If several path rules match a declaration, the rule with the longest path applies. If the paths are equally long,
 //! the last rule applies. All rules are matched here, except for the rules for attributes.

@@ -1,4 +1,5 @@
-//! The section "Sharing data with other programs" of `docs/from-other-clients.md`.
+//! The section "Sharing data with other programs" of `docs/from-other-clients.md`, and "What an update keeps" of
+//! `docs/stored-values.md`.
 //!
 //! Each test shows what the manual warns of, and then follows its advice. Plain requests stand for the other program.
 

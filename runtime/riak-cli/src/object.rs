@@ -148,7 +148,7 @@ impl Sibling {
     }
 
     /// Like [`Self::normalized`], but also makes the empty parts of links absent.
-    pub(crate) fn without_empty_link_parts(&self) -> Self {
+    pub(crate) fn normalized_without_empty_link_parts(&self) -> Self {
         let mut value = self.normalized();
         for LinkPart(part) in value.links.iter_mut().flat_map(|(bucket, key, tag)| [bucket, key, tag]) {
             part.take_if(|bytes| bytes.is_empty());

@@ -296,7 +296,8 @@ fn siblings_to_add(mut imported: Vec<Sibling>, existing: &[Sibling]) -> Vec<Sibl
         existing.iter().all(|sibling| contains(&imported[..count], sibling)).then_some(count)
     };
     // The file or the existing values may come from an older build, which made the empty parts of links absent.
-    let written_count = count_written(Sibling::normalized).or_else(|| count_written(Sibling::without_empty_link_parts));
+    let written_count =
+        count_written(Sibling::normalized).or_else(|| count_written(Sibling::normalized_without_empty_link_parts));
     written_count.map_or_else(Vec::new, |count| imported.split_off(count))
 }
 

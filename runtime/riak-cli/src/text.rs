@@ -125,8 +125,8 @@ impl<'de> Visitor<'de> for TextVisitor {
     }
 }
 
-/// The bucket, key or tag of a link, which can be absent. In JSON, `""` is an absent part, because existing files have
-/// that form. So an empty part is `{"base64":""}`. Other parts are written like a [`Text`].
+/// The bucket, key or tag of a link, which can be absent. In JSON, `""` is an absent part, because older builds
+/// export it in that form. So an empty part is `{"base64":""}`. Other parts are written like a [`Text`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct LinkPart(pub(crate) Option<Blob>);
 

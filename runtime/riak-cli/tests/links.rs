@@ -21,7 +21,7 @@ async fn siblings(node: &Node) -> Vec<RpbContent> {
     Riak::connect(node.addr()).await.unwrap().kv().get(location().get()).await.unwrap().content
 }
 
-/// Imports an object whose siblings have these values, and each a link with this tag.
+/// Imports an object with these siblings. Each pair is a sibling's value, and the tag of its link.
 fn import(node: &Node, siblings: &[(&str, &Value)]) {
     let values: Vec<_> =
         siblings.iter().map(|(value, tag)| json!({"value": value, "links": [["b", "k", tag]]})).collect();
@@ -67,8 +67,9 @@ async fn an_empty_string_is_imported_as_an_absent_part() {
 async fn an_interrupted_import_is_completed_whichever_form_its_tags_had() {
     let (absent, empty) = (&json!(""), &json!({"base64": ""}));
     for (written, imported) in [
-        // An older build has written the first sibling, or the file.
+        // An older build has imported the first sibling.
         (absent, [("one", empty), ("other", empty)]),
+        // An older build has exported the file.
         (empty, [("one", absent), ("other", absent)]),
         // The siblings differ only in their tags.
         (empty, [("one", empty), ("one", absent)]),

@@ -124,6 +124,7 @@ fn an_option_of_an_unrelated_file_changes_no_value_of_riaks_options() {
     );
     for (extendee, declaration) in [
         ("MessageOptions", "bool own = 50103"),
+        ("MessageOptions", "bool code = 50103"),
         ("FileOptions", "string own = 50102"),
         ("FieldOptions", "bool own = 50104"),
         ("FieldOptions", "repeated uint32 own = 50104"),

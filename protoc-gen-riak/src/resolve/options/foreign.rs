@@ -42,14 +42,13 @@ pub(crate) fn is_riak_option(name: &str, number: u32) -> bool {
     RIAK_OPTIONS.iter().any(|option| option.name == name && option.number == number)
 }
 
-/// Reports whether the files declare both one of Riak's options and a foreign option with its number.
+/// Reports whether the files declare two options with the number and the extendee of one of Riak's.
 ///
 /// The usual descriptors of `protoc` can then have wrong values. To remove options with `RETENTION_SOURCE`, it encodes
 /// all options again, with the first declaration of each number: a foreign `bool` turns the message code 240 into 1.
 pub(crate) fn has_number_conflict(files: &[FileDescriptorProto]) -> bool {
-    let declarations = files.iter().flat_map(OptionDecl::all_in);
-    let (foreign, riak_decls): (Vec<_>, Vec<_>) = declarations.partition(OptionDecl::is_foreign);
-    foreign.iter().any(|foreign| riak_decls.iter().any(|decl| decl.proto.number() == foreign.proto.number()))
+    let mut numbers = HashSet::new();
+    files.iter().flat_map(OptionDecl::all_in).any(|decl| !numbers.insert(decl.riak_option.number))
 }
 
 impl RiakOption {

@@ -63,6 +63,7 @@ mod escapes;
 mod features;
 mod generate;
 mod hidden_additions;
+mod imports;
 mod lints;
 mod lookup;
 mod missing_codes;

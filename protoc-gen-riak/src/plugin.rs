@@ -79,7 +79,7 @@ pub fn respond(request: &[u8], mut notice: impl FnMut(&Diagnostic)) -> Result<Ve
     response.write_to_bytes().map_err(request_error)
 }
 
-/// Replaces each descriptor whose options `protoc` has encoded again by the original, which the request also contains.
+/// Replaces the descriptors of the input files by those in `source_file_descriptors`, whose options are unchanged.
 fn restore_options(request: &mut CodeGeneratorRequest) -> protobuf::Result<()> {
     for encoded in wire::messages(request.special_fields.unknown_fields(), SOURCE_FILE_DESCRIPTORS) {
         let original: FileDescriptorProto = encoding::parse(encoded)?;

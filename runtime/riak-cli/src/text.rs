@@ -98,27 +98,28 @@ impl Serialize for Text {
 
 impl<'de> Deserialize<'de> for Text {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        deserializer.deserialize_any(TextVisitor)
+        deserializer.deserialize_any(TextVisitor).map(|bytes| Text(bytes.unwrap_or_default()))
     }
 }
 
+/// Returns `None` for `""`, which a [`LinkPart`] distinguishes from `{"base64":""}`.
 struct TextVisitor;
 
 impl<'de> Visitor<'de> for TextVisitor {
-    type Value = Text;
+    type Value = Option<Blob>;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("a text, or {\"base64\":\"…\"}")
     }
 
-    fn visit_str<E: Error>(self, text: &str) -> Result<Text, E> {
-        Ok(Text(text.to_owned().into()))
+    fn visit_str<E: Error>(self, text: &str) -> Result<Self::Value, E> {
+        Ok((!text.is_empty()).then(|| text.to_owned().into()))
     }
 
-    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Text, A::Error> {
+    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Self::Value, A::Error> {
         match (map.next_entry::<String, String>()?, map.next_key::<String>()?) {
             (Some((name, encoded)), None) if name == "base64" => {
-                json::from_base64(&encoded).map(|bytes| Text(bytes.into())).map_err(Error::custom)
+                json::from_base64(&encoded).map(|bytes| Some(bytes.into())).map_err(Error::custom)
             }
             _ => Err(Error::custom("bytes are {\"base64\":\"…\"}, without other members")),
         }
@@ -142,25 +143,7 @@ impl Serialize for LinkPart {
 
 impl<'de> Deserialize<'de> for LinkPart {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        deserializer.deserialize_any(LinkPartVisitor)
-    }
-}
-
-struct LinkPartVisitor;
-
-impl<'de> Visitor<'de> for LinkPartVisitor {
-    type Value = LinkPart;
-
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        TextVisitor.expecting(f)
-    }
-
-    fn visit_str<E: Error>(self, text: &str) -> Result<LinkPart, E> {
-        Ok(LinkPart((!text.is_empty()).then(|| text.to_owned().into())))
-    }
-
-    fn visit_map<A: MapAccess<'de>>(self, map: A) -> Result<LinkPart, A::Error> {
-        TextVisitor.visit_map(map).map(|Text(bytes)| LinkPart(Some(bytes)))
+        deserializer.deserialize_any(TextVisitor).map(LinkPart)
     }
 }
 

@@ -46,7 +46,7 @@ pub(crate) fn resolve<'a>(
     let files = imports_first(&by_name).into_iter().map(|proto| FileDecl {
         proto,
         locations: Locations::new(proto),
-        foreign_options: ForeignOptions::of(proto, &by_name, &option_decls, report),
+        foreign_options: ForeignOptions::resolve(proto, &by_name, &option_decls, report),
         emit: emitted.contains(proto.name()),
         root: root(proto).map(str::to_owned),
         messages: Vec::new(),

@@ -47,7 +47,7 @@ impl<'a> Redaction<'a> {
         while let Some((type_name, encoded)) = pending.pop() {
             for entry in wire::entries(&encoded) {
                 let mut candidates = self.fields_of(type_name).filter(|it| it.number().cast_unsigned() == entry.number);
-                let declared = candidates.find(|it| !foreign_options.excludes(it));
+                let declared = candidates.find(|it| foreign_options.selects(it));
                 let Some(ty) = declared.and_then(|declared| declared.type_name.as_deref()) else { continue };
                 if self.redacted_values(ty).any(|value| entry.has_enum_number(value.number())) {
                     return true;

@@ -1,9 +1,9 @@
 //! Reads the options of `riak_options.proto` by field number.
 //!
-//! Each function takes the [`ForeignOptions`] of the file that sets the options, and ignores their values.
-//!
 //! Invariant: the numbers are the same as in that file. An option that is not set is `None`. If an option is mandatory,
 //! the code that uses it reports that it is missing.
+//!
+//! The argument `foreign` belongs to the file that contains `options`. Values of these [`ForeignOptions`] are ignored.
 
 use protobuf::UnknownFields;
 use riak_codegen::model::{Absent, Cost, Kind, Retry};

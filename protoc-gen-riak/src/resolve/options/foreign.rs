@@ -1,11 +1,12 @@
 //! [`ForeignOptions`]: distinguishes Riak's options from a schema's own options with the same numbers.
 //!
-//! Protobuf leaves the numbers 50000 to 99999 to each organisation, and a descriptor has only the number of an option
-//! that is set. An option is *foreign* if it has the number and the extendee of one of Riak's options, but another name.
+//! Protobuf leaves the numbers 50000 to 99999 to each organisation, and a descriptor stores the value of an option under
+//! its number, without its name. An option is *foreign* if it has the number and the extendee of one of Riak's options,
+//! but another name.
 //! Only the short name is compared, so that a copy of `riak_options.proto` may have any path and package.
 //!
-//! The built-in parser refuses two declarations of a number, but `protoc` only warns. So for each file, only the
-//! declarations that it imports count, because it can set no other options.
+//! The built-in parser refuses two declarations of a number, but `protoc` only warns. So a number can mean different
+//! options in different files: a file can set only the options that it declares or imports.
 //!
 //! Foreign options stay in the descriptors, because their values can make a field a secret: see `redaction`.
 
@@ -17,8 +18,7 @@ use protobuf::descriptor::{DescriptorProto, FieldDescriptorProto, FileDescriptor
 use protobuf::{Message, UnknownFields};
 
 use super::annotations::number;
-use super::wire;
-use crate::new_fields::FILE_OPTION_DEPENDENCY;
+use crate::imports::visible_files;
 use crate::resolve::report::{Report, SourceLocation};
 
 /// An option that `riak_options.proto` declares.
@@ -29,6 +29,7 @@ struct RiakOption {
     extendee: &'static str,
 }
 
+/// Invariant: the numbers differ, and `shares_wire_type_with` and `is_number_set_in` handle each of them.
 const RIAK_OPTIONS: [RiakOption; 5] = [
     RiakOption { name: "operation", number: number::OPERATION, extendee: ".google.protobuf.MethodOptions" },
     RiakOption { name: "error", number: number::ERROR, extendee: ".google.protobuf.ServiceOptions" },
@@ -42,10 +43,16 @@ pub(crate) fn is_riak_option(name: &str, number: u32) -> bool {
     RIAK_OPTIONS.iter().any(|option| option.name == name && option.number == number)
 }
 
+/// Reports whether the built-in `riak_options.proto` declares an option with this full name, such as `riak.code`.
+pub(crate) fn is_riak_option_name(full_name: &str) -> bool {
+    RIAK_OPTIONS.iter().any(|option| full_name.strip_prefix("riak.") == Some(option.name))
+}
+
 /// Reports whether the files declare two options with the number and the extendee of one of Riak's.
 ///
-/// The usual descriptors of `protoc` can then have wrong values. To remove options with `RETENTION_SOURCE`, it encodes
-/// all options again, with the first declaration of each number: a foreign `bool` turns the message code 240 into 1.
+/// If so, the caller needs descriptors in which `protoc` has retained all options. By default, `protoc` removes options
+/// with `RETENTION_SOURCE`, and for that encodes all values again, with the first declaration of each number. A foreign
+/// `bool` then turns `(riak.code) = 240` into 1.
 pub(crate) fn has_number_conflict(files: &[FileDescriptorProto]) -> bool {
     let mut numbers = HashSet::new();
     files.iter().flat_map(OptionDecl::all_in).any(|decl| !numbers.insert(decl.riak_option.number))
@@ -60,11 +67,11 @@ impl RiakOption {
     /// Reports whether the values of `extension` can have the wire type of this option. Values of other wire types are
     /// never read as Riak's.
     fn shares_wire_type_with(&self, extension: &FieldDescriptorProto) -> bool {
-        let is_varint = matches!(self.number, number::CODE | number::KIND);
+        let riak_uses_varint = matches!(self.number, number::CODE | number::KIND);
         match extension.type_() {
-            Type::TYPE_STRING | Type::TYPE_BYTES | Type::TYPE_MESSAGE | Type::TYPE_GROUP => !is_varint,
+            Type::TYPE_STRING | Type::TYPE_BYTES | Type::TYPE_MESSAGE | Type::TYPE_GROUP => !riak_uses_varint,
             // Repeated numbers can be packed, which makes them length-delimited.
-            _ if !is_varint => extension.label() == Label::LABEL_REPEATED,
+            _ if !riak_uses_varint => extension.label() == Label::LABEL_REPEATED,
             Type::TYPE_FLOAT
             | Type::TYPE_DOUBLE
             | Type::TYPE_FIXED32
@@ -97,11 +104,12 @@ impl RiakOption {
 pub(crate) struct OptionDecl<'a> {
     file_name: &'a str,
     proto: &'a FieldDescriptorProto,
+    /// Riak's option with the same number and extendee.
     riak_option: &'static RiakOption,
 }
 
 impl<'a> OptionDecl<'a> {
-    /// Returns the declarations in a file, including those in its messages.
+    /// Returns a file's declarations of Riak's options and of foreign options, including those in its messages.
     pub(crate) fn all_in(file: &'a FileDescriptorProto) -> impl Iterator<Item = Self> {
         let file_name = file.name();
         extensions(file).filter_map(move |proto| {
@@ -119,9 +127,9 @@ impl<'a> OptionDecl<'a> {
 pub(crate) struct ForeignOptions<'a>(Vec<OptionDecl<'a>>);
 
 impl<'a> ForeignOptions<'a> {
-    /// Selects the options of `file` from the `declarations` of all `files`. Reports an error if `file` has a value that
-    /// may belong to either Riak's option or a foreign one.
-    pub(crate) fn of(
+    /// Returns the foreign `declarations` that are visible in `file`. Reports an error if `file` has a value that may
+    /// belong to either Riak's option or a foreign one.
+    pub(crate) fn resolve(
         file: &FileDescriptorProto,
         files: &BTreeMap<&str, &FileDescriptorProto>,
         declarations: &[OptionDecl<'a>],
@@ -153,41 +161,23 @@ impl<'a> ForeignOptions<'a> {
         self.with_number(number).any(|decl| decl.riak_option.shares_wire_type_with(decl.proto))
     }
 
-    /// Reports whether the file's options must not be decoded with `declaration`. That applies to a foreign option that
-    /// the file does not import, and to Riak's option if the file imports a foreign one with its number.
-    pub(crate) fn excludes(&self, declaration: &FieldDescriptorProto) -> bool {
-        let Some(option) = RiakOption::with_number_and_extendee_of(declaration) else { return false };
-        let mut imported = self.with_number(option.number);
+    /// Reports whether to decode the file's values with `declaration`, rather than with another declaration of its number.
+    /// A foreign option that the file can set takes precedence over Riak's.
+    ///
+    /// `declaration` must not be a clone, because it is compared by address.
+    pub(crate) fn selects(&self, declaration: &FieldDescriptorProto) -> bool {
+        let Some(option) = RiakOption::with_number_and_extendee_of(declaration) else { return true };
+        let mut foreign = self.with_number(option.number);
         if is_riak_option(declaration.name(), option.number) {
-            imported.next().is_some()
+            foreign.next().is_none()
         } else {
-            !imported.any(|decl| ptr::eq(decl.proto, declaration))
+            foreign.any(|decl| ptr::eq(decl.proto, declaration))
         }
     }
 
     fn with_number(&self, number: u32) -> impl Iterator<Item = &OptionDecl<'a>> {
         self.0.iter().filter(move |decl| decl.riak_option.number == number)
     }
-}
-
-/// Returns the names of the files whose options `file` can set: itself, its imports, and what they import publicly.
-fn visible_files<'a>(
-    file: &'a FileDescriptorProto,
-    files: &BTreeMap<&str, &'a FileDescriptorProto>,
-) -> HashSet<&'a str> {
-    let option_imports = wire::messages(file.unknown_fields(), FILE_OPTION_DEPENDENCY);
-    let option_imports = option_imports.into_iter().filter_map(|name| str::from_utf8(name).ok());
-    let mut pending: Vec<&str> = file.dependency.iter().map(String::as_str).chain(option_imports).collect();
-    let mut visible = HashSet::from([file.name()]);
-    while let Some(name) = pending.pop() {
-        if let Some(import) = files.get(name)
-            && visible.insert(name)
-        {
-            let public = import.public_dependency.iter().filter_map(|&index| usize::try_from(index).ok());
-            pending.extend(public.filter_map(|index| import.dependency.get(index)).map(String::as_str));
-        }
-    }
-    visible
 }
 
 /// Returns the messages of a file, including nested ones.

@@ -11,12 +11,9 @@ use super::default_text::{expected_values, unknown_value};
 use super::wire::{self, Encoded, Record};
 use crate::encoding;
 use crate::lookup::last_part;
+use crate::resolve::options::foreign::is_riak_option_name;
 use crate::source::ast::{Label, NamePart, OptionAssignment, Value, ValueKind, built_in_option, scalar_name};
 use crate::source::types::{FieldInfo, Lookup, SymbolKind, ValueType};
-
-/// The options of `riak_options.proto`. If a schema uses one of these options without the import, the error message
-/// suggests to import that file.
-const RIAK_OPTIONS: [&str; 5] = ["riak.operation", "riak.error", "riak.field", "riak.code", "riak.kind"];
 
 /// The field for unresolved options in `FieldOptions` and similar messages.
 const UNINTERPRETED_OPTION: &str = "uninterpreted_option";
@@ -233,7 +230,7 @@ impl<'a> Describer<'a> {
                     Some(similar) => {
                         format!("there is no option `{}`: did you mean `({similar})`?", part.as_written())
                     }
-                    None if RIAK_OPTIONS.contains(&part.text.trim_start_matches('.')) => {
+                    None if is_riak_option_name(part.text.trim_start_matches('.')) => {
                         format!("there is no option `{}`: import `riak_options.proto`", part.as_written())
                     }
                     None => format!(

@@ -14,6 +14,8 @@ use std::fmt::Write as _;
 
 use protobuf::descriptor::FileDescriptorProto;
 
+use crate::imports::public_imports;
+
 #[derive(PartialEq)]
 pub(super) struct Stub<'d> {
     pub(super) file_name: &'d str,
@@ -40,9 +42,4 @@ impl<'d> Stub<'d> {
         }
         Self { file_name: file.name(), text }
     }
-}
-
-/// Returns the names in a file's `import public` statements. A descriptor has them as indexes into all its imports.
-fn public_imports(file: &FileDescriptorProto) -> impl Iterator<Item = &String> {
-    file.public_dependency.iter().filter_map(|&index| file.dependency.get(usize::try_from(index).ok()?))
 }

@@ -7,6 +7,7 @@ mod source;
 
 mod attributes;
 mod built_in_inputs;
+mod edited_options;
 mod entry_points;
 mod errors;
 mod foreign_options;

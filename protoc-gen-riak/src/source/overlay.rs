@@ -224,7 +224,8 @@ impl<'a> Pruner<'a> {
         };
         let extension = &self.types.extensions[id].field;
         let ValueType::Message(message) = extension.ty else { return None };
-        if extension.number != i64::from(number) || !is_riak_option(extension.name, number) {
+        let may_be_renamed = self.types.is_in_options_file(&self.types.extensions[id]);
+        if extension.number != i64::from(number) || !is_riak_option(extension.name, number, may_be_renamed) {
             return None;
         }
         Some(match (option.name.as_slice(), &option.value.kind) {

@@ -2,8 +2,8 @@
 //!
 //! Protobuf leaves the numbers 50000 to 99999 to each organisation, and a descriptor stores the value of an option under
 //! its number, without its name. An option is *foreign* if it has the number and the extendee of one of Riak's options,
-//! but another name.
-//! Only the short name is compared, so that a copy of `riak_options.proto` may have any path and package.
+//! but another short name. In a copy of `riak_options.proto`, such an option is Riak's, which the user has renamed,
+//! unless the copy has given Riak's option another number. A copy may have any path and package.
 //!
 //! The built-in parser refuses two declarations of a number, but `protoc` only warns. So a number can mean different
 //! options in different files: a file can set only the options that it declares or imports.
@@ -19,6 +19,7 @@ use protobuf::{Message, UnknownFields};
 
 use super::annotations::number;
 use crate::imports::visible_files;
+use crate::lookup::last_part;
 use crate::resolve::report::{Report, SourceLocation};
 
 /// An option that `riak_options.proto` declares.
@@ -27,20 +28,63 @@ struct RiakOption {
     name: &'static str,
     number: u32,
     extendee: &'static str,
+    /// The short name of the option's message or enum, or `None` for `uint32`.
+    type_name: Option<&'static str>,
 }
 
 /// Invariant: the numbers differ, and `shares_wire_type_with` and `is_number_set_in` handle each of them.
 const RIAK_OPTIONS: [RiakOption; 5] = [
-    RiakOption { name: "operation", number: number::OPERATION, extendee: ".google.protobuf.MethodOptions" },
-    RiakOption { name: "error", number: number::ERROR, extendee: ".google.protobuf.ServiceOptions" },
-    RiakOption { name: "field", number: number::FIELD, extendee: ".google.protobuf.FileOptions" },
-    RiakOption { name: "code", number: number::CODE, extendee: ".google.protobuf.MessageOptions" },
-    RiakOption { name: "kind", number: number::KIND, extendee: ".google.protobuf.FieldOptions" },
+    RiakOption {
+        name: "operation",
+        number: number::OPERATION,
+        extendee: ".google.protobuf.MethodOptions",
+        type_name: Some("Operation"),
+    },
+    RiakOption {
+        name: "error",
+        number: number::ERROR,
+        extendee: ".google.protobuf.ServiceOptions",
+        type_name: Some("ErrorFrame"),
+    },
+    RiakOption {
+        name: "field",
+        number: number::FIELD,
+        extendee: ".google.protobuf.FileOptions",
+        type_name: Some("FieldFact"),
+    },
+    RiakOption { name: "code", number: number::CODE, extendee: ".google.protobuf.MessageOptions", type_name: None },
+    RiakOption {
+        name: "kind",
+        number: number::KIND,
+        extendee: ".google.protobuf.FieldOptions",
+        type_name: Some("Kind"),
+    },
 ];
 
-/// Reports whether an option with this short name and number is one of Riak's.
-pub(crate) fn is_riak_option(name: &str, number: u32) -> bool {
-    RIAK_OPTIONS.iter().any(|option| option.name == name && option.number == number)
+/// Reports whether an option with this short name and number is one of Riak's. `may_be_renamed` allows any name.
+pub(crate) fn is_riak_option(name: &str, number: u32, may_be_renamed: bool) -> bool {
+    RIAK_OPTIONS.iter().any(|option| option.number == number && (may_be_renamed || option.name == name))
+}
+
+/// Reports whether a file with these top-level messages is `riak_options.proto`, in any version, or a copy of it.
+pub(crate) fn is_options_file<'a>(message_names: impl Iterator<Item = &'a str>) -> bool {
+    message_names.filter(|name| matches!(*name, "ErrorFrame" | "FieldFact")).count() == 2
+}
+
+/// Warns about each of Riak's options that has another number in `file`, because options are read by number.
+pub(crate) fn warn_about_renumbered_options(file: &FileDescriptorProto, report: &mut Report) {
+    for option in &RIAK_OPTIONS {
+        let Some(declared) = option.declaration_in_copy(file) else { continue };
+        let (name, number) = (declared.name(), declared.number().cast_unsigned());
+        if number != option.number {
+            let text = format!(
+                "the option `{name}` is ignored, because this copy of riak_options.proto changes its number to \
+                 {number}: restore the number {}",
+                option.number
+            );
+            report.warn(&SourceLocation { file: file.name().to_owned(), ..SourceLocation::default() }, text);
+        }
+    }
 }
 
 /// Reports whether the built-in `riak_options.proto` declares an option with this full name, such as `riak.code`.
@@ -62,6 +106,25 @@ impl RiakOption {
     fn with_number_and_extendee_of(extension: &FieldDescriptorProto) -> Option<&'static Self> {
         let number = extension.number().cast_unsigned();
         RIAK_OPTIONS.iter().find(|option| option.number == number && option.extendee == extension.extendee())
+    }
+
+    /// Returns the declaration of this option, if `file` is `riak_options.proto` or a copy of it. The user may have
+    /// edited the option and added others, so this is the extension that matches best in type, name and number.
+    fn declaration_in_copy<'a>(&self, file: &'a FileDescriptorProto) -> Option<&'a FieldDescriptorProto> {
+        if !is_options_file(file.message_type.iter().map(DescriptorProto::name)) {
+            return None;
+        }
+        let similarity = |extension: &&FieldDescriptorProto| {
+            let has_type = match self.type_name {
+                Some(name) => last_part(extension.type_name()) == name,
+                None => extension.type_() == Type::TYPE_UINT32,
+            };
+            let has_number = extension.number().cast_unsigned() == self.number;
+            u8::from(has_type) + u8::from(extension.name() == self.name) + u8::from(has_number)
+        };
+        let candidates = extensions(file).filter(|it| it.extendee() == self.extendee && similarity(it) > 0);
+        // In a tie, another number wins, so that the user gets a warning.
+        candidates.max_by_key(|it| (similarity(it), it.number().cast_unsigned() != self.number))
     }
 
     /// Reports whether the values of `extension` can have the wire type of this option. Values of other wire types are
@@ -106,6 +169,7 @@ pub(crate) struct OptionDecl<'a> {
     proto: &'a FieldDescriptorProto,
     /// Riak's option with the same number and extendee.
     riak_option: &'static RiakOption,
+    is_foreign: bool,
 }
 
 impl<'a> OptionDecl<'a> {
@@ -113,21 +177,25 @@ impl<'a> OptionDecl<'a> {
     pub(crate) fn all_in(file: &'a FileDescriptorProto) -> impl Iterator<Item = Self> {
         let file_name = file.name();
         extensions(file).filter_map(move |proto| {
-            Some(Self { file_name, proto, riak_option: RiakOption::with_number_and_extendee_of(proto)? })
+            let riak_option = RiakOption::with_number_and_extendee_of(proto)?;
+            let may_be_renamed = riak_option.declaration_in_copy(file) == Some(proto);
+            let is_foreign = !is_riak_option(proto.name(), riak_option.number, may_be_renamed);
+            Some(Self { file_name, proto, riak_option, is_foreign })
         })
-    }
-
-    fn is_foreign(&self) -> bool {
-        !is_riak_option(self.proto.name(), self.riak_option.number)
     }
 }
 
-/// The foreign options that one file can set.
+/// The foreign options, as one file sees them.
 #[derive(Debug, Default)]
-pub(crate) struct ForeignOptions<'a>(Vec<OptionDecl<'a>>);
+pub(crate) struct ForeignOptions<'a> {
+    /// The foreign options of all files.
+    all: Vec<&'a FieldDescriptorProto>,
+    /// The foreign options that this file can set.
+    visible: Vec<OptionDecl<'a>>,
+}
 
 impl<'a> ForeignOptions<'a> {
-    /// Returns the foreign `declarations` that are visible in `file`. Reports an error if `file` has a value that may
+    /// Finds the foreign `declarations` that are visible in `file`. Reports an error if `file` has a value that may
     /// belong to either Riak's option or a foreign one.
     pub(crate) fn resolve(
         file: &FileDescriptorProto,
@@ -135,13 +203,14 @@ impl<'a> ForeignOptions<'a> {
         declarations: &[OptionDecl<'a>],
         report: &mut Report,
     ) -> Self {
-        if !declarations.iter().any(OptionDecl::is_foreign) {
+        let all: Vec<_> = declarations.iter().filter(|decl| decl.is_foreign).map(|decl| decl.proto).collect();
+        if all.is_empty() {
             return Self::default();
         }
         let visible_files = visible_files(file, files);
         let visible = declarations.iter().copied().filter(|decl| visible_files.contains(decl.file_name));
-        let (foreign, riak_decls): (Vec<_>, Vec<_>) = visible.partition(OptionDecl::is_foreign);
-        for OptionDecl { file_name, proto, riak_option } in &foreign {
+        let (foreign, riak_decls): (Vec<_>, Vec<_>) = visible.partition(|decl| decl.is_foreign);
+        for OptionDecl { file_name, proto, riak_option, .. } in &foreign {
             let RiakOption { name: riak_name, number, .. } = riak_option;
             let can_set_both = riak_decls.iter().any(|decl| decl.riak_option.number == *number);
             if can_set_both && riak_option.shares_wire_type_with(proto) && riak_option.is_number_set_in(file) {
@@ -153,7 +222,7 @@ impl<'a> ForeignOptions<'a> {
                 report.error(&SourceLocation { file: file.name().to_owned(), ..SourceLocation::default() }, text);
             }
         }
-        Self(foreign)
+        Self { all, visible: foreign }
     }
 
     /// Reports whether the file's values with this number may be foreign, so that they must not be read as Riak's.
@@ -168,15 +237,15 @@ impl<'a> ForeignOptions<'a> {
     pub(crate) fn selects(&self, declaration: &FieldDescriptorProto) -> bool {
         let Some(option) = RiakOption::with_number_and_extendee_of(declaration) else { return true };
         let mut foreign = self.with_number(option.number);
-        if is_riak_option(declaration.name(), option.number) {
-            foreign.next().is_none()
-        } else {
+        if self.all.iter().any(|&proto| ptr::eq(proto, declaration)) {
             foreign.any(|decl| ptr::eq(decl.proto, declaration))
+        } else {
+            foreign.next().is_none()
         }
     }
 
     fn with_number(&self, number: u32) -> impl Iterator<Item = &OptionDecl<'a>> {
-        self.0.iter().filter(move |decl| decl.riak_option.number == number)
+        self.visible.iter().filter(move |decl| decl.riak_option.number == number)
     }
 }
 

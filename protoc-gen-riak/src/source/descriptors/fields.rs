@@ -6,9 +6,10 @@ use protobuf::descriptor::field_descriptor_proto::{Label as ProtoLabel, Type};
 use super::{Describer, MAX_FIELD_NUMBER, default_text, to_i32};
 use crate::builtin::is_options_message;
 use crate::path::step;
+use crate::resolve::options::foreign::is_riak_option;
 use crate::source::ast::{Field, FieldType, Label, Name, Syntax, is_true, json_name, scalar_name};
 use crate::source::text::Span;
-use crate::source::types::{FieldInfo, SymbolKind, ValueType};
+use crate::source::types::{ExtensionInfo, FieldInfo, SymbolKind, ValueType};
 
 /// The field numbers that protobuf reserves for its implementation.
 const RESERVED_NUMBERS: std::ops::RangeInclusive<i64> = 19_000..=19_999;
@@ -87,33 +88,53 @@ impl Describer<'_> {
                 self.error(written.span, message);
             }
             self.check_message_set_extension(from, info.field.ty, target);
-            self.check_extension_number(from, &info.full_name, extendee);
+            self.check_extension_number(from, id, extendee);
         }
         to
     }
 
     /// Checks that an extension has a unique number, in a range that the extended message declares for extensions.
-    fn check_extension_number(&mut self, field: &Field, full_name: &str, extendee: usize) {
+    fn check_extension_number(&mut self, field: &Field, id: usize, extendee: usize) {
         let target = &self.types.messages[extendee];
         let (name, number) = (&field.name.text, field.number.value);
-        let error = if target.extension_range(number).is_some() {
-            let previous = self.extension_numbers.entry((extendee, number)).or_insert_with(|| full_name.to_owned());
-            (previous.as_str() != full_name).then(|| {
-                format!("the number {number} of `{name}` is already used by the extension `{previous}`: choose another")
-            })
+        if target.extension_range(number).is_some() {
+            let first = *self.extension_numbers.entry((extendee, number)).or_insert(id);
+            let (first, second) = (&self.types.extensions[first], &self.types.extensions[id]);
+            if first.full_name != second.full_name {
+                self.report_duplicate_number(first, second);
+            }
         } else if target.ast.extension_ranges.is_empty() {
-            Some(format!("`{}` declares no extension numbers", target.full_name))
+            self.error(field.number.span, format!("`{}` declares no extension numbers", target.full_name));
         } else {
             let allowed = target.extension_ranges().map(|(start, end)| format!("{start} to {end}"));
-            Some(format!(
+            let message = format!(
                 "the number {number} of `{name}` is not an extension number of `{}`, which declares {}",
                 target.full_name,
                 allowed.collect::<Vec<_>>().join(", ")
-            ))
-        };
-        if let Some(message) = error {
+            );
             self.error(field.number.span, message);
         }
+    }
+
+    /// Reports an error at one of two extensions with the same number. It must not advise to change the number of one of
+    /// Riak's options, because that option would then be ignored.
+    fn report_duplicate_number(&mut self, first: &ExtensionInfo<'_>, second: &ExtensionInfo<'_>) {
+        let number = first.field.number;
+        // If one copy of `riak_options.proto` declares both, only the name tells which is Riak's.
+        let may_be_renamed = first.unit != second.unit;
+        let is_riaks = |extension: &ExtensionInfo<'_>| {
+            self.types.is_in_options_file(extension)
+                && is_riak_option(extension.field.name, to_i32(number).cast_unsigned(), may_be_renamed)
+        };
+        let (reported, other, advice) = match (is_riaks(first), is_riaks(second)) {
+            (true, true) => (second, first, "use only one copy of riak_options.proto"),
+            (false, true) => (first, second, "choose another"),
+            (_, false) => (second, first, "choose another"),
+        };
+        let (name, other) = (reported.field.name, &other.full_name);
+        let message = format!("the number {number} of `{name}` is already used by the extension `{other}`: {advice}");
+        let offset = reported.field.ast.map_or(0, |field| field.number.span.start);
+        self.errors.extend(self.types.graph.units[reported.unit].error(offset, message));
     }
 
     /// Checks the properties that both fields and extensions have.

@@ -102,8 +102,8 @@ struct Describer<'a> {
     /// The positions of all elements. The paths of options are completed when their names are resolved.
     locations: &'a mut [Location],
     errors: &'a mut Vec<Diagnostic>,
-    /// The full name of the extension for each extended message and number.
-    extension_numbers: &'a mut HashMap<(usize, i64), String>,
+    /// The index in [`Types::extensions`] of the first extension for each extended message and number.
+    extension_numbers: &'a mut HashMap<(usize, i64), usize>,
 }
 
 impl Describer<'_> {

@@ -183,6 +183,7 @@ impl<'g> Collector<'_, 'g> {
         let name = &extension.name.text;
         self.types.extensions.push(ExtensionInfo {
             full_name: join(scope, name),
+            unit: self.unit,
             extendee: None,
             field: FieldInfo::singular(name, extension.number.value, ValueType::Unknown, self.syntax.features()),
         });

@@ -21,6 +21,7 @@ use super::descriptors::MAX_FIELD_NUMBER;
 use super::graph::{Graph, Unit};
 use crate::Diagnostic;
 use crate::features::{Features, FieldPresence};
+use crate::resolve::options::foreign::is_options_file;
 use crate::suggestions::SuggestionBudget;
 
 use builtin_types::BuiltinTypes;
@@ -174,6 +175,7 @@ impl EnumInfo<'_> {
 #[derive(Debug, Clone)]
 pub(crate) struct ExtensionInfo<'g> {
     pub(crate) full_name: String,
+    pub(crate) unit: usize,
     pub(crate) extendee: Option<usize>,
     pub(crate) field: FieldInfo<'g>,
 }
@@ -241,6 +243,12 @@ impl<'g> Types<'g> {
     /// Returns the message or enum whose name is at an offset, or the extension that starts there.
     pub(crate) fn declared_at(&self, unit: usize, offset: usize) -> Option<SymbolKind> {
         self.declared_at.get(&(unit, offset)).copied()
+    }
+
+    /// Reports whether `riak_options.proto`, or a copy of it, declares an extension.
+    pub(crate) fn is_in_options_file(&self, extension: &ExtensionInfo<'_>) -> bool {
+        let file = self.graph.units[extension.unit].file();
+        file.is_some_and(|file| is_options_file(file.messages.iter().map(|message| &*message.name.text)))
     }
 
     /// Reports whether a name may be declared in a part of the unit or its imports that could not be parsed. In this

@@ -1,0 +1,164 @@
+//! Tests of schemas that import an edited copy of `riak_options.proto`.
+
+use std::path::Path;
+use std::process::Output;
+
+use crate::generating::{self, Schemas, Settings, Texts, assert_same, command, protoc};
+use crate::source::Files;
+
+type Program = fn(&Schemas, Settings<'_>, &Path) -> Output;
+
+const OPTIONS: [(&str, u32); 5] =
+    [("operation", 50100), ("error", 50101), ("field", 50102), ("code", 50103), ("kind", 50104)];
+
+/// Each of the five options changes the code, but the schema is valid without any one of them.
+const SCHEMA: &str = "syntax = 'proto3'; import 'riak_options.proto';
+    option (riak.field) = { path: 'Req.pin' kind: SECRET };
+    message Req { option (riak.code) = 240; string password = 1 [(riak.kind) = SECRET]; string pin = 2; }
+    message Resp { option (riak.code) = 241; }
+    message Notice { option (riak.code) = 243; }
+    message Fault { string text = 1; }
+    service Store {
+        option (riak.error) = { code: 242 type: 'Fault' text: 'text' };
+        rpc Read(Req) returns (Resp) { option (riak.operation) = { request: 240 response: 241 retry: SAFE }; }
+    }";
+
+fn original() -> String {
+    std::fs::read_to_string(generating::root().join("../proto/riak_options.proto")).unwrap()
+}
+
+/// Renames an option to `renamed`, in its declaration or where it is set.
+fn rename(text: &str, name: &str) -> String {
+    text.replace(&format!(" {name} = 5010"), " renamed = 5010").replace(&format!("(riak.{name})"), "(riak.renamed)")
+}
+
+fn renumber(copy: &str, number: u32) -> String {
+    copy.replace(&format!("= {number};"), "= 60000;")
+}
+
+fn field_option(declaration: &str) -> String {
+    format!("extend google.protobuf.FieldOptions {{ optional {declaration}; }}")
+}
+
+/// Returns the code and the warnings.
+fn generate(program: Program, schema: &str, copy: &str) -> (Texts, Vec<String>) {
+    let files = Files::new(&[("a.proto", schema), ("riak_options.proto", copy)]);
+    generating::run(program, &files.schemas().only(&["a.proto"]), &[])
+}
+
+#[test]
+fn a_renamed_option_keeps_its_meaning() {
+    for program in [command, protoc] {
+        let (expected, _) = generate(program, SCHEMA, &original());
+        for (name, _) in OPTIONS {
+            let (code, warnings) = generate(program, &rename(SCHEMA, name), &rename(&original(), name));
+            assert_same(&code, &expected, name);
+            assert!(warnings.is_empty(), "{warnings:?}");
+        }
+    }
+}
+
+#[test]
+fn a_value_of_a_renamed_option_can_have_debug_redact() {
+    let schema = SCHEMA.replace("= SECRET", "= KEY");
+    let copy = original().replace("KEY = 5;", "KEY = 5 [debug_redact = true];");
+    for program in [command, protoc] {
+        let (expected, _) = generate(program, &schema, &copy);
+        assert_ne!(expected, generate(program, &schema, &original()).0);
+        assert_same(&generate(program, &rename(&schema, "kind"), &rename(&copy, "kind")).0, &expected, "kind");
+    }
+}
+
+#[test]
+fn an_overlay_with_a_renamed_option_is_pruned() {
+    let overlay = "import 'riak_options.proto'; import 'a.proto';
+        option (riak.field) = { path: 'A.missing' kind: SECRET };
+        service S {
+            option (riak.error) = { code: 242 type: 'Missing' text: 'text' };
+            rpc Get(A) returns (B) { option (riak.operation) = { request: 240 response: 241 timeout: 'missing' }; }
+        }";
+    let generate = |overlay: &str, copy: &str| {
+        let schema = "message A {} message B {}";
+        let files = Files::new(&[("a.proto", schema), ("overlay.proto", overlay), ("riak_options.proto", copy)]);
+        let schemas = files.schemas().only(&["a.proto"]);
+        generating::run(command, &schemas, &[("overlay", schemas.dir.join("overlay.proto").to_str().unwrap())])
+    };
+    let (expected, _) = generate(overlay, &original());
+    for name in ["operation", "error", "field"] {
+        let (code, warnings) = generate(&rename(overlay, name), &rename(&original(), name));
+        assert_same(&code, &expected, name);
+        assert_eq!(warnings.len(), 3, "{warnings:?}");
+    }
+}
+
+#[test]
+fn a_renumbered_option_is_ignored_with_a_warning() {
+    for program in [command, protoc] {
+        let (with_all_options, _) = generate(program, SCHEMA, &original());
+        for (name, number) in OPTIONS {
+            let renamed = ("renamed", rename(SCHEMA, name), rename(&original(), name));
+            for (name, schema, copy) in [(name, SCHEMA.to_owned(), original()), renamed] {
+                let (code, warnings) = generate(program, &schema, &renumber(&copy, number));
+                assert_ne!(code, with_all_options, "{name}");
+                let [warning] = &warnings[..] else { panic!("{name}: {warnings:?}") };
+                let parts = ["riak_options.proto", &format!("`{name}` is ignored"), &format!("the number {number}")];
+                assert!(parts.iter().all(|part| warning.contains(part)), "{warning}");
+            }
+        }
+    }
+}
+
+#[test]
+fn an_added_option_gets_no_warning() {
+    for program in [command, protoc] {
+        let (expected, _) = generate(program, SCHEMA, &original());
+        for own in ["bool own = 60000", "Kind own = 60000", "string kind = 60000"] {
+            let copy = rename(&original(), "kind") + &field_option(own);
+            assert_eq!(generate(program, &rename(SCHEMA, "kind"), &copy), (expected.clone(), Vec::new()), "{own}");
+        }
+    }
+}
+
+#[test]
+fn an_added_option_with_the_number_of_a_renumbered_option_is_not_riaks() {
+    let copy = renumber(&original(), 50104) + &field_option("bool own = 50104");
+    let schema = format!("{SCHEMA} message A {{ uint32 count = 1 [(riak.own) = true]; }}");
+    for program in [command, protoc] {
+        let (code, warnings) = generate(program, &schema, &copy);
+        assert!(code["a.rs"].contains("pub count: u32"), "{}", code["a.rs"]);
+        assert!(warnings.concat().contains("`kind` is ignored"), "{warnings:?}");
+    }
+}
+
+/// Returns the command's errors for each order in which a schema can import `own.proto` and `riak_options.proto`.
+fn errors_in_both_orders(own: &str, copy: Option<&str>) -> [String; 2] {
+    [["own", "riak_options"], ["riak_options", "own"]].map(|[first, second]| {
+        let schema = format!("import '{first}.proto'; import '{second}.proto'; message A {{}}");
+        let mut texts = vec![("a.proto", &*schema), ("own.proto", own)];
+        texts.extend(copy.map(|copy| ("riak_options.proto", copy)));
+        let files = Files::new(&texts);
+        let output = command(&files.schemas().only(&["a.proto"]), &[], tempfile::tempdir().unwrap().path());
+        assert!(!output.status.success());
+        files.without_dir(&String::from_utf8(output.stderr).unwrap())
+    })
+}
+
+#[test]
+fn a_duplicate_number_is_reported_at_the_users_option() {
+    for copy in [None, Some(original()), Some(rename(&original(), "kind"))] {
+        for name in ["own", "kind"] {
+            let option = field_option(&format!("bool {name} = 50104"));
+            let own = format!("import 'google/protobuf/descriptor.proto'; {option}");
+            let [first, second] = errors_in_both_orders(&own, copy.as_deref());
+            assert_eq!(first, second);
+            assert!(first.contains("own.proto:1:") && first.contains(&format!("50104 of `{name}`")), "{first}");
+        }
+    }
+}
+
+#[test]
+fn the_error_about_two_copies_advises_no_other_number() {
+    for errors in errors_in_both_orders(&original().replace("package riak;", "package vendor;"), None) {
+        assert!(errors.contains("use only one") && !errors.contains("choose another"), "{errors}");
+    }
+}

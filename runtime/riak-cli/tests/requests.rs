@@ -10,6 +10,7 @@ use riak_client::{Coded, Frame, MessageCode};
 use riak_testkit::Node;
 use serde_json::{Value, json};
 
+use crate::schema_dirs::{dir_with, for_each_conflicting_schema};
 use crate::{PROGRAM, command_for, node, riak, riak_with_input, run};
 
 #[tokio::test(flavor = "multi_thread")]
@@ -235,4 +236,30 @@ async fn the_request_of_the_manual_sets_hooks_and_functions() {
         let value = printed.text().lines().find_map(|line| line.strip_prefix(&format!("{name}="))).unwrap();
         assert_eq!(serde_json::from_str::<Value>(value).unwrap(), request["props"][name]);
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn call_says_why_a_request_of_riak_is_unknown() {
+    let node = node().await;
+    for_each_conflicting_schema(|schema| {
+        for name in ["get", "RpbGetReq"] {
+            let outcome = riak(&node, &["call", "--proto", schema, name]);
+            outcome.assert_fails(2, "Riak's schema was left out because it conflicts with yours");
+            outcome.assert_fails(2, &format!("{name} works without --proto"));
+        }
+    });
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn call_suggests_only_requests_of_the_loaded_schema() {
+    let node = node().await;
+    let text = "import 'riak_options.proto';
+        message MoveReq { option (riak.code) = 9; } message MoveResp { option (riak.code) = 10; }
+        message DrawReq { option (riak.code) = 11; }
+        service Chess { rpc Move(MoveReq) returns (MoveResp); rpc OfferDraw(DrawReq) returns (MoveResp); }";
+    let dir = dir_with(&[("chess.proto", text)]);
+    let call = |name| riak(&node, &["call", "--proto", dir.path().join("chess.proto").to_str().unwrap(), name]);
+    call("xyzzy").assert_fails(2, "there is no request xyzzy; some are move and offer-draw\n");
+    call("get").assert_fails(2, "there is no request get; some are move and offer-draw\nRiak's schema was left out");
+    riak(&node, &["call", "xyzzy"]).assert_fails(2, "no request xyzzy; some are get, put, delete and list-keys\n");
 }

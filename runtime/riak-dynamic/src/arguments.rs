@@ -18,8 +18,8 @@ pub struct SchemaArgs {
 }
 
 impl SchemaArgs {
-    /// Reads the user's schema together with Riak's schema. If both use the same message code, Riak's schema is left
-    /// out.
+    /// Reads the user's schema together with Riak's schema. If they conflict, for example in a message code, Riak's
+    /// schema is left out.
     ///
     /// # Errors
     ///

@@ -123,7 +123,7 @@ impl FieldInfo<'_> {
 
 impl Protocol {
     /// Decodes the body of a frame. If the body is not protobuf, or the schema has no message with this code, the body
-    /// becomes a single field.
+    /// becomes a single field. That field is a secret if the unknown code is that of Riak's login.
     #[must_use]
     pub fn read_frame<'a>(&'a self, frame: &'a Frame) -> Message<'a> {
         if let Some(id) = self.body(frame.code) {
@@ -132,8 +132,12 @@ impl Protocol {
         if self.is_error(frame.code) {
             return self.read_as(Shape::DefaultError, &frame.body, 0);
         }
-        let body =
-            Field { name: "body".into(), kind: Kind::Plain, is_repeated: false, value: Value::Bytes(&frame.body) };
+        let (kind, value) = if self.is_unknown_login(frame.code) {
+            (Kind::Secret, Value::Secret)
+        } else {
+            (Kind::Plain, Value::Bytes(&frame.body))
+        };
+        let body = Field { name: "body".into(), kind, is_repeated: false, value };
         Message { fields: if frame.body.is_empty() { Vec::new() } else { vec![body] }, ..Message::default() }
     }
 

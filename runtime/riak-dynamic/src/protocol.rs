@@ -146,17 +146,39 @@ impl Protocol {
     ///
     /// # Errors
     ///
-    /// If there is no such request. The text names the request with the most similar name.
+    /// If there is no such request. The text names the request with the most similar name, or else some requests of
+    /// the schema. For a request of Riak, it also says why the schema lacks it.
     pub fn request(&self, name: &str) -> Result<u8, String> {
+        self.find_request(name).ok_or_else(|| {
+            let names = self.operations.keys().filter_map(|code| self.name(*code));
+            let hint = did_you_mean(name, names.chain(self.operations.values().map(|found| &*found.method)));
+            let hint = if hint.is_empty() { self.example_requests() } else { hint };
+            let text = format!("there is no request {name}{}", hint.replace('_', "-"));
+            if riak().find_request(name).is_none() {
+                return text;
+            }
+            format!("{text}\nRiak's schema was left out because it conflicts with yours: {name} works without --proto")
+        })
+    }
+
+    fn find_request(&self, name: &str) -> Option<u8> {
         let method = name.replace('-', "_").to_lowercase();
         let mut operations = self.operations.iter();
         let found = operations.find(|(code, found)| found.method == method || self.name(**code) == Some(name));
-        found.map(|(code, _)| *code).ok_or_else(|| {
-            let names = self.operations.keys().filter_map(|code| self.name(*code));
-            let hint = did_you_mean(name, names.chain(self.operations.values().map(|found| &*found.method)));
-            let hint = if hint.is_empty() { "; some are get, put, delete and list-keys" } else { &hint };
-            format!("there is no request {name}{}", hint.replace('_', "-"))
-        })
+        found.map(|(code, _)| *code)
+    }
+
+    /// Returns a suffix for an error message, which names up to four requests of the schema.
+    fn example_requests(&self) -> String {
+        let mut names = vec!["get", "put", "delete", "list_keys"];
+        if names.iter().any(|name| self.find_request(name).is_none()) {
+            names = self.operations.values().map(|found| &*found.method).take(4).collect();
+        }
+        match &names[..] {
+            [] => "; the schema has no requests".to_owned(),
+            [only] => format!("; the only one is {only}"),
+            [others @ .., last] => format!("; some are {} and {last}", others.join(", ")),
+        }
     }
 
     /// Reports whether the response to a request is a stream. `false` if the request is malformed or unknown.

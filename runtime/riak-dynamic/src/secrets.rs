@@ -6,8 +6,9 @@
 //! Invariant: a message that is malformed loses its whole body if it can have a secret, because the error may be within
 //! the secret.
 
+use riak_client::riak::RpbAuthReq;
 use riak_codegen::model::{Kind, MessageId, Type};
-use riak_runtime::Frame;
+use riak_runtime::{Coded, Frame};
 
 use crate::message::{MAX_DEPTH, Shape};
 use crate::protocol::Protocol;
@@ -17,17 +18,26 @@ use crate::wire::{Fields, Raw, put};
 struct Unreadable;
 
 impl Protocol {
-    /// Returns a frame in which each secret is replaced.
+    /// Returns a frame in which each secret is replaced. If the frame has the code of Riak's login, and the schema lacks
+    /// that code, all its fields are secrets.
     #[must_use]
     pub fn without_secrets(&self, frame: &Frame) -> Frame {
-        let Some(message) = self.body(frame.code).filter(|id| self.has_secrets(*id, &mut Vec::new())) else {
-            return frame.clone();
+        let (shape, is_secret) = match self.body(frame.code) {
+            Some(id) if self.has_secrets(id, &mut Vec::new()) => (Shape::Message(id), false),
+            None if self.is_unknown_login(frame.code) => (Shape::Unknown, true),
+            _ => return frame.clone(),
         };
         let mut body = Vec::with_capacity(frame.body.len());
-        if self.copy(Shape::Message(message), &frame.body, false, 0, &mut body).is_err() {
+        if self.copy(shape, &frame.body, is_secret, 0, &mut body).is_err() {
             body = vec![b'*'; frame.body.len()];
         }
         Frame { code: frame.code, body: body.into() }
+    }
+
+    /// Reports whether this is the code of Riak's login, and the schema lacks it. Such a frame is a secret as a whole,
+    /// because nothing marks its password.
+    pub(crate) fn is_unknown_login(&self, code: u8) -> bool {
+        code == RpbAuthReq::CODE && self.name(code).is_none()
     }
 
     /// Reports whether a message can have a secret, itself or in a message within it. `visited` are the messages that

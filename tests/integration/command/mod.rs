@@ -13,6 +13,7 @@ mod security;
 mod serve;
 #[cfg(unix)]
 mod unix;
+mod unknown_login;
 mod working_dir;
 
 use std::io::{BufRead, BufReader, Read, Write};

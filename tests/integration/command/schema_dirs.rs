@@ -1,4 +1,4 @@
-//! Directories with files that have the names of built-in schemas, for the tests of `riak-node` and `riak-cli`.
+//! Directories with files that conflict with the built-in schemas, for the tests of `riak-node` and `riak-cli`.
 
 use std::fmt::Debug;
 use std::fs;
@@ -20,12 +20,32 @@ pub(crate) const CHESS: &str = "syntax = \"proto3\"; message Move { string to = 
 pub(crate) fn dir_with(files: &[(&str, &str)]) -> TempDir {
     let dir = tempfile::tempdir().unwrap();
     for (name, text) in files {
-        fs::write(dir.path().join(name), text).unwrap();
+        let path = dir.path().join(name);
+        fs::create_dir_all(path.parent().unwrap()).unwrap();
+        fs::write(path, text).unwrap();
     }
     dir
 }
 
-/// Checks that `run` returns the same for each such directory as for an empty one, and returns that result.
+/// Calls `check` with the path of each kind of schema for which `--proto` leaves out Riak's schema.
+pub(crate) fn for_each_conflicting_schema(check: impl Fn(&str)) {
+    let options = include_str!("../../../proto/riak_options.proto");
+    let own_option = "import 'google/protobuf/descriptor.proto';
+        extend google.protobuf.FieldOptions { optional bool own = 50104; }";
+    for files in [
+        &[("riak.proto", UNRELATED)][..],
+        &[("riak_services.proto", UNRELATED)],
+        &[("app.proto", "import 'v/riak.proto';"), ("v/riak.proto", RIAK)],
+        &[("app.proto", "import 'riak_options.proto'; message Move { option (riak.code) = 9; }")],
+        &[("app.proto", own_option)],
+        &[("app.proto", "import 'third_party/riak_options.proto';"), ("third_party/riak_options.proto", options)],
+    ] {
+        check(dir_with(files).path().join(files[0].0).to_str().unwrap());
+    }
+}
+
+/// Checks that `run` returns the same for an empty directory as for directories whose files have the names of built-in
+/// schemas, and returns that result.
 #[track_caller]
 pub(crate) fn same_in_all_dirs<T: Debug + PartialEq>(mut run: impl FnMut(&Path) -> T) -> T {
     // As in `riak_pb` 2.0.0.15.

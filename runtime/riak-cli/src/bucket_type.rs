@@ -33,7 +33,8 @@ const RECORDED_PROPS: [(&str, &str); 15] = [
 
 /// What to do about the properties that no export records. `riak admin` takes functions in another form than `call`, and
 /// fails with `badarg` if the module of `chash_keyfun` is not loaded.
-const UNRECORDED_PROPS_ADVICE: &str = r#"The command below lacks the type's hooks and chash_keyfun, and its backend.
+const UNRECORDED_PROPS_ADVICE: &str = r#"The command below lacks the type's hooks and chash_keyfun, its backend,
+and other properties, such as node_confirms, sync_on_write and small_vclock.
 `riak admin bucket-type status TYPE` shows them in the other cluster. If the type has its own, set them before the import,
 because a later change of chash_keyfun or backend hides objects. On all nodes, define the backend in riak.conf, install the
 modules of the functions, and load them with `riak eval 'code:load_file(MODULE).'`. Then add these properties to "props",

@@ -38,6 +38,10 @@ const MAX_STOP_DELAY: Duration = Duration::from_secs(5);
 const UNKNOWN_INCREMENT: &str = "the increment may have been applied, and was not repeated: when all nodes are up, run \
                                  the same command again";
 
+/// This also follows a resumed import, for which `--replace` would be wrong, so it advises nothing.
+const EXISTING_OBJECTS_NOTICE: &str =
+    "existing objects are not overwritten; --replace overwrites them, and with them all changes since the export";
+
 /// Store exported objects, which are read from standard input; existing objects are not changed
 #[derive(clap::Args)]
 #[command(
@@ -77,6 +81,7 @@ pub(crate) async fn run(cluster: &ClusterArgs, args: ImportArgs) -> Result<(), F
         riak,
         start,
         target: args.target,
+        replace: args.replace,
         existing_types: HashSet::new(),
         plain_types: HashSet::new(),
         type_props: HashMap::new(),
@@ -115,6 +120,7 @@ struct Import<'s> {
     riak: Riak,
     start: CopyStart,
     target: Target,
+    replace: bool,
     writes: WriteQueue,
     /// The bucket types that are known to exist.
     existing_types: HashSet<Blob>,
@@ -384,9 +390,13 @@ impl Import<'_> {
         Ok(())
     }
 
-    /// Removes the progress line. Returns a summary, and whether all objects of the exports were imported.
+    /// Removes the progress line, and says why objects were left as they are. Returns a summary, and whether all
+    /// objects of the exports were imported.
     fn end(&self) -> (String, bool) {
         let (imported, failed) = self.progress.end();
+        if self.unchanged_count > 0 && !self.replace {
+            print_message(EXISTING_OBJECTS_NOTICE);
+        }
         let mut summary = format!("objects written: {}", imported - self.unchanged_count);
         for (description, count) in [("left as they are", self.unchanged_count), ("failed", failed)] {
             if count > 0 {

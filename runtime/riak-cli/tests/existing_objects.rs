@@ -7,6 +7,9 @@ use serde_json::{Value, json};
 
 use crate::{node, riak, riak_with_input};
 
+const NOTICE: &str =
+    "existing objects are not overwritten; --replace overwrites them, and with them all changes since the export\n";
+
 /// Returns the line of an object in `accounts/orders`, whose siblings were written in the order of `values`. The line
 /// lists them in the opposite order, because Riak returns siblings in any order.
 fn line_with_siblings(key: &str, values: &[&str]) -> String {
@@ -30,7 +33,7 @@ async fn an_object_is_completed_only_if_it_has_the_oldest_siblings() {
     riak_with_input(&node, &["import"], existing.as_bytes()).text();
     let backup = cases.map(|(key, ..)| line_with_siblings(key, &exported)).concat();
     let imported = riak_with_input(&node, &["import"], backup.as_bytes());
-    assert_eq!((imported.code, &*imported.stderr), (0, "objects written: 1, left as they are: 3\n"));
+    assert_eq!((imported.code, imported.stderr), (0, format!("{NOTICE}objects written: 1, left as they are: 3\n")));
     for (key, _, after) in cases {
         let object: Value = riak(&node, &["get", "-t", "accounts", "orders", key, "--json"]).text().parse().unwrap();
         let siblings = object["values"].as_array().unwrap();
@@ -38,6 +41,28 @@ async fn an_object_is_completed_only_if_it_has_the_oldest_siblings() {
         values.sort_unstable();
         assert_eq!(values, after, "{key}");
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_import_says_that_only_replace_restores_a_changed_object() {
+    let node = node().await;
+    let import = |args: &[&str], input: &str| {
+        let imported = riak_with_input(&node, args, input.as_bytes());
+        assert!(imported.stdout.is_empty());
+        (imported.code, imported.stderr)
+    };
+    let backup = r#"{"bucket":"users","key":"ada","values":[{"value":"good"}]}"#;
+    assert_eq!(import(&["import"], backup), (0, "objects written: 1\n".to_owned()));
+    riak(&node, &["put", "users", "ada", "damaged"]).text();
+
+    let summary = "objects written: 0, left as they are: 1";
+    assert_eq!(import(&["import"], backup), (0, format!("{NOTICE}{summary}\n")));
+    let (code, messages) = import(&["import"], &format!("{backup}\n{{}}\n"));
+    assert!(code == 4 && messages.ends_with(&format!("{NOTICE}riak-cli: {summary}, failed: 1\n")), "{messages}");
+    assert_eq!(riak(&node, &["get", "users", "ada"]).text(), "damaged");
+
+    assert_eq!(import(&["import", "--replace"], backup), (0, "objects written: 1\n".to_owned()));
+    assert_eq!(riak(&node, &["get", "users", "ada"]).text(), "good");
 }
 
 /// Starts a node with the strongly consistent bucket type `strong`.

@@ -72,7 +72,12 @@ async fn the_refusal_of_a_hook_or_function_names_call() {
 async fn the_command_for_a_missing_bucket_type_says_what_it_lacks() {
     let line = br#"{"type":"new","bucket":"b","key":"k","values":[{"value":"v"}]}"#;
     let refused = riak_with_input(&node().await, &["import"], line);
-    for text in ["lacks the type's hooks and chash_keyfun", "before the import", "bucket-type status"] {
+    for text in [
+        "lacks the type's hooks and chash_keyfun",
+        "node_confirms, sync_on_write and small_vclock",
+        "before the import",
+        "bucket-type status",
+    ] {
         refused.assert_fails(1, text);
     }
     refused.assert_fails(1, "a later change of chash_keyfun or backend hides objects");

@@ -71,6 +71,9 @@ impl<C: Call> Riak<C> {
     /// # }
     /// ```
     ///
+    /// **An overloaded Riak can return a wrong result without an error, if another phase follows a reduce phase**, as
+    /// here. `docs/map-reduce.md` has the remedies.
+    ///
     /// Each phase gets the results of the phase before it; the caller gets the results of the last phase. A job without
     /// phases returns the bucket and the key of each input, followed by `null` and the bucket type if the input has a
     /// bucket type.
@@ -106,7 +109,8 @@ impl<C: Call> MapReduce<'_, C> {
         /// write the results for inputs in a bucket type as JSON, so the job fails if this is its last phase. A job
         /// without phases can return such inputs.
         reduce reduce_identity;
-        /// Adds a phase that returns the number of its inputs. The inputs must not be numbers.
+        /// Adds a phase that returns the number of its inputs. Integers are added up instead of counted. The keys of
+        /// [`Inputs::keys`] count even if they do not exist.
         reduce reduce_count_inputs;
         /// Adds a phase that turns text into whole numbers.
         reduce reduce_string_to_integer;
@@ -115,7 +119,7 @@ impl<C: Call> MapReduce<'_, C> {
         /// Adds a phase for inputs that are Erlang lists of pairs of a name and a number. Returns the sum of the
         /// numbers for each name.
         reduce reduce_plist_sum;
-        /// Adds a phase that sorts its inputs in ascending order.
+        /// Adds a phase that sorts its inputs in ascending order. The values of objects are sorted as text: 10, 100, 5, 9.
         reduce reduce_sort;
         /// Adds a phase that returns each distinct input once.
         reduce reduce_set_union;
@@ -171,8 +175,10 @@ impl<C: Call> MapReduce<'_, C> {
         self
     }
 
-    /// Sets how long the job may take. The default is the timeout of the client's calls. If these calls have no
-    /// timeout, the job may take as long as its caller waits, provided that each result arrives within an hour.
+    /// Sets the time limit that is sent with the job, and that Riak enforces. The default is the timeout of the client's
+    /// calls. If these calls have no timeout, the job gets a day, provided that each result arrives within an hour.
+    ///
+    /// This is no deadline, because a frozen node enforces nothing. For a deadline, set a timeout with [`Riak::with`].
     pub fn timeout(mut self, timeout: Duration) -> Self {
         self.timeout = Some(timeout);
         self

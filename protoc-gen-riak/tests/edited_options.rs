@@ -96,8 +96,12 @@ fn a_renumbered_option_is_ignored_with_a_warning() {
     for program in [command, protoc] {
         let (with_all_options, _) = generate(program, SCHEMA, &original());
         for (name, number) in OPTIONS {
-            let renamed = ("renamed", rename(SCHEMA, name), rename(&original(), name));
-            for (name, schema, copy) in [(name, SCHEMA.to_owned(), original()), renamed] {
+            let mut cases = vec![(name, SCHEMA.to_owned(), original())];
+            // Without its name and number, `code` looks like any other `uint32`.
+            if name != "code" {
+                cases.push(("renamed", rename(SCHEMA, name), rename(&original(), name)));
+            }
+            for (name, schema, copy) in cases {
                 let (code, warnings) = generate(program, &schema, &renumber(&copy, number));
                 assert_ne!(code, with_all_options, "{name}");
                 let [warning] = &warnings[..] else { panic!("{name}: {warnings:?}") };
@@ -112,10 +116,13 @@ fn a_renumbered_option_is_ignored_with_a_warning() {
 fn an_added_option_gets_no_warning() {
     for program in [command, protoc] {
         let (expected, _) = generate(program, SCHEMA, &original());
-        for own in ["bool own = 60000", "Kind own = 60000", "string kind = 60000"] {
+        for own in ["bool own = 60000", "Kind own = 60000", "string kind = 60000", "Kind kind = 60000"] {
             let copy = rename(&original(), "kind") + &field_option(own);
             assert_eq!(generate(program, &rename(SCHEMA, "kind"), &copy), (expected.clone(), Vec::new()), "{own}");
         }
+        let without_code = original().replace("code = 50103", "version = 60000");
+        let schema = "syntax = 'proto3'; import 'riak_options.proto'; message A { option (riak.version) = 2; }";
+        assert_eq!(generate(program, schema, &without_code).1, [""; 0]);
     }
 }
 

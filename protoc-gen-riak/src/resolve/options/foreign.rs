@@ -28,7 +28,7 @@ struct RiakOption {
     name: &'static str,
     number: u32,
     extendee: &'static str,
-    /// The short name of the option's message or enum, or `None` for `uint32`.
+    /// The short name of the option's message or enum. `None` for a scalar type, which any other option may have, too.
     type_name: Option<&'static str>,
 }
 
@@ -114,17 +114,15 @@ impl RiakOption {
         if !is_options_file(file.message_type.iter().map(DescriptorProto::name)) {
             return None;
         }
-        let similarity = |extension: &&FieldDescriptorProto| {
-            let has_type = match self.type_name {
-                Some(name) => last_part(extension.type_name()) == name,
-                None => extension.type_() == Type::TYPE_UINT32,
-            };
+        let candidates = extensions(file).filter(|it| it.extendee() == self.extendee).filter_map(|extension| {
+            let has_type = self.type_name == Some(last_part(extension.type_name()));
             let has_number = extension.number().cast_unsigned() == self.number;
-            u8::from(has_type) + u8::from(extension.name() == self.name) + u8::from(has_number)
-        };
-        let candidates = extensions(file).filter(|it| it.extendee() == self.extendee && similarity(it) > 0);
-        // In a tie, another number wins, so that the user gets a warning.
-        candidates.max_by_key(|it| (similarity(it), it.number().cast_unsigned() != self.number))
+            let matches = u8::from(has_type) + u8::from(has_number) + u8::from(extension.name() == self.name);
+            // The name counts least in a tie, because a user may rename Riak's option to give its name to another.
+            let rank = (matches, has_type, has_number);
+            (matches > 0).then_some((rank, extension))
+        });
+        candidates.max_by_key(|(rank, _)| *rank).map(|(_, extension)| extension)
     }
 
     /// Reports whether the values of `extension` can have the wire type of this option. Values of other wire types are

@@ -248,6 +248,13 @@ async fn call_says_why_a_request_of_riak_is_unknown() {
             outcome.assert_fails(2, &format!("{name} works without --proto"));
         }
     });
+
+    let older_release = dir_with(&[
+        ("riak.proto", include_str!("../../../proto/riak.proto")),
+        ("riak_kv.proto", &include_str!("../../../proto/riak_kv.proto").replace("RpbCoverageReq", "Other")),
+    ]);
+    riak(&node, &["call", "--proto", older_release.path().join("riak_kv.proto").to_str().unwrap(), "coverage"])
+        .assert_fails(2, "your copy of Riak's schema lacks coverage");
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -157,6 +157,12 @@ impl Protocol {
             if riak().find_request(name).is_none() {
                 return text;
             }
+            // Every release of Riak has this request.
+            if self.find_request("RpbGetReq").is_some() {
+                return format!(
+                    "{text}\nyour copy of Riak's schema lacks {name}: without --proto, the built-in schema is used"
+                );
+            }
             format!("{text}\nRiak's schema was left out because it conflicts with yours: {name} works without --proto")
         })
     }

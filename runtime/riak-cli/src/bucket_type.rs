@@ -37,8 +37,8 @@ const UNRECORDED_PROPS_ADVICE: &str = r#"The command below lacks the type's hook
 and other properties, such as node_confirms, sync_on_write and small_vclock.
 `riak admin bucket-type status TYPE` shows them in the other cluster. If the type has its own, set them before the import,
 because a later change of chash_keyfun or backend hides objects. On all nodes, define the backend in riak.conf, install the
-modules of the functions, and load them with `riak eval 'code:load_file(MODULE).'`. Then add these properties to "props",
-with "postcommit" in the form of "precommit":
+modules of the functions, and load them with `riak eval 'code:load_file(MODULE).'`. Then add the missing properties to "props".
+The backend and the functions have this form, with "postcommit" like "precommit":
   "backend":"NAME","chash_keyfun":{"mod":"MODULE","fun":"FUNCTION"},"precommit":[{"mod":"MODULE","fun":"FUNCTION"}]"#;
 
 /// Reports whether the bucket type of a location has the property `datatype`.

@@ -61,7 +61,7 @@ macro_rules! option {
 #[allow(deprecated)]
 pub const PARAMETERS: &[Parameter] = &[
     option!("timeout", TIME_OR_OFF, "off", time_or_off => cluster.timeout,
-        "how long a short call may take, retries included; without this, only the attempts have limits; with TLS, connecting can take this time plus wait_timeout; no deadline for a map-reduce job, but map_reduce_over sends it to Riak, which enforces it"),
+        "how long a short call may take, retries included; without this, only the attempts have limits; with TLS, connecting can take this time plus wait_timeout; a map-reduce job gets no deadline, but map_reduce_over sends this time to Riak, which enforces it"),
     option!("query_timeout", TIME_OR_OFF, "off", time_or_off => cluster.query_timeout,
         "how long each page of an index query, or a query without pages, may take, retries included; a page normally has to arrive within half of this time, and within attempt_timeout; does not limit streamed responses, listings, scans or map-reduce"),
     option!("discover", "off, dns or membership", "off", discovery_source => discovery.source,

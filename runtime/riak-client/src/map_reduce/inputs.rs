@@ -62,8 +62,9 @@ impl Inputs {
     ///
     /// Riak merges no siblings, so the inputs are the entries of the index: an object is an input for each term in the
     /// range that any of its siblings has. To count it once, begin the job with
-    /// [`reduce_set_union`](crate::MapReduce::reduce_set_union). With `all` and `by_key`, deleted objects are inputs until
-    /// Riak has removed them.
+    /// [`reduce_set_union`](crate::MapReduce::reduce_set_union), but note that later phases can then
+    /// [miss inputs under overload](crate::Riak::map_reduce_over). With `all` and `by_key`, deleted objects are inputs
+    /// until Riak has removed them.
     ///
     /// The job fails with [`MapReduceError::Job`](crate::MapReduceError::Job) if the range is empty, or if Riak cannot
     /// select it: a range of a type with an [order](RiakTerm::order) of its own, such as decimals or integer keys, a range

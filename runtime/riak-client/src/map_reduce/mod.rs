@@ -178,7 +178,7 @@ impl<C: Call> MapReduce<'_, C> {
     /// Sets the time limit that is sent with the job, and that Riak enforces. The default is the timeout of the client's
     /// calls. If these calls have no timeout, the job gets a day, provided that each result arrives within an hour.
     ///
-    /// This is no deadline, because a frozen node enforces nothing. For a deadline, set a timeout with [`Riak::with`].
+    /// This is not a deadline, because a frozen node enforces nothing. For a deadline, set a timeout with [`Riak::with`].
     pub fn timeout(mut self, timeout: Duration) -> Self {
         self.timeout = Some(timeout);
         self

@@ -1,12 +1,7 @@
 //! Tests of schemas that import an edited copy of `riak_options.proto`.
 
-use std::path::Path;
-use std::process::Output;
-
-use crate::generating::{self, Schemas, Settings, Texts, assert_same, command, protoc};
+use crate::generating::{self, Program, Texts, assert_same, command, protoc};
 use crate::source::Files;
-
-type Program = fn(&Schemas, Settings<'_>, &Path) -> Output;
 
 const OPTIONS: [(&str, u32); 5] =
     [("operation", 50100), ("error", 50101), ("field", 50102), ("code", 50103), ("kind", 50104)];

@@ -1,12 +1,7 @@
 //! Tests that a schema's own options give the same output with the numbers of Riak's options as with other numbers.
 
-use std::path::Path;
-use std::process::Output;
-
-use crate::generating::{self, Schemas, Settings, Texts, assert_same, command, protoc};
+use crate::generating::{self, Program, Schemas, Settings, Texts, assert_same, command, protoc};
 use crate::source::Files;
-
-type Program = fn(&Schemas, Settings<'_>, &Path) -> Output;
 
 /// For each case: the extended message, the declaration of the option `own`, and a schema that sets the option.
 const CASES: [(&str, &str, &str); 7] = [

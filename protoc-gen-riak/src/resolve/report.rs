@@ -23,6 +23,11 @@ impl SourceLocation {
         Self::default()
     }
 
+    /// Returns a position with a file, but without a line.
+    pub(crate) fn whole_file(name: &str) -> Self {
+        Self { file: name.to_owned(), ..Self::default() }
+    }
+
     /// Returns `file:line`, for a message that refers to a second position.
     pub(crate) fn short(&self) -> String {
         if self.line == 0 { self.file.clone() } else { format!("{}:{}", self.file, self.line) }

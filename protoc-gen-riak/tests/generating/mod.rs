@@ -148,12 +148,11 @@ pub fn command(schemas: &Schemas, settings: Settings<'_>, out: &Path) -> Output 
     command.args(&schemas.files).output().unwrap()
 }
 
+/// [`command`] or [`protoc`].
+pub type Program = fn(&Schemas, Settings<'_>, &Path) -> Output;
+
 /// Runs the command or `protoc`. Returns the code and the warnings.
-pub fn run(
-    program: fn(&Schemas, Settings<'_>, &Path) -> Output,
-    schemas: &Schemas,
-    settings: Settings<'_>,
-) -> (Texts, Vec<String>) {
+pub fn run(program: Program, schemas: &Schemas, settings: Settings<'_>) -> (Texts, Vec<String>) {
     let out = tempfile::tempdir().unwrap();
     let output = program(schemas, settings, out.path());
     let stderr = String::from_utf8(output.stderr).unwrap();

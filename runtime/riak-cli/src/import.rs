@@ -38,7 +38,7 @@ const MAX_STOP_DELAY: Duration = Duration::from_secs(5);
 const UNKNOWN_INCREMENT: &str = "the increment may have been applied, and was not repeated: when all nodes are up, run \
                                  the same command again";
 
-/// This also follows a resumed import, for which `--replace` would be wrong, so it advises nothing.
+/// Worded as information, not as advice, because a resumed import prints this notice, too, and needs no `--replace`.
 const EXISTING_OBJECTS_NOTICE: &str =
     "existing objects are not overwritten; --replace overwrites them, and with them all changes since the export";
 

@@ -147,7 +147,7 @@ impl Protocol {
     /// # Errors
     ///
     /// If there is no such request. The text names the request with the most similar name, or else some requests of
-    /// the schema. For a request of Riak, it also says why the schema lacks it.
+    /// the schema. If the request is one of Riak's, the text also says why it is missing.
     pub fn request(&self, name: &str) -> Result<u8, String> {
         self.find_request(name).ok_or_else(|| {
             let names = self.operations.keys().filter_map(|code| self.name(*code));
@@ -157,7 +157,7 @@ impl Protocol {
             if riak().find_request(name).is_none() {
                 return text;
             }
-            // Every release of Riak has this request.
+            // Every release has `RpbGetReq`, so a schema with this request includes a copy of Riak's.
             if self.find_request("RpbGetReq").is_some() {
                 return format!(
                     "{text}\nyour copy of Riak's schema lacks {name}: without --proto, the built-in schema is used"

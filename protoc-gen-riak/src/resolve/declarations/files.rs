@@ -35,7 +35,7 @@ pub(crate) fn resolve<'a>(
     let emitted = emitted_files(&by_name, to_generate, &is_mapped);
     for file in emitted.iter().filter_map(|name| by_name.get(name)).filter(|file| declares_only_options(file)) {
         if file.message_type.is_empty() && file.enum_type.is_empty() {
-            let location = SourceLocation { file: file.name().to_owned(), ..SourceLocation::default() };
+            let location = SourceLocation::whole_file(file.name());
             report.warn(
                 &location,
                 "this file only declares options without types of their own, for which there is no code",

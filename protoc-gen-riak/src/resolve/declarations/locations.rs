@@ -55,7 +55,7 @@ impl<'a> Locations<'a> {
 
     /// Returns a position with the file, but without a line.
     pub(crate) fn whole_file(&self) -> SourceLocation {
-        SourceLocation { file: self.file.to_owned(), ..SourceLocation::default() }
+        SourceLocation::whole_file(self.file)
     }
 
     fn start(&self, location: &Location) -> Option<SourceLocation> {

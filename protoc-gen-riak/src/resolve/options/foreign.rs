@@ -2,8 +2,8 @@
 //!
 //! Protobuf leaves the numbers 50000 to 99999 to each organisation, and a descriptor stores the value of an option under
 //! its number, without its name. An option is *foreign* if it has the number and the extendee of one of Riak's options,
-//! but another short name. In a copy of `riak_options.proto`, such an option is Riak's, which the user has renamed,
-//! unless the copy has given Riak's option another number. A copy may have any path and package.
+//! but another short name. A copy of `riak_options.proto` may rename Riak's options, and have any path and package:
+//! [`RiakOption::declaration_in_copy`] decides which options of a copy are Riak's.
 //!
 //! The built-in parser refuses two declarations of a number, but `protoc` only warns. So a number can mean different
 //! options in different files: a file can set only the options that it declares or imports.
@@ -28,7 +28,7 @@ struct RiakOption {
     name: &'static str,
     number: u32,
     extendee: &'static str,
-    /// The short name of the option's message or enum. `None` for a scalar type, which any other option may have, too.
+    /// The short name of the option's message or enum. `None` for a scalar type, because that identifies no option.
     type_name: Option<&'static str>,
 }
 
@@ -82,7 +82,7 @@ pub(crate) fn warn_about_renumbered_options(file: &FileDescriptorProto, report: 
                  {number}: restore the number {}",
                 option.number
             );
-            report.warn(&SourceLocation { file: file.name().to_owned(), ..SourceLocation::default() }, text);
+            report.warn(&SourceLocation::whole_file(file.name()), text);
         }
     }
 }
@@ -118,7 +118,7 @@ impl RiakOption {
             let has_type = self.type_name == Some(last_part(extension.type_name()));
             let has_number = extension.number().cast_unsigned() == self.number;
             let matches = u8::from(has_type) + u8::from(has_number) + u8::from(extension.name() == self.name);
-            // The name counts least in a tie, because a user may rename Riak's option to give its name to another.
+            // The name counts least in a tie, because a user's own option may have the old name of a renamed option.
             let rank = (matches, has_type, has_number);
             (matches > 0).then_some((rank, extension))
         });
@@ -217,7 +217,7 @@ impl<'a> ForeignOptions<'a> {
                     "this file sets the option with the number {number}, which can be `{name}` or Riak's \
                      `{riak_name}`: give `{name}` in {file_name} another number"
                 );
-                report.error(&SourceLocation { file: file.name().to_owned(), ..SourceLocation::default() }, text);
+                report.error(&SourceLocation::whole_file(file.name()), text);
             }
         }
         Self { all, visible: foreign }

@@ -116,8 +116,8 @@ impl Describer<'_> {
         }
     }
 
-    /// Reports an error at one of two extensions with the same number. It must not advise to change the number of one of
-    /// Riak's options, because that option would then be ignored.
+    /// Reports an error at one of two extensions with the same number. Prefers the user's extension, because Riak's
+    /// options are ignored if they are renumbered.
     fn report_duplicate_number(&mut self, first: &ExtensionInfo<'_>, second: &ExtensionInfo<'_>) {
         let number = first.field.number;
         // If one copy of `riak_options.proto` declares both, only the name tells which is Riak's.

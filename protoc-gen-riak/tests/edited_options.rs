@@ -132,6 +132,19 @@ fn an_added_option_with_the_number_of_a_renumbered_option_is_not_riaks() {
     }
 }
 
+#[test]
+fn an_added_option_with_the_number_of_a_renumbered_code_is_no_message_code() {
+    for (ty, value) in [("uint32", "7"), ("uint32", "2024"), ("bool", "true"), ("string", "'rows'")] {
+        let own = format!("extend google.protobuf.MessageOptions {{ optional {ty} own = 50103; }}");
+        let schema = format!("{SCHEMA} message Row {{ option (riak.own) = {value}; }}");
+        for program in [command, protoc] {
+            let (code, warnings) = generate(program, &schema, &(renumber(&original(), 50103) + &own));
+            assert!(code["a.rs"].contains("Coded for Req") && !code["a.rs"].contains("Coded for Row"), "{ty}");
+            assert!(warnings.concat().contains("`code` is ignored"), "{warnings:?}");
+        }
+    }
+}
+
 /// Returns the command's errors for each order in which a schema can import `own.proto` and `riak_options.proto`.
 fn errors_in_both_orders(own: &str, copy: Option<&str>) -> [String; 2] {
     [["own", "riak_options"], ["riak_options", "own"]].map(|[first, second]| {

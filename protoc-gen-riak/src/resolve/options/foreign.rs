@@ -28,7 +28,7 @@ struct RiakOption {
     name: &'static str,
     number: u32,
     extendee: &'static str,
-    /// The short name of the option's message or enum. `None` for a scalar type, because that identifies no option.
+    /// The short name of the option's message or enum. `None` for a scalar type, which unrelated options can have, too.
     type_name: Option<&'static str>,
 }
 
@@ -117,10 +117,10 @@ impl RiakOption {
         let candidates = extensions(file).filter(|it| it.extendee() == self.extendee).filter_map(|extension| {
             let has_type = self.type_name == Some(last_part(extension.type_name()));
             let has_number = extension.number().cast_unsigned() == self.number;
-            let matches = u8::from(has_type) + u8::from(has_number) + u8::from(extension.name() == self.name);
-            // The name counts least in a tie, because a user's own option may have the old name of a renamed option.
-            let rank = (matches, has_type, has_number);
-            (matches > 0).then_some((rank, extension))
+            let has_name = extension.name() == self.name;
+            // The number alone ranks last, because a user may renumber Riak's option to free its number.
+            let rank = [has_number && (has_type || has_name), has_type, has_name, has_number];
+            rank.contains(&true).then_some((rank, extension))
         });
         candidates.max_by_key(|(rank, _)| *rank).map(|(_, extension)| extension)
     }

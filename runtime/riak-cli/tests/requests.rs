@@ -249,6 +249,12 @@ async fn call_says_why_a_request_of_riak_is_unknown() {
         }
     });
 
+    let text = "import 'riak_options.proto'; message RpbGetReq {} message Row {}
+        service Rows { rpc Read(RpbGetReq) returns (Row) { option (riak.operation) = { request: 9 response: 10 }; } }";
+    let own_get = dir_with(&[("app.proto", text)]);
+    riak(&node, &["call", "--proto", own_get.path().join("app.proto").to_str().unwrap(), "put"])
+        .assert_fails(2, "conflicts with yours");
+
     let older_release = dir_with(&[
         ("riak.proto", include_str!("../../../proto/riak.proto")),
         ("riak_kv.proto", &include_str!("../../../proto/riak_kv.proto").replace("RpbCoverageReq", "Other")),

@@ -157,8 +157,8 @@ impl Protocol {
             if riak().find_request(name).is_none() {
                 return text;
             }
-            // Every release has `RpbGetReq`, so a schema with this request includes a copy of Riak's.
-            if self.find_request("RpbGetReq").is_some() {
+            // Every release has this method, so a schema with the method includes a copy of Riak's schema.
+            if self.operations.values().any(|found| found.operation.name == "RiakKv.Get") {
                 return format!(
                     "{text}\nyour copy of Riak's schema lacks {name}: without --proto, the built-in schema is used"
                 );

@@ -300,6 +300,43 @@ fn a_time_has_the_same_term_in_every_crate() {
     assert!(error.to_string().contains("no time such as `1970-01-01T00:00:00.000000000Z`"), "{error}");
 }
 
+/// Another program may store a time where this one expects a date.
+#[test]
+fn a_date_reads_a_time_as_its_day_in_utc_on_both_sides_of_1970() {
+    let check = |text: &str, day: &str| {
+        let term = text.to_owned().into();
+        assert_eq!(chrono::NaiveDate::from_term(&term).unwrap().to_string(), day, "chrono: {text}");
+        assert_eq!(time::Date::from_term(&term).unwrap().to_string(), day, "time: {text}");
+        assert_eq!(jiff::civil::Date::from_term(&term).unwrap().to_string(), day, "jiff: {text}");
+    };
+    for day in ["1969-12-31", "1970-01-01", "1969-12-30", "1970-01-02", "0001-01-01", "1904-02-29", "9999-12-31"] {
+        for time in ["", "T12:00:00Z", "T00:00:00Z", "T00:00:00.000000001Z", "T00:00:01Z", "T23:59:59.999999999Z"] {
+            check(&format!("{day}{time}"), day);
+        }
+    }
+    check("1970-01-01T01:00:00+02:00", "1969-12-31");
+    check("1969-12-31T23:00:00-02:00", "1970-01-01");
+}
+
+#[test]
+fn a_time_keeps_its_day_and_fraction_on_both_sides_of_1970() {
+    fn check<T: RiakTerm>(zone: &str) {
+        for day in ["1969-12-30", "1969-12-31", "1970-01-01"] {
+            for time in ["00:00:00.000000000", "12:00:00.500000000", "23:59:59.999999900"] {
+                let term = format!("{day}T{time}{zone}").into();
+                assert_eq!(T::from_term(&term).unwrap().to_term(), term, "{}", std::any::type_name::<T>());
+            }
+        }
+    }
+    check::<SystemTime>("Z");
+    check::<DateTime<Utc>>("Z");
+    check::<jiff::Timestamp>("Z");
+    check::<time::OffsetDateTime>("Z");
+    check::<chrono::NaiveDateTime>("");
+    check::<jiff::civil::DateTime>("");
+    check::<time::PrimitiveDateTime>("");
+}
+
 #[derive(Clone, Debug, Default, PartialEq, RiakMap)]
 struct Account {
     id: Option<Uuid>,

@@ -116,8 +116,8 @@ impl Time for jiff::civil::Date {
     }
 
     fn of(nanos: i128) -> Option<Self> {
-        let (seconds, _) = split_seconds(nanos)?;
-        Self::constant(1970, 1, 1).checked_add(jiff::SignedDuration::from_secs(seconds)).ok()
+        // `Date::checked_add` rounds toward zero, which would give the next day for a time before 1970.
+        jiff::civil::DateTime::of(nanos).map(jiff::civil::DateTime::date)
     }
 }
 

@@ -636,6 +636,18 @@ async fn objects_that_cannot_be_read_are_reported() {
         .assert_fails(4, "could not be read: export it again");
 }
 
+/// Repeating the command that made the backup would replace its good values with the damaged ones.
+#[tokio::test(flavor = "multi_thread")]
+async fn the_error_for_a_truncated_backup_warns_against_exporting_over_it() {
+    let node = node().await;
+    riak(&node, &["put", "users", "ada", "good"]).text();
+    let exported = riak(&node, &["export", "users"]);
+    let (truncated, _) = exported.text().split_once(r#"{"end""#).unwrap();
+    let imported = riak_with_input(&node, &["import", "--replace"], truncated.as_bytes());
+    imported.assert_fails(4, "riak-cli: an export was cut off, or lacks objects that could not be read: ");
+    imported.assert_fails(4, "a pipe or a new file, never over the input file");
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn errors_name_the_object() {
     let node = node().await;

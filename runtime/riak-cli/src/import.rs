@@ -5,7 +5,6 @@
 //! siblings.
 
 use std::collections::{HashMap, HashSet};
-use std::future;
 use std::io::{self, IsTerminal};
 use std::time::Duration;
 
@@ -18,6 +17,7 @@ use tokio::time::sleep;
 
 use crate::bucket_type::{how_to_create, is_for_data_types};
 use crate::cluster::{ClusterArgs, are_all_nodes_down};
+use crate::ctrl_c;
 use crate::data_type::DataTypeValue;
 use crate::export::ExportMark;
 use crate::failure::{Failure, error_text, how_to_pipe, print_message, with_subject};
@@ -91,7 +91,7 @@ pub(crate) async fn run(cluster: &ClusterArgs, args: ImportArgs) -> Result<(), F
     };
     tokio::select! {
         biased;
-        () = ctrl_c() => Err(import.finish_interrupted().await),
+        () = ctrl_c::wait() => Err(import.finish_interrupted().await),
         result = import.run(input::values()) => result,
     }
 }
@@ -106,13 +106,6 @@ fn describe_invalid_line(line: usize, value: &[u8], error: &serde_json::Error) -
     }
     let column = if error.line() == 1 { format!(", column {}", error.column()) } else { String::new() };
     format!("line {line}{column}: {}", text::json_error(error))
-}
-
-/// Waits until the user presses Ctrl-C.
-async fn ctrl_c() {
-    if tokio::signal::ctrl_c().await.is_err() {
-        future::pending::<()>().await;
-    }
 }
 
 struct Import<'s> {
@@ -313,7 +306,7 @@ impl Import<'_> {
         tokio::select! {
             () = finish_writes => {}
             () = sleep(MAX_STOP_DELAY) => {}
-            () = ctrl_c() => {}
+            () = ctrl_c::wait() => {}
         }
         for location in self.writes.abandon() {
             self.progress.print_above(&format!("riak-cli: {}: {UNKNOWN_INCREMENT}", object_name(&location)));

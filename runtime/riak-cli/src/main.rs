@@ -8,6 +8,7 @@
 mod bucket_type;
 mod call;
 mod cluster;
+mod ctrl_c;
 mod data_type;
 mod delete;
 mod escape;
@@ -122,7 +123,10 @@ fn main() -> ExitCode {
         }
         Err(error) => Err(Failure::Failed(error.to_string())),
     };
-    result.map_or_else(Failure::report, |()| ExitCode::SUCCESS)
+    let exit_code = result.map_or_else(Failure::report, |()| ExitCode::SUCCESS);
+    #[cfg(unix)]
+    ctrl_c::reraise_on_terminal();
+    exit_code
 }
 
 async fn run(Arguments { cluster, command }: Arguments) -> Result<(), Failure> {

@@ -16,6 +16,8 @@ mod progress;
 mod requests;
 #[path = "../../../tests/integration/command/schema_dirs.rs"]
 mod schema_dirs;
+#[cfg(unix)]
+mod shell_loops;
 mod slow_links;
 #[cfg(unix)]
 mod terminal;

@@ -172,8 +172,9 @@ async fn results_have_the_requested_type() {
     let [(_bucket, key)] = <[(String, String); 1]>::try_from(elders().all().await.unwrap()).unwrap();
     assert_eq!(key, "grace");
 
-    let sum = riak.map_reduce_over(Inputs::bucket("ages")).map_object_value().reduce_string_to_integer();
-    let mut sum = sum.reduce_sum().timeout(Duration::from_secs(60)).stream::<i64>().await.unwrap();
+    let ages = || riak.map_reduce_over(Inputs::bucket("ages")).map_object_value().reduce_string_to_integer();
+    assert_eq!(ages().all::<i64>().await.unwrap().iter().sum::<i64>(), 162);
+    let mut sum = ages().reduce_sum().timeout(Duration::from_secs(60)).stream::<i64>().await.unwrap();
     assert_eq!(sum.next().await.unwrap().unwrap(), 162);
     assert!(sum.next().await.is_none());
 
@@ -284,6 +285,7 @@ async fn a_reduce_phase_that_returns_keys_of_a_bucket_type_is_explained() {
     for job in [job().reduce_sort(), job().reduce_set_union(), job().reduce_identity()] {
         let text = job.all::<Value>().await.unwrap_err().to_string();
         assert!(text.contains("bucket type") && text.contains("without phases"), "{text}");
+        assert!(!text.contains("add a map phase"), "under overload, that phase can miss inputs: {text}");
     }
     for inputs in [Inputs::bucket("towns"), Inputs::bucket_by_scanning_the_cluster("towns"), Inputs::keys([location])] {
         let job = riak.map_reduce_over(inputs.of_type("siblings"));

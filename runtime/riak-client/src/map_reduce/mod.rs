@@ -58,25 +58,24 @@ impl<C: Call> Riak<C> {
     /// # async fn example(riak: riak_client::Riak) -> Result<(), riak_client::MapReduceError> {
     /// use riak_client::Inputs;
     ///
-    /// // The sum of the objects' values, which are numbers.
+    /// // Prints the sum of the objects' values, which are numbers.
     /// let sold: Vec<i64> = riak
     ///     .map_reduce_over(Inputs::index("receipts", "day_int", 20_261_201..=20_261_231))
     ///     .map_object_value()
     ///     .reduce_string_to_integer()
-    ///     .reduce_sum()
     ///     .all()
     ///     .await?;
-    /// println!("{sold:?}");
+    /// println!("{}", sold.iter().sum::<i64>());
     /// # Ok(())
     /// # }
     /// ```
     ///
-    /// **An overloaded Riak can return a wrong result without an error, if another phase follows a reduce phase**, as
-    /// here. `docs/map-reduce.md` has the remedies.
-    ///
     /// Each phase gets the results of the phase before it; the caller gets the results of the last phase. A job without
     /// phases returns the bucket and the key of each input, followed by `null` and the bucket type if the input has a
     /// bucket type.
+    ///
+    /// **An overloaded Riak can return a wrong result without an error, if another phase follows a reduce phase.**
+    /// For the remedies, see "Phases" in `docs/map-reduce.md`.
     ///
     /// A job reads all objects in its inputs, so use it for reports, not while a user waits.
     pub fn map_reduce_over(&self, inputs: Inputs) -> MapReduce<'_, C> {

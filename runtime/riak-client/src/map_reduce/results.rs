@@ -203,7 +203,7 @@ impl fmt::Display for MapReduceError {
                  which the formats `cbor`, `msgpack` and `protobuf` are not, and whole objects need a further phase. \
                  Read such objects with a query or `get_many`, or let an Erlang function of yours make text of them. \
                  In a bucket type, Riak also cannot write the keys that a reduce phase such as `reduce_sort` returns: \
-                 run the job without phases, or add a map phase after that phase",
+                 run the job without phases",
             ),
             Self::Call(error) => error.fmt(f),
             Self::Phase { phase, reason, input } => {

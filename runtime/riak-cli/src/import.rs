@@ -145,8 +145,8 @@ impl InputCounts {
         let Self { objects, exports, ended_exports, exported_objects } = self;
         if ended_exports < exports {
             // The input may be a backup, whose good values a new export would replace with damaged ones.
-            let text = "an export was cut off, or lacks objects that could not be read: export it again only if its \
-                        source is undamaged, and to a pipe or a new file, never over the input file";
+            let text = "an export was cut off, or lacks objects that could not be read: export it again only if the \
+                        exported bucket is undamaged; write to a pipe or a new file, never over the input file";
             return Some(text.to_owned());
         }
         (objects < exported_objects).then(|| format!("the input has {objects} of {exported_objects} exported objects"))

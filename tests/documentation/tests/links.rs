@@ -81,7 +81,7 @@ fn no_page_refers_to_a_name_that_is_not_registered() {
 }
 
 /// Applications need the client's minimum version of Rust. A clone of the repository needs the highest minimum version
-/// of all its crates.
+/// of all its crates, which is that of `riak-testkit`.
 #[test]
 fn documented_rust_versions_match_the_manifests() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
@@ -94,6 +94,7 @@ fn documented_rust_versions_match_the_manifests() {
     for (page, text) in pages() {
         let expected = match page.file_name().unwrap().to_str().unwrap() {
             "client.md" => vec![client.as_str()],
+            "testing.md" => vec![clone.as_str()],
             "README.md" if page.parent().unwrap().ends_with("../..") => vec![clone.as_str(), &client],
             _ => vec![],
         };

@@ -34,12 +34,13 @@ mod unix {
         IS_CAUGHT.store(true, Ordering::SeqCst);
     }
 
-    /// Ends the process by SIGINT if it has caught that signal, because only then does bash leave a loop or script.
+    /// Re-raises a caught SIGINT, because bash leaves a loop or script only if that signal terminates its child.
+    /// Call this after the last output, because the process then ends at once.
     ///
     /// Does nothing without a terminal, because programs that interrupt an import rely on its exit code.
     pub(crate) fn reraise_on_terminal() {
         let has_terminal = io::stdout().is_terminal() || io::stderr().is_terminal();
-        // The signal has no effect on process 1 of a container, so `emulate_default_handler` would abort there.
+        // SIGINT cannot terminate process 1 of a container, and `emulate_default_handler` then falls back to `abort`.
         if IS_CAUGHT.load(Ordering::SeqCst) && has_terminal && process::id() != 1 {
             let _ = signal_hook::low_level::emulate_default_handler(SIGINT);
         }

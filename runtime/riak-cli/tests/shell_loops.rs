@@ -22,7 +22,8 @@ fn interrupt_group(leader: &Child) {
 /// Restores the buckets `a` and `b` in a loop of bash, and presses Ctrl-C during the write to `a`. Checks that the loop
 /// ends without changing `b`. `redirection` applies to each import, and can append to the file `log`.
 async fn check_loop_ends(redirection: &str) {
-    // If the tests run in the background, they ignore SIGINT, and bash would inherit that. It inherits no handler.
+    // Tests that run in the background ignore SIGINT, and bash would inherit that. With a handler installed here,
+    // `exec` resets the signal to its default action.
     signal_hook::flag::register_conditional_default(SIGINT, Arc::new(true.into())).unwrap();
     let node = GatedNode::start(MessageCode::RpbPutReq).await;
     let dir = tempfile::tempdir().unwrap();

@@ -4,7 +4,7 @@
 //! file that was cut off.
 
 use std::future::ready;
-use std::io::{self, BufWriter, Write};
+use std::io::{self, BufWriter, IsTerminal, Write};
 
 use futures_util::StreamExt;
 use riak_client::jobs::{Job, ResultOrder, run_jobs};
@@ -20,7 +20,7 @@ use crate::location::{BucketArgs, object_name};
 use crate::object::{self, ExportedObject};
 use crate::outage::repeat_read;
 use crate::output::json_line;
-use crate::progress::Progress;
+use crate::progress::{Progress, Visibility};
 use crate::text::{self, Text};
 
 /// Write all objects of a bucket as JSON lines, with siblings, indexes and metadata
@@ -73,10 +73,14 @@ pub(crate) async fn run(cluster: &ClusterArgs, args: ExportArgs) -> Result<(), F
         Some(name) => recorded_props(&riak, name).await?,
         None => Map::new(),
     };
-    let keys = all_keys(&riak, &bucket, args.scan).await?;
+    // A terminal merges both outputs. If its output is saved, as by `ssh -t … > FILE`, the progress line and the summary
+    // would damage the file.
+    let are_outputs_merged = io::stdout().is_terminal() && io::stderr().is_terminal();
+    let visibility = if are_outputs_merged { Visibility::Hidden } else { Visibility::Shown };
+    let keys = all_keys(&riak, &bucket, args.scan, visibility).await?;
     let bucket_type = bucket.bucket_type.name.clone().map(Text);
     out.write_all(&json_line(&ExportMark::Export { bucket: Text(bucket.bucket.clone()), bucket_type, props }))?;
-    let mut progress = Progress::new("objects exported");
+    let mut progress = Progress::new("objects exported", visibility);
     write_objects(&riak, &bucket, keys, &mut out, &mut progress).await?;
     start.check_unchanged(&riak).await?;
     let (objects, failed) = progress.end();
@@ -87,14 +91,13 @@ pub(crate) async fn run(cluster: &ClusterArgs, args: ExportArgs) -> Result<(), F
     if failed > 0 {
         return Err(Failure::Partial(format!("objects exported: {objects}, could not be read: {failed}")));
     }
-    print_message(&match objects {
-        0 => {
-            let bucket_name = text::to_line(&bucket.bucket);
-            let bucket_type = bucket.bucket_type.name.as_deref().map_or("default".into(), text::to_line);
-            format!("the bucket {bucket_name} has no objects in the bucket type {bucket_type}")
-        }
-        _ => format!("objects exported: {objects}"),
-    });
+    if objects == 0 {
+        let bucket_name = text::to_line(&bucket.bucket);
+        let bucket_type = bucket.bucket_type.name.as_deref().map_or("default".into(), text::to_line);
+        print_message(&format!("the bucket {bucket_name} has no objects in the bucket type {bucket_type}"));
+    } else if !are_outputs_merged {
+        print_message(&format!("objects exported: {objects}"));
+    }
     Ok(())
 }
 

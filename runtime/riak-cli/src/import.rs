@@ -26,7 +26,7 @@ use crate::location::object_name;
 use crate::membership::CopyStart;
 use crate::object::ExportedObject;
 use crate::outage::repeat_read;
-use crate::progress::Progress;
+use crate::progress::{Progress, Visibility};
 use crate::store::{ImportOutcome, StoreError};
 use crate::target::Target;
 use crate::text::{self, shell_word};
@@ -87,7 +87,7 @@ pub(crate) async fn run(cluster: &ClusterArgs, args: ImportArgs) -> Result<(), F
         type_props: HashMap::new(),
         unchanged_count: 0,
         is_incomplete: false,
-        progress: Progress::hidden("objects read"),
+        progress: Progress::new("objects read", Visibility::Hidden),
     };
     tokio::select! {
         biased;

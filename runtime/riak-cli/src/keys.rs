@@ -18,7 +18,7 @@ use riak_client::{Blob, CallError, Riak, ServerErrorKind};
 use crate::failure::Failure;
 use crate::location::BucketArgs;
 use crate::outage::Outage;
-use crate::progress::Progress;
+use crate::progress::{Progress, Visibility};
 use crate::text;
 
 /// How many keys a page of an index has. Each page is a query of many partitions.
@@ -35,15 +35,20 @@ pub(crate) struct ScanArg {
     scan: bool,
 }
 
-/// Returns the keys of all objects of a bucket.
-pub(crate) async fn all_keys(riak: &Riak, bucket: &BucketArgs, scan: ScanArg) -> Result<NameStream, Failure> {
+/// Returns the keys of all objects of a bucket. `visibility` applies to the progress line of a scan.
+pub(crate) async fn all_keys(
+    riak: &Riak,
+    bucket: &BucketArgs,
+    scan: ScanArg,
+    visibility: Visibility,
+) -> Result<NameStream, Failure> {
     let name = bucket.bucket.clone();
     let request = index_request(bucket, "$bucket", [name.clone(), name]);
     let mut keys = index_keys(riak, request).peekable();
     match Pin::new(&mut keys).peek().await {
         Some(Err(error)) if scan.replaces_query(error) => {
             scan.confirm()?;
-            scanned_keys(riak, bucket).await
+            scanned_keys(riak, bucket, visibility).await
         }
         _ => Ok(keys.err_into().boxed()),
     }
@@ -122,10 +127,10 @@ impl ScanArg {
 }
 
 /// Returns the keys of a bucket that a scan of the cluster finds.
-async fn scanned_keys(riak: &Riak, bucket: &BucketArgs) -> Result<NameStream, Failure> {
+async fn scanned_keys(riak: &Riak, bucket: &BucketArgs, visibility: Visibility) -> Result<NameStream, Failure> {
     let mut outage = Outage::new(riak);
     let file = loop {
-        match scan_to_file(riak, bucket).await {
+        match scan_to_file(riak, bucket, visibility).await {
             Ok(file) => break file,
             Err(ScanError::Call(error)) => outage.wait_after(error).await?,
             Err(ScanError::File(error)) => return Err(temp_file_error(error)),
@@ -141,11 +146,11 @@ enum ScanError {
 }
 
 /// Scans the cluster, and returns a temporary file with the keys of a bucket, one key per line.
-async fn scan_to_file(riak: &Riak, bucket: &BucketArgs) -> Result<File, ScanError> {
+async fn scan_to_file(riak: &Riak, bucket: &BucketArgs, visibility: Visibility) -> Result<File, ScanError> {
     let mut file = BufWriter::new(tempfile::tempfile().map_err(ScanError::File)?);
     let request =
         RpbListKeysReq { r#type: bucket.bucket_type.name.clone(), ..RpbListKeysReq::new(bucket.bucket.clone()) };
-    let mut progress = Progress::new("keys found");
+    let mut progress = Progress::new("keys found", visibility);
     let mut chunks = riak.kv().list_keys(request).await.map_err(ScanError::Call)?;
     while let Some(chunk) = chunks.next().await {
         for key in chunk.map_err(ScanError::Call)?.keys {

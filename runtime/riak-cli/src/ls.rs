@@ -12,6 +12,7 @@ use crate::index::{IndexType, stored_name};
 use crate::keys::{NameStream, ScanArg, all_keys, index_keys, index_request};
 use crate::location::{BucketArgs, TypeArg};
 use crate::outage::repeat_read;
+use crate::progress::Visibility;
 use crate::text;
 
 /// List the buckets of a bucket type, or the keys of a bucket, one a line
@@ -113,7 +114,7 @@ pub(crate) async fn run(cluster: &ClusterArgs, args: LsArgs) -> Result<(), Failu
                 Some(IndexArg { index, range }) => {
                     index_keys(&riak, index_request(&bucket, index, range)).err_into().boxed()
                 }
-                None => all_keys(&riak, &bucket, args.scan).await?,
+                None => all_keys(&riak, &bucket, args.scan, Visibility::Shown).await?,
             }
         }
     };

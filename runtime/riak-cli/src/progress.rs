@@ -11,6 +11,15 @@ use crate::failure::{Failure, print_message};
 /// which all fail when a cluster goes down.
 const MAX_CONSECUTIVE_FAILURES: u32 = 100;
 
+/// Whether a progress line is drawn.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Visibility {
+    /// The line is drawn if standard error is a terminal.
+    Shown,
+    /// Nothing is drawn until [`Progress::show`] is called. Failures are still reported.
+    Hidden,
+}
+
 pub(crate) struct Progress {
     bar: ProgressBar,
     failed: u64,
@@ -18,22 +27,19 @@ pub(crate) struct Progress {
 }
 
 impl Progress {
-    /// Starts to count, and shows the progress line. `label` says what is counted, such as "objects exported".
-    pub(crate) fn new(label: &str) -> Self {
-        let progress = Self::hidden(label);
-        progress.show();
-        progress
-    }
-
-    /// Starts to count, but draws nothing until [`show`](Self::show) is called.
-    pub(crate) fn hidden(label: &str) -> Self {
+    /// Starts to count. `label` says what is counted, such as "objects exported".
+    pub(crate) fn new(label: &str, visibility: Visibility) -> Self {
         let bar = ProgressBar::hidden();
         let style = ProgressStyle::with_template(&format!("{{human_pos}} {label}, {{rate}}{{msg}}"));
         let rate = |state: &ProgressState, out: &mut dyn fmt::Write| {
             let _ = write!(out, "{:.0}/s", state.per_sec());
         };
         bar.set_style(style.expect("the template is valid").with_key("rate", rate));
-        Self { bar, failed: 0, failed_in_a_row: 0 }
+        let progress = Self { bar, failed: 0, failed_in_a_row: 0 };
+        if visibility == Visibility::Shown {
+            progress.show();
+        }
+        progress
     }
 
     pub(crate) fn show(&self) {

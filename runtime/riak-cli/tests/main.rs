@@ -21,6 +21,8 @@ mod shell_loops;
 mod slow_links;
 #[cfg(unix)]
 mod terminal;
+#[cfg(unix)]
+mod terminal_exports;
 mod usage;
 mod working_dir;
 

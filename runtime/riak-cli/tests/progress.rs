@@ -68,3 +68,21 @@ async fn a_scan_shows_its_progress_before_its_first_key() {
     drop(controller);
     export.kill().and_then(|()| export.wait()).unwrap();
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn ls_shows_its_scan_if_both_outputs_are_terminals() {
+    let node = GatedNode::start(MessageCode::RpbListKeysReq).await;
+    node.fail_next(MessageCode::RpbIndexReq, "{indexes_not_supported,riak_kv_bitcask_backend}", usize::MAX);
+    node.hold_after(0);
+    let (controller, terminal) = open_terminal();
+    let mut ls = command(&node, &["ls", "b", "--scan"])
+        .env("TERM", "xterm")
+        .env_remove("NO_COLOR")
+        .stdout(terminal.try_clone().unwrap())
+        .stderr(terminal)
+        .spawn()
+        .unwrap();
+    read_until(&controller, "0 keys found");
+    drop(controller);
+    ls.kill().and_then(|()| ls.wait()).unwrap();
+}

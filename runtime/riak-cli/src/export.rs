@@ -28,7 +28,6 @@ use crate::text::{self, Text};
 #[command(after_help = "\
 Examples:
   riak-cli export users > users.jsonl
-  riak-cli export users | gzip > users.jsonl.gz
   riak-cli export users | riak-cli --url riak://new-1.example.com import
 
 Objects that are written meanwhile may be exported or not. An object that cannot be read is

@@ -1,5 +1,7 @@
 //! Tests of `riak-cli`, which run the program as its users do, against the in-memory node.
 
+#[cfg(unix)]
+mod backups;
 mod copies;
 mod existing_objects;
 mod gate;

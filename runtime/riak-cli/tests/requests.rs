@@ -229,13 +229,21 @@ async fn the_request_of_the_manual_sets_hooks_and_functions() {
     let (_, rest) = page.split_once("call RpbSetBucketReq '").unwrap();
     let (request, _) = rest.split_once('\'').unwrap();
     let node = node().await;
-    riak(&node, &["call", "RpbSetBucketReq", request]).text();
-    let printed = riak(&node, &["props", "users"]);
-    let request: Value = serde_json::from_str(request).unwrap();
-    for name in ["precommit", "chash_keyfun"] {
-        let value = printed.text().lines().find_map(|line| line.strip_prefix(&format!("{name}="))).unwrap();
-        assert_eq!(serde_json::from_str::<Value>(value).unwrap(), request["props"][name]);
-    }
+    let printed = |name: &str| {
+        let props = riak(&node, &["props", "users"]);
+        let value = props.text().lines().find_map(|line| line.strip_prefix(&format!("{name}="))).unwrap();
+        serde_json::from_str::<Value>(value).unwrap()
+    };
+    let assert_sets = |request: &str, name: &str| {
+        riak(&node, &["call", "RpbSetBucketReq", request]).text();
+        assert_eq!(printed(name), serde_json::from_str::<Value>(request).unwrap()["props"][name]);
+    };
+    let default_function = printed("chash_keyfun");
+    assert_sets(request, "precommit");
+    assert_eq!(printed("chash_keyfun"), default_function, "a change would hide the bucket's objects");
+
+    let member = page.split('`').find(|code| code.starts_with(r#""chash_keyfun":"#)).unwrap();
+    assert_sets(&format!(r#"{{"bucket":"users","props":{{{member}}}}}"#), "chash_keyfun");
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -1,0 +1,61 @@
+//! Runs the commands of `docs/copying.md` that back up a bucket and restore it.
+
+use std::fs;
+use std::path::Path;
+use std::process::Command;
+
+use riak_client::MessageCode;
+use riak_testkit::Node;
+
+use crate::{Outcome, PROGRAM, node, riak, run};
+
+/// Returns the first block of shell commands in the manual that contains `text`.
+fn commands_with(text: &str) -> String {
+    let page = fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/copying.md")).unwrap();
+    let mut blocks = page.split("```sh").skip(1).map(|rest| rest.split_once("```").unwrap().0);
+    blocks.find(|block| block.contains(text)).unwrap().to_owned()
+}
+
+fn run_script(node: &Node, dir: &Path, script: &str) -> Outcome {
+    let mut bash = Command::new("bash");
+    bash.args(["-c", &format!("riak-cli() {{ \"$0\" \"$@\"; }}\n{script}"), PROGRAM]);
+    bash.current_dir(dir).env("RIAK_URL", node.url()).env_remove("RIAK_PASSWORD");
+    run(bash, b"")
+}
+
+/// Returns a script that makes a backup at this time. `curl` is a stub, because the in-memory node has no HTTP.
+fn backup_script(time: &str, curl_exit_code: u8) -> String {
+    let commands = commands_with("users.props.json");
+    format!("date() {{ echo {time}; }}\ncurl() {{ echo '{{}}'; return {curl_exit_code}; }}\n{commands}")
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_failed_backup_leaves_the_previous_backup_whole() {
+    let (source, temp_dir) = (node().await, tempfile::tempdir().unwrap());
+    let dir = temp_dir.path();
+    riak(&source, &["put", "users", "ada", "good"]).text();
+    run_script(&source, dir, &backup_script("1", 0)).text();
+    let read = |name| fs::read_to_string(dir.join("users-1").join(name)).unwrap();
+    let first_backup = || ["users.jsonl", "users.props", "users.props.json"].map(read);
+    let before = first_backup();
+
+    riak(&source, &["put", "users", "ada", "damaged"]).text();
+    let assert_fails = |script: &str| run_script(&source, dir, script).assert_fails(1, "the backup has failed");
+    // The first backup already has this time in its name.
+    assert_fails(&backup_script("1", 0));
+    assert_fails(&backup_script("2", 22));
+    assert_fails(&format!("set -e\n{}\necho continued", backup_script("3", 22)));
+    source.fail_next(MessageCode::RpbIndexReq, "Permission denied", 1);
+    assert_fails(&backup_script("4", 0));
+    assert_eq!(first_backup(), before);
+    for name in ["users-2", "users-3", "users-4"] {
+        assert!(!dir.join(name).exists(), "{name}");
+    }
+
+    run_script(&source, dir, &format!("dir=users-1\n{}", commands_with("import --replace <"))).text();
+    assert_eq!(riak(&source, &["get", "users", "ada"]).text(), "good");
+    let target = node().await;
+    let import = commands_with("import <").replace("riak://new-1.example.com", &format!("'{}'", target.url()));
+    run_script(&source, dir, &format!("dir=users-1\n{import}")).text();
+    assert_eq!(riak(&target, &["get", "users", "ada"]).text(), "good");
+}

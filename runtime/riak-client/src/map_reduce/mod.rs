@@ -58,14 +58,14 @@ impl<C: Call> Riak<C> {
     /// # async fn example(riak: riak_client::Riak) -> Result<(), riak_client::MapReduceError> {
     /// use riak_client::Inputs;
     ///
-    /// // Prints the sum of the objects' values, which are numbers.
-    /// let sold: Vec<i64> = riak
-    ///     .map_reduce_over(Inputs::index("receipts", "day_int", 20_261_201..=20_261_231))
+    /// // Prints the sum of the objects' values, which are numbers of bytes.
+    /// let bytes: Vec<i64> = riak
+    ///     .map_reduce_over(Inputs::index("downloads", "day_int", 20_261_201..=20_261_231))
     ///     .map_object_value()
     ///     .reduce_string_to_integer()
     ///     .all()
     ///     .await?;
-    /// println!("{}", sold.iter().sum::<i64>());
+    /// println!("about {} bytes", bytes.iter().sum::<i64>());
     /// # Ok(())
     /// # }
     /// ```
@@ -73,6 +73,9 @@ impl<C: Call> Riak<C> {
     /// Each phase gets the results of the phase before it; the caller gets the results of the last phase. A job without
     /// phases returns the bucket and the key of each input, followed by `null` and the bucket type if the input has a
     /// bucket type.
+    ///
+    /// **If a node stops during a job, the job can succeed without some objects**, whatever its phases. Where each object
+    /// counts, use a [query](crate::typed::IndexQuery).
     ///
     /// **An overloaded Riak can return a wrong result without an error, if another phase follows a reduce phase.**
     /// For the remedies, see "Phases" in `docs/map-reduce.md`.

@@ -86,8 +86,9 @@ use crate::riak_kv::RpbIndexReq;
 /// // The keys alone, which need no reads.
 /// let mut names = users.by_age(36).keys();
 /// // Changes the field by which the objects are found: first all keys, then the updates.
-/// for name in users.by_age(..18).keys().all().await? {
-///     users.update(name, |user| user.age += 1).await?;
+/// // The change has to be safe to repeat, because a key can be listed once for each sibling.
+/// for name in users.by_age(121..).keys().all().await? {
+///     users.update(name, |user| user.age = user.age.min(120)).await?;
 /// }
 /// // With the terms by which they were found.
 /// let mut ages = users.by_age(..18).with_terms();

@@ -106,7 +106,7 @@ fn number_of(variant: &Variant, next: Option<i32>, errors: &mut Errors) -> Optio
     let Some((_, expression)) = &variant.discriminant else { return next };
     let number = number(expression);
     if number.is_none() {
-        errors.add(expression, "the number of a value must be a literal that fits into an `i32`");
+        errors.add(expression, "the number of a value must be an integer literal that fits into an `i32`");
     }
     number
 }

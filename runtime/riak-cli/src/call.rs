@@ -23,7 +23,8 @@ Examples:
       '{\"type\":\"counters\",\"bucket\":\"visits\",\"key\":\"home\",\"op\":{\"counter_op\":{\"increment\":1}}}'
   riak-cli call --proto chess.proto MoveReq '{\"to\":\"e4\"}'
 
-The fields are those of Riak's protocol buffers. Requests that crash a node are refused.")]
+The fields are those of Riak's protocol buffers. Only some of the requests that crash a node
+are refused.")]
 pub(crate) struct CallArgs {
     /// The message, such as `RpbGetReq`, or the name of its operation, such as get
     request: String,

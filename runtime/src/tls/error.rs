@@ -146,7 +146,8 @@ impl fmt::Display for TlsError {
                 f,
                 "`{expected}` is not a subject alternative name of the server's certificate, which has {presented:?} (a \
                  common name does not count): connect to such a name, set the server name (`server_name`) to one, or \
-                 check the chain only (`tls=chain`, `Verify::Chain`)"
+                 check the chain only (`tls=chain`, `Verify::Chain`), which lets anybody with a certificate of a \
+                 trusted authority impersonate a node"
             ),
             Self::Expired { ago } => write!(
                 f,

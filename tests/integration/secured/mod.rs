@@ -140,7 +140,7 @@ async fn the_common_name_is_ignored() {
     let (error, text) = connect_error(config(&secured, tls.clone())).await;
     assert!(matches!(tls_error(&error), TlsError::WrongName { presented, .. } if presented.is_empty()), "{error:?}");
     assert!(text.contains("a common name does not count"), "{text}");
-    assert!(text.contains("`tls=chain`, `Verify::Chain`"), "{text}");
+    assert!(text.contains("`tls=chain`, `Verify::Chain`") && text.contains("impersonate a node"), "{text}");
     Riak::connect(config(&secured, tls.verify(Verify::Chain))).await.unwrap();
 }
 

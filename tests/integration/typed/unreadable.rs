@@ -96,6 +96,28 @@ async fn a_null_in_place_of_a_number_is_explained() {
     assert!(error.contains("`average`: invalid type") && error.contains("make it an `Option`"), "{error}");
 }
 
+#[tokio::test]
+async fn a_field_that_has_moved_to_an_index_is_explained() {
+    #[derive(Debug, Serialize, Deserialize, RiakObject)]
+    #[riak(bucket = "residents")]
+    struct Resident {
+        #[riak(key)]
+        name: String,
+        #[serde(skip)]
+        #[riak(index)]
+        city: String,
+    }
+
+    let riak = connect().await;
+    let residents = riak.typed::<Resident>();
+    let content = RpbContent::new(r#"{"name": "ada", "city": "Ulm"}"#);
+    riak.objects().store_blindly(&residents.location("ada"), content).await.unwrap();
+    let error = residents.get("ada").await.unwrap_err().to_string();
+    for part in ["`city`: the object has none", "`Option` only if the field is new", "\"Using a second field\""] {
+        assert!(error.contains(part), "{error}");
+    }
+}
+
 /// Fails to save an object, and returns the error.
 async fn refused_save<T: RiakObject>(riak: &Riak, object: T) -> String {
     let objects = riak.typed::<T>();

@@ -336,7 +336,10 @@ impl<T: RiakTerm> Terms for T {
     }
 
     fn of_terms(mut terms: Vec<T>) -> Result<Self, ValueFault> {
-        terms.pop().ok_or_else(|| ValueFault::new("the object has none: make it an `Option`"))
+        const MISSING: &str = "the object has none: make it an `Option` only if the field is new or may be absent; if \
+                               the field has moved between the value, an index and metadata, an update could then \
+                               erase its data, so follow \"Using a second field\" in docs/stored-values.md instead";
+        terms.pop().ok_or_else(|| ValueFault::new(MISSING))
     }
 }
 

@@ -24,10 +24,19 @@ enum Fields {
     One(u32),
     //~^ ERROR: a value of a protobuf enum is only a number: for fields, derive a `#[riak(oneof)]`; to keep other numbers, write `#[riak(other)]`
     Two = 1 + 1,
-    //~^ ERROR: the number of a value must be a literal that fits into an `i32`
+    //~^ ERROR: the number of a value must be an integer literal that fits into an `i32`
     #[riak(other)]
     //~^ ERROR: the variant for other numbers must hold an `i32`: write `Other(i32)`
     Other(u32),
+}
+
+#[derive(Clone, Copy, Default, RiakMessage)]
+#[riak(enum)]
+#[repr(u8)]
+enum ByteLiteral {
+    #[default]
+    Buy = b'B',
+    //~^ ERROR: the number of a value must be an integer literal that fits into an `i32`
 }
 
 #[derive(RiakMessage)]

@@ -139,7 +139,7 @@ mod facts {
     enum Fault {
         #[default]
         One = 1 + 1,
-        //~^ ERROR: the number of a value must be a literal that fits into an `i32`
+        //~^ ERROR: the number of a value must be an integer literal that fits into an `i32`
     }
 
     // An error in an enum is reported at the enum only, not at its uses.

@@ -16,7 +16,7 @@ settings! {
     /// use riak_runtime::DecodeLimits;
     /// use riak_runtime::server::ServerConfig;
     ///
-    /// // Limits the size of each request.
+    /// // Limits the size of requests.
     /// let limits = DecodeLimits::new().depth(20).memory(64 * 1024 * 1024);
     /// let config = ServerConfig::new().max_frame(1024 * 1024).decode_limits(limits);
     /// assert_eq!(config.write_buffer, 64 * 1024);

@@ -337,7 +337,7 @@ impl<T: RiakTerm> Terms for T {
 
     fn of_terms(mut terms: Vec<T>) -> Result<Self, ValueFault> {
         const MISSING: &str = "the object has none: make it an `Option` only if the field is new or may be absent; if \
-                               the field has moved between the value, an index and metadata, an update could then \
+                               the field has moved between the value, an index and metadata, an `Option` lets an update \
                                erase its data, so follow \"Using a second field\" in docs/stored-values.md instead";
         terms.pop().ok_or_else(|| ValueFault::new(MISSING))
     }

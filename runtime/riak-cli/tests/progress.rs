@@ -32,6 +32,14 @@ fn read_until(controller: &File, expected: &str) -> String {
     panic!("{expected:?} is not in {output:?}");
 }
 
+/// Starts a node that has no indexes, and does not respond to scans.
+async fn node_with_stalled_scans() -> GatedNode {
+    let node = GatedNode::start(MessageCode::RpbListKeysReq).await;
+    node.fail_next(MessageCode::RpbIndexReq, "{indexes_not_supported,riak_kv_bitcask_backend}", usize::MAX);
+    node.hold_after(0);
+    node
+}
+
 /// In `export | import`, a progress line would erase the question whether to scan.
 #[tokio::test(flavor = "multi_thread")]
 async fn import_draws_nothing_before_its_first_input() {
@@ -60,9 +68,7 @@ async fn import_shows_its_progress_after_its_first_input() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_scan_shows_its_progress_before_its_first_key() {
-    let node = GatedNode::start(MessageCode::RpbListKeysReq).await;
-    node.fail_next(MessageCode::RpbIndexReq, "{indexes_not_supported,riak_kv_bitcask_backend}", usize::MAX);
-    node.hold_after(0);
+    let node = node_with_stalled_scans().await;
     let (mut export, controller) = start(&node, &["export", "b", "--scan"]);
     read_until(&controller, "0 keys found");
     drop(controller);
@@ -71,9 +77,7 @@ async fn a_scan_shows_its_progress_before_its_first_key() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn ls_shows_its_scan_if_both_outputs_are_terminals() {
-    let node = GatedNode::start(MessageCode::RpbListKeysReq).await;
-    node.fail_next(MessageCode::RpbIndexReq, "{indexes_not_supported,riak_kv_bitcask_backend}", usize::MAX);
-    node.hold_after(0);
+    let node = node_with_stalled_scans().await;
     let (controller, terminal) = open_terminal();
     let mut ls = command(&node, &["ls", "b", "--scan"])
         .env("TERM", "xterm")

@@ -29,15 +29,21 @@ pub(crate) fn open_terminal() -> (File, OwnedFd) {
     (controller.into(), terminal)
 }
 
+/// Returns the output of a terminal, after the command has closed its end.
+pub(crate) fn read_all(controller: &mut File) -> String {
+    let mut output = Vec::new();
+    // On Linux, the end of the output is an error.
+    let _ = controller.read_to_end(&mut output);
+    String::from_utf8(output).unwrap()
+}
+
 /// Runs a command whose standard output is a terminal, and returns the output.
 fn on_terminal(node: &Node, args: &[&str]) -> String {
     let (mut controller, terminal) = open_terminal();
     let mut child = command(node, args).stdout(terminal).stderr(Stdio::null()).spawn().unwrap();
-    let mut output = Vec::new();
-    // On Linux, the end of the output is an error.
-    let _ = controller.read_to_end(&mut output);
+    let output = read_all(&mut controller);
     assert!(child.wait().unwrap().success(), "{args:?}");
-    String::from_utf8(output).unwrap().replace("\r\n", "\n")
+    output.replace("\r\n", "\n")
 }
 
 #[track_caller]

@@ -1,6 +1,6 @@
 //! Tests exports whose data and messages go through one terminal, as with `ssh -t`.
 
-use std::io::{Read, Write};
+use std::io::Write;
 use std::process::Stdio;
 
 use riak_client::MessageCode;
@@ -8,7 +8,7 @@ use riak_testkit::Node;
 use serde_json::json;
 
 use crate::copies::objects_by_key;
-use crate::terminal::open_terminal;
+use crate::terminal::{open_terminal, read_all};
 use crate::{command, node, riak, riak_with_input, without_indexes};
 
 /// Runs a command in a terminal, and types `input`. Returns the exit code, and all that the terminal receives.
@@ -23,10 +23,8 @@ fn through_terminal(node: &Node, args: &[&str], input: &str) -> (i32, String) {
         .stderr(terminal)
         .spawn()
         .unwrap();
-    let mut output = Vec::new();
-    // On Linux, the end of the output is an error.
-    let _ = controller.read_to_end(&mut output);
-    (child.wait().unwrap().code().unwrap(), String::from_utf8(output).unwrap())
+    let output = read_all(&mut controller);
+    (child.wait().unwrap().code().unwrap(), output)
 }
 
 /// Exports a bucket through a terminal, imports the output into another node, and compares the objects of both nodes.
@@ -61,7 +59,7 @@ async fn an_export_with_a_scan_can_be_imported() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_question_errors_and_an_empty_bucket_are_shown() {
+async fn prompts_and_other_messages_are_still_shown() {
     let node = without_indexes(node().await);
     let (code, output) = through_terminal(&node, &["export", "users"], "y\n");
     assert!(code == 0 && output.contains("Go on? [y/N]") && output.contains("users has no objects"), "{output}");
@@ -80,13 +78,12 @@ async fn the_summary_is_shown_if_only_one_output_is_a_terminal() {
 
     let (mut controller, terminal) = open_terminal();
     let mut child = export().stdout(Stdio::null()).stderr(terminal).spawn().unwrap();
-    let mut messages = Vec::new();
-    let _ = controller.read_to_end(&mut messages);
+    let messages = read_all(&mut controller);
     assert!(child.wait().unwrap().success());
-    assert!(messages.ends_with(b"objects exported: 1\r\n"), "{}", messages.escape_ascii());
+    assert!(messages.ends_with("objects exported: 1\r\n"), "{messages:?}");
 
     let (mut controller, terminal) = open_terminal();
     let child = export().stdout(terminal).stderr(Stdio::piped()).spawn().unwrap();
-    let _ = controller.read_to_end(&mut Vec::new());
+    read_all(&mut controller);
     assert_eq!(child.wait_with_output().unwrap().stderr, b"objects exported: 1\n");
 }

@@ -72,8 +72,8 @@ pub(crate) async fn run(cluster: &ClusterArgs, args: ExportArgs) -> Result<(), F
         Some(name) => recorded_props(&riak, name).await?,
         None => Map::new(),
     };
-    // A terminal merges both outputs. If its output is saved, as by `ssh -t … > FILE`, the progress line and the summary
-    // would damage the file.
+    // A terminal merges standard output and standard error, so with `ssh -t … > FILE`, the progress line and the summary
+    // would be saved among the objects.
     let are_outputs_merged = io::stdout().is_terminal() && io::stderr().is_terminal();
     let visibility = if are_outputs_merged { Visibility::Hidden } else { Visibility::Shown };
     let keys = all_keys(&riak, &bucket, args.scan, visibility).await?;

@@ -74,8 +74,8 @@ impl<C: Call> Riak<C> {
     /// phases returns the bucket and the key of each input, followed by `null` and the bucket type if the input has a
     /// bucket type.
     ///
-    /// **If a node stops during a job, the job can succeed without some objects**, whatever its phases. Where each object
-    /// counts, use a [query](crate::typed::IndexQuery).
+    /// **If a node stops during a job, the job can succeed without some objects**, whatever its phases. If you need every
+    /// object, use a [query](crate::typed::IndexQuery).
     ///
     /// **An overloaded Riak can return a wrong result without an error, if another phase follows a reduce phase.**
     /// For the remedies, see "Phases" in `docs/map-reduce.md`.

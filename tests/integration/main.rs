@@ -33,6 +33,7 @@ mod objects;
 // Without TLS, the client lacks some options.
 #[cfg(any(feature = "tls", feature = "tls-ring"))]
 mod options;
+mod primary_quorums;
 mod query_timeout;
 mod real_responses;
 mod replay_codes;

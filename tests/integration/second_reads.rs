@@ -295,6 +295,23 @@ async fn the_second_read_keeps_the_options_of_the_request() {
 }
 
 #[tokio::test]
+async fn the_pr_of_a_client_applies_to_the_first_read_only() {
+    let (_node, riak) = start().await;
+    let calls = FallbackResponses::new(riak.carrier());
+    let (behind, location) = (Riak::over(calls.clone()), Location::new("b", "k"));
+    let take_prs = || calls.take_reads().iter().map(|read| read.pr).collect::<Vec<_>>();
+    let (r, pr) = (Quorums::new().r(2), Quorums::new().pr(Quorum::ALL));
+    behind.with_quorums(pr).objects().fetch(&location).await.unwrap();
+    assert_eq!(take_prs(), [Some(Quorum::ALL), Some(Quorum(0))]);
+
+    // `r` turns off the second read in any layer.
+    for (inner, outer) in [(r, pr), (pr, r)] {
+        behind.with_quorums(inner).with_quorums(outer).objects().fetch(&location).await.unwrap();
+        assert_eq!(take_prs(), [Some(Quorum::ALL)]);
+    }
+}
+
+#[tokio::test]
 async fn reads_are_not_repeated_if_their_quorums_are_set_or_they_find_a_tombstone() {
     let (_node, riak) = start().await;
     let calls = FallbackResponses::new(riak.carrier());
@@ -312,7 +329,7 @@ async fn reads_are_not_repeated_if_their_quorums_are_set_or_they_find_a_tombston
         assert_eq!(behind.objects().fetch_as(request.clone()).await.unwrap(), Fetched::NotFound);
         assert_eq!(calls.take_reads().len(), 1, "{request:?}");
     }
-    for quorums in [Quorums::new().r(2), Quorums::new().pr(Quorum::ONE)] {
+    for quorums in [Quorums::new().r(2), Quorums::new().r(2).pr(Quorum::ONE)] {
         let behind = behind.with_quorums(quorums);
         assert_eq!(behind.objects().fetch(&location).await.unwrap(), Fetched::NotFound);
         assert_eq!(behind.objects().fetch_or_fail(location.get()).await.unwrap(), Fetched::NotFound);
@@ -481,6 +498,10 @@ async fn a_deleted_data_type_does_not_come_back_from_a_stale_replica() {
         riak.typed_map::<Profile>("profiles", "ada").edit(|profile| profile.visits += 1).await.unwrap();
     }
     current.typed_map::<Profile>("profiles", "ada").delete().await.unwrap();
+    let riak = Riak::over(StaleReplica { stale: stale.carrier(), current: current.carrier() });
+    assert_eq!(riak.typed_map::<Profile>("profiles", "ada").get().await.unwrap(), None);
+
+    let [stale, current] = [&stale, &current].map(|riak| riak.with_quorums(Quorums::new().pr(Quorum::QUORUM)));
     let riak = Riak::over(StaleReplica { stale: stale.carrier(), current: current.carrier() });
     assert_eq!(riak.typed_map::<Profile>("profiles", "ada").get().await.unwrap(), None);
 }

@@ -106,10 +106,10 @@ fn is_concurrent_without_siblings(history: &History<'_>, outcome: &Outcome) -> b
 }
 
 /// Without a second read, replicas that lack an object can outvote those that have it. There is none in `bulk()`, in a
-/// blind delete, and if the program has set read quorums.
+/// blind delete, and if the program has set `r`.
 fn is_single_read_outvoted(history: &History<'_>, outcome: &Outcome) -> bool {
     let (quorums, job) = (history.scenario.client.quorums, &outcome.job);
-    let is_single_read = quorums.r.or(quorums.pr).is_some()
+    let is_single_read = quorums.r.is_some()
         || matches!(job.method, Method::BulkGet | Method::BulkDelete | Method::ObjectsDeleteBlindly);
     let (n_val, members) = (job.n_val as usize, history.scenario.cluster.members);
     let quorum = if quorums.r == Some(Quorum::ONE) { 1 } else { n_val / 2 + 1 };

@@ -31,8 +31,9 @@ Examples:
   riak-cli export users | riak-cli --url riak://new-1.example.com import
 
 Objects that are written meanwhile may be exported or not. An object that cannot be read is
-reported, and the exit code is then 4. After a node was frozen, an export can succeed and still
-lack objects: see \"Incomplete listings after a freeze\" in copying.md.")]
+reported, and the exit code is then 4. After a node was frozen, has lost its data, or was
+replaced without its data, an export can succeed and still lack objects: see
+\"Incomplete listings after a freeze or a lost disk\" in copying.md.")]
 pub(crate) struct ExportArgs {
     #[command(flatten)]
     bucket: BucketArgs,

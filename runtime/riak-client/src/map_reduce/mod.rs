@@ -75,7 +75,8 @@ impl<C: Call> Riak<C> {
     /// bucket type.
     ///
     /// **If a node stops during a job, the job can succeed without some objects**, whatever its phases. If you need every
-    /// object, use a [query](crate::typed::IndexQuery).
+    /// object, use a [query](crate::typed::IndexQuery), and first check for the events that make queries incomplete: see
+    /// "Events in a cluster that make results wrong" in `docs/operating.md`.
     ///
     /// **An overloaded Riak can return a wrong result without an error, if another phase follows a reduce phase.**
     /// For the remedies, see "Phases" in `docs/map-reduce.md`.

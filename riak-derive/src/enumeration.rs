@@ -3,7 +3,7 @@
 //! The derive has to know the number of each variant, so discriminants are literals. A variant marked `other` makes the
 //! enum open.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use proc_macro2::TokenStream;
 use quote::{ToTokens, quote};
@@ -56,6 +56,7 @@ pub(crate) fn derive(context: &Context<'_>, data: &DataEnum, errors: &mut Errors
 fn add_variants(item: &mut Enum, aliases: &mut Vec<EnumValue>, data: &DataEnum, errors: &mut Errors) -> Option<String> {
     let mut other = None;
     let mut next = Some(0_i32);
+    let mut variants_by_number = BTreeMap::new();
     for variant in &data.variants {
         let attributes = Attributes::read(&variant.attrs, errors);
         attributes.check(Target::of_value(&attributes), errors);
@@ -74,8 +75,16 @@ fn add_variants(item: &mut Enum, aliases: &mut Vec<EnumValue>, data: &DataEnum, 
                         other numbers, write `#[riak(other)]`";
             errors.add(variant, text);
         }
-        next = number.and_then(|number| number.checked_add(1));
+        // Wraps like the `self as i32` with which a closed enum is written.
+        next = number.map(|number| number.wrapping_add(1));
         let Some(number) = number else { continue };
+        // The compiler checks only its own discriminants, which can be wider, and count the variant with `other`.
+        if let Some(earlier) = variants_by_number.insert(number, &variant.ident) {
+            let name = &variant.ident;
+            let text =
+                format!("`{earlier}` and `{name}` both have the number {number}: give one of the two another number");
+            errors.add(name, text);
+        }
         let rename = attributes.get("rename").and_then(|rename| errors.handle(rename.name("rename = \"NAME\"", false)));
         let value = EnumValue {
             name: rename.unwrap_or_else(|| variant.ident.unraw().to_string()),
@@ -100,8 +109,8 @@ fn add_variants(item: &mut Enum, aliases: &mut Vec<EnumValue>, data: &DataEnum, 
     other
 }
 
-/// Returns the number of a variant: its discriminant, or `next` if it has none. Returns `None` if the number is not
-/// known.
+/// Returns the number of a variant: its discriminant, or `next` if it has none. Returns `None` only if an error has
+/// been recorded for this discriminant or an earlier one.
 fn number_of(variant: &Variant, next: Option<i32>, errors: &mut Errors) -> Option<i32> {
     let Some((_, expression)) = &variant.discriminant else { return next };
     let number = number(expression);

@@ -7,6 +7,7 @@ use riak_runtime::{Decode, Message};
 mod absent_fields;
 mod calls;
 mod captured_names;
+mod enum_numbers;
 mod forbidden;
 mod generics;
 mod json;

@@ -39,6 +39,31 @@ enum ByteLiteral {
     //~^ ERROR: the number of a value must be an integer literal that fits into an `i32`
 }
 
+#[derive(Clone, Copy, Default, RiakMessage)]
+#[riak(enum)]
+#[repr(i64)]
+enum SameNumberAfterWrapping {
+    #[default]
+    Lowest = -0x8000_0000,
+    Highest = 0x7fff_ffff,
+    Added,
+    //~^ ERROR: `Lowest` and `Added` both have the number -2147483648: give one of the two another number
+}
+
+#[derive(Clone, Copy, Default, RiakMessage)]
+#[riak(enum)]
+#[repr(i32)]
+enum SameNumberAfterOther {
+    #[default]
+    Low,
+    #[riak(other)]
+    Other(i32) = 99,
+    #[riak(rename = "MEDIUM")]
+    Medium,
+    High = 1,
+    //~^ ERROR: `Medium` and `High` both have the number 1: give one of the two another number
+}
+
 #[derive(RiakMessage)]
 #[riak(enum, tag = 3)]
 //~^ ERROR: unknown attribute `tag`: an enum takes `rename`, `enum`, `crate`

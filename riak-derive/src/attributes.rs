@@ -1,7 +1,7 @@
 //! The attributes `#[riak(…)]`, parsed into names and values.
 //!
-//! An attribute that its target does not accept, or that occurs twice, is an error. For an unknown name, the error
-//! suggests or lists the known names.
+//! An attribute that its target does not accept, or that occurs twice, is an error. If the attribute belongs to another
+//! derive, the error names that derive. For an unknown name, the error suggests or lists the known names.
 
 use proc_macro2::{Span, TokenStream, TokenTree};
 use quote::{ToTokens, quote};
@@ -83,6 +83,8 @@ impl Attributes {
             let known_names = || target.attribute_names().chain(target.wire_types().iter().copied());
             if known_names().any(|known| known == name) {
                 errors.add(entry, target.misplaced_attribute(&name));
+            } else if let Some(text) = target.attribute_of_other_derive(&name) {
+                errors.add(&entry.name, text);
             } else {
                 errors.add(&entry.name, unknown_attribute(target, &name, known_names()));
             }
@@ -125,7 +127,7 @@ impl Attributes {
 
     /// Records an error if there is an entry with this name that has a value, as in `skip = true`.
     pub(crate) fn check_has_no_value(&self, name: &str, errors: &mut Errors) {
-        if let Some(entry) = self.get(name).filter(|entry| !matches!(entry.value, Value::None)) {
+        if let Some(entry) = self.get(name).filter(|entry| entry.has_value()) {
             errors.add(entry, format!("`{name}` does not take a value: write `{name}`"));
         }
     }
@@ -155,6 +157,10 @@ impl Attributes {
 }
 
 impl Entry {
+    pub(crate) fn has_value(&self) -> bool {
+        !matches!(self.value, Value::None)
+    }
+
     /// Parses the value after `=` with `parse`. `example` is the correct syntax, for the error message.
     fn value<T>(&self, example: &str, parse: impl FnOnce(ParseStream<'_>) -> syn::Result<T>) -> syn::Result<T> {
         let Value::Assigned(value) = &self.value else {
@@ -315,12 +321,7 @@ fn unknown_attribute(target: Target, name: &str, known: impl Iterator<Item = &'s
                 write `owned = Foo` there"
             .to_owned();
     }
-    let names: Vec<&str> = target.attribute_names().collect();
-    if names.is_empty() {
-        return format!("unknown attribute `{name}`: {} takes none", target.name());
-    }
-    let wire_types = if has_wire_types { ", and the wire types" } else { "" };
-    format!("unknown attribute `{name}`: {} takes `{}`{wire_types}", target.name(), names.join("`, `"))
+    format!("unknown attribute `{name}`: {}", target.attribute_list())
 }
 
 /// Parses all tokens up to a comma that is not among the arguments of a type.

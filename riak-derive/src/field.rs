@@ -14,6 +14,7 @@ use crate::errors::Errors;
 use crate::names::all_names;
 use crate::numbers::FieldNumbers;
 use crate::requirements::Requirements;
+use crate::targets::HOW_TO_STORE_A_MESSAGE;
 use crate::types::{self, Container, RustType, Shape, Value, rust_type, type_name, wire_type};
 
 /// A member of a struct, or a variant of a oneof.
@@ -230,7 +231,14 @@ impl Member<'_> {
             errors.add(&self.attributes.get("implicit"), text);
         }
         if let Some(key) = self.attributes.get("key").filter(|_| !matches!(shape.container, Container::Map(_))) {
-            errors.add(key, "`key` is the wire type of a map's keys, and this is not a map: remove it");
+            if key.has_value() {
+                errors.add(key, "`key` is the wire type of a map's keys, and this is not a map: remove it");
+            } else {
+                errors.add(
+                    key,
+                    format!("`key` without a value is an attribute of `RiakObject`: {HOW_TO_STORE_A_MESSAGE}"),
+                );
+            }
         }
         if ty == wire_type("group") && matches!(shape.container, Container::Map(_)) {
             errors.add_at_span(self.span(), "a map's values cannot be groups: leave `group` out");

@@ -108,6 +108,11 @@ pub(crate) const WIRE_TYPES: &[&str] = &[
     "double", "bool", "string", "bytes", "message", "group", "enum",
 ];
 
+/// The remedy for a struct with attributes of both `RiakMessage` and `RiakObject`, which cannot be combined.
+pub(crate) const HOW_TO_STORE_A_MESSAGE: &str = "to store a message, write two structs: the message derives only `RiakMessage`, and has each `tag`; the object \
+     derives only `RiakObject`, and has `bucket`, `format = protobuf`, a member with `#[riak(key)]`, and the message in a \
+     member with `#[riak(value)]`";
+
 impl Target {
     /// Returns the target for a struct with these attributes.
     pub(crate) fn of_struct(attributes: &Attributes) -> Self {
@@ -152,6 +157,17 @@ impl Target {
         }
     }
 
+    /// Returns the name of the derive that reads this target's attributes.
+    fn derive(self) -> &'static str {
+        match self {
+            Message | Request | Field | OneofMember | Skipped | UnknownFields | Enum | Value | OtherValues | Oneof
+            | Variant | Frames | Frame => "RiakMessage",
+            Object | ObjectMember => "RiakObject",
+            Term | TermVariant => "RiakTerm",
+            Map | MapMember => "RiakMap",
+        }
+    }
+
     /// Returns the names of the attributes that this kind of item accepts, without wire types.
     pub(crate) fn attribute_names(self) -> impl Iterator<Item = &'static str> {
         let fits = move |targets: &[Self]| targets.iter().any(|target| self.is_like(*target));
@@ -169,6 +185,41 @@ impl Target {
         // An enum can derive `RiakTerm` and `RiakMessage`, and the latter needs `enum`.
         let is_of_message_derive = self == Term && name == "enum";
         is_listed || is_of_message_derive || (matches!(self, Field | Variant) && WIRE_TYPES.contains(&name))
+    }
+
+    /// Returns the end of an error message, which lists the attributes of this kind of item.
+    pub(crate) fn attribute_list(self) -> String {
+        let names: Vec<&str> = self.attribute_names().collect();
+        if names.is_empty() {
+            return format!("{} takes none", self.name());
+        }
+        let wire_types = if self.wire_types().is_empty() { "" } else { ", and the wire types" };
+        format!("{} takes `{}`{wire_types}", self.name(), names.join("`, `"))
+    }
+
+    /// Returns the error for an attribute that this kind of item lacks, if the attribute belongs to another derive.
+    pub(crate) fn attribute_of_other_derive(self, name: &str) -> Option<String> {
+        // These mistakes suggest a struct that is meant to be both a message and an object.
+        let intended_target = match self {
+            Message | Request => Some(Object),
+            Field => Some(ObjectMember),
+            Object if name == "auto_tags" => Some(Message),
+            ObjectMember if name == "tag" => Some(Field),
+            _ => None,
+        };
+        if let Some(target) = intended_target.filter(|target| target.accepts(name)) {
+            return Some(format!("`{name}` is an attribute of `{}`: {HOW_TO_STORE_A_MESSAGE}", target.derive()));
+        }
+
+        let derives = derives_with_attribute(name);
+        if derives.contains(&self.derive()) {
+            return None;
+        }
+        let derives = match derives.split_last()? {
+            (only, []) => format!("`{only}`"),
+            (last, others) => format!("`{}` and `{last}`", others.join("`, `")),
+        };
+        Some(format!("`{name}` is an attribute of {derives}: {}", self.attribute_list()))
     }
 
     /// Returns the error for an attribute that this target does not accept, but a similar target does.
@@ -189,4 +240,16 @@ impl Target {
             _ => format!("{} cannot have `{name}` here: remove it", self.name()),
         }
     }
+}
+
+/// Returns the names of the derives that accept an attribute on any of their targets.
+fn derives_with_attribute(name: &str) -> Vec<&'static str> {
+    let listed = ATTRIBUTES.iter().filter(|(known, _)| *known == name).flat_map(|(_, targets)| targets.iter().copied());
+    let mut derives = Vec::new();
+    for derive in listed.chain(WIRE_TYPES.contains(&name).then_some(Field)).map(Target::derive) {
+        if !derives.contains(&derive) {
+            derives.push(derive);
+        }
+    }
+    derives
 }

@@ -404,3 +404,29 @@ async fn an_update_keeps_the_fields_after_an_ignored_error() {
     let stored = stored_content(&riak, "siblings", "users", "ada").await.value;
     assert_eq!(stored.as_slice(), b"\x82\xa3zip\xc0\xa4note\xa4keep");
 }
+
+/// Follows the errors for a struct that derives both `RiakMessage` and `RiakObject`.
+#[tokio::test]
+async fn a_derived_message_is_stored_in_a_member_of_an_object() {
+    #[derive(Clone, Default, riak_runtime::RiakMessage)]
+    struct BirdMessage {
+        #[riak(tag = 1)]
+        ring: String,
+    }
+
+    #[derive(Clone, Default, RiakObject)]
+    #[riak(bucket = "birds", format = protobuf)]
+    struct Bird {
+        #[riak(key)]
+        ring: String,
+        #[riak(value)]
+        message: BirdMessage,
+    }
+
+    let riak = connect().await;
+    let birds = riak.typed::<Bird>();
+    birds.create(&Bird { ring: "A7".into(), message: BirdMessage { ring: "A7".into() } }).await.unwrap();
+    let bird = birds.get("A7").await.unwrap().unwrap();
+    assert_eq!([bird.ring, bird.message.ring], ["A7", "A7"]);
+    assert_eq!(riak.kv().get(birds.location("A7").get()).await.unwrap().content[0].value, "\x0a\x02A7");
+}

@@ -32,8 +32,8 @@ struct NoBucket {
 //~^ ERROR: unknown attribute `bukket_type`: did you mean `bucket_type`?
 //~| ERROR: Riak has no empty names
 struct Names {
-    #[riak(key, tag = 1)]
-    //~^ ERROR: unknown attribute `tag`: did you mean `vtag`?
+    #[riak(key, vtga)]
+    //~^ ERROR: unknown attribute `vtga`: did you mean `vtag`?
     name: String,
 }
 

@@ -60,7 +60,9 @@ use crate::riak_kv::RpbContent;
 /// ```
 #[diagnostic::on_unimplemented(
     message = "`{T}` cannot be stored as `{Self}`",
-    note = "`Json`, `Cbor` and `MessagePack` need `#[derive(Serialize, Deserialize)]` at the type, and `Protobuf` a message"
+    note = "`Json`, `Cbor` and `MessagePack` need `#[derive(Serialize, Deserialize)]` at the type",
+    note = "`Protobuf` and `ProtoJson` need a message in a member with `#[riak(value)]`: the message is a type of its own, \
+            generated or with `#[derive(Default, riak_runtime::RiakMessage)]`, which needs the feature `derive` of riak-runtime"
 )]
 pub trait Format<T> {
     /// The content type of encoded values.

@@ -109,9 +109,9 @@ pub(crate) const WIRE_TYPES: &[&str] = &[
 ];
 
 /// The remedy for a struct with attributes of both `RiakMessage` and `RiakObject`, which cannot be combined.
-pub(crate) const HOW_TO_STORE_A_MESSAGE: &str = "to store a message, write two structs: the message derives only `RiakMessage`, and has each `tag`; the object \
-     derives only `RiakObject`, and has `bucket`, `format = protobuf`, a member with `#[riak(key)]`, and the message in a \
-     member with `#[riak(value)]`";
+pub(crate) const HOW_TO_STORE_A_MESSAGE: &str = "to store a message, write two structs: the message derives \
+    `Default` and `RiakMessage`, and has each `tag`; the object derives `RiakObject`, and has `bucket`, `format = protobuf`, \
+    the members with `key`, `index` or `meta`, and the message in a member with `#[riak(value)]`";
 
 impl Target {
     /// Returns the target for a struct with these attributes.
@@ -202,7 +202,6 @@ impl Target {
         // These mistakes suggest a struct that is meant to be both a message and an object.
         let intended_target = match self {
             Message | Request => Some(Object),
-            Field => Some(ObjectMember),
             Object if name == "auto_tags" => Some(Message),
             ObjectMember if name == "tag" => Some(Field),
             _ => None,
@@ -219,7 +218,7 @@ impl Target {
             (only, []) => format!("`{only}`"),
             (last, others) => format!("`{}` and `{last}`", others.join("`, `")),
         };
-        Some(format!("`{name}` is an attribute of {derives}: {}", self.attribute_list()))
+        Some(format!("`{name}` is an attribute of {derives}, not of `{}`: {}", self.derive(), self.attribute_list()))
     }
 
     /// Returns the error for an attribute that this target does not accept, but a similar target does.

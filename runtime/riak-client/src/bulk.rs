@@ -112,6 +112,7 @@ impl<C: Call + Clone> Bulk<C> {
     ///
     /// **A delete can succeed and delete nothing.** Without a vector clock, Riak first reads the object, and while two of its
     /// nodes are down, that read can miss it. To prevent that, set `vclock` in the requests, or `pr` to a quorum.
+    /// After a node has lost its data, the read can miss the object despite `pr`, so set `vclock`.
     pub fn delete_many<'c, I>(self, requests: I) -> Results<'c, RpbDelResp>
     where
         I: IntoIterator<Item = RpbDelReq, IntoIter: Send + 'c>,

@@ -177,7 +177,7 @@ impl Entry {
 
     /// Parses the value with `parse`. Returns `None` if the entry has no value.
     pub(crate) fn optional<T>(&self, parse: impl FnOnce(&Self) -> syn::Result<T>) -> syn::Result<Option<T>> {
-        if matches!(self.value, Value::None) { Ok(None) } else { parse(self).map(Some) }
+        if self.has_value() { parse(self).map(Some) } else { Ok(None) }
     }
 
     /// Returns the span of the value, or of the name if there is none.

@@ -3,7 +3,7 @@
 //! The derive has to know the number of each variant, so discriminants are literals. A variant marked `other` makes the
 //! enum open.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use proc_macro2::TokenStream;
 use quote::{ToTokens, quote};
@@ -56,7 +56,6 @@ pub(crate) fn derive(context: &Context<'_>, data: &DataEnum, errors: &mut Errors
 fn add_variants(item: &mut Enum, aliases: &mut Vec<EnumValue>, data: &DataEnum, errors: &mut Errors) -> Option<String> {
     let mut other = None;
     let mut next = Some(0_i32);
-    let mut variants_by_number = BTreeMap::new();
     for variant in &data.variants {
         let attributes = Attributes::read(&variant.attrs, errors);
         attributes.check(Target::of_value(&attributes), errors);
@@ -78,9 +77,9 @@ fn add_variants(item: &mut Enum, aliases: &mut Vec<EnumValue>, data: &DataEnum, 
         // Wraps like the `self as i32` with which a closed enum is written.
         next = number.map(|number| number.wrapping_add(1));
         let Some(number) = number else { continue };
-        // The compiler checks only its own discriminants, which can be wider, and count the variant with `other`.
-        if let Some(earlier) = variants_by_number.insert(number, &variant.ident) {
-            let name = &variant.ident;
+        // Distinct discriminants can have the same number, because numbers wrap and skip the variant with `other`.
+        if let Some(earlier) = item.values.iter().rfind(|value| value.number == number) {
+            let (earlier, name) = (&earlier.rust_name, &variant.ident);
             let text =
                 format!("`{earlier}` and `{name}` both have the number {number}: give one of the two another number");
             errors.add(name, text);

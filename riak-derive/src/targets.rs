@@ -158,7 +158,7 @@ impl Target {
     }
 
     /// Returns the name of the derive that reads this target's attributes.
-    fn derive(self) -> &'static str {
+    fn derive_name(self) -> &'static str {
         match self {
             Message | Request | Field | OneofMember | Skipped | UnknownFields | Enum | Value | OtherValues | Oneof
             | Variant | Frames | Frame => "RiakMessage",
@@ -207,18 +207,22 @@ impl Target {
             _ => None,
         };
         if let Some(target) = intended_target.filter(|target| target.accepts(name)) {
-            return Some(format!("`{name}` is an attribute of `{}`: {HOW_TO_STORE_A_MESSAGE}", target.derive()));
+            return Some(format!("`{name}` is an attribute of `{}`: {HOW_TO_STORE_A_MESSAGE}", target.derive_name()));
         }
 
         let derives = derives_with_attribute(name);
-        if derives.contains(&self.derive()) {
+        if derives.contains(&self.derive_name()) {
             return None;
         }
         let derives = match derives.split_last()? {
             (only, []) => format!("`{only}`"),
             (last, others) => format!("`{}` and `{last}`", others.join("`, `")),
         };
-        Some(format!("`{name}` is an attribute of {derives}, not of `{}`: {}", self.derive(), self.attribute_list()))
+        Some(format!(
+            "`{name}` is an attribute of {derives}, not of `{}`: {}",
+            self.derive_name(),
+            self.attribute_list()
+        ))
     }
 
     /// Returns the error for an attribute that this target does not accept, but a similar target does.
@@ -245,7 +249,7 @@ impl Target {
 fn derives_with_attribute(name: &str) -> Vec<&'static str> {
     let listed = ATTRIBUTES.iter().filter(|(known, _)| *known == name).flat_map(|(_, targets)| targets.iter().copied());
     let mut derives = Vec::new();
-    for derive in listed.chain(WIRE_TYPES.contains(&name).then_some(Field)).map(Target::derive) {
+    for derive in listed.chain(WIRE_TYPES.contains(&name).then_some(Field)).map(Target::derive_name) {
         if !derives.contains(&derive) {
             derives.push(derive);
         }

@@ -1,4 +1,4 @@
-//! Clients with `pr` and `pw`, in a cluster whose primary replicas differ although all nodes are up.
+//! Clients with `pr` and `pw`, in a cluster whose primary replicas are empty, stale or down.
 
 use std::time::Duration;
 

@@ -27,7 +27,8 @@ impl Describer<'_> {
             _ if info.label == Label::Repeated => {
                 format!("`{name}` is repeated and has no default: leave it out")
             }
-            _ if info.features.presence == FieldPresence::Implicit => {
+            // A member of a oneof has presence, whichever feature it inherits.
+            _ if info.features.presence == FieldPresence::Implicit && field.oneof.is_none() => {
                 format!("`{name}` has implicit presence and no default: leave it out, absent means zero")
             }
             ValueType::Message(_) | ValueType::Group(_) => {

@@ -18,6 +18,7 @@ use riak_testkit::{Cluster, DeleteMode, Faults, Network, Node, Proxy};
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
+use crate::in_memory::config_with_login;
 use crate::{connect, in_network, start_and_connect};
 
 /// Responds to reads like a node while two of three primaries are down: the fallbacks respond first, with `not found`,
@@ -359,10 +360,16 @@ async fn reads_are_not_repeated_if_their_quorums_are_set_or_they_find_a_tombston
 
 /// Starts five nodes in a network in memory, and a client of the last two with these options.
 async fn start_five(options: &str) -> (Cluster, Riak) {
+    start_five_with_login(options, Duration::ZERO).await
+}
+
+/// Does the same as [`start_five`] for a client whose new connections take this long.
+async fn start_five_with_login(options: &str, login_time: Duration) -> (Cluster, Riak) {
     let network = Network::new();
     let builder = Node::builder().network(&network).data_types().bucket_type("siblings", &RpbBucketProps::default());
     let cluster = builder.nodes(5).start().await.unwrap();
-    let riak = Riak::connect(in_network(&network, cluster.addrs()[3..].to_vec(), options)).await.unwrap();
+    let url = format!("riak://{},{}?{options}", cluster[3].addr(), cluster[4].addr());
+    let riak = Riak::connect(config_with_login(network, &url, login_time)).await.unwrap();
     (cluster, riak)
 }
 
@@ -411,6 +418,54 @@ async fn second_reads_beside_a_frozen_replica_leave_connections_for_other_calls(
         let callers: tokio::task::JoinSet<()> =
             (0..callers).map(|caller| create(riak.typed::<Order>(), caller)).collect();
         callers.join_all().await;
+    }
+}
+
+/// A read waits for the frozen node for about a second, and at another node for its replica.
+#[tokio::test(start_paused = true)]
+async fn reads_of_missing_keys_leave_a_frozen_node() {
+    for client in 0..40 {
+        // The seed decides which nodes get the reads.
+        fastrand::seed(client);
+        let network = Network::new();
+        let builder = Node::builder().network(&network).bucket_type("siblings", &RpbBucketProps::default());
+        let cluster = builder.nodes(4).start().await.unwrap();
+        let riak = Riak::connect(in_network(&network, cluster.addrs(), "")).await.unwrap();
+        let orders = riak.typed::<Order>();
+        orders.get("0").await.unwrap();
+        cluster[0].freeze();
+        for number in 0..4 {
+            let started = Instant::now();
+            assert_eq!(orders.get(format!("{client} {number}")).await.unwrap(), None);
+            assert!(started.elapsed() < Duration::from_millis(2300), "{:?}", started.elapsed());
+        }
+    }
+}
+
+/// The reads before a write wait for longer than a node may be silent. A ping needs a connection of its own, and with slow
+/// logins, it would wait for the connections of the queued calls.
+#[tokio::test(start_paused = true)]
+async fn a_node_that_waits_for_a_frozen_replica_keeps_its_second_reads() {
+    for options in ["", "pool_max=1"] {
+        for (login_ms, callers) in [(0, 1), (0, 24), (50, 24), (300, 1), (300, 24), (800, 1), (800, 24), (3000, 1)] {
+            fastrand::seed(0);
+            let case = format!("{options}, logins of {login_ms} ms, {callers} callers");
+            let (cluster, riak) = start_five_with_login(options, Duration::from_millis(login_ms)).await;
+            riak.typed::<Order>().get("0").await.unwrap();
+            cluster[0].freeze();
+            let create = |orders: OrderObjects, caller: usize| async move {
+                for number in 0..3 {
+                    orders.create(&order(&format!("{caller} {number}"), &[])).await.unwrap();
+                }
+            };
+            let started = Instant::now();
+            let callers: tokio::task::JoinSet<()> =
+                (0..callers).map(|caller| create(riak.typed::<Order>(), caller)).collect();
+            callers.join_all().await;
+            assert!(started.elapsed() >= Duration::from_secs(2), "{case}: no read has waited");
+            assert_eq!(riak.stats().repeats, 0, "{case}");
+            assert_no_blame(&riak);
+        }
     }
 }
 

@@ -7,9 +7,9 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use riak_client::riak_kv::rpb_index_req::IndexQueryType;
-use riak_client::riak_kv::{RpbIndexReq, RpbMapRedReq};
+use riak_client::riak_kv::{RpbGetReq, RpbIndexReq, RpbMapRedReq};
 use riak_client::{CallError, CallOptions, Riak};
-use riak_runtime::client::{ClusterConfig, PoolConfig};
+use riak_runtime::client::{BreakerState, ClusterConfig, PoolConfig};
 use tokio::task::{JoinHandle, JoinSet};
 use tokio::time::{Instant, sleep, timeout};
 
@@ -66,6 +66,31 @@ async fn a_single_call_fails_over_from_a_frozen_node() {
     let start = Instant::now();
     assert_eq!(gets().await, 0);
     assert!(start.elapsed() < ms(4_000), "{:?}", start.elapsed());
+}
+
+/// The first reads have gone to other nodes, so only second reads can show that the node is frozen. If connecting is slow, the
+/// node has until the read's own timeout.
+#[tokio::test(start_paused = true)]
+async fn a_second_read_fails_over_from_a_frozen_node() {
+    for (connect_ms, timeout_ms, max_ms) in [(0, 2_000, 1_300), (300, 1_000, 1_600), (300, 2_000, 2_600)] {
+        let [freezes, other] = Server::start();
+        freezes.set_connect_time(connect_ms);
+        let cluster = cluster(&[&freezes, &other], ClusterConfig::new());
+        let riak = Riak::over(cluster.clone());
+        while freezes.requests() == 0 {
+            riak.kv().get(get()).await.unwrap();
+        }
+        freezes.set_state(State::Frozen);
+        let (marked, requests) = (riak.with(CallOptions::new().second_read()), freezes.requests());
+        while freezes.requests() == requests {
+            let start = Instant::now();
+            marked.kv().get(RpbGetReq { timeout: Some(timeout_ms), ..get() }).await.unwrap();
+            assert!(start.elapsed() < ms(max_ms), "{connect_ms}, {timeout_ms}: {:?}", start.elapsed());
+        }
+        sleep(ms(1_000)).await;
+        let breakers: Vec<_> = cluster.stats().nodes.iter().map(|node| node.breaker).collect();
+        assert_eq!(breakers, [BreakerState::Open, BreakerState::Closed]);
+    }
 }
 
 /// Also if calls are so rare that each of them finds a probe due. An idle client sends nothing.

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use riak_client::riak_kv::RpbListKeysReq;
 use riak_client::{CallError, CallOptions, Riak};
-use riak_runtime::client::{ClusterConfig, PoolConfig, RetryConfig};
+use riak_runtime::client::{Cluster, ClusterConfig, PoolConfig, RetryConfig};
 use riak_runtime::operation::Retry;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -220,6 +220,42 @@ async fn nodes_are_pinged_only_during_long_calls() {
     let requests = one.requests() + freezes.requests();
     index(&riak).await.unwrap();
     assert_eq!(one.requests() + freezes.requests(), requests + 1);
+}
+
+/// The nodes are silent between the calls only because they have nothing to respond to.
+#[tokio::test(start_paused = true)]
+async fn a_second_read_causes_no_ping_before_it_is_overdue() {
+    let servers = Server::start::<2>();
+    let config = ClusterConfig::new().pool(PoolConfig::new().idle_timeout(None));
+    let riak = Riak::over(cluster(&servers.each_ref(), config));
+    gets(riak.carrier(), 20).await;
+    servers.iter().for_each(|server| server.set_latency(900));
+    let pings = || servers.iter().map(|server| server.pings()).sum::<usize>();
+    let before = pings();
+    for _ in 0..10 {
+        sleep(ms(1_530)).await;
+        riak.with(CallOptions::new().second_read()).kv().get(get()).await.unwrap();
+    }
+    assert_eq!(pings(), before);
+}
+
+/// Without a ping, nothing tells a node that waits for a frozen replica from one that is frozen.
+#[tokio::test(start_paused = true)]
+async fn a_second_read_stays_at_its_node_in_a_cluster_without_a_ping() {
+    let servers = Server::start::<2>();
+    let (nodes, connector) = (servers.iter().map(|server| server.node.clone()), Arc::new(DirectConnector::default()));
+    let riak = Riak::over(Cluster::new(nodes, connector, ClusterConfig::new()));
+    gets(riak.carrier(), 20).await;
+    servers.iter().for_each(|server| server.set_slow_key(2_000));
+    let marked = riak.with(CallOptions::new().second_read());
+    let other_calls = async {
+        for _ in 0..20 {
+            sleep(ms(100)).await;
+            riak.kv().get(get()).await.unwrap();
+        }
+    };
+    tokio::join!(marked.kv().get(slow_get()), other_calls).0.unwrap();
+    assert_eq!(riak.stats().repeats, 0);
 }
 
 /// A ping may be in flight when the client is dropped.

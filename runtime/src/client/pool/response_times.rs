@@ -74,6 +74,11 @@ impl SharedPoolState {
         self.last_response_at().is_some_and(|responded_at| now.saturating_duration_since(responded_at) < time)
     }
 
+    /// See [`PoolState::has_late_second_read`](super::state::PoolState::has_late_second_read).
+    pub(crate) fn has_late_second_read(&self, limit: Duration, now: Instant) -> bool {
+        self.read().has_late_second_read(limit, self.time(now))
+    }
+
     /// Returns how long the last connection took to open.
     pub(crate) fn connect_time(&self) -> Duration {
         self.read().connect_attempts.connect_time

@@ -111,8 +111,9 @@ impl<C: Call + Clone> Bulk<C> {
     /// Deletes many objects.
     ///
     /// **A delete can succeed and delete nothing.** Without a vector clock, Riak first reads the object, and while two of its
-    /// nodes are down, that read can miss it. To prevent that, set `vclock` in the requests, or `pr` to a quorum.
-    /// After a node has lost its data, the read can miss the object despite `pr`, so set `vclock`.
+    /// nodes are down, that read can miss it. `pr` with a quorum prevents that, but not after a node has lost its data.
+    /// Clocks from [`get_many`](Self::get_many) are not enough either, because it makes no second read, and can miss the
+    /// object, too. So if each delete counts, use the `delete` of [`Riak::objects`] or `Riak::typed`.
     pub fn delete_many<'c, I>(self, requests: I) -> Results<'c, RpbDelResp>
     where
         I: IntoIterator<Item = RpbDelReq, IntoIter: Send + 'c>,

@@ -505,6 +505,121 @@ async fn a_field_with_a_tag_is_removed_by_giving_the_next_field_a_tag() {
     assert_eq!(riak.typed::<Book<New>>().get("emma").await.unwrap().unwrap().1, New(Some(300), Some(7)));
 }
 
+/// "While old instances run": the variant `Comic` of an enum, and the member `Video` of a oneof, are new.
+mod new_variants {
+    use riak_runtime::wire::UnknownFields;
+
+    use super::*;
+
+    #[derive(Clone, Copy, Debug, Default, PartialEq, RiakMessage)]
+    #[riak(enum)]
+    enum OldGenre {
+        #[default]
+        Novel = 1,
+    }
+
+    #[derive(Clone, Copy, Debug, Default, PartialEq, RiakMessage)]
+    #[riak(enum)]
+    enum Genre {
+        #[default]
+        Novel = 1,
+        Comic = 2,
+    }
+
+    #[derive(Debug, PartialEq, RiakMessage)]
+    #[riak(oneof)]
+    enum OldMedium {
+        #[riak(tag = 3)]
+        Paper(u32),
+    }
+
+    #[derive(Debug, PartialEq, RiakMessage)]
+    #[riak(oneof)]
+    enum Medium {
+        #[riak(tag = 3)]
+        Paper(u32),
+        #[riak(tag = 4)]
+        Video(u32),
+    }
+
+    /// Declares a version of the message with these types, and these additional fields.
+    macro_rules! message {
+        ($name:ident: $genre:ident, $medium:ident($($tag:literal),+) { $($fields:tt)* }) => {
+            #[derive(Debug, Default, RiakMessage)]
+            struct $name {
+                #[riak(tag = 1)]
+                loans: u32,
+                #[riak(tag = 2, enum)]
+                genre: Option<$genre>,
+                #[riak(oneof, tags($($tag),+))]
+                medium: Option<$medium>,
+                $($fields)*
+            }
+        };
+    }
+
+    message!(New: Genre, Medium(3, 4) {});
+
+    const NEW_VALUES: (Option<Genre>, Option<Medium>) = (Some(Genre::Comic), Some(Medium::Video(90)));
+
+    /// Stores the new values, lets an old instance update the object, and returns what a new instance then reads.
+    async fn read_after_update<M>(change: impl Fn(&mut M) + Send) -> (Option<Genre>, Option<Medium>)
+    where
+        Book<M>: RiakObject<Key = String>,
+    {
+        let (riak, (genre, medium)) = (connect().await, NEW_VALUES);
+        let new = riak.typed::<Book<New>>();
+        new.save(&Book("emma".into(), New { loans: 0, genre, medium })).await.unwrap();
+        riak.typed::<Book<M>>().update("emma", |book| change(&mut book.1)).await.unwrap();
+        let Book(_, New { genre, medium, .. }) = new.get("emma").await.unwrap().unwrap();
+        (genre, medium)
+    }
+
+    #[tokio::test]
+    async fn an_update_that_drops_unknown_fields_loses_them() {
+        message!(Old: OldGenre, OldMedium(3) {});
+        let lend = |old: &mut Old| {
+            assert_eq!((&old.genre, &old.medium), (&None, &None));
+            old.loans += 1;
+        };
+        assert_eq!(read_after_update(lend).await, (None, None));
+    }
+
+    #[tokio::test]
+    async fn unknown_fields_keep_them_and_override_a_change() {
+        message!(Old: OldGenre, OldMedium(3) { #[riak(unknown)] unknown_fields: UnknownFields });
+        assert_eq!(read_after_update(|old: &mut Old| old.loans += 1).await, NEW_VALUES);
+        let replace = |old: &mut Old| (old.genre, old.medium) = (Some(OldGenre::Novel), Some(OldMedium::Paper(300)));
+        assert_eq!(read_after_update(replace).await, NEW_VALUES);
+    }
+
+    #[tokio::test]
+    async fn a_version_that_declares_them_loses_nothing() {
+        message!(FirstStep: Genre, Medium(3, 4) { #[riak(unknown)] unknown_fields: UnknownFields });
+        assert_eq!(read_after_update(|old: &mut FirstStep| old.loans += 1).await, NEW_VALUES);
+        let replace = |old: &mut FirstStep| (old.genre, old.medium) = (Some(Genre::Novel), Some(Medium::Paper(300)));
+        assert_eq!(read_after_update(replace).await, (Some(Genre::Novel), Some(Medium::Paper(300))));
+    }
+
+    #[tokio::test]
+    async fn an_open_enum_loses_nothing() {
+        #[derive(Clone, Copy, Debug, Default, PartialEq, RiakMessage)]
+        #[riak(enum)]
+        #[repr(i32)]
+        enum OpenGenre {
+            #[default]
+            Novel = 1,
+            #[riak(other)]
+            Other(i32),
+        }
+        message!(Dropping: OpenGenre, OldMedium(3) {});
+        message!(Keeping: OpenGenre, OldMedium(3) { #[riak(unknown)] unknown_fields: UnknownFields });
+        assert_eq!(read_after_update(|old: &mut Dropping| old.loans += 1).await.0, Some(Genre::Comic));
+        let replace = |old: &mut Keeping| old.genre = Some(OpenGenre::Novel);
+        assert_eq!(read_after_update(replace).await.0, Some(Genre::Novel));
+    }
+}
+
 #[tokio::test]
 async fn a_field_is_removed_in_two_steps() {
     version!(Old {

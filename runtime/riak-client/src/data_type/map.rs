@@ -61,7 +61,7 @@ impl<K> MapUpdate<K> {
         self.change(field(name, MapFieldType::Set).with_set_op(SetOp::default().with_adds([element])))
     }
 
-    /// Sets the value of a register field.
+    /// Sets the value of a register field. The last write wins, by the clocks of the nodes, which have to be synchronised.
     pub fn assign(self, name: impl Into<Blob>, value: impl Into<Blob>) -> Self {
         self.change(field(name, MapFieldType::Register).with_register_op(value))
     }

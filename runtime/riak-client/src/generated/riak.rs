@@ -2028,7 +2028,7 @@ pub struct RpbBucketProps {
     /// Number of entries up to which a vector clock is never pruned.
     pub small_vclock: Option<u32>,
     /// Primary replicas that must respond to a read: a quorum value. 0 asks for
-    /// none.
+    /// none. Before Riak 3.0.12, reads ignore this property.
     pub pr: Option<Quorum>,
     /// Replicas that must respond to a read: a quorum value.
     pub r: Option<Quorum>,

@@ -93,8 +93,8 @@ pub type Order<T> = fn(&T, &T) -> Option<Ordering>;
 /// the types of `uuid`, `chrono`, `jiff`, `time` and `rust_decimal`.
 ///
 /// Keys and terms are bytes to Riak. Text is unchanged, numbers are decimal, a `Uuid` is hyphenated and in lower case,
-/// and a time is text such as `2026-01-31T12:00:00.000000000Z`. [`#[derive(RiakTerm)]`](macro@crate::RiakTerm)
-/// implements this for a type that contains one of these, and for enums:
+/// and a time is text in UTC, such as `2026-01-31T12:00:00.000000000Z`. So `12:00+02:00` is read back as `10:00Z`.
+/// [`#[derive(RiakTerm)]`](macro@crate::RiakTerm) implements this for a type that contains one of these, and for enums:
 ///
 /// ```
 /// use riak_client::RiakTerm;

@@ -68,13 +68,14 @@ async fn a_single_call_fails_over_from_a_frozen_node() {
     assert!(start.elapsed() < ms(4_000), "{:?}", start.elapsed());
 }
 
-/// The first reads have gone to other nodes, so only second reads can show that the node is frozen. If connecting is slow, the
-/// node has until the read's own timeout.
+/// The first reads have gone to other nodes, so only second reads can show that the node is frozen. If the ping gets no
+/// connection, because the node completes no login, the node has until the read's own timeout.
 #[tokio::test(start_paused = true)]
 async fn a_second_read_fails_over_from_a_frozen_node() {
-    for (connect_ms, timeout_ms, max_ms) in [(0, 2_000, 1_300), (300, 1_000, 1_600), (300, 2_000, 2_600)] {
+    for (login_ms, timeout_ms, max_ms) in [(0, 1_000, 1_300), (0, 2_000, 1_300), (50, 1_000, 1_400), (50, 2_000, 2_400)]
+    {
         let [freezes, other] = Server::start();
-        freezes.set_connect_time(connect_ms);
+        freezes.set_login_time(login_ms);
         let cluster = cluster(&[&freezes, &other], ClusterConfig::new());
         let riak = Riak::over(cluster.clone());
         while freezes.requests() == 0 {
@@ -85,7 +86,7 @@ async fn a_second_read_fails_over_from_a_frozen_node() {
         while freezes.requests() == requests {
             let start = Instant::now();
             marked.kv().get(RpbGetReq { timeout: Some(timeout_ms), ..get() }).await.unwrap();
-            assert!(start.elapsed() < ms(max_ms), "{connect_ms}, {timeout_ms}: {:?}", start.elapsed());
+            assert!(start.elapsed() < ms(max_ms), "{login_ms}, {timeout_ms}: {:?}", start.elapsed());
         }
         sleep(ms(1_000)).await;
         let breakers: Vec<_> = cluster.stats().nodes.iter().map(|node| node.breaker).collect();

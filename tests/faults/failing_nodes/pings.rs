@@ -4,7 +4,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use riak_client::riak_kv::RpbListKeysReq;
+use riak_client::riak_kv::{RpbGetReq, RpbListKeysReq};
 use riak_client::{CallError, CallOptions, Riak};
 use riak_runtime::client::{Cluster, ClusterConfig, PoolConfig, RetryConfig};
 use riak_runtime::operation::Retry;
@@ -224,12 +224,14 @@ async fn nodes_are_pinged_only_during_long_calls() {
 
 /// The nodes are silent between the calls only because they have nothing to respond to.
 #[tokio::test(start_paused = true)]
-async fn a_second_read_causes_no_ping_before_it_is_overdue() {
+async fn a_second_read_that_waits_for_no_replica_causes_no_ping() {
     let servers = Server::start::<2>();
     let config = ClusterConfig::new().pool(PoolConfig::new().idle_timeout(None));
     let riak = Riak::over(cluster(&servers.each_ref(), config));
     gets(riak.carrier(), 20).await;
-    servers.iter().for_each(|server| server.set_latency(900));
+    for server in &servers {
+        server.set_latency(200);
+    }
     let pings = || servers.iter().map(|server| server.pings()).sum::<usize>();
     let before = pings();
     for _ in 0..10 {
@@ -239,6 +241,42 @@ async fn a_second_read_causes_no_ping_before_it_is_overdue() {
     assert_eq!(pings(), before);
 }
 
+/// A freeze and another fault can have the same cause, such as an overloaded host.
+#[tokio::test(start_paused = true)]
+async fn a_second_read_stays_at_a_waiting_node_whose_ping_is_late() {
+    type Fault = fn(&Server, u64);
+    let faults: [(&str, Fault); 3] = [
+        ("slow responses", |server, wait| {
+            server.set_latencies(move |request| ms(500 + if request.code == PING { 0 } else { wait }));
+        }),
+        ("slow logins", |server, _| server.set_connect_time(5_000)),
+        ("refused connections", |server, _| server.set_state(State::Down)),
+    ];
+    for (name, fault) in faults {
+        for wait in [1_000, 2_000] {
+            let servers = Server::start::<2>();
+            let config = ClusterConfig::new().pool(PoolConfig::new().max_connections(1));
+            let riak = Riak::over(cluster(&servers.each_ref(), config));
+            while servers.iter().any(|server| server.requests() == 0) {
+                riak.kv().get(get()).await.unwrap();
+            }
+            // The nodes are then watched as idle nodes.
+            sleep(ms(2_150)).await;
+            for server in &servers {
+                server.set_latency(wait.into());
+                fault(server, wait.into());
+            }
+            let marked = riak.with(CallOptions::new().second_read());
+            marked.kv().get(RpbGetReq { timeout: Some(wait), ..get() }).await.unwrap();
+            let stats = riak.stats();
+            assert!(
+                stats.repeats == 0 && stats.nodes.iter().all(|node| node.failures == 0),
+                "{name}, {wait}: {stats:?}"
+            );
+        }
+    }
+}
+
 /// Without a ping, nothing tells a node that waits for a frozen replica from one that is frozen.
 #[tokio::test(start_paused = true)]
 async fn a_second_read_stays_at_its_node_in_a_cluster_without_a_ping() {
@@ -246,7 +284,9 @@ async fn a_second_read_stays_at_its_node_in_a_cluster_without_a_ping() {
     let (nodes, connector) = (servers.iter().map(|server| server.node.clone()), Arc::new(DirectConnector::default()));
     let riak = Riak::over(Cluster::new(nodes, connector, ClusterConfig::new()));
     gets(riak.carrier(), 20).await;
-    servers.iter().for_each(|server| server.set_slow_key(2_000));
+    for server in &servers {
+        server.set_slow_key(2_000);
+    }
     let marked = riak.with(CallOptions::new().second_read());
     let other_calls = async {
         for _ in 0..20 {

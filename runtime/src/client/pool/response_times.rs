@@ -65,6 +65,17 @@ impl SharedPoolState {
         self.read().silence.calls()
     }
 
+    /// Returns how long a second read has been in flight without any response from the node. Such reads do not count for
+    /// [`silence`](Self::silence).
+    pub(crate) fn second_read_silence(&self, now: Instant) -> Duration {
+        self.read().second_read_silent_since().map_or(Duration::ZERO, |since| self.time(now).since(since))
+    }
+
+    /// See [`PoolState::is_response_due`](super::state::PoolState::is_response_due).
+    pub(crate) fn is_response_due(&self, now: Instant) -> bool {
+        self.read().is_response_due(self.time(now))
+    }
+
     /// Returns when the node has last responded to a call, even in part, or completed a stream.
     pub(crate) fn last_response_at(&self) -> Option<Instant> {
         self.read().silence.last_response_at.map(|time| self.instant(time))
@@ -72,11 +83,6 @@ impl SharedPoolState {
 
     pub(crate) fn has_responded_within(&self, time: Duration, now: Instant) -> bool {
         self.last_response_at().is_some_and(|responded_at| now.saturating_duration_since(responded_at) < time)
-    }
-
-    /// See [`PoolState::has_late_second_read`](super::state::PoolState::has_late_second_read).
-    pub(crate) fn has_late_second_read(&self, limit: Duration, now: Instant) -> bool {
-        self.read().has_late_second_read(limit, self.time(now))
     }
 
     /// Returns how long the last connection took to open.

@@ -277,6 +277,23 @@ async fn a_second_read_stays_at_a_waiting_node_whose_ping_is_late() {
     }
 }
 
+/// For example after a change of the password. A queued ping would get the connection before the next read does.
+#[tokio::test(start_paused = true)]
+async fn pings_leave_the_only_connection_to_second_reads_while_connecting_fails() {
+    let [server] = Server::start();
+    let riak = Riak::over(cluster(&[&server], ClusterConfig::new().pool(PoolConfig::new().max_connections(1))));
+    riak.kv().get(get()).await.unwrap();
+    server.set_state(State::Down);
+    let (marked, connects) = (riak.with(CallOptions::new().second_read()), server.connects());
+    for wait in (400..1_000).step_by(50) {
+        server.set_latency(wait);
+        marked.kv().get(RpbGetReq { timeout: Some(1_000), ..get() }).await.unwrap();
+        server.set_latency(1);
+        riak.kv().get(get()).await.unwrap();
+    }
+    assert_eq!(server.connects(), connects + 1);
+}
+
 /// Without a ping, nothing tells a node that waits for a frozen replica from one that is frozen.
 #[tokio::test(start_paused = true)]
 async fn a_second_read_stays_at_its_node_in_a_cluster_without_a_ping() {

@@ -57,7 +57,8 @@ settings! {
         /// A request without a body that shows whether a node still responds. It is sent:
         ///
         /// - to a node that has sent nothing for a second while a response is outstanding, or while there are streams or
-        ///   long calls; sooner during the second read of a missing object;
+        ///   long calls;
+        /// - after each 250 ms of silence while the node has the second read of a missing object;
         /// - to each of several nodes by [`Cluster::connect`](super::Cluster::connect), unless the nodes are asked for their
         ///   cluster, which shows the same;
         /// - on a new connection after all other connections were closed, because a load balancer accepts connections even

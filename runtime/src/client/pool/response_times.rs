@@ -89,4 +89,9 @@ impl SharedPoolState {
     pub(crate) fn connect_time(&self) -> Duration {
         self.read().connect_attempts.connect_time
     }
+
+    /// Reports whether a new connection has failed, and none has responded since.
+    pub(crate) fn is_connecting_failing(&self) -> bool {
+        self.read().connect_attempts.is_failing()
+    }
 }

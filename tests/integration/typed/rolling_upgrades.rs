@@ -508,6 +508,7 @@ async fn a_field_with_a_tag_is_removed_by_giving_the_next_field_a_tag() {
 /// "While old instances run": the variant `Comic` of an enum, and the member `Video` of a oneof, are new.
 mod new_variants {
     use riak_runtime::wire::UnknownFields;
+    use riak_runtime::{Decode, Message};
 
     use super::*;
 
@@ -591,6 +592,20 @@ mod new_variants {
         assert_eq!(read_after_update(|old: &mut Old| old.loans += 1).await, NEW_VALUES);
         let replace = |old: &mut Old| (old.genre, old.medium) = (Some(OldGenre::Novel), Some(OldMedium::Paper(300)));
         assert_eq!(read_after_update(replace).await, NEW_VALUES);
+    }
+
+    #[test]
+    fn a_list_loses_them_or_changes_its_order() {
+        #[derive(Default, RiakMessage)]
+        struct NewList(#[riak(tag = 1, enum)] Vec<Genre>);
+        #[derive(Default, RiakMessage)]
+        struct Dropping(#[riak(tag = 1, enum)] Vec<OldGenre>);
+        #[derive(Default, RiakMessage)]
+        struct Keeping(#[riak(tag = 1, enum)] Vec<OldGenre>, #[riak(unknown)] UnknownFields);
+        let bytes = NewList(vec![Genre::Comic, Genre::Novel]).encode_to_vec();
+        let read = |bytes: Vec<u8>| NewList::decode(&bytes).unwrap().0;
+        assert_eq!(read(Dropping::decode(&bytes).unwrap().encode_to_vec()), [Genre::Novel]);
+        assert_eq!(read(Keeping::decode(&bytes).unwrap().encode_to_vec()), [Genre::Novel, Genre::Comic]);
     }
 
     #[tokio::test]

@@ -112,9 +112,9 @@ impl<C: Call + Clone> Bulk<C> {
     ///
     /// **A delete can succeed and delete nothing.** Without a vector clock, Riak first reads the object, and while two of its
     /// nodes are down, that read can miss it. `pr` with a quorum prevents that, but not after a node has lost its data.
-    /// Clocks from [`get_many`](Self::get_many) are not enough either, because it makes no second read, and can miss the
-    /// object, too. So if each delete counts, use `typed().delete`, or [`Objects::delete`](crate::Objects::delete) with the
-    /// clock from [`Objects::fetch`](crate::Objects::fetch).
+    /// Vector clocks from [`get_many`](Self::get_many) are not enough either, because that method makes no second read, and can
+    /// miss the object, too. So if each delete counts, use `typed().delete`, or [`Objects::delete`](crate::Objects::delete)
+    /// with the vector clock from [`Objects::fetch`](crate::Objects::fetch).
     pub fn delete_many<'c, I>(self, requests: I) -> Results<'c, RpbDelResp>
     where
         I: IntoIterator<Item = RpbDelReq, IntoIter: Send + 'c>,

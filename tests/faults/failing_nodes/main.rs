@@ -4,7 +4,7 @@
 //! |--|--|
 //! | `unreachable` | nodes that cannot be connected to, or close connections at once |
 //! | `frozen` | nodes that accept everything and do not respond |
-//! | `pings` | pings, which detect that the node of a stream or long call does not respond |
+//! | `pings` | pings, which detect that the node of a stream, long call or second read does not respond |
 //! | `slow` | nodes that are slow, always or once |
 //! | `errors` | nodes that respond with errors, and the errors that callers get |
 //! | `retries` | which calls are retried, where, and how often |

@@ -1,5 +1,5 @@
-//! Pings, which detect that the node of a stream or long call accepts connections but does not respond. The duration of
-//! such calls is unknown, so a long silence alone does not show that their node has failed.
+//! Pings, which detect that the node of a stream, long call or second read accepts connections but does not respond. Such
+//! calls may rightly be slow, so a long silence alone does not show that their node has failed.
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -10,7 +10,7 @@ use std::process::Command;
 
 use crate::generating::scratch::{Scratch, Setup};
 use crate::generating::{
-    Schemas, Settings, by_command, by_library, edition_schemas, foreign_schemas, riak_schemas, root,
+    Schemas, Settings, by_command, by_library, edition_schemas, foreign_schemas, option_types, riak_schemas, root,
 };
 use protoc_gen_riak::Config;
 
@@ -504,6 +504,22 @@ fn compiles_with_a_shared_timestamp_and_a_derived_type() {
             shop::shop::Order { at: event.at, id: Some(id), ..Default::default() }
         }";
     scratch.write("src/lib.rs", &format!("{DENY_WARNINGS}{library}"));
+    scratch.check(&[]).unwrap_or_else(|error| panic!("{error}"));
+}
+
+#[test]
+fn compiles_with_types_from_a_file_of_options() {
+    let runtime_features = &["client", "server", "json"];
+    let scratch = Scratch::new(&Setup { name: "option-types", runtime_features, ..Setup::PLAIN });
+    let mut library = DENY_WARNINGS.to_owned();
+    for case in option_types::CASES {
+        for json in ["false", "true"] {
+            let module = format!("{}_json_{json}", case.name);
+            scratch.write_generated(&format!("src/{module}"), &case.generate(by_command, &[("json", json)]));
+            writeln!(library, "pub mod {module};").unwrap();
+        }
+    }
+    scratch.write("src/lib.rs", &library);
     scratch.check(&[]).unwrap_or_else(|error| panic!("{error}"));
 }
 

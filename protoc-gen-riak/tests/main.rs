@@ -13,6 +13,7 @@ mod errors;
 mod foreign_options;
 mod linear_work;
 mod omissions;
+mod option_modules;
 mod output_directory;
 mod protocol_page;
 mod rebuilds;

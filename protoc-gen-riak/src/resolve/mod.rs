@@ -20,6 +20,8 @@ mod operations;
 pub(crate) mod options;
 mod report;
 
+use std::collections::BTreeSet;
+
 use protobuf::descriptor::FileDescriptorSet;
 use riak_codegen::emit;
 use riak_codegen::model::{File, Schema};
@@ -34,7 +36,8 @@ use crate::diagnostic::{Diagnostic, Diagnostics};
 use declarations::fields::FieldResolver;
 use declarations::names::Names;
 use declarations::{
-    Decls, FileDecl, attributes, extensions, externs, files, json, kinds, messages, name_conflicts, unused,
+    Decls, FileDecl, attributes, extensions, externs, files, json, kinds, messages, missing_files, name_conflicts,
+    unused,
 };
 use operations::frames::{self, CodeRegistry};
 use operations::services::ServiceResolver;
@@ -69,24 +72,36 @@ pub fn resolve_for(
     to_generate: &[String],
     options: &Options,
 ) -> Result<(Schema, Vec<Diagnostic>), Diagnostics> {
-    let mut report = Report::default();
+    let mut needed_files = BTreeSet::new();
+    loop {
+        let mut report = Report::default();
 
-    // Phase 1. `decls` has all declarations, by id. An *extern* path maps some of them to types of another crate.
-    let files = files::resolve(set, to_generate, options, &mut report);
-    let decls = Decls::new(files, &mut report);
-    externs::check(&decls, options, &mut report);
-    let mut names = Names::new(&decls, options);
-    name_conflicts::report(&decls, &names, emit, &mut report);
+        // Phase 1. `decls` has all declarations, by id. An *extern* path maps some of them to types of another crate.
+        let files = files::resolve(set, to_generate, &needed_files, options, &mut report);
+        let decls = Decls::new(files, &mut report);
+        externs::check(&decls, options, &mut report);
+        let mut names = Names::new(&decls, options);
+        name_conflicts::report(&decls, &names, emit, &mut report);
 
-    let mut schema = resolve_types(&decls, &names, options, emit, &mut report);
-    add_operations(&mut schema, &decls, &mut names, options, emit, &mut report);
-    // Phase 4 comes last, because attributes also apply to the messages that phase 3 has added.
-    attributes::apply(options, &mut schema, &mut report);
+        let mut schema = resolve_types(&decls, &names, options, emit, &mut report);
+        add_operations(&mut schema, &decls, &mut names, options, emit, &mut report);
 
-    // Errors and warnings in the files to generate are listed before those in imports.
-    let all_files = decls.files.iter().map(|file| file.proto.name());
-    let warnings = report.finish(to_generate.iter().map(String::as_str).chain(all_files))?;
-    Ok((schema, warnings))
+        // All phases depend on which files are emitted, so they start over if a file is missing.
+        let needed_before = needed_files.len();
+        let missing = missing_files::find(&decls, &schema, emit);
+        needed_files.extend(missing.into_iter().map(|file| decls.files[file.0].proto.name()));
+        if needed_files.len() > needed_before {
+            continue;
+        }
+
+        // Phase 4 comes last, because attributes also apply to the messages that phase 3 has added.
+        attributes::apply(options, &mut schema, &mut report);
+
+        // Errors and warnings in the files to generate are listed before those in imports.
+        let all_files = decls.files.iter().map(|file| file.proto.name());
+        let warnings = report.finish(to_generate.iter().map(String::as_str).chain(all_files))?;
+        return Ok((schema, warnings));
+    }
 }
 
 /// Phase 2: returns a schema with messages and enums, but without services and codes. Sets `emit.extensions`,

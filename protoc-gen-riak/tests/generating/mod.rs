@@ -3,6 +3,7 @@
 
 #![allow(dead_code, unreachable_pub, reason = "each test binary uses only a part of it")]
 
+pub mod option_types;
 pub mod scratch;
 
 use std::collections::BTreeMap;

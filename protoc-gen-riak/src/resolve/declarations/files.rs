@@ -1,9 +1,10 @@
 //! The files of a schema: their order, and whether code is emitted for them.
 //!
 //! Code is emitted for input files and their imports, with three exceptions: files that an extern path maps to another
-//! crate, files that only mapped files import, and files that only declare options. Files that only declare options are
-//! emitted if there are no other input files. Invariant: the result depends on the set of files and on the names of the
-//! files to generate, not on their order.
+//! crate, files that only mapped files import, and files that only declare options. The last two kinds are emitted if
+//! the emitted code names one of their types. Files that only declare options are also emitted if there are no other
+//! input files. Invariant: the result depends on the set of files and on the names of the files to generate, not on
+//! their order.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
@@ -18,10 +19,11 @@ use crate::resolve::options::foreign::{ForeignOptions, OptionDecl, warn_about_re
 use crate::resolve::report::{Report, SourceLocation};
 
 /// Returns the files of a set in alphabetical order, except that each file comes after its imports. The lists of their
-/// messages and enums are empty.
+/// messages and enums are empty. Code is emitted for `needed_files` even if they only declare options.
 pub(crate) fn resolve<'a>(
     set: &'a FileDescriptorSet,
     to_generate: &[String],
+    needed_files: &BTreeSet<&str>,
     options: &Options,
     report: &mut Report,
 ) -> Vec<FileDecl<'a>> {
@@ -32,7 +34,7 @@ pub(crate) fn resolve<'a>(
     }
     let root = |file: &FileDescriptorProto| options.extern_file(file.name(), file.package());
     let is_mapped = |name: &str| by_name.get(name).is_none_or(|file| root(file).is_some());
-    let emitted = emitted_files(&by_name, to_generate, &is_mapped);
+    let emitted = emitted_files(&by_name, to_generate, needed_files, &is_mapped);
     for file in emitted.iter().filter_map(|name| by_name.get(name)).filter(|file| declares_only_options(file)) {
         if file.message_type.is_empty() && file.enum_type.is_empty() {
             let location = SourceLocation::whole_file(file.name());
@@ -80,6 +82,7 @@ fn imports_first<'a>(by_name: &BTreeMap<&str, &'a FileDescriptorProto>) -> Vec<&
 fn emitted_files<'a>(
     by_name: &BTreeMap<&'a str, &'a FileDescriptorProto>,
     to_generate: &'a [String],
+    needed_files: &BTreeSet<&'a str>,
     is_mapped: &dyn Fn(&str) -> bool,
 ) -> BTreeSet<&'a str> {
     let types = by_name.iter().flat_map(|(&file, proto)| top_level_types(proto).map(move |(name, _)| (name, file)));
@@ -92,6 +95,7 @@ fn emitted_files<'a>(
     if queue.is_empty() {
         queue.extend(named_files());
     }
+    queue.extend(needed_files);
     while let Some(name) = queue.pop() {
         if is_mapped(name) || !emitted_files.insert(name) {
             continue;
@@ -107,7 +111,7 @@ fn emitted_files<'a>(
 }
 
 /// Reports whether a file only declares options: it extends the options in `descriptor.proto`, and all its types are
-/// used by these extensions. Such a file is emitted only if a message or service uses one of its types.
+/// used by these extensions.
 fn declares_only_options(file: &FileDescriptorProto) -> bool {
     if file.name() == DESCRIPTOR_FILE {
         return true;

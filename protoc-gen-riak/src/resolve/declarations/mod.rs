@@ -1,11 +1,11 @@
 //! All messages, enums and fields of a schema, with their Rust names.
 //!
 //! This module has all declarations in flat tables. `files` orders the schema's files and decides for which of them
-//! code is emitted. `names` chooses the Rust names, and `name_conflicts` warns about names that two declarations would
-//! have. `messages` creates the messages and enums, `members` the fields and oneofs of a message, and `extensions` the
-//! extensions. `fields` and `field_types` resolve a single field, `kinds` applies the kinds of fields (`riak.kind`),
-//! and `redaction` applies `debug_redact`. `externs`, `attributes` and `unused` apply and check the path rules in the
-//! options of a run.
+//! code is emitted, and `missing_files` finds further files that this code needs. `names` chooses the Rust names, and
+//! `name_conflicts` warns about names that two declarations would have. `messages` creates the messages and enums,
+//! `members` the fields and oneofs of a message, and `extensions` the extensions. `fields` and `field_types` resolve a
+//! single field, `kinds` applies the kinds of fields (`riak.kind`), and `redaction` applies `debug_redact`. `externs`,
+//! `attributes` and `unused` apply and check the path rules in the options of a run.
 //!
 //! Invariant: the ids assigned here are also the ids in the finished schema. Messages are in the order of files and
 //! declarations, and an outer message comes before its nested messages. The synthetic entry messages of map fields are
@@ -25,6 +25,7 @@ pub(crate) mod kinds;
 mod locations;
 mod members;
 pub(crate) mod messages;
+pub(crate) mod missing_files;
 pub(crate) mod name_conflicts;
 pub(crate) mod names;
 mod redaction;

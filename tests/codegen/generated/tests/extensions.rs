@@ -10,6 +10,11 @@ mod borrowed {
     include!(concat!(env!("OUT_DIR"), "/borrowed/mod.rs"));
 }
 
+#[allow(unreachable_pub, reason = "usually the root module of a crate")]
+mod options {
+    include!(concat!(env!("OUT_DIR"), "/retention/mod.rs"));
+}
+
 /// Sets an extension, compares the bytes, and reads it from the owned and the borrowed form of the message.
 #[track_caller]
 fn round_trip<T: Clone + Default + PartialEq + std::fmt::Debug>(
@@ -114,4 +119,16 @@ fn messages_that_only_borrow_have_extensions() {
     assert_eq!(PartRef::decode(part.as_bytes()).unwrap().size, Some(5));
     extras::PART.set(&mut order, Some(part));
     assert_eq!(order.encode_to_vec(), bytes);
+}
+
+#[test]
+fn the_type_of_a_custom_option_can_be_extended() {
+    use options::{audit::Policy, retention::DAYS};
+
+    let mut policy = Policy { logged: Some(true), ..Policy::default() };
+    assert_eq!(DAYS.get(&policy).unwrap(), None);
+    DAYS.set(&mut policy, Some(30));
+    let bytes = policy.encode_to_vec();
+    assert_eq!(bytes, message().varint(1, 1).varint(100, 30).0);
+    assert_eq!(DAYS.get(&Policy::decode(&bytes).unwrap()).unwrap(), Some(30));
 }

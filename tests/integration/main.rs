@@ -19,6 +19,7 @@ mod fold_bounds;
 mod healthy_nodes;
 mod index_pages;
 mod index_ranges;
+mod late_writes;
 mod listings;
 mod map_reduce;
 mod membership;

@@ -238,7 +238,8 @@ async fn add(
 }
 
 /// Makes an order, or returns it if it exists. The shop repeats this request before it packs the order, because a
-/// concurrent request may have changed the order after the copy was saved.
+/// concurrent request may have changed the order after the copy was saved. Even that repetition is not final if a
+/// request has timed out: Riak can apply it later, and it can then change the order, or replace the newer copy.
 async fn order(
     State(riak): State<Riak>,
     Path((customer, number)): Path<(String, u32)>,
@@ -273,7 +274,8 @@ impl From<ObjectError> for Failure {
 }
 
 /// Many HTTP clients retry a request after the status 503 or 504. So these stand only for errors after which the
-/// request has certainly changed nothing.
+/// request has certainly changed nothing. After the status 500, a write can still be applied later, even if a read does
+/// not show it, and can then replace what was written since, such as a newer price.
 fn status(error: &ObjectError) -> StatusCode {
     let error = match error {
         ObjectError::Call(error) => error,

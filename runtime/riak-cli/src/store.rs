@@ -27,7 +27,7 @@ use crate::data_type::DataTypeValue;
 use crate::object::{self, ExportedObject, Sibling};
 use crate::outage::max_wait;
 
-/// How long a write may still be applied after the client that sent it has ended, or has lost its connection.
+/// How long to wait for a write whose client has ended, or has lost its connection. A frozen node can apply it even later.
 const SETTLE_TIME: Duration = Duration::from_secs(3);
 
 /// The result of importing an object.
@@ -57,7 +57,7 @@ pub(crate) enum StoreError {
 enum AttemptFailure {
     /// Another attempt would fail as well.
     Final,
-    /// The write may have been applied. So another attempt follows, whose read shows whether it was.
+    /// The write may have been applied. So another attempt follows, whose read usually shows whether it was.
     Unconfirmed,
     /// Nothing was written.
     NotApplied,
@@ -94,7 +94,7 @@ enum SiblingPlan {
 pub(crate) struct ObjectWriter {
     riak: Riak<With<Cluster>>,
     replace: bool,
-    /// From this time on, no write of an earlier, interrupted import can be applied any more.
+    /// From this time on, the writes of an earlier, interrupted import are assumed to have ended.
     earlier_writes_settled_at: Instant,
     is_interrupted: watch::Receiver<bool>,
 }

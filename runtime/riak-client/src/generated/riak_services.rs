@@ -1905,7 +1905,8 @@ impl<C: Call + Clone> RiakBucket<C> {
     /// `chash_keyfun` can lose siblings or hide objects.
     ///
     /// A retry can undo what another client has set in the meantime. If the
-    /// outcome is unknown, read the properties.
+    /// outcome is unknown, read the properties, but note that the request can
+    /// still be applied after that read.
     ///
     /// Sends [`RpbSetBucketReq`] (code 21) and receives [`RpbSetBucketResp`] (code 22).
     /// Retried automatically only if it cannot have been applied: it was not sent,
@@ -2010,7 +2011,8 @@ pub trait RiakBucketServer: Send + Sync + 'static {
     /// `chash_keyfun` can lose siblings or hide objects.
     ///
     /// A retry can undo what another client has set in the meantime. If the
-    /// outcome is unknown, read the properties.
+    /// outcome is unknown, read the properties, but note that the request can
+    /// still be applied after that read.
     fn set_props(
         &self,
         request: RpbSetBucketReq,

@@ -36,7 +36,7 @@ pub enum ServerErrorKind {
     ConditionFailed,
     /// A strongly consistent write conflicted with another write. Read the object again to see its current value.
     Conflict,
-    /// The server gave up after its own timeout. A write may have been applied.
+    /// The server gave up after its own timeout. A write may have been applied, or may be applied later.
     Timeout,
     /// The node or one of the replicas is overloaded. A write may be stored on other replicas.
     Overload,

@@ -1,7 +1,7 @@
 //! Tests that a file of options gets a module if generated code names one of its types, and otherwise gets none.
 //! `compiles.rs` compiles the same cases.
 
-use crate::generating::option_types::{CASES, Case};
+use crate::generating::option_types::{CASES, Case, ONLY_BORROWED};
 use crate::generating::{Texts, by_command, by_protoc};
 
 /// Returns the generated files that belong to imports.
@@ -37,8 +37,10 @@ fn a_type_of_another_crate_needs_no_module() {
 }
 
 #[test]
-fn only_json_names_the_type_of_an_extension_without_a_constant() {
-    let generate = |json| case("message_type").generate(by_command, &[("unknown_fields", "false"), ("json", json)]);
-    assert_eq!(modules_of_imports(&generate("false")), [""; 0]);
-    assert_eq!(modules_of_imports(&generate("true")), ["audit.rs"]);
+fn json_names_the_type_of_an_extension_even_if_no_constant_does() {
+    for settings in [&[("unknown_fields", "false")], ONLY_BORROWED] {
+        let generate = |json| case("message_type").generate(by_command, &[settings, &[("json", json)]].concat());
+        assert_eq!(modules_of_imports(&generate("false")), [""; 0], "{settings:?}");
+        assert_eq!(modules_of_imports(&generate("true")), ["audit.rs"], "{settings:?}");
+    }
 }

@@ -60,6 +60,8 @@ const ALTERNATIVE: &str = r#"service Shop {
     }
 }"#;
 const NO_CODE_TABLES: Settings<'_> = &[("code_tables", "false")];
+pub const ONLY_BORROWED: Settings<'_> =
+    &[("owned", "false"), ("client", "false"), ("server", "false"), ("code_tables", "false")];
 
 /// Each input also declares the extensible message `Order`.
 pub const CASES: &[Case] = &[
@@ -74,6 +76,13 @@ pub const CASES: &[Case] = &[
     },
     Case { name: "message_type", declarations: "extend Order { repeated Policy policies = 100; }", ..AUDIT },
     Case { name: "enum_type", declarations: "extend Order { optional Level level = 100 [default = HIGH]; }", ..AUDIT },
+    Case { name: "borrowed_extendee", declarations: DAYS, settings: ONLY_BORROWED, ..AUDIT },
+    Case {
+        name: "borrowed_enum_type",
+        declarations: "extend Order { optional Level level = 100; }",
+        settings: ONLY_BORROWED,
+        ..AUDIT
+    },
     Case {
         name: "extendee_in_message",
         declarations: "message A { message B { extend Policy { optional uint32 days = 100; } } }",
@@ -142,6 +151,13 @@ pub const CASES: &[Case] = &[
         ..AUDIT
     },
     Case { name: "error_without_tables", declarations: ERROR, settings: NO_CODE_TABLES, modules: &[], ..SERVICE },
+    Case {
+        name: "extendee_in_mapped_message",
+        declarations: "message A { message B { extend Policy { optional uint32 days = 100; } } }",
+        settings: &[("extern_path", ".A=::other")],
+        modules: &[],
+        ..AUDIT
+    },
     Case { name: "unpaired_row", table: Some("2,GetResp"), modules: &[], ..AUDIT },
     Case {
         name: "extendee_without_unknown_fields",
@@ -153,7 +169,7 @@ pub const CASES: &[Case] = &[
     Case {
         name: "alternative_without_services",
         declarations: ALTERNATIVE,
-        settings: &[("owned", "false"), ("client", "false"), ("server", "false"), ("code_tables", "false")],
+        settings: ONLY_BORROWED,
         modules: &[],
         ..SERVICE
     },

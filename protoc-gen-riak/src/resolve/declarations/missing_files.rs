@@ -6,14 +6,15 @@
 //! Invariant: a type counts only if the emitter names it with these settings. Otherwise, output that compiles would get
 //! more modules.
 
-use riak_codegen::emit;
+use riak_codegen::emit::{self, Extension};
 use riak_codegen::model::{FileId, Frame, Schema, Type};
 
-use super::Decls;
+use super::{Decls, TypeDecl};
+use crate::lookup::with_enclosing_names;
 
 /// Returns the files that are missing from the output, possibly with repetitions.
 pub(crate) fn find(decls: &Decls<'_>, schema: &Schema, emit: &emit::Options) -> Vec<FileId> {
-    let locations = named_types(schema, emit).into_iter().filter_map(|ty| match ty {
+    let locations = named_types(decls, schema, emit).into_iter().filter_map(|ty| match ty {
         Type::Message(id) | Type::Group(id) => Some((schema.message(id).file, &schema.message(id).path)),
         Type::Enum(id) => Some((decls.enums[id.0].file, &schema.enumeration(id).path)),
         _ => None,
@@ -23,15 +24,18 @@ pub(crate) fn find(decls: &Decls<'_>, schema: &Schema, emit: &emit::Options) -> 
 }
 
 /// Returns the types that the emitted code names for extensions, responses and frames.
-fn named_types(schema: &Schema, emit: &emit::Options) -> Vec<Type> {
+fn named_types(decls: &Decls<'_>, schema: &Schema, emit: &emit::Options) -> Vec<Type> {
     let mut types = Vec::new();
     for extension in &emit.extensions.declared {
-        let has_constant = emit.extensions.extensible.contains(&schema.message(extension.message).full_name);
+        let has_constant = emit.extensions.extensible.contains(&schema.message(extension.message).full_name)
+            && !is_in_mapped_message(decls, schema, extension);
         if has_constant {
             types.push(Type::Message(extension.message));
         }
-        // The table for JSON also lists the extensions without a constant.
-        if has_constant || emit.json.is_some() {
+        // Without owned forms, a constant returns a message as its encoded fields.
+        let is_named_by_constant = has_constant && (emit.owned || matches!(extension.field.ty, Type::Enum(_)));
+        // The table for JSON names the types of all extensions.
+        if is_named_by_constant || emit.json.is_some() {
             types.push(extension.field.ty);
         }
     }
@@ -47,4 +51,10 @@ fn named_types(schema: &Schema, emit: &emit::Options) -> Vec<Type> {
         types.extend(schema.frames.iter().filter_map(Frame::body).map(Type::Message));
     }
     types
+}
+
+/// Reports whether an extension is declared inside a message of another crate, so that its constant is in that crate.
+fn is_in_mapped_message(decls: &Decls<'_>, schema: &Schema, extension: &Extension) -> bool {
+    let scope = with_enclosing_names(&extension.field.name).nth(1).and_then(|name| decls.symbol(name));
+    matches!(scope, Some(TypeDecl::Message(id)) if schema.message(id).path.root.is_some())
 }

@@ -238,8 +238,8 @@ async fn add(
 }
 
 /// Makes an order, or returns it if it exists. The shop repeats this request before it packs the order, because a
-/// concurrent request may have changed the order after the copy was saved. Even that repetition is not final if a
-/// request has timed out: Riak can apply it later, and it can then change the order, or replace the newer copy.
+/// concurrent request may have changed the order after the copy was saved. A request that has timed out can still be
+/// applied after that repetition, and can then change the order, or replace the newer copy.
 async fn order(
     State(riak): State<Riak>,
     Path((customer, number)): Path<(String, u32)>,

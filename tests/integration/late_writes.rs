@@ -108,7 +108,7 @@ impl Scenario {
         let (orders, changed) = (self.orders(&self.stalling), before.clone().with_status(LATE, self.now()));
         let (objects, location) = (self.stalling.objects(), Location::new("orders", KEY).of_type(self.bucket_type));
         self.cluster[0].freeze();
-        assert_timed_out(match request {
+        assert_timed_out(&match request {
             LateRequest::Save => orders.save(&changed).await,
             LateRequest::SaveBlindly => orders.save_blindly(&changed).await,
             LateRequest::Delete => objects.delete(&location, before.vclock.as_ref().unwrap()).await.map_err(Into::into),
@@ -141,9 +141,9 @@ enum LateRequest {
 }
 
 #[track_caller]
-fn assert_timed_out<T: Debug>(result: Result<T, ObjectError>) {
+fn assert_timed_out<T: Debug>(result: &Result<T, ObjectError>) {
     let is_unknown = |error: &CallError| error.is_timeout() && error.may_have_been_applied();
-    assert!(matches!(&result, Err(ObjectError::Call(error)) if is_unknown(error)), "{result:?}");
+    assert!(matches!(result, Err(ObjectError::Call(error)) if is_unknown(error)), "{result:?}");
 }
 
 /// Lets `request` time out, writes the status `LATER`, and returns the order after the frozen node has continued.
@@ -215,7 +215,7 @@ async fn a_late_assignment_replaces_a_later_value_of_a_register() {
         scenario.cluster[0].freeze();
         shipment.status = LATE.into();
     });
-    assert_timed_out(late_edit.await);
+    assert_timed_out(&late_edit.await);
     healthy.edit(|shipment| shipment.status = LATER.into()).await.unwrap();
     assert_eq!(healthy.get().await.unwrap().unwrap().status, LATER);
     scenario.thaw().await;

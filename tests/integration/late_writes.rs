@@ -71,7 +71,7 @@ struct Scenario {
     clock: Clock,
     bucket_type: &'static str,
     /// A client of the node that freezes.
-    stalling: Riak,
+    freezing: Riak,
     /// A client of another node.
     healthy: Riak,
 }
@@ -84,9 +84,9 @@ impl Scenario {
         let node = node.bucket_type("siblings", &allow_mult(true)).bucket_type("plain", &allow_mult(false));
         let cluster = node.nodes(4).start().await.unwrap();
         let connect = |node: &Node| Riak::connect(in_network(&network, [node.addr()], "timeout=2s"));
-        let (stalling, healthy) = (connect(&cluster[0]).await.unwrap(), connect(&cluster[1]).await.unwrap());
-        let scenario = Self { cluster, clock, bucket_type, stalling, healthy };
-        scenario.orders(&scenario.stalling).save(&Order::new()).await.unwrap();
+        let (freezing, healthy) = (connect(&cluster[0]).await.unwrap(), connect(&cluster[1]).await.unwrap());
+        let scenario = Self { cluster, clock, bucket_type, freezing, healthy };
+        scenario.orders(&scenario.freezing).save(&Order::new()).await.unwrap();
         scenario
     }
 
@@ -105,8 +105,8 @@ impl Scenario {
     /// Freezes the node, and lets a request time out there.
     async fn time_out(&self, request: LateRequest) {
         let before = self.read().await.unwrap();
-        let (orders, changed) = (self.orders(&self.stalling), before.clone().with_status(LATE, self.now()));
-        let (objects, location) = (self.stalling.objects(), Location::new("orders", KEY).of_type(self.bucket_type));
+        let (orders, changed) = (self.orders(&self.freezing), before.clone().with_status(LATE, self.now()));
+        let (objects, location) = (self.freezing.objects(), Location::new("orders", KEY).of_type(self.bucket_type));
         self.cluster[0].freeze();
         assert_timed_out(&match request {
             LateRequest::Save => orders.save(&changed).await,
@@ -207,10 +207,10 @@ async fn a_late_assignment_replaces_a_later_value_of_a_register() {
     }
 
     let scenario = Scenario::start("siblings").await;
-    let [stalling, healthy] =
-        [&scenario.stalling, &scenario.healthy].map(|riak| riak.typed_map::<Shipment>("shipments", KEY));
+    let [freezing, healthy] =
+        [&scenario.freezing, &scenario.healthy].map(|riak| riak.typed_map::<Shipment>("shipments", KEY));
     healthy.edit(|shipment| shipment.status = "open".into()).await.unwrap();
-    let late_edit = stalling.edit(|shipment| {
+    let late_edit = freezing.edit(|shipment| {
         // Between the read and the write of the edit.
         scenario.cluster[0].freeze();
         shipment.status = LATE.into();

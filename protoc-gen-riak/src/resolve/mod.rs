@@ -87,10 +87,9 @@ pub fn resolve_for(
         add_operations(&mut schema, &decls, &mut names, options, emit, &mut report);
 
         // All phases depend on which files are emitted, so they start over if a file is missing.
-        let needed_before = needed_files.len();
         let missing = missing_files::find(&decls, &schema, emit);
-        needed_files.extend(missing.into_iter().map(|file| decls.files[file.0].proto.name()));
-        if needed_files.len() > needed_before {
+        if !missing.is_subset(&needed_files) {
+            needed_files.extend(missing);
             continue;
         }
 

@@ -27,7 +27,8 @@ use crate::data_type::DataTypeValue;
 use crate::object::{self, ExportedObject, Sibling};
 use crate::outage::max_wait;
 
-/// How long to wait for a write whose client has ended, or has lost its connection. A frozen node can apply it even later.
+/// How long to wait for a write whose client has ended, or has lost its connection. A frozen node can apply the write
+/// even later.
 const SETTLE_TIME: Duration = Duration::from_secs(3);
 
 /// The result of importing an object.

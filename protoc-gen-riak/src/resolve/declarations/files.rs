@@ -2,7 +2,7 @@
 //!
 //! Code is emitted for input files and their imports, with three exceptions: files that an extern path maps to another
 //! crate, files that only mapped files import, and files that only declare options. The last two kinds are emitted if
-//! the emitted code names one of their types. Files that only declare options are also emitted if there are no other
+//! the emitted code refers to one of their types. Files that only declare options are also emitted if there are no other
 //! input files. Invariant: the result depends on the set of files and on the names of the files to generate, not on
 //! their order.
 

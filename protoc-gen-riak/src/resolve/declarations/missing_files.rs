@@ -1,60 +1,72 @@
-//! Finds the files whose types the emitted code names, although no code is emitted for these files.
+//! Finds *missing* files: files that get no module, although the generated code refers to one of their types.
 //!
-//! `files` follows the types of fields and methods, which the descriptors show. The other types that emitted code names
-//! are known only in the resolved schema, because they depend on options, on code tables and on the settings.
+//! For example, an imported file that only declares a custom option of the type `Policy` gets no module at first. If an
+//! input file has `extend Policy { … }`, the constant of that extension refers to `Policy`, so the file is missing.
 //!
-//! Invariant: a type counts only if the emitter names it with these settings. Otherwise, output that compiles would get
-//! more modules.
+//! The module [`files`](super::files) has already added the files with the types of fields and methods. The other
+//! references depend on options, code tables and settings, so only the resolved schema shows them.
+//!
+//! Invariant: [`referenced_types`] has the same conditions as the emitter. If it omits a type, the output does not
+//! compile. If it has too many, users get modules that they do not need. `tests/generating/option_types.rs` has cases
+//! for both.
+
+use std::collections::BTreeSet;
 
 use riak_codegen::emit::{self, Extension};
-use riak_codegen::model::{FileId, Frame, Schema, Type};
+use riak_codegen::model::{Frame, RustPath, Schema, Type};
 
 use super::{Decls, TypeDecl};
 use crate::lookup::with_enclosing_names;
 
-/// Returns the files that are missing from the output, possibly with repetitions.
-pub(crate) fn find(decls: &Decls<'_>, schema: &Schema, emit: &emit::Options) -> Vec<FileId> {
-    let locations = named_types(decls, schema, emit).into_iter().filter_map(|ty| match ty {
+/// Returns the names of the missing files. The caller resolves the schema again with modules for them.
+pub(crate) fn find<'a>(decls: &Decls<'a>, schema: &Schema, settings: &emit::Options) -> BTreeSet<&'a str> {
+    let locations = referenced_types(decls, schema, settings).into_iter().filter_map(|ty| match ty {
         Type::Message(id) | Type::Group(id) => Some((schema.message(id).file, &schema.message(id).path)),
         Type::Enum(id) => Some((decls.enums[id.0].file, &schema.enumeration(id).path)),
         _ => None,
     });
-    let missing = locations.filter(|(file, path)| path.root.is_none() && !schema.files[file.0].emit);
-    missing.map(|(file, _)| file).collect()
+    let missing = locations.filter(|(file, path)| !is_in_other_crate(path) && !schema.files[file.0].emit);
+    missing.map(|(file, _)| decls.files[file.0].proto.name()).collect()
 }
 
-/// Returns the types that the emitted code names for extensions, responses and frames.
-fn named_types(decls: &Decls<'_>, schema: &Schema, emit: &emit::Options) -> Vec<Type> {
+/// Returns the types that the generated code refers to for extensions, responses and frames.
+fn referenced_types(decls: &Decls<'_>, schema: &Schema, settings: &emit::Options) -> Vec<Type> {
     let mut types = Vec::new();
-    for extension in &emit.extensions.declared {
-        let has_constant = emit.extensions.extensible.contains(&schema.message(extension.message).full_name)
-            && !is_in_mapped_message(decls, schema, extension);
+    for extension in &settings.extensions.declared {
+        let (extendee, value_type) = (extension.message, extension.field.ty);
+        let has_constant = settings.extensions.extensible.contains(&schema.message(extendee).full_name)
+            && !is_declared_in_other_crate(decls, schema, extension);
         if has_constant {
-            types.push(Type::Message(extension.message));
+            types.push(Type::Message(extendee));
         }
-        // Without owned forms, a constant returns a message as its encoded fields.
-        let is_named_by_constant = has_constant && (emit.owned || matches!(extension.field.ty, Type::Enum(_)));
-        // The table for JSON names the types of all extensions.
-        if is_named_by_constant || emit.json.is_some() {
-            types.push(extension.field.ty);
+        // With `owned=false`, a message value stays encoded, so the constant does not refer to the message's type.
+        let constant_has_value_type = has_constant && (settings.owned || matches!(value_type, Type::Enum(_)));
+        // The table for JSON refers to the value types of all extensions.
+        if constant_has_value_type || settings.json.is_some() {
+            types.push(value_type);
         }
     }
-    // Operations are emitted only with owned forms.
-    if emit.owned {
+    // With `owned=false`, no code is generated for operations.
+    if settings.owned {
         for operation in schema.services().flat_map(|service| &service.operations) {
             types.push(Type::Message(operation.response));
             types.extend(operation.alternatives.iter().map(|&(_, message)| Type::Message(message)));
         }
     }
-    // `AnyMessage` has a variant for each frame. It is the only place that names the type of an error frame.
-    if emit.codes {
+    // The generated enum `AnyMessage` has a variant for each frame. Nothing else refers to the type of an error frame.
+    if settings.codes {
         types.extend(schema.frames.iter().filter_map(Frame::body).map(Type::Message));
     }
     types
 }
 
-/// Reports whether an extension is declared inside a message of another crate, so that its constant is in that crate.
-fn is_in_mapped_message(decls: &Decls<'_>, schema: &Schema, extension: &Extension) -> bool {
+/// Reports whether the `extend` block of an extension is inside a message of another crate. That crate has the constant.
+fn is_declared_in_other_crate(decls: &Decls<'_>, schema: &Schema, extension: &Extension) -> bool {
+    // The field has a full name, such as `shop.Gift.wrapped`, whose scope is `shop.Gift`.
     let scope = with_enclosing_names(&extension.field.name).nth(1).and_then(|name| decls.symbol(name));
-    matches!(scope, Some(TypeDecl::Message(id)) if schema.message(id).path.root.is_some())
+    matches!(scope, Some(TypeDecl::Message(id)) if is_in_other_crate(&schema.message(id).path))
+}
+
+fn is_in_other_crate(path: &RustPath) -> bool {
+    path.root.is_some()
 }

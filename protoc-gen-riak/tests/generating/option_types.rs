@@ -93,6 +93,13 @@ pub const CASES: &[Case] = &[
         declarations: "message A { message B { extend Order { optional Policy.Rule rule = 100; } } }",
         ..AUDIT
     },
+    // The module of the mapped message has the same path as the module of the file, which therefore gets the constant.
+    Case {
+        name: "extendee_in_mapped_message_named_like_its_file",
+        declarations: "message Input { extend Policy { optional uint32 days = 100; } }",
+        settings: &[("extern_path", ".Input=::other::Input")],
+        ..AUDIT
+    },
     Case {
         name: "chain_of_extendees",
         imports: &["archive.proto"],

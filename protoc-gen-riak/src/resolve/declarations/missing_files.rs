@@ -12,30 +12,31 @@
 
 use std::collections::BTreeSet;
 
-use riak_codegen::emit::{self, Extension};
-use riak_codegen::model::{Frame, RustPath, Schema, Type};
+use riak_codegen::emit;
+use riak_codegen::model::{Frame, Message, Schema, Type};
 
-use super::{Decls, TypeDecl};
-use crate::lookup::with_enclosing_names;
+use super::Decls;
+use super::externs::is_generated;
 
 /// Returns the names of the missing files. The caller resolves the schema again with modules for them.
 pub(crate) fn find<'a>(decls: &Decls<'a>, schema: &Schema, settings: &emit::Options) -> BTreeSet<&'a str> {
-    let locations = referenced_types(decls, schema, settings).into_iter().filter_map(|ty| match ty {
+    let locations = referenced_types(schema, settings).into_iter().filter_map(|ty| match ty {
         Type::Message(id) | Type::Group(id) => Some((schema.message(id).file, &schema.message(id).path)),
         Type::Enum(id) => Some((decls.enums[id.0].file, &schema.enumeration(id).path)),
         _ => None,
     });
-    let missing = locations.filter(|(file, path)| !is_in_other_crate(path) && !schema.files[file.0].emit);
+    // A path with a `root` is in another crate.
+    let missing = locations.filter(|(file, path)| path.root.is_none() && !schema.files[file.0].emit);
     missing.map(|(file, _)| decls.files[file.0].proto.name()).collect()
 }
 
 /// Returns the types that the generated code refers to for extensions, responses and frames.
-fn referenced_types(decls: &Decls<'_>, schema: &Schema, settings: &emit::Options) -> Vec<Type> {
+fn referenced_types(schema: &Schema, settings: &emit::Options) -> Vec<Type> {
     let mut types = Vec::new();
     for extension in &settings.extensions.declared {
         let (extendee, value_type) = (extension.message, extension.field.ty);
         let has_constant = settings.extensions.extensible.contains(&schema.message(extendee).full_name)
-            && !is_declared_in_other_crate(decls, schema, extension);
+            && is_generated_module(schema, &extension.path.module);
         if has_constant {
             types.push(Type::Message(extendee));
         }
@@ -60,13 +61,9 @@ fn referenced_types(decls: &Decls<'_>, schema: &Schema, settings: &emit::Options
     types
 }
 
-/// Reports whether the `extend` block of an extension is inside a message of another crate. That crate has the constant.
-fn is_declared_in_other_crate(decls: &Decls<'_>, schema: &Schema, extension: &Extension) -> bool {
-    // The field has a full name, such as `shop.Gift.wrapped`, whose scope is `shop.Gift`.
-    let scope = with_enclosing_names(&extension.field.name).nth(1).and_then(|name| decls.symbol(name));
-    matches!(scope, Some(TypeDecl::Message(id)) if is_in_other_crate(&schema.message(id).path))
-}
-
-fn is_in_other_crate(path: &RustPath) -> bool {
-    path.root.is_some()
+/// Reports whether `module` is generated for a file or a message. The module of a message of another crate is not.
+fn is_generated_module(schema: &Schema, module: &[String]) -> bool {
+    let is_module_of = |message: &Message| module.split_last() == Some((&message.nested_module, &message.path.module));
+    schema.files.iter().any(|file| file.emit && file.module == module)
+        || schema.messages.iter().any(|message| is_module_of(message) && is_generated(schema, message))
 }

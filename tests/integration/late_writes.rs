@@ -1,11 +1,13 @@
 //! A write that has timed out at a frozen node is applied when the node continues, after the writes that followed it.
-//! These are the losses and the remedies that `docs/operating.md` names for a late write.
+//! These are the losses and the remedies that `docs/operating.md` and `docs/client.md` name for a late write.
 
 use std::fmt::Debug;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
+use riak_client::object::ConcurrentWrites;
 use riak_client::riak::RpbBucketProps;
-use riak_client::{CallError, Location, ObjectError, Riak, RiakMap, RiakObject, VClock};
+use riak_client::typed::check_merge;
+use riak_client::{CallError, Location, Merge, ObjectError, Riak, RiakMap, RiakObject, VClock};
 use riak_testkit::{Clock, Cluster, Network, Node};
 use serde::{Deserialize, Serialize};
 use tokio::time::sleep;
@@ -220,4 +222,163 @@ async fn a_late_assignment_replaces_a_later_value_of_a_register() {
     assert_eq!(healthy.get().await.unwrap().unwrap().status, LATER);
     scenario.thaw().await;
     assert_eq!(healthy.get().await.unwrap().unwrap().status, LATE);
+}
+
+// The remaining tests use this copy of the recipe "Keeping the newest object" in `docs/client.md`.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, RiakObject)]
+#[riak(bucket = "parcels", bucket_type = "accounts", merge)]
+struct Parcel {
+    time: SystemTime, // must be the first field, because the derived `Ord` compares the fields in order
+    deleted: bool,
+    #[riak(key)]
+    id: u64,
+    #[riak(index)]
+    depot: String,
+}
+
+impl Merge for Parcel {
+    fn merge(&mut self, other: Self) {
+        // If the times are equal, the other fields decide, so the order of the siblings does not matter.
+        if other > *self {
+            *self = other;
+        }
+    }
+}
+
+const PARCEL_ID: u64 = 1;
+
+/// The depots of a parcel, in the order of the program's writes. Each is a smaller text than the one before, so that
+/// only its time can make it win.
+const DEPOTS: [&str; 3] = ["west", "south", "north"];
+
+impl Scenario {
+    fn parcels(&self, riak: &Riak) -> ParcelObjects {
+        riak.typed::<Parcel>().of_type(self.bucket_type)
+    }
+
+    /// Returns the parcel in this depot, with the present time.
+    fn parcel_in(&self, depot: &str) -> Parcel {
+        Parcel { time: self.now(), deleted: false, id: PARCEL_ID, depot: depot.into() }
+    }
+
+    async fn save(&self, parcel: &Parcel) {
+        self.parcels(&self.healthy).save(parcel).await.unwrap();
+    }
+
+    /// Freezes the node, and lets a save time out there. It is blind, because the put of a `save` has a condition. With
+    /// that condition, the in-memory node refuses every late write, but Riak applies some.
+    async fn time_out_save(&self, parcel: &Parcel) {
+        let (freezing, healthy) = (self.parcels(&self.freezing), self.parcels(&self.healthy));
+        let before = healthy.get(PARCEL_ID).await.unwrap();
+        self.cluster[0].freeze();
+        assert_timed_out(&freezing.save_blindly(parcel).await);
+        assert_eq!(healthy.get(PARCEL_ID).await.unwrap(), before, "a read does not show the save yet");
+    }
+
+    /// Checks that `get` returns `expected`, and that queries return it under its depot, and under no other.
+    async fn assert_reads_return(&self, expected: &Parcel) {
+        let parcels = self.parcels(&self.healthy);
+        assert_eq!(parcels.get(PARCEL_ID).await.unwrap().as_ref(), Some(expected));
+        for depot in DEPOTS {
+            let in_depot = (depot == expected.depot).then(|| expected.clone());
+            assert_eq!(parcels.by_depot(depot).await.unwrap(), in_depot.as_slice(), "{depot}");
+        }
+    }
+
+    /// Returns the depots under which `keys()` lists the parcel: one for each sibling.
+    async fn indexed_depots(&self) -> Vec<&str> {
+        let mut depots = Vec::new();
+        for depot in DEPOTS {
+            if self.parcels(&self.healthy).by_depot(depot).keys().all().await.unwrap().contains(&PARCEL_ID) {
+                depots.push(depot);
+            }
+        }
+        depots
+    }
+
+    async fn concurrent_writes(&self) -> ConcurrentWrites {
+        let location = self.parcels(&self.healthy).location(PARCEL_ID);
+        self.healthy.objects().concurrent_writes(&location).await.unwrap()
+    }
+}
+
+#[test]
+fn the_recipe_is_the_same_as_in_the_manual() {
+    let (_, section) = include_str!("../../docs/client.md").split_once("### Keeping the newest object").unwrap();
+    let type_and_merge = &section[section.find("#[derive(").unwrap()..section.find("async fn").unwrap()];
+    assert!(include_str!("late_writes.rs").contains(type_and_merge), "this file lacks:\n{type_and_merge}");
+}
+
+#[test]
+fn the_recipes_merge_does_not_depend_on_the_order_even_with_equal_times() {
+    let mut parcels = Vec::new();
+    for time in [UNIX_EPOCH, UNIX_EPOCH + Duration::from_secs(1)] {
+        for deleted in [false, true] {
+            parcels.extend(DEPOTS.map(|depot| Parcel { time, deleted, id: PARCEL_ID, depot: depot.into() }));
+        }
+    }
+    check_merge(&parcels, Parcel::merge).unwrap();
+}
+
+#[tokio::test(start_paused = true)]
+async fn with_the_recipe_a_query_finds_the_newer_object_after_a_late_write() {
+    for (late_is_deleted, newer_is_deleted) in [(false, false), (false, true), (true, false)] {
+        let scenario = Scenario::start("siblings").await;
+        assert_eq!(scenario.concurrent_writes().await, ConcurrentWrites::Kept);
+        scenario.save(&scenario.parcel_in("west")).await;
+        scenario.time_out_save(&Parcel { deleted: late_is_deleted, ..scenario.parcel_in("south") }).await;
+        let newer = Parcel { deleted: newer_is_deleted, ..scenario.parcel_in("north") };
+        scenario.save(&newer).await;
+        scenario.thaw().await;
+        scenario.assert_reads_return(&newer).await;
+        assert_eq!(scenario.indexed_depots().await, ["south", "north"]);
+
+        scenario.save(&newer).await;
+        scenario.assert_reads_return(&newer).await;
+        assert_eq!(scenario.indexed_depots().await, ["north"]);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn with_the_recipe_a_late_first_write_undoes_neither_a_save_nor_a_mark_of_deletion() {
+    for deleted in [false, true] {
+        let scenario = Scenario::start("siblings").await;
+        scenario.time_out_save(&scenario.parcel_in("south")).await;
+        let newer = Parcel { deleted, ..scenario.parcel_in("north") };
+        scenario.save(&newer).await;
+        scenario.thaw().await;
+        scenario.assert_reads_return(&newer).await;
+        assert_eq!(scenario.indexed_depots().await, ["south", "north"]);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn with_the_recipe_an_older_save_that_comes_later_keeps_the_newer_object_but_an_update_does_not() {
+    let scenario = Scenario::start("siblings").await;
+    let older = scenario.parcel_in("south");
+    sleep(Duration::from_secs(5)).await;
+    let newer = scenario.parcel_in("north");
+    scenario.save(&newer).await;
+
+    let second_writer = scenario.parcels(&scenario.freezing);
+    second_writer.save(&older).await.unwrap();
+    scenario.assert_reads_return(&newer).await;
+    assert_eq!(scenario.indexed_depots().await, ["north"]);
+
+    second_writer.update(PARCEL_ID, |parcel| parcel.clone_from(&older)).await.unwrap();
+    scenario.assert_reads_return(&older).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn without_siblings_the_recipe_loses_the_newer_object_and_concurrent_writes_reports_the_risk() {
+    for bucket_type in ["default", "plain"] {
+        let scenario = Scenario::start(bucket_type).await;
+        assert_eq!(scenario.concurrent_writes().await, ConcurrentWrites::Overwritten);
+        scenario.save(&scenario.parcel_in("west")).await;
+        let late = scenario.parcel_in("south");
+        scenario.time_out_save(&late).await;
+        scenario.save(&scenario.parcel_in("north")).await;
+        scenario.thaw().await;
+        scenario.assert_reads_return(&late).await;
+    }
 }

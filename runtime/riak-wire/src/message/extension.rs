@@ -23,6 +23,9 @@ use crate::{DecodeError, DecodeLimits, Message};
 /// assert_eq!(PRIORITY.get_or_default(&order)?, 7);
 /// ```
 ///
+/// A value stays encoded until [`get`](Self::get). "Messages" in the manual's page `generated-code.md` says what that
+/// means for decoding, `==` and closed enums.
+///
 /// Custom options get no constant. Nor do the extensions of a message with the option `message_set_wire_format`.
 pub struct Extension<M, T> {
     tags: &'static [u32],

@@ -86,6 +86,29 @@ fn malformed_values_are_errors() {
 }
 
 #[test]
+fn equality_depends_on_the_order_in_which_extensions_were_set() {
+    let mut first = Order::default();
+    extras::PRIORITY.set(&mut first, Some(3));
+    extras::LEVEL.set(&mut first, Some(Level::High));
+    let mut second = Order::default();
+    extras::LEVEL.set(&mut second, Some(Level::High));
+    extras::PRIORITY.set(&mut second, Some(3));
+    assert_ne!(first, second);
+    let values = |order: &Order| (extras::PRIORITY.get(order).unwrap(), extras::LEVEL.get(order).unwrap());
+    assert_eq!(values(&first), values(&second));
+}
+
+#[test]
+fn a_get_followed_by_a_set_drops_undeclared_numbers_of_a_closed_enum() {
+    let received = message().varint(106, 2).varint(106, 9).0;
+    let mut order = Order::decode(&received).unwrap();
+    assert_eq!(order.encode_to_vec(), received);
+    let levels = extras::LEVELS.get(&order).unwrap();
+    extras::LEVELS.set(&mut order, levels);
+    assert_eq!(order.encode_to_vec(), message().varint(106, 2).0);
+}
+
+#[test]
 fn declared_defaults_stand_for_absent_values() {
     let mut order = Order::default();
     assert_eq!(extras::COLOR.get(&order).unwrap(), None);

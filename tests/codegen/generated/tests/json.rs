@@ -2,7 +2,7 @@
 
 use account::account::Account;
 use generated::google::protobuf::any::Any;
-use generated::json::{CARD, Event, Login, Note, RECOVERY_CODE, Term, login};
+use generated::json::{CARD, Event, Login, Note, PORTS, RECOVERY_CODE, Term, login};
 use generated::sizes::{Cut, Shirt, Size};
 use riak_runtime::json::ProtoJson;
 use riak_runtime::table::ProtoOptions;
@@ -188,6 +188,15 @@ fn an_extension_that_was_received_twice_is_written_once() {
     assert_eq!(serde_json::to_string(&ProtoJson(&login)).unwrap(), expected);
     let session = Session { logins: vec![login, Login::default()] };
     assert_eq!(serde_json::to_string(&ProtoJson(session)).unwrap(), format!(r#"{{"logins":[{expected},{{}}]}}"#));
+}
+
+#[test]
+fn a_truncated_packed_extension_is_written_as_a_shorter_list() {
+    // `ports: [22, 80]`, and the first byte of a third number.
+    let login = Login::decode(b"\xf2\x06\x03\x16\x50\x80").unwrap();
+    PORTS.get(&login).unwrap_err();
+    assert_eq!(serde_json::to_string(&ProtoJson(&login)).unwrap(), r#"{"[json.ports]":[22,80]}"#);
+    assert_eq!(ProtoText(&login).to_string(), "[json.ports]: 22 [json.ports]: 80");
 }
 
 #[test]

@@ -247,8 +247,8 @@ impl Merge for Parcel {
 
 const PARCEL_ID: u64 = 1;
 
-/// The depots of a parcel, in the order of the program's writes. Each is a smaller text than the one before, so that
-/// only its time can make it win.
+/// The depots of a parcel, in the order of the program's writes. The names are in descending order, so that a newer
+/// parcel cannot win a merge by its depot.
 const DEPOTS: [&str; 3] = ["west", "south", "north"];
 
 impl Scenario {
@@ -265,8 +265,8 @@ impl Scenario {
         self.parcels(&self.healthy).save(parcel).await.unwrap();
     }
 
-    /// Freezes the node, and lets a save time out there. It is blind, because the put of a `save` has a condition. With
-    /// that condition, the in-memory node refuses every late write, but Riak applies some.
+    /// Freezes the node, and lets a `save_blindly` time out there. A `save` would send a conditional put, which the
+    /// in-memory node always refuses after a newer write, although Riak sometimes applies such a put.
     async fn time_out_save(&self, parcel: &Parcel) {
         let (freezing, healthy) = (self.parcels(&self.freezing), self.parcels(&self.healthy));
         let before = healthy.get(PARCEL_ID).await.unwrap();

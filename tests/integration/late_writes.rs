@@ -239,9 +239,7 @@ struct Parcel {
 impl Merge for Parcel {
     fn merge(&mut self, other: Self) {
         // If the times are equal, the other fields decide, so the order of the siblings does not matter.
-        if other > *self {
-            *self = other;
-        }
+        riak_client::typed::merge::max(self, other);
     }
 }
 

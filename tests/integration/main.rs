@@ -16,6 +16,7 @@ mod data_file;
 mod data_types;
 mod first_call;
 mod fold_bounds;
+mod frozen_discovery;
 mod healthy_nodes;
 mod index_pages;
 mod index_ranges;

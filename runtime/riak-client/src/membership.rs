@@ -5,17 +5,28 @@
 //! node is not removed if the cluster does not report it.
 
 use std::net::IpAddr;
+use std::time::Duration;
 
-use riak_runtime::client::{BreakerState, Cluster, Discover, DiscoverError, Discovering, Node};
-use riak_runtime::{Operation, Request};
+use riak_runtime::client::{
+    BreakerState, Call, CallError, Cluster, Discover, DiscoverError, Discovering, Node, Outgoing,
+};
+use riak_runtime::{Answer, Blob, Operation, Request};
+use tokio::time::timeout;
 
+use crate::ServerErrorKind;
+use crate::checked::replication::call_exclusively;
 use crate::riak_kv::{RpbMembershipReq, RpbMembershipResp};
-use crate::{Riak, ServerErrorKind};
+
+/// The shortest time limit of a query.
+const MIN_TIME_LIMIT: Duration = Duration::from_secs(10);
 
 /// A source that asks a node of the cluster which nodes are up, and at which addresses.
 ///
 /// Riak 3.0.10 and later support this. With an older release, the list of nodes stays as it is, and
 /// [`ClusterStats::discovery_error`](crate::client::ClusterStats) says why.
+///
+/// While a member is frozen, no node responds to the query, so the list stays as it is, too. The query has a connection
+/// of its own, and fails after ten seconds, or after twice the cluster's `timeout` if that is longer.
 ///
 /// Riak does not name a node that listens on several addresses. If the cluster names some of the known nodes, the other
 /// known nodes therefore stay in the list for as long as they work.
@@ -43,7 +54,7 @@ pub struct Membership;
 impl Discover for Membership {
     fn nodes<'a>(&'a self, cluster: &'a Cluster) -> Discovering<'a> {
         Box::pin(async move {
-            match Riak::over(cluster).replication().membership().await {
+            match read_members(cluster).await {
                 Ok(response) => {
                     let is_local = cluster.nodes().iter().any(|node| is_loopback(node.host()));
                     let mut nodes = usable_nodes(&response, is_local);
@@ -59,6 +70,18 @@ impl Discover for Membership {
             }
         })
     }
+}
+
+/// Asks a node for the members that are up. Uses a connection of its own, because Riak waits for frozen members, and
+/// would not handle later requests of the connection meanwhile.
+async fn read_members(cluster: &Cluster) -> Result<RpbMembershipResp, CallError> {
+    // While nodes are down or may be starting, a call is tried until the cluster's `timeout`. The limit is longer, so that
+    // it does not hide these errors. It is not the request's deadline, because the call would then be tried until the limit.
+    let limit = cluster.timeout().unwrap_or_default().saturating_mul(2).max(MIN_TIME_LIMIT);
+    let request = RpbMembershipReq::default();
+    let response = timeout(limit, call_exclusively(cluster, &Outgoing::unary(&request), &Blob::new())).await;
+    let response = response.unwrap_or(Err(CallError::Timeout { after: limit, sent: true }))?;
+    RpbMembershipResp::from_frame_within(&response.into_frame(), &cluster.decode_limits()).map_err(CallError::Decode)
 }
 
 /// Reports whether a host is this machine, as far as its name shows.

@@ -7029,6 +7029,9 @@ impl View for RpbCoverageEntryRef<'_> {
 
 /// Requests the addresses at which the cluster's nodes listen.
 ///
+/// The node asks each member without a timeout, so it waits for frozen members,
+/// and later requests on the same connection wait, too.
+///
 /// The response is `RpbMembershipResp`.
 #[derive(Clone, Debug, Default, PartialEq)]
 #[cfg_attr(feature = "serde-messages", derive(serde::Deserialize, serde::Serialize))]

@@ -4755,6 +4755,9 @@ impl<C: Call + Clone> RiakRepl<C> {
     /// Requests the addresses at which the cluster's nodes listen. The request
     /// is always sent without a body: the server accepts no other form.
     ///
+    /// The node asks each member without a timeout, so it waits for frozen members,
+    /// and later requests on the same connection wait, too.
+    ///
     /// A retry changes nothing.
     ///
     /// Sends [`RpbMembershipReq`] (code 206) and receives [`RpbMembershipResp`]
@@ -4856,6 +4859,9 @@ impl<C: Call + Clone> RiakRepl<C> {
 pub trait RiakReplServer: Send + Sync + 'static {
     /// Requests the addresses at which the cluster's nodes listen. The request
     /// is always sent without a body: the server accepts no other form.
+    ///
+    /// The node asks each member without a timeout, so it waits for frozen members,
+    /// and later requests on the same connection wait, too.
     ///
     /// A retry changes nothing.
     fn membership(

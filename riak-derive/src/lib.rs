@@ -59,8 +59,6 @@ mod term;
 mod types;
 mod warning;
 
-use std::collections::HashSet;
-
 use proc_macro2::TokenStream;
 use quote::{ToTokens, quote};
 use riak_codegen::emit::disambiguate_where;
@@ -70,7 +68,7 @@ use crate::attributes::Attributes;
 use crate::context::Context;
 use crate::errors::Errors;
 use crate::local_names::{MAP_VARIABLES, MESSAGE_VARIABLES, TERM_VARIABLES, with_local_names};
-use crate::names::{hide_lifetimes_from_lints, type_names, with_path, without_lints};
+use crate::names::{hide_lifetimes_from_lints, with_path, without_lints_if_deprecated};
 
 #[doc = include_str!("docs.md")]
 #[proc_macro_derive(RiakMessage, attributes(riak))]
@@ -82,7 +80,7 @@ pub fn riak_message(input: proc_macro::TokenStream) -> proc_macro::TokenStream {
 #[doc = include_str!("object.md")]
 #[proc_macro_derive(RiakObject, attributes(riak, serde))]
 pub fn riak_object(input: proc_macro::TokenStream) -> proc_macro::TokenStream {
-    emit(input, object::derive)
+    parse_and_derive(input, object::derive)
 }
 
 #[doc = include_str!("term.md")]
@@ -98,15 +96,18 @@ pub fn riak_map(input: proc_macro::TokenStream) -> proc_macro::TokenStream {
 }
 
 fn emit(input: proc_macro::TokenStream, derive: impl Fn(&DeriveInput) -> TokenStream) -> proc_macro::TokenStream {
+    parse_and_derive(input, |input| without_lints_if_deprecated(input, derive(input)))
+}
+
+fn parse_and_derive(
+    input: proc_macro::TokenStream,
+    derive: impl Fn(&DeriveInput) -> TokenStream,
+) -> proc_macro::TokenStream {
     // A macro can emit `where <$ty>::Item: …`, which the compiler accepts, but syn does not.
     let input = disambiguate_where(input.into()).into();
     let mut input: DeriveInput = parse_macro_input!(input);
     hide_lifetimes_from_lints(&mut input.generics);
-    let tokens = derive(&input);
-    let mut names = HashSet::new();
-    type_names(input.into_token_stream(), &mut names);
-    // The name `deprecated` occurs as an attribute of the type or of a member, or in `#[allow(deprecated)]`.
-    if names.contains("deprecated") { without_lints(tokens).into() } else { tokens.into() }
+    derive(&input).into()
 }
 
 /// Placeholder for the path in `crate = …` while code is emitted. The emitter takes paths as text, which cannot contain

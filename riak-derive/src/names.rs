@@ -169,6 +169,14 @@ pub(crate) fn without_lints(tokens: TokenStream) -> TokenStream {
     tokens.into_iter().map(with_derive_span).collect()
 }
 
+/// Applies [`without_lints`] to the code for a declaration that may have or use deprecated items.
+pub(crate) fn without_lints_if_deprecated(input: &DeriveInput, tokens: TokenStream) -> TokenStream {
+    let mut names = HashSet::new();
+    type_names(input.to_token_stream(), &mut names);
+    // The name `deprecated` occurs as an attribute of the type or of a member, or in `#[allow(deprecated)]`.
+    if names.contains("deprecated") { without_lints(tokens) } else { tokens }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

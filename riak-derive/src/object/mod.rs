@@ -6,6 +6,7 @@
 
 mod impls;
 mod objects_type;
+mod unused_merges;
 mod warnings;
 
 use std::collections::HashSet;
@@ -22,7 +23,7 @@ use self::objects_type::ObjectsType;
 use crate::attributes::{Attributes, Entry};
 use crate::errors::Errors;
 use crate::local_names::{OBJECT_VARIABLES, with_local_names};
-use crate::names::{type_names, with_span, without_self};
+use crate::names::{type_names, with_span, without_lints_if_deprecated, without_self};
 use crate::targets::Target;
 use crate::types::{has_fractions, is_byte_list};
 use crate::warning;
@@ -31,12 +32,15 @@ pub(crate) fn derive(input: &DeriveInput) -> TokenStream {
     let mut errors = Errors::default();
     let object = Object::read(input, &mut errors);
     match (errors.tokens(), object) {
-        (None, Some(object)) => emit(&object),
-        (errors, _) => errors_with_placeholder(input, &errors.unwrap_or_default()),
+        // The warnings about merges keep their spans, because a deprecated member would otherwise hide them.
+        (None, Some(object)) => {
+            [without_lints_if_deprecated(input, emit(&object)), unused_merges::warnings(&object)].into_iter().collect()
+        }
+        (errors, _) => without_lints_if_deprecated(input, errors_with_placeholder(input, &errors.unwrap_or_default())),
     }
 }
 
-/// Emits all code for a declaration without errors.
+/// Emits the items for a declaration without errors, and the warnings about its attributes.
 fn emit(object: &Object<'_>) -> TokenStream {
     let objects = ObjectsType::new(object);
     let object_impl = object.riak_object_impl(&objects.associated_type());
@@ -124,6 +128,8 @@ struct Member {
     meta: Option<TermName>,
     /// The function that merges the member of two siblings.
     merge: Option<TokenStream>,
+    /// Whether the member has `merge`, even `merge = newest`, which needs no function.
+    has_merge_attribute: bool,
     /// Whether `serde` does not write the member into the value, or does not read it from there.
     is_skipped: bool,
     /// The span of `#[riak(skip)]`, which confirms that updates drop the stored value of the member.
@@ -310,6 +316,7 @@ fn members(input: &DeriveInput, fields: &Fields, client: &TokenStream, errors: &
         let serde = Attributes::of("serde", &field.attrs);
         members.push(Member {
             merge: attributes.get("merge").and_then(|entry| merge(entry, client, errors)),
+            has_merge_attribute: attributes.get("merge").is_some(),
             is_skipped: ["skip", "skip_serializing", "skip_deserializing"].iter().any(|name| serde.get(name).is_some()),
             skip: attributes.flag("skip", errors).then(|| attributes.span("skip")).flatten(),
             serde,

@@ -17,6 +17,7 @@ mod operations;
 mod own_constants;
 mod qualified_paths;
 mod self_type;
+mod unused_merges;
 mod unusual_declarations;
 mod upstream_errors;
 

@@ -7,7 +7,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use riak_client::object::ConcurrentWrites;
 use riak_client::riak::RpbBucketProps;
 use riak_client::typed::check_merge;
-use riak_client::{CallError, Location, Merge, ObjectError, Riak, RiakMap, RiakObject, VClock};
+use riak_client::{CallError, Fetched, Location, Merge, ObjectError, Riak, RiakMap, RiakObject, Typed, VClock};
 use riak_testkit::{Clock, Cluster, Network, Node};
 use serde::{Deserialize, Serialize};
 use tokio::time::sleep;
@@ -225,21 +225,22 @@ async fn a_late_assignment_replaces_a_later_value_of_a_register() {
 }
 
 // The remaining tests use this copy of the recipe "Keeping the newest object" in `docs/client.md`.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, RiakObject)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, RiakObject)]
 #[riak(bucket = "parcels", bucket_type = "accounts", merge)]
 struct Parcel {
-    time: SystemTime, // must be the first field, because the derived `Ord` compares the fields in order
-    deleted: bool,
     #[riak(key)]
     id: u64,
     #[riak(index)]
     depot: String,
+    deleted: bool,
+    time: SystemTime,
 }
 
 impl Merge for Parcel {
     fn merge(&mut self, other: Self) {
-        // If the times are equal, the other fields decide, so the order of the siblings does not matter.
-        riak_client::typed::merge::max(self, other);
+        if other.time > self.time {
+            *self = other;
+        }
     }
 }
 
@@ -256,7 +257,7 @@ impl Scenario {
 
     /// Returns the parcel in this depot, with the present time.
     fn parcel_in(&self, depot: &str) -> Parcel {
-        Parcel { time: self.now(), deleted: false, id: PARCEL_ID, depot: depot.into() }
+        Parcel { id: PARCEL_ID, depot: depot.into(), deleted: false, time: self.now() }
     }
 
     async fn save(&self, parcel: &Parcel) {
@@ -304,18 +305,26 @@ impl Scenario {
 fn the_recipe_is_the_same_as_in_the_manual() {
     let (_, section) = include_str!("../../docs/client.md").split_once("### Keeping the newest object").unwrap();
     let type_and_merge = &section[section.find("#[derive(").unwrap()..section.find("async fn").unwrap()];
-    assert!(include_str!("late_writes.rs").contains(type_and_merge), "this file lacks:\n{type_and_merge}");
+    let this_file = include_str!("late_writes.rs");
+    assert!(this_file.contains(type_and_merge), "this file lacks:\n{type_and_merge}");
+
+    let words = |code: &str| code.split_whitespace().collect::<Vec<_>>().join(" ");
+    let merge = words(&type_and_merge[type_and_merge.find("fn merge").unwrap()..]);
+    let (_, adapted) = this_file.split_once("\nmacro_rules! adapted_parcel").unwrap();
+    assert!(words(adapted).contains(&merge), "`adapted_parcel` lacks:\n{merge}");
 }
 
 #[test]
-fn the_recipes_merge_does_not_depend_on_the_order_even_with_equal_times() {
-    let mut parcels = Vec::new();
-    for time in [UNIX_EPOCH, UNIX_EPOCH + Duration::from_secs(1)] {
-        for deleted in [false, true] {
-            parcels.extend(DEPOTS.map(|depot| Parcel { time, deleted, id: PARCEL_ID, depot: depot.into() }));
-        }
-    }
-    check_merge(&parcels, Parcel::merge).unwrap();
+fn the_recipes_merge_passes_check_merge_only_with_different_times() {
+    let parcel = |(depot, seconds): (&str, u64)| Parcel {
+        id: PARCEL_ID,
+        depot: depot.into(),
+        deleted: seconds == 2,
+        time: UNIX_EPOCH + Duration::from_secs(seconds),
+    };
+    check_merge(&[("west", 1), ("south", 2), ("north", 3)].map(parcel), Parcel::merge).unwrap();
+    let fault = check_merge(&[("west", 1), ("south", 1)].map(parcel), Parcel::merge).unwrap_err();
+    assert!(fault.to_string().contains("in the other order"), "{fault}");
 }
 
 #[tokio::test(start_paused = true)]
@@ -378,5 +387,119 @@ async fn without_siblings_the_recipe_loses_the_newer_object_and_concurrent_write
         scenario.save(&scenario.parcel_in("north")).await;
         scenario.thaw().await;
         scenario.assert_reads_return(&late).await;
+    }
+}
+
+/// Declares the recipe's type with other fields, and with the recipe's merge.
+macro_rules! adapted_parcel {
+    ($name:ident { $($fields:tt)* }) => {
+        #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, RiakObject)]
+        #[riak(bucket = "parcels", bucket_type = "siblings", merge)]
+        struct $name {
+            #[riak(key)]
+            id: u64,
+            $($fields)*
+        }
+
+        impl Merge for $name {
+            fn merge(&mut self, other: Self) {
+                if other.time > self.time {
+                    *self = other;
+                }
+            }
+        }
+    };
+}
+
+/// Numbers that rise and fall, so that a merge that compares them loses some saves.
+const SHELVES: [u32; 6] = [5, 9, 2, 7, 1, 8];
+
+impl Scenario {
+    /// Saves the objects through two nodes in turn, and checks that each one replaces its predecessor.
+    async fn assert_each_save_wins<T: RiakObject<Key = u64> + Debug + PartialEq>(&self, objects: &[T]) {
+        let writers = [&self.healthy, &self.freezing].map(Typed::<T>::new);
+        for (object, writer) in objects.iter().zip(writers.iter().cycle()) {
+            writer.save(object).await.unwrap();
+            assert_eq!(writers[0].get(PARCEL_ID).await.unwrap().as_ref(), Some(object));
+        }
+    }
+
+    /// Checks that neither a late write nor a `save` of `older` replaces `newer`.
+    async fn assert_older_object_loses<T: RiakObject<Key = u64> + Debug + PartialEq>(&self, older: &T, newer: &T) {
+        let [healthy, freezing] = [&self.healthy, &self.freezing].map(Typed::<T>::new);
+        self.cluster[0].freeze();
+        assert_timed_out(&freezing.save_blindly(older).await);
+        healthy.save(newer).await.unwrap();
+        self.thaw().await;
+        assert!(matches!(healthy.fetch(PARCEL_ID).await.unwrap(), Fetched::Siblings(_)));
+        assert_eq!(healthy.get(PARCEL_ID).await.unwrap().as_ref(), Some(newer));
+        healthy.save(older).await.unwrap();
+        assert_eq!(healthy.get(PARCEL_ID).await.unwrap().as_ref(), Some(newer));
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn with_the_recipe_the_fields_before_the_time_do_not_decide() {
+    adapted_parcel!(TimeLast { shelf: u32, time: u64 });
+    let scenario = Scenario::start("siblings").await;
+    let parcel = |(shelf, time)| TimeLast { id: PARCEL_ID, shelf, time };
+    scenario.assert_each_save_wins(&SHELVES.into_iter().zip(1..).map(parcel).collect::<Vec<_>>()).await;
+    scenario.assert_older_object_loses(&parcel((9, 10)), &parcel((1, 11))).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn with_the_recipe_a_field_may_be_a_float() {
+    adapted_parcel!(Weighed { time: u64, kilos: f64 });
+    let scenario = Scenario::start("siblings").await;
+    let parcel = |(pounds, time)| Weighed { id: PARCEL_ID, time, kilos: f64::from(pounds) / 2.0 };
+    scenario.assert_each_save_wins(&SHELVES.into_iter().zip(1..).map(parcel).collect::<Vec<_>>()).await;
+    scenario.assert_older_object_loses(&parcel((9, 10)), &parcel((1, 11))).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn with_the_recipe_and_equal_times_the_saved_object_wins() {
+    adapted_parcel!(InSeconds { time: u64, shelf: u32 });
+    let scenario = Scenario::start("siblings").await;
+    scenario.assert_each_save_wins(&SHELVES.map(|shelf| InSeconds { id: PARCEL_ID, time: 1, shelf })).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn with_the_recipe_and_equal_times_the_newer_sibling_wins_even_if_it_is_a_late_write() {
+    for (late_depot, depot) in [("south", "north"), ("north", "south")] {
+        let scenario = Scenario::start("siblings").await;
+        let late = scenario.parcel_in(late_depot);
+        scenario.time_out_save(&late).await;
+        scenario.save(&Parcel { depot: depot.into(), ..late.clone() }).await;
+        scenario.thaw().await;
+        scenario.assert_reads_return(&late).await;
+        assert_eq!(scenario.parcels(&scenario.freezing).get(PARCEL_ID).await.unwrap(), Some(late));
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn with_the_recipe_a_repeated_save_stores_its_object_unless_there_is_a_newer_one() {
+    for has_second_writer in [false, true] {
+        let scenario = Scenario::start("siblings").await;
+        let failed = scenario.parcel_in("south");
+        scenario.time_out_save(&failed).await;
+        let newest = if has_second_writer { scenario.parcel_in("north") } else { failed.clone() };
+        if has_second_writer {
+            scenario.save(&newest).await;
+        }
+        scenario.save(&failed).await;
+        assert_eq!(scenario.parcels(&scenario.healthy).get(PARCEL_ID).await.unwrap().as_ref(), Some(&newest));
+        scenario.thaw().await;
+        scenario.assert_reads_return(&newest).await;
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn with_riaks_time_in_the_recipe_a_new_object_never_replaces_a_stored_one() {
+    adapted_parcel!(ByLastModified { shelf: u32, #[serde(skip)] #[riak(last_modified)] time: Option<SystemTime> });
+    let scenario = Scenario::start("siblings").await;
+    let parcels = scenario.healthy.typed::<ByLastModified>();
+    for shelf in SHELVES {
+        parcels.save(&ByLastModified { id: PARCEL_ID, shelf, time: None }).await.unwrap();
+        assert_eq!(parcels.get(PARCEL_ID).await.unwrap().unwrap().shelf, SHELVES[0]);
     }
 }

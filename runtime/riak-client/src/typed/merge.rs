@@ -9,9 +9,12 @@ use std::hash::{BuildHasher, Hash};
 
 /// A type whose siblings, which are concurrent writes, can be merged.
 ///
-/// `#[riak(merge)]` on an object or on one of its members calls this. Siblings are merged from the newest to the oldest.
-/// Merging a sibling again must change nothing. The result should not depend on the order either, because the clocks of
-/// the nodes decide which sibling is the newest. [`check_merge`] tests both.
+/// The client calls this only if an object or one of its members has `#[riak(merge)]`. Siblings are merged from the newest
+/// to the oldest. Merging a sibling again must change nothing. The result should not depend on the order either, because the
+/// clocks of the nodes decide which sibling is the newest. [`check_merge`] tests both.
+///
+/// In a tie, such as equal times, a merge may keep `self`: the newer sibling, or the object that is being saved. All clients
+/// sort siblings alike, so they still agree. To test such a merge, pass `check_merge` values without ties.
 ///
 /// ```
 /// use riak_client::typed::{Merge, check_merge};

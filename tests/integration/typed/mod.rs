@@ -1,6 +1,7 @@
 //! A program's own types as objects.
 
 mod encodings;
+mod flattened_fields;
 mod index_and_meta;
 mod indexes;
 mod model;

@@ -11,6 +11,11 @@ use super::generated::acme::{
     Choice, ChoiceRef, Forest, Maps, MapsRef, Open, Repeated, Required, Scalars, ScalarsRef, Tree,
 };
 
+#[allow(unreachable_pub, reason = "usually the root module of a crate")]
+mod edition_2023 {
+    include!(concat!(env!("OUT_DIR"), "/labels/mod.rs"));
+}
+
 /// Returns the decoding error, which must be the same for the owned and the borrowed form.
 #[track_caller]
 fn decode_error<M: Owned + Debug>(bytes: &Bytes) -> String
@@ -189,7 +194,12 @@ fn more_than_a_word_of_required_fields_may_come_in_pieces() {
 
 #[test]
 fn extension_need_not_be_utf8_unless_the_syntax_requires_it() {
+    use edition_2023::labels::Parcel;
+
     decode_canonical::<Open>(message().bytes(100, [0xff]));
+    decode_canonical::<Parcel>(message().bytes(100, "café"));
+    let error = decode_error::<Parcel>(&message().bytes(100, [0xff]));
+    assert!(error.contains("not UTF-8"), "{error}");
 }
 
 #[test]

@@ -1,0 +1,140 @@
+//! The losses and the remedy that "Flattened fields" in `docs/stored-values.md` names.
+
+use std::collections::BTreeMap;
+
+use riak_client::riak_kv::RpbContent;
+use riak_client::{Location, Newest, Riak, RiakObject};
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use crate::connect;
+
+#[derive(Debug, Serialize, Deserialize, RiakObject)]
+#[riak(bucket = "users")]
+struct User<T> {
+    #[riak(key)]
+    #[serde(skip)]
+    id: String,
+    visits: u32,
+    #[serde(flatten)]
+    flattened: T,
+    #[serde(flatten)]
+    others: BTreeMap<String, Value>,
+}
+
+fn ada() -> Location {
+    Location::new("users", "ada")
+}
+
+/// Returns a client of a node that stores this value for `ada`.
+async fn connect_with(value: &Value) -> Riak {
+    let riak = connect().await;
+    let content = RpbContent::new(value.to_string()).with_content_type("application/json");
+    riak.objects().store_blindly(&ada(), content).await.unwrap();
+    riak
+}
+
+async fn stored(riak: &Riak) -> Value {
+    let content = riak.objects().fetch(&ada()).await.unwrap().resolve(&Newest).0.unwrap();
+    serde_json::from_slice(&content.value).unwrap()
+}
+
+#[tokio::test]
+async fn an_update_erases_a_flattened_option_that_cannot_be_read() {
+    #[derive(Debug, Serialize, Deserialize)]
+    struct Address {
+        street: String,
+        city: String,
+    }
+
+    let riak = connect_with(&json!({"visits": 1, "street": "Elm"})).await;
+    riak.typed::<User<Option<Address>>>().update("ada", |user| user.visits += 1).await.unwrap();
+    assert_eq!(stored(&riak).await, json!({"visits": 2}));
+}
+
+#[tokio::test]
+async fn a_flattened_struct_of_options_keeps_its_fields_or_fails_the_update() {
+    #[derive(Debug, Serialize, Deserialize)]
+    struct Address {
+        street: Option<String>,
+        city: Option<String>,
+    }
+
+    let riak = connect_with(&json!({"visits": 1, "street": "Elm", "phone": "555"})).await;
+    riak.typed::<User<Address>>().update("ada", |user| user.visits += 1).await.unwrap();
+    assert_eq!(stored(&riak).await, json!({"visits": 2, "street": "Elm", "city": null, "phone": "555"}));
+
+    let unreadable = json!({"visits": 1, "street": "Elm", "city": 7});
+    let riak = connect_with(&unreadable).await;
+    let error = riak.typed::<User<Address>>().update("ada", |user| user.visits += 1).await.unwrap_err();
+    assert!(error.to_string().contains("expected a string"), "{error}");
+    assert_eq!(stored(&riak).await, unreadable);
+}
+
+#[tokio::test]
+async fn others_undo_the_change_of_an_untagged_enum() {
+    #[derive(Debug, PartialEq, Serialize, Deserialize)]
+    #[serde(untagged)]
+    enum Untagged {
+        A { a: u32 },
+        B { b: u32 },
+    }
+
+    let users = connect_with(&json!({"visits": 1, "a": 1})).await.typed::<User<Untagged>>();
+    users.update("ada", |user| user.flattened = Untagged::B { b: 2 }).await.unwrap();
+    assert_eq!(users.get("ada").await.unwrap().unwrap().flattened, Untagged::A { a: 1 });
+}
+
+#[tokio::test]
+async fn others_undo_the_change_of_a_second_map() {
+    let users = connect_with(&json!({"visits": 1, "a": 1})).await.typed::<User<BTreeMap<String, u32>>>();
+    for changed in [BTreeMap::from([("a".into(), 2)]), BTreeMap::new()] {
+        users.update("ada", |user| user.flattened.clone_from(&changed)).await.unwrap();
+        assert_eq!(users.get("ada").await.unwrap().unwrap().flattened, BTreeMap::from([("a".into(), 1)]));
+    }
+}
+
+#[tokio::test]
+async fn others_make_an_update_fail_beside_a_tagged_enum_or_a_nested_flatten() {
+    #[derive(Debug, Serialize, Deserialize)]
+    #[serde(tag = "kind")]
+    enum Tagged {
+        A { a: u32 },
+    }
+
+    #[derive(Debug, Serialize, Deserialize)]
+    struct Outer {
+        #[serde(flatten)]
+        inner: Inner,
+    }
+
+    #[derive(Debug, Serialize, Deserialize)]
+    struct Inner {
+        a: u32,
+    }
+
+    let value = json!({"visits": 1, "kind": "A", "a": 1});
+    let riak = connect_with(&value).await;
+    let errors = [
+        riak.typed::<User<Tagged>>().update("ada", |user| user.visits += 1).await.unwrap_err(),
+        riak.typed::<User<Outer>>().update("ada", |user| user.visits += 1).await.unwrap_err(),
+    ];
+    for error in errors {
+        assert!(error.to_string().contains("duplicate field"), "{error}");
+    }
+    assert_eq!(stored(&riak).await, value);
+}
+
+#[tokio::test]
+async fn others_work_beside_an_enum_with_tag_and_content() {
+    #[derive(Debug, Serialize, Deserialize)]
+    #[serde(tag = "kind", content = "data")]
+    enum Tagged {
+        A(u32),
+        B(u32),
+    }
+
+    let riak = connect_with(&json!({"visits": 1, "kind": "A", "data": 1, "phone": "555"})).await;
+    riak.typed::<User<Tagged>>().update("ada", |user| user.flattened = Tagged::B(2)).await.unwrap();
+    assert_eq!(stored(&riak).await, json!({"visits": 1, "kind": "B", "data": 2, "phone": "555"}));
+}

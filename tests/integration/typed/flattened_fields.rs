@@ -138,3 +138,33 @@ async fn others_work_beside_an_enum_with_tag_and_content() {
     riak.typed::<User<Tagged>>().update("ada", |user| user.flattened = Tagged::B(2)).await.unwrap();
     assert_eq!(stored(&riak).await, json!({"visits": 1, "kind": "B", "data": 2, "phone": "555"}));
 }
+
+#[tokio::test]
+async fn others_undo_the_change_of_a_flattened_field_only_if_they_come_first() {
+    #[derive(Debug, PartialEq, Serialize, Deserialize)]
+    enum Plain {
+        A(u32),
+        B(u32),
+    }
+
+    #[derive(Debug, Serialize, Deserialize, RiakObject)]
+    #[riak(bucket = "users")]
+    struct OthersFirst {
+        #[riak(key)]
+        #[serde(skip)]
+        id: String,
+        #[serde(flatten)]
+        others: BTreeMap<String, Value>,
+        #[serde(flatten)]
+        flattened: Plain,
+    }
+
+    let value = json!({"visits": 1, "A": 1});
+    let users = connect_with(&value).await.typed::<OthersFirst>();
+    users.update("ada", |user| user.flattened = Plain::B(2)).await.unwrap();
+    assert_eq!(users.get("ada").await.unwrap().unwrap().flattened, Plain::A(1));
+
+    let users = connect_with(&value).await.typed::<User<Plain>>();
+    users.update("ada", |user| user.flattened = Plain::B(2)).await.unwrap();
+    assert_eq!(users.get("ada").await.unwrap().unwrap().flattened, Plain::B(2));
+}

@@ -21,7 +21,7 @@ pub struct Count(u64);
 #[riak(bucket = "bikes", bucket_type = "accounts")]
 pub struct Bike {
     //~^ ERROR: this lint expectation is unfulfilled
-    //~| NOTE: write `#[riak(merge)]` before the struct. If it has another purpose
+    //~| NOTE: write `#[riak(merge)]` before the struct. If the merge has another purpose
     #[riak(key)]
     pub id: u64,
     pub dock: String,
@@ -45,7 +45,7 @@ pub struct Station {
     pub id: u64,
     pub rentals: Count,
     //~^ ERROR: this lint expectation is unfulfilled
-    //~| NOTE: the type of `rentals` implements `Merge`
+    //~| NOTE: the type of the member `rentals` implements `Merge`
     #[riak(merge)]
     pub returns: Count,
     #[serde(skip)]

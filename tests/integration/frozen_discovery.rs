@@ -105,8 +105,8 @@ async fn a_query_without_a_response_is_reported_and_changes_no_node() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_query_ends_after_ten_seconds_or_twice_the_timeout() {
-    for (options, seconds) in TIMEOUTS.into_iter().zip([10, 10, 10, 60]) {
+async fn a_query_ends_after_twelve_seconds_or_twice_the_timeout() {
+    for (options, seconds) in TIMEOUTS.into_iter().zip([12, 12, 12, 60]) {
         let (network, cluster) = start_cluster().await;
         let riak = connect(&network, &cluster.addrs()[..3], options).await;
         cluster[3].freeze();
@@ -163,6 +163,23 @@ async fn a_query_moves_on_from_a_node_that_is_frozen_or_down() {
             riak.carrier().discover(&Membership).await.unwrap();
             assert_eq!((riak.carrier().nodes(), riak.stats().repeats), (addresses(&[joining.addr()]), 1), "{options}");
         }
+    }
+}
+
+/// As if only the faster node, which the client prefers, were cut off from a member.
+#[tokio::test(start_paused = true)]
+async fn a_query_moves_on_from_a_node_that_responds_to_all_other_requests() {
+    for options in TIMEOUTS {
+        let network = Network::new();
+        let waiting = node_beside_frozen_member(&network).await;
+        let node = || Node::builder().network(&network).seed(1);
+        let joining = node().start().await.unwrap();
+        let slower = node().advertise(joining.addr()).start().await.unwrap();
+        slower.set_delay(Duration::from_millis(20));
+        let riak = connect(&network, &[waiting.addr(), slower.addr()], options).await;
+        sleep(Duration::from_millis(200)).await;
+        riak.carrier().discover(&Membership).await.unwrap();
+        assert_eq!((riak.carrier().nodes(), riak.stats().repeats), (addresses(&[joining.addr()]), 1), "{options}");
     }
 }
 

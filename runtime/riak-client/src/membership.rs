@@ -17,16 +17,18 @@ use crate::ServerErrorKind;
 use crate::checked::replication::call_exclusively;
 use crate::riak_kv::{RpbMembershipReq, RpbMembershipResp};
 
-/// The shortest time limit of a query.
-const MIN_TIME_LIMIT: Duration = Duration::from_secs(10);
+/// The shortest time limit of a query. Longer than the default `attempt_timeout`, so that a second node is asked if only the
+/// first one waits for a member.
+const MIN_TIME_LIMIT: Duration = Duration::from_secs(12);
 
 /// A source that asks a node of the cluster which nodes are up, and at which addresses.
 ///
 /// Riak 3.0.10 and later support this. With an older release, the list of nodes stays as it is, and
 /// [`ClusterStats::discovery_error`](crate::client::ClusterStats) says why.
 ///
-/// While a member is frozen, no node responds to the query, so the list stays as it is, too. The query has a connection
-/// of its own, and fails after ten seconds, or after twice the cluster's `timeout` if that is longer.
+/// No node responds to the query while a member is frozen, until Riak counts that member as down after about a minute. A query
+/// without a response fails after at most twelve seconds, or twice the cluster's `timeout` if that is longer. Like a page of an
+/// index, it has one of the `max_streams` connections to itself, so that gets and puts do not wait behind it.
 ///
 /// Riak does not name a node that listens on several addresses. If the cluster names some of the known nodes, the other
 /// known nodes therefore stay in the list for as long as they work.
@@ -75,8 +77,9 @@ impl Discover for Membership {
 /// Asks a node for the members that are up. Uses a connection of its own, because Riak waits for frozen members, and
 /// would not handle later requests of the connection meanwhile.
 async fn read_members(cluster: &Cluster) -> Result<RpbMembershipResp, CallError> {
-    // While nodes are down or may be starting, a call is tried until the cluster's `timeout`. The limit is longer, so that
-    // it does not hide these errors. It is not the request's deadline, because the call would then be tried until the limit.
+    // While nodes are down or may be starting, a call is tried until its deadline, or else until the cluster's `timeout`. So
+    // that "connection refused" and `NotServed` are neither delayed nor hidden, the request has no deadline, and the limit is
+    // longer than the `timeout`.
     let limit = cluster.timeout().unwrap_or_default().saturating_mul(2).max(MIN_TIME_LIMIT);
     let request = RpbMembershipReq::default();
     let response = timeout(limit, call_exclusively(cluster, &Outgoing::unary(&request), &Blob::new())).await;

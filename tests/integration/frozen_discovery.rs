@@ -166,6 +166,30 @@ async fn a_query_moves_on_from_a_node_that_is_frozen_or_down() {
     }
 }
 
+/// With such an `attempt_timeout`, the first query may fail. A later one must not ask the frozen node again.
+#[tokio::test(start_paused = true)]
+async fn discovery_leaves_a_frozen_node_even_if_attempts_outlast_the_query() {
+    for options in TIMEOUTS {
+        for attempt_timeout in ["15s", "off"] {
+            let options = format!("{options}&attempt_timeout={attempt_timeout}");
+            let network = Network::new();
+            let node = || Node::builder().network(&network).seed(1);
+            let joining = node().start().await.unwrap();
+            let healthy = node().advertise(joining.addr()).start().await.unwrap();
+            let frozen = node().start().await.unwrap();
+            // The client prefers the faster node.
+            healthy.set_delay(Duration::from_millis(20));
+            let riak = connect(&network, &[frozen.addr(), healthy.addr()], &options).await;
+            sleep(Duration::from_millis(200)).await;
+            frozen.freeze();
+            if riak.carrier().discover(&Membership).await.is_err() {
+                riak.carrier().discover(&Membership).await.unwrap_or_else(|error| panic!("{options}: {error}"));
+            }
+            assert_eq!(riak.carrier().nodes(), addresses(&[joining.addr()]), "{options}");
+        }
+    }
+}
+
 /// As if only the faster node, which the client prefers, were cut off from a member.
 #[tokio::test(start_paused = true)]
 async fn a_query_moves_on_from_a_node_that_responds_to_all_other_requests() {

@@ -86,6 +86,23 @@ async fn others_undo_the_change_of_an_untagged_enum() {
 }
 
 #[tokio::test]
+async fn others_spoil_the_change_of_an_enum_with_one_untagged_variant() {
+    #[derive(Debug, PartialEq, Serialize, Deserialize)]
+    #[serde(tag = "kind", content = "data")]
+    enum PartlyTagged {
+        A(u32),
+        B(u32),
+        #[serde(untagged)]
+        Unknown(Value),
+    }
+
+    let users = connect_with(&json!({"visits": 1, "kind": "A", "data": 1})).await.typed::<User<PartlyTagged>>();
+    users.update("ada", |user| user.flattened = PartlyTagged::B(2)).await.unwrap();
+    let read = users.get("ada").await.unwrap().unwrap().flattened;
+    assert_eq!(read, PartlyTagged::Unknown(json!({"kind": "A", "data": 1})));
+}
+
+#[tokio::test]
 async fn others_undo_the_change_of_a_second_map() {
     let users = connect_with(&json!({"visits": 1, "a": 1})).await.typed::<User<BTreeMap<String, u32>>>();
     for changed in [BTreeMap::from([("a".into(), 2)]), BTreeMap::new()] {

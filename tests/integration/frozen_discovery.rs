@@ -43,6 +43,18 @@ async fn connect_with_discovery(network: &Network, nodes: &[SocketAddr], options
     connect(network, nodes, &format!("discover=membership&discover_every=3s&{options}")).await
 }
 
+/// Returns a client that calls `preferred` first, because its other node is slower. Also returns the slower node, and the
+/// joining node that only the slower node reports.
+async fn connect_preferring(network: &Network, preferred: &Node, options: &str) -> (Riak, Node, Node) {
+    let node = || Node::builder().network(network).seed(1);
+    let joining = node().start().await.unwrap();
+    let slower = node().advertise(joining.addr()).start().await.unwrap();
+    slower.set_delay(Duration::from_millis(20));
+    let riak = connect(network, &[preferred.addr(), slower.addr()], options).await;
+    sleep(Duration::from_millis(200)).await;
+    (riak, slower, joining)
+}
+
 fn addresses(nodes: &[SocketAddr]) -> Vec<Address> {
     nodes.iter().copied().map(Address::from).collect()
 }
@@ -151,14 +163,8 @@ async fn a_query_moves_on_from_a_node_that_is_frozen_or_down() {
     for options in TIMEOUTS {
         for fail in [Node::freeze, Node::stop] {
             let network = Network::new();
-            let node = || Node::builder().network(&network).seed(1);
-            let joining = node().start().await.unwrap();
-            let healthy = node().advertise(joining.addr()).start().await.unwrap();
-            let failing = node().start().await.unwrap();
-            // The client prefers the faster node.
-            healthy.set_delay(Duration::from_millis(20));
-            let riak = connect(&network, &[failing.addr(), healthy.addr()], options).await;
-            sleep(Duration::from_millis(200)).await;
+            let failing = Node::builder().network(&network).seed(1).start().await.unwrap();
+            let (riak, _slower, joining) = connect_preferring(&network, &failing, options).await;
             fail(&failing);
             riak.carrier().discover(&Membership).await.unwrap();
             assert_eq!((riak.carrier().nodes(), riak.stats().repeats), (addresses(&[joining.addr()]), 1), "{options}");
@@ -173,14 +179,8 @@ async fn discovery_leaves_a_frozen_node_even_if_attempts_outlast_the_query() {
         for attempt_timeout in ["15s", "off"] {
             let options = format!("{options}&attempt_timeout={attempt_timeout}");
             let network = Network::new();
-            let node = || Node::builder().network(&network).seed(1);
-            let joining = node().start().await.unwrap();
-            let healthy = node().advertise(joining.addr()).start().await.unwrap();
-            let frozen = node().start().await.unwrap();
-            // The client prefers the faster node.
-            healthy.set_delay(Duration::from_millis(20));
-            let riak = connect(&network, &[frozen.addr(), healthy.addr()], &options).await;
-            sleep(Duration::from_millis(200)).await;
+            let frozen = Node::builder().network(&network).seed(1).start().await.unwrap();
+            let (riak, _slower, joining) = connect_preferring(&network, &frozen, &options).await;
             frozen.freeze();
             if riak.carrier().discover(&Membership).await.is_err() {
                 riak.carrier().discover(&Membership).await.unwrap_or_else(|error| panic!("{options}: {error}"));
@@ -196,12 +196,7 @@ async fn a_query_moves_on_from_a_node_that_responds_to_all_other_requests() {
     for options in TIMEOUTS {
         let network = Network::new();
         let waiting = node_beside_frozen_member(&network).await;
-        let node = || Node::builder().network(&network).seed(1);
-        let joining = node().start().await.unwrap();
-        let slower = node().advertise(joining.addr()).start().await.unwrap();
-        slower.set_delay(Duration::from_millis(20));
-        let riak = connect(&network, &[waiting.addr(), slower.addr()], options).await;
-        sleep(Duration::from_millis(200)).await;
+        let (riak, _slower, joining) = connect_preferring(&network, &waiting, options).await;
         riak.carrier().discover(&Membership).await.unwrap();
         assert_eq!((riak.carrier().nodes(), riak.stats().repeats), (addresses(&[joining.addr()]), 1), "{options}");
     }

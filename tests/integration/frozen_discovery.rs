@@ -172,7 +172,7 @@ async fn a_query_moves_on_from_a_node_that_is_frozen_or_down() {
     }
 }
 
-/// With such an `attempt_timeout`, the first query may fail. A later one must not ask the frozen node again.
+/// If `attempt_timeout` exceeds the time limit of a query, the first query may fail. The second has to reach another node.
 #[tokio::test(start_paused = true)]
 async fn discovery_leaves_a_frozen_node_even_if_attempts_outlast_the_query() {
     for options in TIMEOUTS {

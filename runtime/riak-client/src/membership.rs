@@ -28,8 +28,8 @@ const MIN_TIME_LIMIT: Duration = Duration::from_secs(12);
 ///
 /// No node responds to the query while a member is frozen, until Riak counts that member as down after about a minute. A query
 /// without a response fails after at most twelve seconds, or twice the cluster's `timeout` if that is longer. Like a page of an
-/// index, it has one of the `max_streams` connections to itself, so that gets and puts do not wait behind it. It moves on to
-/// another node after `attempt_timeout`, if time is left.
+/// index, it has one of the `max_streams` connections to itself, so that gets and puts do not wait behind it. After
+/// `attempt_timeout`, the query is retried on another node, unless its time limit has passed.
 ///
 /// Riak does not name a node that listens on several addresses. If the cluster names some of the known nodes, the other
 /// known nodes therefore stay in the list for as long as they work.

@@ -86,7 +86,7 @@ async fn others_undo_the_change_of_an_untagged_enum() {
 }
 
 #[tokio::test]
-async fn others_spoil_the_change_of_an_enum_with_one_untagged_variant() {
+async fn others_write_the_old_fields_of_an_enum_with_one_untagged_variant() {
     #[derive(Debug, PartialEq, Serialize, Deserialize)]
     #[serde(tag = "kind", content = "data")]
     enum PartlyTagged {

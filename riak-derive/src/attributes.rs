@@ -12,6 +12,7 @@ use syn::{Attribute, Ident, LitInt, LitStr, Token, Variant};
 
 use crate::errors::Errors;
 use crate::names::is_name;
+use crate::reserved_names::with_raw_names;
 use crate::targets::{Target, WIRE_TYPES};
 
 /// One entry of `#[riak(…)]`.
@@ -254,7 +255,10 @@ impl Entry {
     /// Parses the value with `parse`, plain or quoted: `crate::wire` or `"crate::wire"`.
     fn unquoted<T>(&self, example: &str, parse: fn(ParseStream<'_>) -> syn::Result<T>) -> syn::Result<T> {
         self.value(example, |input| {
-            if input.peek(LitStr) { input.parse::<LitStr>()?.parse_with(parse) } else { input.call(parse) }
+            if !input.peek(LitStr) {
+                return input.call(parse);
+            }
+            parse.parse2(with_raw_names(input.parse::<LitStr>()?.parse()?))
         })
     }
 

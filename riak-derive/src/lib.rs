@@ -53,6 +53,7 @@ mod operation;
 mod placeholders;
 mod raw;
 mod requirements;
+mod reserved_names;
 mod table;
 mod targets;
 mod term;
@@ -69,6 +70,7 @@ use crate::context::Context;
 use crate::errors::Errors;
 use crate::local_names::{MAP_VARIABLES, MESSAGE_VARIABLES, TERM_VARIABLES, with_local_names};
 use crate::names::{hide_lifetimes_from_lints, with_path, without_lints_if_deprecated};
+use crate::reserved_names::with_raw_names;
 
 #[doc = include_str!("docs.md")]
 #[proc_macro_derive(RiakMessage, attributes(riak))]
@@ -104,7 +106,7 @@ fn parse_and_derive(
     derive: impl Fn(&DeriveInput) -> TokenStream,
 ) -> proc_macro::TokenStream {
     // A macro can emit `where <$ty>::Item: …`, which the compiler accepts, but syn does not.
-    let input = disambiguate_where(input.into()).into();
+    let input = disambiguate_where(with_raw_names(input.into())).into();
     let mut input: DeriveInput = parse_macro_input!(input);
     hide_lifetimes_from_lints(&mut input.generics);
     derive(&input).into()

@@ -7,6 +7,8 @@ use quote::{ToTokens, quote};
 use syn::ext::IdentExt;
 use syn::{DeriveInput, Generics, LifetimeParam, Type};
 
+use crate::reserved_names::is_reserved;
+
 /// Collects the identifiers in tokens. Identifiers after `::` are skipped, because they are resolved relative to the
 /// path before the `::`.
 pub(crate) fn all_names(tokens: TokenStream, names: &mut Vec<String>) {
@@ -85,7 +87,7 @@ pub(crate) fn with_path(tokens: TokenStream, name: &str, path: &TokenStream) -> 
 }
 
 /// Replaces the tokens in a group, and keeps its delimiters and span.
-fn with_contents(group: &Group, contents: TokenStream) -> TokenTree {
+pub(crate) fn with_contents(group: &Group, contents: TokenStream) -> TokenTree {
     let mut replaced = Group::new(group.delimiter(), contents);
     replaced.set_span(group.span());
     replaced.into()
@@ -142,12 +144,7 @@ pub(crate) fn with_span(span: Span, tokens: &TokenStream) -> TokenStream {
 /// `impl<'a, M> Message for Page<'a, M>`. An `#[allow]` would be an error in a crate that forbids the lint.
 pub(crate) fn hide_lifetimes_from_lints(generics: &mut Generics) {
     for LifetimeParam { lifetime, .. } in generics.lifetimes_mut() {
-        let (name, span) = (lifetime.ident.to_string(), lifetime.span().resolved_at(Span::call_site()));
-        // The span of the derive has the edition of this crate, in which these names are keywords.
-        if matches!(name.as_str(), "async" | "await" | "dyn" | "gen" | "try") {
-            lifetime.ident = Ident::new_raw(&name, span);
-        }
-        lifetime.set_span(span);
+        lifetime.set_span(lifetime.span().resolved_at(Span::call_site()));
     }
 }
 
@@ -159,8 +156,8 @@ pub(crate) fn without_lints(tokens: TokenStream) -> TokenStream {
         let span = token.span().resolved_at(Span::call_site());
         let mut token = match token {
             TokenTree::Group(group) => Group::new(group.delimiter(), without_lints(group.stream())).into(),
-            // `$crate` keeps its span, which decides the crate that it refers to.
-            TokenTree::Ident(ident) if ident == "$crate" => return TokenTree::Ident(ident),
+            // The span decides which crate `$crate` refers to, and whether a word such as `gen` is a keyword.
+            TokenTree::Ident(ident) if ident == "$crate" || is_reserved(&ident) => return TokenTree::Ident(ident),
             token => token,
         };
         token.set_span(span);
@@ -175,18 +172,4 @@ pub(crate) fn without_lints_if_deprecated(input: &DeriveInput, tokens: TokenStre
     type_names(input.to_token_stream(), &mut names);
     // The name `deprecated` occurs as an attribute of the type or of a member, or in `#[allow(deprecated)]`.
     if names.contains("deprecated") { without_lints(tokens) } else { tokens }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    /// A crate of the edition 2021 can declare `'gen`.
-    #[test]
-    fn a_lifetime_that_is_a_keyword_in_a_later_edition_becomes_raw() {
-        let mut generics: Generics = syn::parse_str("<'gen, 'a>").unwrap();
-        hide_lifetimes_from_lints(&mut generics);
-        let names: Vec<String> = generics.lifetimes().map(|parameter| parameter.lifetime.ident.to_string()).collect();
-        assert_eq!(names, ["r#gen", "a"]);
-    }
 }

@@ -17,6 +17,7 @@
 
 use proc_macro2::{Ident, Span, TokenStream};
 use quote::{quote, quote_spanned};
+use syn::ext::IdentExt;
 use syn::{Generics, parse_quote};
 
 use super::{Member, Object, objects_name, unused_name};
@@ -53,7 +54,7 @@ impl<'o> ObjectsType<'o> {
     /// Emits `struct UserObjects`, with the visibility of the user's struct.
     pub(super) fn declaration(&self) -> TokenStream {
         let Self { object: Object { input, client, .. }, name, user_type, transport, generics } = self;
-        let (ident, vis, predicates) = (&input.ident, &input.vis, &generics.where_clause);
+        let (ident, vis, predicates) = (input.ident.unraw(), &input.vis, &generics.where_clause);
         let doc = format!(" Objects of the type [`{ident}`]: the methods of `Typed`, and a query for each index.");
         quote!(#[doc = #doc] #vis struct #name #generics (#client::typed::Typed<#user_type, #transport>) #predicates;)
     }

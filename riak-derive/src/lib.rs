@@ -82,7 +82,7 @@ pub fn riak_message(input: proc_macro::TokenStream) -> proc_macro::TokenStream {
 #[doc = include_str!("object.md")]
 #[proc_macro_derive(RiakObject, attributes(riak, serde))]
 pub fn riak_object(input: proc_macro::TokenStream) -> proc_macro::TokenStream {
-    parse_and_derive(input, object::derive)
+    emit(input, object::derive)
 }
 
 #[doc = include_str!("term.md")]
@@ -98,18 +98,11 @@ pub fn riak_map(input: proc_macro::TokenStream) -> proc_macro::TokenStream {
 }
 
 fn emit(input: proc_macro::TokenStream, derive: impl Fn(&DeriveInput) -> TokenStream) -> proc_macro::TokenStream {
-    parse_and_derive(input, |input| without_lints_if_deprecated(input, derive(input)))
-}
-
-fn parse_and_derive(
-    input: proc_macro::TokenStream,
-    derive: impl Fn(&DeriveInput) -> TokenStream,
-) -> proc_macro::TokenStream {
     // A macro can emit `where <$ty>::Item: …`, which the compiler accepts, but syn does not.
     let input = disambiguate_where(with_raw_names(input.into())).into();
     let mut input: DeriveInput = parse_macro_input!(input);
     hide_lifetimes_from_lints(&mut input.generics);
-    derive(&input).into()
+    without_lints_if_deprecated(&input, derive(&input)).into()
 }
 
 /// Placeholder for the path in `crate = …` while code is emitted. The emitter takes paths as text, which cannot contain

@@ -8,6 +8,7 @@ use syn::ext::IdentExt;
 use syn::{DeriveInput, Generics, LifetimeParam, Type};
 
 use crate::reserved_names::is_reserved;
+use crate::warning::begins_warning;
 
 /// Collects the identifiers in tokens. Identifiers after `::` are skipped, because they are resolved relative to the
 /// path before the `::`.
@@ -151,8 +152,15 @@ pub(crate) fn hide_lifetimes_from_lints(generics: &mut Generics) {
 /// Gives all tokens, including tokens from the declaration, the span of the derive. The reason is that the compiler
 /// does not report uses of deprecated items in code that a macro emits. An `#[allow(deprecated)]` would be an error in
 /// a crate that forbids the lint.
+///
+/// The derive's own [warnings](crate::warning) keep their spans, because they are lints, too.
 pub(crate) fn without_lints(tokens: TokenStream) -> TokenStream {
+    let mut is_in_warning = false;
     let with_derive_span = |token: TokenTree| {
+        if is_in_warning || begins_warning(&token) {
+            is_in_warning = !matches!(&token, TokenTree::Punct(punct) if punct.as_char() == ';');
+            return token;
+        }
         let span = token.span().resolved_at(Span::call_site());
         let mut token = match token {
             TokenTree::Group(group) => Group::new(group.delimiter(), without_lints(group.stream())).into(),

@@ -1,13 +1,17 @@
 //! Emits compiler warnings, for attributes that are valid but may lose data.
+//!
+//! Invariant: a warning is one item, `#[expect(…)] const _: () = …;`, which [`without_lints`] leaves unchanged, because the
+//! compiler reports a lint only at the user's span. So the function that emits a warning applies `without_lints` to the user's
+//! types and members in it.
 
 use std::collections::HashSet;
 
-use proc_macro2::{Span, TokenStream};
-use quote::{ToTokens, quote_spanned};
+use proc_macro2::{Delimiter, Span, TokenStream, TokenTree};
+use quote::{ToTokens, quote, quote_spanned};
 use syn::Attribute;
 
 use crate::attributes::{Attributes, Entry};
-use crate::names::type_names;
+use crate::names::{type_names, without_lints};
 
 /// Emits a warning at a span.
 pub(crate) fn warning(span: Span, text: &str) -> TokenStream {
@@ -21,14 +25,40 @@ pub(crate) fn warning(span: Span, text: &str) -> TokenStream {
 
 /// Emits a warning at a span, unless `condition` is true. It is a constant expression without generic parameters.
 pub(crate) fn warning_unless(runtime: &TokenStream, condition: &TokenStream, span: Span, text: &str) -> TokenStream {
+    let argument = quote!(&#runtime::wire::Condition::<{ #condition }>::ENUM_IF_FALSE);
+    warning_if_enum(argument, |call| quote!(_ = #call;), span, text)
+}
+
+/// Emits a warning at a span, if `argument` is a reference to an enum. `with_context` gets a call with this argument, and
+/// returns the statements or items that contain the call.
+pub(crate) fn warning_if_enum(
+    argument: TokenStream,
+    with_context: impl FnOnce(TokenStream) -> TokenStream,
+    span: Span,
+    text: &str,
+) -> TokenStream {
     // The expected lint occurs if the argument is no enum. It is denied by default, so that no crate has a reason to forbid
     // it, and `forbid(warnings)` does not include it.
-    quote_spanned! {span=>
-        #[expect(enum_intrinsics_non_enums, reason = #text)]
+    let expectation = quote_spanned!(span=> #[expect(enum_intrinsics_non_enums, reason = #text)]);
+    let argument = without_lints(argument);
+    let body = with_context(quote_spanned!(span=> discriminant(#argument)));
+    quote! {
+        #expectation
         const _: () = {
-            _ = ::core::mem::discriminant(&#runtime::wire::Condition::<{ #condition }>::ENUM_IF_FALSE);
+            // Imported with the span of the derive, because the edition 2015 has no `::core`.
+            use ::core::mem::discriminant;
+            #body
         };
     }
+}
+
+/// Reports whether a token is the `[expect(…)]` at the start of a warning.
+pub(crate) fn begins_warning(token: &TokenTree) -> bool {
+    let tokens: Vec<TokenTree> = match token {
+        TokenTree::Group(group) if group.delimiter() == Delimiter::Bracket => group.stream().into_iter().collect(),
+        _ => return false,
+    };
+    matches!(&tokens[..], [TokenTree::Ident(name), TokenTree::Group(_)] if name == "expect")
 }
 
 /// Reports whether the attributes of a type, a member or a variant allow these warnings. The compiler would not apply

@@ -23,7 +23,7 @@ use self::objects_type::ObjectsType;
 use crate::attributes::{Attributes, Entry};
 use crate::errors::Errors;
 use crate::local_names::{OBJECT_VARIABLES, with_local_names};
-use crate::names::{type_names, with_span, without_lints_if_deprecated, without_self};
+use crate::names::{type_names, with_span, without_self};
 use crate::targets::Target;
 use crate::types::{has_fractions, is_byte_list};
 use crate::warning;
@@ -32,11 +32,8 @@ pub(crate) fn derive(input: &DeriveInput) -> TokenStream {
     let mut errors = Errors::default();
     let object = Object::read(input, &mut errors);
     match (errors.tokens(), object) {
-        // The warnings about merges keep their spans, because a deprecated member would otherwise hide them.
-        (None, Some(object)) => {
-            [without_lints_if_deprecated(input, emit(&object)), unused_merges::warnings(&object)].into_iter().collect()
-        }
-        (errors, _) => without_lints_if_deprecated(input, errors_with_placeholder(input, &errors.unwrap_or_default())),
+        (None, Some(object)) => emit(&object),
+        (errors, _) => errors_with_placeholder(input, &errors.unwrap_or_default()),
     }
 }
 
@@ -50,7 +47,7 @@ fn emit(object: &Object<'_>) -> TokenStream {
     let merge_functions = || object.members.iter().filter_map(|member| member.merge.as_ref().map(ToString::to_string));
     let hidden = OBJECT_VARIABLES.split(' ').filter(|name| !merge_functions().any(|function| function == *name));
     let impls = with_local_names(object.input, hidden, &quote!(#trait_impls #object_impl #queries_impl));
-    [warnings::warnings(object), objects.declaration(), impls].into_iter().collect()
+    [warnings::warnings(object), objects.declaration(), impls, unused_merges::warnings(object)].into_iter().collect()
 }
 
 /// Emits the errors of a declaration, and an impl that prevents follow-up errors where the type is used.

@@ -8,12 +8,12 @@
 //! The derive does not call such a merge, because that would change what existing programs store.
 
 use proc_macro2::{Span, TokenStream};
-use quote::{quote, quote_spanned};
+use quote::quote;
 use syn::spanned::Spanned;
 
 use super::{Member, Object, ObjectPart};
-use crate::names::{call_site_ident, without_lints};
-use crate::warning::are_allowed;
+use crate::names::call_site_ident;
+use crate::warning::{are_allowed, warning_if_enum};
 
 /// Emits the warnings about a struct and its members. Each applies only if a type implements `Merge`, which only the
 /// compiler knows.
@@ -62,23 +62,19 @@ fn unused_merge_of(object: &Object<'_>, member: &Member) -> TokenStream {
 
 /// Emits a warning at a span, if the type of `place` implements `Merge`. In `place`, `object` is a reference to the struct.
 ///
-/// As in [`warning_unless`](crate::warning::warning_unless), the expected lint occurs if the argument of `discriminant` is
-/// no enum. The argument names no member's type, because that type may contain `Self` or cause lints of its own.
+/// The probe names no member's type, because that type may contain `Self` or cause lints of its own.
 fn warning_if_merges(object: &Object<'_>, place: &TokenStream, span: Span, text: &str) -> TokenStream {
     let (client, ident) = (&object.client, call_site_ident(object.input));
-    let probe = without_lints(quote!(&#client::typed::merge_probe::MergeProbe::of(&raw const #place)[()]));
-    // Only these tokens get the user's span, without which the compiler would report neither lint.
-    let expectation = quote_spanned!(span=> #[expect(enum_intrinsics_non_enums, reason = #text)]);
-    let call = quote_spanned!(span=> discriminant(#probe));
-    quote! {
-        const _: () = {
+    let probe = quote!(&#client::typed::merge_probe::MergeProbe::of(&raw const #place)[()]);
+    let in_function = |call| {
+        quote! {
             // `object` is imported for the reason in `local_names`.
-            use ::core::mem::{discriminant, drop as object};
+            use ::core::mem::drop as object;
 
-            #expectation
             fn _never_called(object: &#ident) {
                 _ = #call;
             }
-        };
-    }
+        }
+    };
+    warning_if_enum(probe, in_function, span, text)
 }

@@ -69,7 +69,7 @@ impl Object<'_> {
     /// Emits `vclock`, if a member holds the vector clock.
     fn vclock_method(&self) -> Option<TokenStream> {
         let client = &self.client;
-        let member = &self.members.iter().find(|member| member.part == ObjectPart::VClock)?.ident;
+        let member = &self.vclock_member()?.ident;
         Some(quote!(fn vclock(&self) -> ::std::option::Option<&#client::VClock> { self.#member.as_ref() }))
     }
 
@@ -162,7 +162,17 @@ impl Object<'_> {
             // The struct merges itself. If it lacks the impl of `Merge`, the compiler reports that at the attribute.
             let span = attribute_span.resolved_at(Span::call_site());
             let client = with_span(span, &self.client);
-            quote_spanned!(span=> #client::typed::Merge::merge(self, older);)
+            let merge = quote_spanned!(span=> #client::typed::Merge::merge(self, older););
+            // All siblings have the same clock. If the merge dropped it, the next `save` would merge with the stored object,
+            // and so undo removals.
+            match self.vclock_member() {
+                Some(Member { ident: clock, .. }) => quote! {
+                    let value = ::std::clone::Clone::clone(&self.#clock);
+                    #merge
+                    self.#clock = value;
+                },
+                None => merge,
+            }
         } else {
             let member_merges = self.members.iter().filter_map(|Member { ident, merge, .. }| {
                 merge.as_ref().map(|function| quote!(#function(&mut self.#ident, older.#ident);))
@@ -206,6 +216,11 @@ impl Object<'_> {
     /// Returns the member with `#[riak(value)]`, or `None` if the whole struct is the value.
     fn value_member(&self) -> Option<&Member> {
         self.value.map(|index| &self.members[index])
+    }
+
+    /// Returns the member with `#[riak(vclock)]`, if there is one.
+    fn vclock_member(&self) -> Option<&Member> {
+        self.members.iter().find(|member| member.part == ObjectPart::VClock)
     }
 
     /// Reports whether the whole struct is the value, and `serde` does not skip this member of it.

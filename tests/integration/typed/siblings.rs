@@ -195,3 +195,56 @@ async fn a_type_merges_itself() {
     assert_eq!(riak.typed::<Reads>().get("home").await.unwrap().unwrap().by_node, [1, 7]);
     check_merge(&reads, Reads::merge).unwrap();
 }
+
+/// A type whose merge builds a new value, which has none of the members that Riak sets.
+#[derive(Debug, Serialize, Deserialize, RiakObject)]
+#[riak(bucket = "teams", bucket_type = "siblings", merge)]
+struct Team {
+    #[riak(key)]
+    id: u64,
+    #[riak(index)]
+    players: BTreeSet<u32>,
+    #[serde(skip)]
+    #[riak(vclock)]
+    clock: Option<VClock>,
+    #[serde(skip)]
+    #[riak(vtag)]
+    vtag: Option<String>,
+}
+
+impl Team {
+    fn new(id: u64, players: BTreeSet<u32>) -> Self {
+        Self { id, players, clock: None, vtag: None }
+    }
+}
+
+impl Merge for Team {
+    fn merge(&mut self, other: Self) {
+        *self = Self::new(self.id, &self.players | &other.players);
+    }
+}
+
+/// Without the clock, `save` would merge with the stored object, and so undo the removal.
+#[tokio::test]
+async fn the_merge_of_a_struct_cannot_drop_the_clock() {
+    let riak = connect().await;
+    let teams = riak.typed::<Team>();
+    for player in [1, 2, 3] {
+        teams.save_blindly(&Team::new(7, [player].into())).await.unwrap();
+    }
+    let Fetched::Siblings(siblings) = teams.fetch(7).await.unwrap() else { panic!("there are three") };
+    assert!(siblings.vclock.is_some());
+    let mut team = teams.get(7).await.unwrap().unwrap();
+    assert_eq!((&team.clock, &team.vtag), (&siblings.vclock, &None));
+    assert_eq!(teams.by_players(2).await.unwrap()[0].clock, siblings.vclock);
+    assert_eq!(teams.get_many([7]).all().await.unwrap()[0].clock, siblings.vclock);
+
+    team.players.remove(&2);
+    teams.save(&team).await.unwrap();
+    let Fetched::Found(found) = teams.fetch(7).await.unwrap() else { panic!("there are siblings") };
+    assert_eq!(found.content.players, [1, 3].into());
+
+    // A new object has no clock, so it is still merged.
+    teams.save(&Team::new(7, [4].into())).await.unwrap();
+    assert_eq!(teams.get(7).await.unwrap().unwrap().players, [1, 3, 4].into());
+}

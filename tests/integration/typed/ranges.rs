@@ -180,6 +180,21 @@ async fn numeric_keys_are_ordered_as_numbers() {
     assert_eq!(things.by_key(..10).keys().all().await.unwrap(), [9]);
 }
 
+#[tokio::test]
+async fn keys_beyond_the_greatest_i128_are_ordered_as_numbers() {
+    #[derive(Clone, Copy, Debug, PartialEq, PartialOrd, Serialize, Deserialize, RiakTerm)]
+    struct Id(u128);
+
+    let greatest = i128::MAX.unsigned_abs();
+    let values = [7, greatest, greatest + 1, 0xa << 124, 0xb << 124, u128::MAX];
+    for case in store_cases(&values).await {
+        case.check_objects().await;
+    }
+    check_all(&values).await;
+    check_all(&values.map(Id)).await;
+    check_all(&[i128::MIN, i128::MIN + 1, -1, i128::MAX - 1, i128::MAX]).await;
+}
+
 /// The derived `PartialOrd` compares the discriminants, so `Poor` is the least variant.
 #[derive(Clone, Copy, Debug, PartialEq, PartialOrd, Serialize, Deserialize, RiakTerm)]
 enum Grade {

@@ -66,8 +66,9 @@ pub trait Union {
 }
 
 impl<T: Ord> Union for BTreeSet<T> {
-    fn unite(&mut self, mut older: Self) {
-        self.append(&mut older);
+    fn unite(&mut self, older: Self) {
+        // Not `append`, because the version of Rust decides which of two equal elements that keeps.
+        self.extend(older);
     }
 }
 
@@ -207,5 +208,17 @@ mod tests {
         let mut list = vec!["b", "a"];
         union(&mut list, vec!["a", "c"]);
         assert_eq!(list, ["b", "a", "c"]);
+    }
+
+    #[test]
+    fn a_set_keeps_the_newer_of_two_equal_elements() {
+        // Equal texts in different allocations, which only their addresses tell apart.
+        let [newer, older] = ["a", "a"].map(String::from);
+        let mut ordered = BTreeSet::from([newer.as_str()]);
+        union(&mut ordered, BTreeSet::from([older.as_str(), "b"]));
+        let mut hashed = HashSet::from([newer.as_str()]);
+        union(&mut hashed, HashSet::from([older.as_str(), "b"]));
+        assert_eq!((ordered.len(), hashed.len()), (2, 2));
+        assert_eq!([ordered.get("a"), hashed.get("a")].map(|kept| kept.unwrap().as_ptr()), [newer.as_ptr(); 2]);
     }
 }

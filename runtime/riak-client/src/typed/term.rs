@@ -170,8 +170,7 @@ pub trait RiakTerm: Sized + Send + 'static {
     #[must_use]
     fn order() -> Option<Order<Self>> {
         // An `_int` index sorts numbers by value. Keys are sorted as bytes.
-        let compare =
-            |one: &Self, other: &Self| parse_integer(&one.to_term()).partial_cmp(&parse_integer(&other.to_term()));
+        let compare = |one: &Self, other: &Self| Some(TermKind::Integer.compare(&one.to_term(), &other.to_term()));
         (Self::KIND == TermKind::Integer).then_some(compare)
     }
 

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use riak_client::riak_kv::RpbContent;
 use riak_client::typed::check_merge;
 use riak_client::{Fetched, Merge, RiakObject, VClock};
 use serde::{Deserialize, Serialize};
@@ -247,4 +248,59 @@ async fn the_merge_of_a_struct_cannot_drop_the_clock() {
     // A new object has no clock, so it is still merged.
     teams.save(&Team::new(7, [4].into())).await.unwrap();
     assert_eq!(teams.get(7).await.unwrap().unwrap().players, [1, 3, 4].into());
+}
+
+/// The warning about an unused merge names `check_merge`, because such a merge has never run.
+#[tokio::test]
+async fn check_merge_refuses_the_merges_that_spoil_a_save() {
+    #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, RiakObject)]
+    #[riak(bucket = "settings", merge)]
+    struct Settings {
+        #[riak(key)]
+        id: u64,
+        values: BTreeMap<String, u32>,
+        log: Vec<u32>,
+    }
+
+    impl Merge for Settings {
+        fn merge(&mut self, other: Self) {
+            self.values.extend(other.values);
+            self.log.extend(other.log);
+        }
+    }
+
+    let settings = |size, log| Settings { id: 1, values: [("size".into(), size)].into(), log };
+    let all = connect().await.typed::<Settings>();
+    all.save(&settings(10, vec![1])).await.unwrap();
+    all.save(&settings(12, vec![2])).await.unwrap();
+    // `other` was the stored object.
+    assert_eq!(all.get(1).await.unwrap(), Some(settings(10, vec![2, 1])));
+
+    let fault = |values: &[Settings]| check_merge(values, Settings::merge).unwrap_err().to_string();
+    assert!(fault(&[settings(10, vec![]), settings(12, vec![])]).contains("in the other order"));
+    assert!(fault(&[settings(10, vec![1])]).contains("merged with itself"));
+}
+
+#[tokio::test]
+async fn only_a_type_with_a_merge_reads_older_siblings() {
+    #[derive(Debug, Serialize, Deserialize, RiakObject)]
+    #[riak(bucket = "teams", bucket_type = "siblings")]
+    struct NewestTeam {
+        #[riak(key)]
+        id: u64,
+        players: BTreeSet<u32>,
+    }
+
+    let riak = connect().await;
+    let (merged, newest) = (riak.typed::<Team>(), riak.typed::<NewestTeam>());
+    merged.save_blindly(&Team::new(1, [1].into())).await.unwrap();
+    let unreadable = RpbContent::new("{}").with_content_type("application/json");
+    riak.objects().store_blindly(&merged.location(2), unreadable).await.unwrap();
+    for id in [1, 2] {
+        merged.save_blindly(&Team::new(id, [2].into())).await.unwrap();
+        assert_eq!(newest.get(id).await.unwrap().unwrap().players, [2].into());
+    }
+    assert_eq!(merged.get(1).await.unwrap().unwrap().players, [1, 2].into());
+    let error = merged.get(2).await.unwrap_err();
+    assert!(error.to_string().contains("missing field"), "{error}");
 }

@@ -42,7 +42,10 @@ use std::hash::{BuildHasher, Hash};
             `merge = newest`, or `merge = combine`, with your own `fn combine(newer: &mut T, older: T)`"
 )]
 pub trait Merge {
-    /// Merges `other` into this value.
+    /// Merges `other` into this value. `other` is the older value: an older sibling, or in a `save` the stored object. So a
+    /// merge that overwrites with `other`, as `extend` does in a map, undoes the changes of a `save`.
+    ///
+    /// The merge of a struct with `#[derive(RiakObject)]` has to keep its key.
     fn merge(&mut self, other: Self);
 }
 

@@ -5,6 +5,7 @@ mod flattened_fields;
 mod index_and_meta;
 mod indexes;
 mod model;
+mod nested_types;
 mod pages;
 mod pages_with_siblings;
 mod ranges;

@@ -245,6 +245,34 @@ async fn a_custom_order_applies() {
     check_all(&[Year(476), Year(999), Year(1453), Year(2026)]).await;
 }
 
+#[tokio::test]
+async fn a_hand_written_impl_needs_an_order_if_its_terms_sort_differently() {
+    /// The key of a customer's order, with terms such as `ada/7`.
+    #[derive(Clone, Debug, PartialEq, PartialOrd, Serialize, Deserialize)]
+    struct OrderId<const HAS_ORDER: bool>(String, u32);
+
+    impl<const HAS_ORDER: bool> RiakTerm for OrderId<HAS_ORDER> {
+        fn to_term(&self) -> Blob {
+            format!("{}/{}", self.0, self.1).into()
+        }
+
+        fn from_term(term: &Blob) -> Result<Self, ValueFault> {
+            let (customer, number) = term.to_str()?.split_once('/').ok_or_else(|| ValueFault::new("no slash"))?;
+            Ok(Self(customer.into(), number.parse()?))
+        }
+
+        fn order() -> Option<Order<Self>> {
+            HAS_ORDER.then_some(Self::partial_cmp)
+        }
+    }
+
+    check_all(&[2, 7, 10, 11].map(|number| OrderId::<true>("ada".into(), number))).await;
+
+    let (things, id) = (connect().await.typed::<Thing<OrderId<false>>>(), |number| OrderId("ada".into(), number));
+    things.save(&Thing { value: id(7), same: id(7) }).await.unwrap();
+    assert_eq!(things.by_key(id(2)..=id(10)).await.unwrap(), []);
+}
+
 /// Orders texts by their length first.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, RiakTerm)]
 struct Version(String);

@@ -275,6 +275,69 @@ async fn a_variant_is_renamed_and_another_is_added_in_two_steps() {
     assert_eq!(stored(&riak).await, (json!({"state": "Refunded"}), vec!["state_bin=Refunded".into()]));
 }
 
+#[tokio::test]
+async fn a_renamed_variant_needs_its_previous_term() {
+    macro_rules! state {
+        ($name:ident, $state:ident { $($variant:tt)* }) => {
+            #[derive(Debug, Serialize, Deserialize, RiakTerm)]
+            #[riak(rename_all = "snake_case")]
+            enum $state { $($variant)* }
+            version!($name { #[riak(index)] state: $state });
+        };
+    }
+    state!(Old, OldState { InTransit });
+    state!(
+        WithTerm,
+        KeptState {
+            #[serde(rename = "InTransit")]
+            #[riak(rename = "in_transit")]
+            Shipped
+        }
+    );
+    state!(
+        WithRustName,
+        ChangedState {
+            #[serde(rename = "InTransit")]
+            #[riak(rename = "InTransit")]
+            Shipped
+        }
+    );
+
+    let riak = connect().await;
+    let (old, new) = (riak.typed::<Old>(), riak.typed::<WithTerm>());
+    old.save(&Old { id: "ada".into(), visits: 0, state: OldState::InTransit }).await.unwrap();
+    assert_eq!(new.by_state(KeptState::Shipped).await.unwrap().len(), 1);
+    assert!(riak.typed::<WithRustName>().by_state(ChangedState::Shipped).await.unwrap().is_empty());
+    visit(&new).await;
+    assert_eq!(old.by_state(OldState::InTransit).await.unwrap().len(), 1);
+}
+
+#[tokio::test]
+async fn an_old_version_stores_a_new_untagged_variant_as_an_old_one_that_fits() {
+    #[derive(Debug, Serialize, Deserialize)]
+    #[serde(untagged)]
+    enum OldContact {
+        Phone { number: u32 },
+    }
+    #[derive(Debug, Serialize, Deserialize)]
+    #[serde(untagged)]
+    enum Contact {
+        Office { number: u32, extension: u32 },
+        Phone { number: u32 },
+    }
+    version!(Old { contact: OldContact });
+    version!(New { contact: Contact });
+
+    let riak = connect().await;
+    let (new, contact) = (riak.typed::<New>(), Contact::Office { number: 5, extension: 6 });
+    new.save(&New { id: "ada".into(), visits: 0, contact }).await.unwrap();
+    // The first step of the upgrade declares the variant.
+    visit(&new).await;
+    assert_eq!(stored(&riak).await.0, json!({"contact": {"number": 5, "extension": 6}}));
+    visit(&riak.typed::<Old>()).await;
+    assert_eq!(stored(&riak).await.0, json!({"contact": {"number": 5}}));
+}
+
 fn as_text<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::Error> {
     Ok(match Value::deserialize(deserializer)? {
         Value::String(text) => text,

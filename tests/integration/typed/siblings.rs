@@ -304,3 +304,16 @@ async fn only_a_type_with_a_merge_reads_older_siblings() {
     let error = merged.get(2).await.unwrap_err();
     assert!(error.to_string().contains("missing field"), "{error}");
 }
+
+#[tokio::test]
+async fn the_union_of_lists_drops_older_duplicates() {
+    #[derive(Serialize, Deserialize, RiakObject)]
+    #[riak(bucket = "throws")]
+    struct Throws(#[riak(key)] u64, #[riak(merge = union)] Vec<u32>);
+
+    let throws = connect().await.typed::<Throws>();
+    throws.save(&Throws(1, vec![5, 5, 5])).await.unwrap();
+    assert_eq!(throws.get(1).await.unwrap().unwrap().1, [5, 5, 5]);
+    throws.save(&Throws(1, vec![7])).await.unwrap();
+    assert_eq!(throws.get(1).await.unwrap().unwrap().1, [7, 5]);
+}

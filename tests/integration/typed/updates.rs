@@ -1,4 +1,4 @@
-//! Many concurrent updates of one object, over a network with faults, and during a restart of the node.
+//! Concurrent updates of one object, also over a network with faults, and during a restart of the node.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -8,6 +8,8 @@ use riak_client::{CallOptions, Riak, RiakObject};
 use riak_testkit::{ConditionalPutMode, Faults, Node, Proxy};
 use serde::{Deserialize, Serialize};
 use tokio::task::JoinSet;
+
+use crate::{block_on, connect};
 
 const TASK_COUNT: u32 = 8;
 
@@ -75,4 +77,29 @@ async fn no_update_is_lost_where_siblings_are_kept() {
     assert!(retries > 0 && proxy.faults() > 0, "nothing was put to the test");
     let log = direct.typed::<Log>().get("all").await.unwrap().unwrap();
     assert_eq!(log.updates, (0..number_of_updates()).collect());
+}
+
+/// The manual says that the function of an update must not use up what it stores.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_function_of_an_update_runs_again_after_a_concurrent_write() {
+    let logs = connect().await.typed::<Log>();
+    let log = |name: &str, updates: &[u32]| Log { name: name.into(), updates: updates.iter().copied().collect() };
+    let stored_after = async |name: &str, add: &mut (dyn FnMut(&mut Log) + Send)| {
+        logs.save(&log(name, &[])).await.unwrap();
+        let mut runs = 0;
+        let change = |current: &mut Log| {
+            runs += 1;
+            if runs == 1 {
+                block_on(logs.save(&log(name, &[1]))).unwrap();
+            }
+            add(current);
+        };
+        logs.update(name, change).await.unwrap();
+        assert_eq!(runs, 2);
+        logs.get(name).await.unwrap().unwrap().updates
+    };
+
+    let mut new = BTreeSet::from([2]);
+    assert_eq!(stored_after("cloned", &mut |log| log.updates.extend(new.clone())).await, [1, 2].into());
+    assert_eq!(stored_after("used up", &mut |log| log.updates.append(&mut new)).await, [1].into());
 }

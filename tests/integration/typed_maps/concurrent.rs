@@ -1,6 +1,8 @@
 //! Concurrent edits of a map: each sends only its own changes, and all changes are kept.
 
-use riak_client::MapUpdate;
+use std::collections::BTreeMap;
+
+use riak_client::{Counter, MapUpdate, RiakMap};
 
 use super::Profile;
 use crate::{block_on, connect};
@@ -35,4 +37,31 @@ async fn edits_of_different_parts_are_all_kept() {
     assert_eq!(profile.tags, ["old", "ours", "theirs"].map(String::from).into());
     assert_eq!((&*profile.name, &*profile.address.street), ("Ada", "Main"));
     assert_eq!(profile.address.floor, Some(3));
+}
+
+/// The recipe for orders in `docs/data-types.md` copies counters into registers.
+#[tokio::test(flavor = "multi_thread")]
+async fn two_copies_of_a_counter_add_up_unless_they_are_registers() {
+    #[derive(Default, RiakMap)]
+    struct Cart {
+        added: Counter,
+        registers: BTreeMap<u32, i64>,
+        counters: BTreeMap<u32, Counter>,
+    }
+
+    let riak = connect().await;
+    let cart = riak.typed_map::<Cart>("carts", "ada");
+    cart.edit(|cart| cart.added += 2).await.unwrap();
+    let order = |cart: &mut Cart| {
+        cart.registers.entry(1).or_insert(cart.added.value());
+        cart.counters.entry(1).or_insert(cart.added);
+    };
+    // Another device places the same order between the read and the update of this edit.
+    let concurrent_order = |read: &mut Cart| {
+        block_on(cart.edit(order)).unwrap();
+        order(read);
+    };
+    cart.edit(concurrent_order).await.unwrap();
+    let cart = cart.get().await.unwrap().unwrap();
+    assert_eq!((cart.registers[&1], cart.counters[&1].value()), (2, 4));
 }

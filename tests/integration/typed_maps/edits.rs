@@ -195,6 +195,34 @@ async fn an_option_may_have_a_default_value() {
 }
 
 #[tokio::test]
+async fn a_default_variant_is_written_only_in_an_option() {
+    #[derive(Debug, Default, RiakTerm)]
+    enum OldPlan {
+        #[default]
+        Free,
+    }
+
+    #[derive(Debug, Default, PartialEq, RiakTerm)]
+    enum Plan {
+        Free,
+        #[default]
+        Trial,
+    }
+
+    #[derive(Default, RiakMap)]
+    struct Account<P> {
+        plain: P,
+        optional: Option<P>,
+    }
+
+    let riak = connect().await;
+    let free = Account { plain: OldPlan::Free, optional: Some(OldPlan::Free) };
+    riak.typed_map::<Account<OldPlan>>("accounts", "ada").edit(|account| *account = free).await.unwrap();
+    let account = riak.typed_map::<Account<Plan>>("accounts", "ada").get().await.unwrap().unwrap();
+    assert_eq!((account.plain, account.optional), (Plan::Trial, Some(Plan::Free)));
+}
+
+#[tokio::test]
 async fn a_new_map_begins_as_its_default() {
     #[derive(Debug, RiakMap)]
     #[riak(bucket_type = "settings")]

@@ -9,9 +9,11 @@ use std::hash::{BuildHasher, Hash};
 
 /// A type whose siblings, which are concurrent writes, can be merged.
 ///
-/// The client calls this only if an object or one of its members has `#[riak(merge)]`. Siblings are merged from the newest
-/// to the oldest. Merging a sibling again must change nothing. The result should not depend on the order either, because the
-/// clocks of the nodes decide which sibling is the newest. [`check_merge`] tests both.
+/// The client calls this only for an object that has `#[riak(merge)]`, or for one of the object's own members that has it. For
+/// a value inside a member, as in an `Option<T>`, give the member `merge = function`, and call the merge there.
+///
+/// Siblings are merged from the newest to the oldest. Merging a sibling again must change nothing. The result should not depend
+/// on the order either, because the clocks of the nodes decide which sibling is the newest. [`check_merge`] tests both.
 ///
 /// In a tie, such as equal times, a merge may keep `self`: the newer sibling, or the object that is being saved. All clients
 /// sort siblings alike, so they still agree. To test such a merge, pass `check_merge` values without ties.
@@ -51,9 +53,11 @@ pub trait Merge {
 
 /// A collection whose siblings are merged by union: `#[riak(merge = union)]`.
 ///
-/// No element is lost, but an element that only one sibling has removed is restored. A map keeps all keys, with the values
-/// of the newest sibling that has them. So of concurrent changes of values, even of different keys, only those of one
-/// sibling are kept: store such a map as a [Riak map](crate::RiakMap).
+/// An older element is added unless the collection already has an equal one. So an element that only one sibling has removed
+/// is restored, and a `Vec` loses duplicates: a `save` of `[7]` over `[5, 5, 5]` gives `[7, 5]`.
+///
+/// A map keeps all keys, with the values of the newest sibling that has them. So of concurrent changes of values, even of
+/// different keys, only those of one sibling are kept: store such a map as a [Riak map](crate::RiakMap).
 ///
 /// Use a set or a map for more than a thousand elements. A `Vec` compares each element with all others, which blocks the
 /// thread for seconds with tens of thousands of elements.

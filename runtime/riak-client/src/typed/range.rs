@@ -10,7 +10,8 @@ use super::term::{IntoTerm, RiakTerm, TermKind};
 /// or `18..`, or all terms that [start with](starting_with) a text.
 ///
 /// A range selects the values between its bounds in Rust's order. If Riak sorts the terms differently, such as the
-/// names of an enum's variants, the client queries the whole index and filters the entries: [`RiakTerm::order`].
+/// names of an enum's variants, the client queries the whole index and filters the entries. A hand-written
+/// `impl RiakTerm` needs [`RiakTerm::order`] for that.
 ///
 /// Riak has no open ranges. So an open range of bytes ends at 32 bytes of `0xff`, and misses longer terms that begin with
 /// them, which text never does. An open range of numbers ends at ±10^39, beyond all integers of 128 bits.

@@ -164,9 +164,9 @@ pub trait RiakTerm: Sized + Send + 'static {
 
     /// Returns the order of the values if Riak sorts their terms differently; `None` if both orders are the same.
     ///
-    /// Range queries are correct either way. With an order, they cost more, because the client reads the whole index
-    /// and filters the entries. If the terms of a type are names such as "low" and "high", its order is
-    /// `Some(Self::partial_cmp)`.
+    /// By default, ranges follow the order of the terms. So **a hand-written impl has to return `Some(Self::partial_cmp)` if
+    /// its terms sort differently from its values**, as `ada/10` comes before `ada/2`. Otherwise, range queries miss objects
+    /// without an error. With an order, they cost more, because the client reads the whole index and filters the entries.
     #[must_use]
     fn order() -> Option<Order<Self>> {
         // An `_int` index sorts numbers by value. Keys are sorted as bytes.

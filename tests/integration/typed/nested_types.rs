@@ -1,0 +1,215 @@
+//! Only the outermost struct is a Riak object: what that means for nested types, and the remedies that the manual names.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use riak_client::typed::check_round_trip;
+use riak_client::{Merge, RiakObject};
+use riak_runtime::RiakMessage;
+use riak_runtime::wire::UnknownFields;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use crate::connect;
+
+/// Declares the old version of a type in a module. Each nested struct and variant gets the tokens as its last field.
+macro_rules! old_version {
+    ($module:ident { $($others:tt)* }) => {
+        mod $module {
+            use super::*;
+
+            #[derive(Serialize, Deserialize)]
+            pub(super) struct User {
+                address: Address,
+                office: Option<Address>,
+                former: Vec<Address>,
+                named: BTreeMap<String, Address>,
+                payment: Payment,
+                delivery: Delivery,
+                #[serde(flatten)]
+                others: BTreeMap<String, Value>,
+            }
+
+            #[derive(Serialize, Deserialize)]
+            struct Address { street: String, $($others)* }
+
+            #[derive(Serialize, Deserialize)]
+            enum Payment { Card { number: u32, $($others)* } }
+
+            #[derive(Serialize, Deserialize)]
+            #[serde(tag = "by")]
+            enum Delivery { Post { days: u32, $($others)* } }
+        }
+    };
+}
+
+old_version!(others_at_top {});
+old_version!(others_everywhere { #[serde(flatten)] others: BTreeMap<String, Value> });
+
+/// Returns a value that has a new field at the top. With `has_nested_fields`, each nested type has a new field, too.
+fn new_value(has_nested_fields: bool) -> Value {
+    let with_new_field = |mut value: Value| {
+        if has_nested_fields {
+            value["new"] = json!("123");
+        }
+        value
+    };
+    let address = with_new_field(json!({"street": "Elm"}));
+    json!({
+        "address": address, "office": address, "former": [address], "named": {"home": address},
+        "payment": {"Card": with_new_field(json!({"number": 4}))},
+        "delivery": with_new_field(json!({"by": "Post", "days": 2})),
+        "new": "at the top",
+    })
+}
+
+macro_rules! others_test {
+    ($($test:ident in $format:ident;)*) => {$(
+        #[tokio::test]
+        async fn $test() {
+            #[derive(RiakObject)]
+            #[riak(bucket = "users", format = $format)]
+            struct Stored<T>(#[riak(key)] u64, #[riak(value)] T);
+
+            let riak = connect().await;
+            let new = riak.typed::<Stored<Value>>();
+            new.save(&Stored(1, new_value(true))).await.unwrap();
+            riak.typed::<Stored<others_everywhere::User>>().update(1, |_| ()).await.unwrap();
+            assert_eq!(new.get(1).await.unwrap().unwrap().1, new_value(true));
+            riak.typed::<Stored<others_at_top::User>>().update(1, |_| ()).await.unwrap();
+            assert_eq!(new.get(1).await.unwrap().unwrap().1, new_value(false));
+        }
+    )*};
+}
+
+others_test! {
+    each_nested_type_needs_its_own_others_in_json in json;
+    each_nested_type_needs_its_own_others_in_cbor in cbor;
+    each_nested_type_needs_its_own_others_in_msgpack in msgpack;
+}
+
+#[tokio::test]
+async fn each_nested_message_needs_its_own_unknown_fields() {
+    #[derive(RiakObject)]
+    #[riak(bucket = "users", format = protobuf)]
+    struct Stored<T>(#[riak(key)] u64, #[riak(value)] T);
+
+    #[derive(Default, RiakMessage)]
+    struct User<A>(#[riak(tag = 1)] Option<A>, #[riak(unknown)] UnknownFields);
+
+    #[derive(Default, RiakMessage)]
+    struct NewAddress(#[riak(tag = 1)] String, #[riak(tag = 2)] Option<u32>);
+
+    #[derive(Default, RiakMessage)]
+    struct KeepingAddress(#[riak(tag = 1)] String, #[riak(unknown)] UnknownFields);
+
+    #[derive(Default, RiakMessage)]
+    struct DroppingAddress(#[riak(tag = 1)] String);
+
+    let riak = connect().await;
+    let new = riak.typed::<Stored<User<NewAddress>>>();
+    let zip = async || new.get(1).await.unwrap().unwrap().1.0.unwrap().1;
+    new.save(&Stored(1, User(Some(NewAddress("Elm".into(), Some(123))), UnknownFields::default()))).await.unwrap();
+    riak.typed::<Stored<User<KeepingAddress>>>().update(1, |_| ()).await.unwrap();
+    assert_eq!(zip().await, Some(123));
+    riak.typed::<Stored<User<DroppingAddress>>>().update(1, |_| ()).await.unwrap();
+    assert_eq!(zip().await, None);
+}
+
+#[tokio::test]
+async fn only_a_function_calls_the_merges_inside_a_member() {
+    #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+    struct Tags(BTreeSet<u32>);
+
+    impl Merge for Tags {
+        fn merge(&mut self, other: Self) {
+            self.0.extend(other.0);
+        }
+    }
+
+    #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, RiakObject)]
+    #[riak(bucket = "albums")]
+    struct Album {
+        #[riak(key)]
+        id: u64,
+        #[riak(merge)]
+        tags: Tags,
+    }
+
+    #[derive(Serialize, Deserialize, RiakObject)]
+    #[riak(bucket = "photos", bucket_type = "siblings")]
+    struct Photo {
+        #[riak(key)]
+        id: u64,
+        unmerged: (Option<Tags>, Vec<Tags>, Album),
+        #[riak(merge = merge_option)]
+        tags: Option<Tags>,
+        #[riak(merge = merge_album)]
+        album: Album,
+    }
+
+    fn merge_option<T: Merge>(newer: &mut Option<T>, older: Option<T>) {
+        match (newer.as_mut(), older) {
+            (Some(newer), Some(older)) => newer.merge(older),
+            (None, older) => *newer = older,
+            (Some(_), None) => {}
+        }
+    }
+
+    fn merge_album(newer: &mut Album, older: Album) {
+        newer.tags.merge(older.tags);
+    }
+
+    let values = |tags: &[u32]| {
+        let tags = Tags(tags.iter().copied().collect());
+        (Some(tags.clone()), vec![tags.clone()], Album { id: 1, tags })
+    };
+    let photos = connect().await.typed::<Photo>();
+    for tag in [1, 2] {
+        let (tags, _, album) = values(&[tag]);
+        photos.save_blindly(&Photo { id: 1, unmerged: values(&[tag]), tags, album }).await.unwrap();
+    }
+    let (photo, (tags, _, album)) = (photos.get(1).await.unwrap().unwrap(), values(&[1, 2]));
+    assert_eq!((photo.unmerged, photo.tags, photo.album), (values(&[2]), tags, album));
+}
+
+#[tokio::test]
+async fn check_round_trip_finds_the_skipped_key_of_a_nested_object() {
+    #[derive(Debug, PartialEq, Serialize, Deserialize, RiakObject)]
+    #[riak(bucket = "customers")]
+    struct Customer {
+        #[serde(skip)]
+        #[riak(key)]
+        id: u64,
+    }
+
+    #[derive(Debug, PartialEq, Serialize, Deserialize, RiakObject)]
+    #[riak(bucket = "orders")]
+    struct Order {
+        #[riak(key)]
+        id: u64,
+        customer: Customer,
+    }
+
+    let (orders, order) = (connect().await.typed::<Order>(), Order { id: 1, customer: Customer { id: 7 } });
+    orders.save(&order).await.unwrap();
+    assert_eq!(orders.get(1).await.unwrap().unwrap().customer.id, 0);
+    assert_eq!(check_round_trip([Customer { id: 7 }]), Ok(()));
+    let fault = check_round_trip([order]).unwrap_err().to_string();
+    assert!(fault.ends_with("would be read as Order { id: 1, customer: Customer { id: 0 } }"), "{fault}");
+}
+
+#[test]
+fn check_round_trip_finds_a_field_that_the_type_of_the_value_does_not_write() {
+    #[derive(Debug, PartialEq, Serialize, Deserialize)]
+    struct Login {
+        #[serde(skip_serializing)]
+        hash: Option<String>,
+    }
+
+    #[derive(Debug, PartialEq, RiakObject)]
+    #[riak(bucket = "logins")]
+    struct LoginOf(#[riak(key)] u64, #[riak(value)] Login);
+
+    let fault = check_round_trip([LoginOf(1, Login { hash: Some("x".into()) })]).unwrap_err().to_string();
+    assert!(fault.ends_with("would be read as LoginOf(1, Login { hash: None })"), "{fault}");
+}

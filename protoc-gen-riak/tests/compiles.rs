@@ -507,6 +507,46 @@ fn compiles_with_a_shared_timestamp_and_a_derived_type() {
     scratch.check(&[]).unwrap_or_else(|error| panic!("{error}"));
 }
 
+/// Tests the paragraph on `UuidRef` in `docs/generating.md`.
+#[test]
+fn an_alias_as_borrowed_form_needs_another_field_that_borrows() {
+    const ALIAS: &str = "
+        #[derive(Clone, Debug, Default, PartialEq, riak_runtime::RiakMessage)]
+        pub struct Uuid(#[riak(tag = 1, implicit)] Vec<u8>);
+        pub type UuidRef<'a> = Uuid;";
+    const DERIVED: &str = "
+        #[derive(Clone, Debug, Default, PartialEq, riak_runtime::RiakMessage)]
+        #[riak(borrowed = UuidRef)]
+        pub struct Uuid(#[riak(tag = 1, implicit)] Vec<u8>);
+        #[derive(Clone, Debug, Default, PartialEq, riak_runtime::RiakMessage)]
+        #[riak(owned = Uuid)]
+        pub struct UuidRef<'a>(#[riak(tag = 1, implicit)] &'a [u8]);";
+
+    let check = |messages: &str, uuid: &str, borrowed| {
+        let scratch = Scratch::new(&Setup { name: "alias", runtime_features: &["derive"], ..Setup::PLAIN });
+        let schema = format!("syntax = \"proto3\"; message Uuid {{ bytes bytes = 1; }} {messages}");
+        scratch.write("shop/shop.proto", &schema);
+        let settings = [("extern_path", ".Uuid=crate::Uuid"), ("unknown_fields", "false"), ("borrowed", borrowed)];
+        scratch.write_generated("src/shop", &by_command(&Schemas::in_dir(scratch.path("shop")), &settings));
+        scratch.write("src/lib.rs", &format!("{DENY_WARNINGS}pub mod shop; {uuid}"));
+        scratch.check(&[])
+    };
+    let borrowing = "message Count { uint64 number = 1; } message Note { Uuid id = 1; bytes text = 2; }
+        message Order { oneof key { Uuid id = 1; Count count = 2; } }";
+    check(borrowing, ALIAS, "true").unwrap_or_else(|error| panic!("{error}"));
+    let [oneof, message] = [
+        "message Order { oneof key { Uuid id = 1; uint64 number = 2; } string note = 3; }",
+        "message Line { Uuid id = 1; uint64 number = 2; }",
+    ];
+    for messages in [oneof, message] {
+        let error = check(messages, ALIAS, "true").unwrap_err();
+        assert!(error.contains("E0392"), "{error}");
+    }
+    for (uuid, borrowed) in [(DERIVED, "true"), (ALIAS, "false")] {
+        check(&format!("{oneof} {message}"), uuid, borrowed).unwrap_or_else(|error| panic!("{error}"));
+    }
+}
+
 #[test]
 fn compiles_with_types_from_a_file_of_options() {
     let runtime_features = &["client", "server", "json"];

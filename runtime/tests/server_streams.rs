@@ -129,6 +129,7 @@ async fn a_client_reports_a_stream_that_was_cut_off() {
             responses.next().await.unwrap().unwrap();
         }
         assert!(responses.next().await.expect("an error, not the end").is_err(), "{ending}");
+        assert!(connection.closed().is_some(), "{ending}");
     }
 }
 

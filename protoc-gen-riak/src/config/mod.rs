@@ -115,8 +115,9 @@ impl Config {
     /// # }
     /// ```
     ///
-    /// The alias is not enough if all fields of a oneof are `Uuid`s, because the oneof's borrowed form would not use
-    /// its lifetime. Then derive a type `UuidRef<'a>` that borrows, with `#[riak(owned = Uuid)]`.
+    /// The alias is enough if each message and oneof with a `Uuid` has another field that borrows: text, bytes, a generated
+    /// message, or in a message its `unknown_fields`. Otherwise, the compiler reports an unused lifetime (E0392). Then derive
+    /// a type `UuidRef<'a>` that borrows, with `#[riak(owned = Uuid)]`, or turn off [`borrowed`](Self::borrowed).
     ///
     /// JSON and text have the names that a derived type declares, not those in the schema. So give each value of a
     /// derived enum its name from the schema: `#[riak(rename = "SIZE_LARGE")] Large`. If a field declares a value as its

@@ -159,7 +159,21 @@ impl ClientConfig {
         self
     }
 
-    /// Sets the settings of pools, circuit breakers and retries.
+    /// Replaces the settings of pools, circuit breakers and retries. These include [`timeout`](Self::timeout) and
+    /// [`query_timeout`](Self::query_timeout), so call this method first: it removes the timeouts of earlier calls or of a URL.
+    ///
+    /// ```
+    /// use std::time::Duration;
+    /// use riak_client::ClientConfig;
+    /// use riak_client::client::{ClusterConfig, PoolConfig};
+    ///
+    /// let cluster = ClusterConfig::new().pool(PoolConfig::new().max_connections(32));
+    /// let config = ClientConfig::new(["riak-1.example.com".parse()?]).cluster(cluster).timeout(Duration::from_secs(2));
+    /// assert_eq!(config, "riak://riak-1.example.com?pool_max=32&timeout=2s".parse()?);
+    /// # let config = config.query_timeout(Duration::from_secs(5)).cluster(ClusterConfig::new());
+    /// # assert_eq!((config.cluster.timeout, config.cluster.query_timeout), (None, None));
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     #[must_use]
     pub fn cluster(mut self, cluster: ClusterConfig) -> Self {
         self.cluster = cluster;

@@ -39,7 +39,8 @@ use socket::ServedSocket;
 /// [`ServerConfig::grace`] is not used. If the future is dropped, so is `io`.
 ///
 /// If the service panics, the client gets an error, and the connection stays open. The connection is closed if the
-/// service has no error frame, or has already responded to the request.
+/// service has no error frame, or has already responded to the request. In the middle of a stream, this crate's client
+/// closes the connection after any error.
 ///
 /// # Errors
 ///

@@ -4,7 +4,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use riak_client::riak_ts::TsQueryResp;
-use riak_runtime::client::{CallExt, Connecting, Connection, ConnectionConfig, Connector, Node, Pool, PoolConfig};
+use riak_runtime::client::{
+    CallExt, Connecting, Connection, ConnectionConfig, Connector, Node, Pool, PoolConfig, ServerErrorKind,
+};
 use riak_runtime::operation::{ErrorFrame, Mode, StreamEnd};
 use riak_runtime::schema::{Schema, SchemaError};
 use riak_runtime::server::{
@@ -85,6 +87,65 @@ async fn a_protocol_may_have_its_own_error_frame() {
     let text = schema.print().unwrap();
     assert!(text.contains(r#"option (riak.error) = { type: ".Refusal" text: "reason" };"#), "{text}");
     assert!(text.contains("message Refusal {"), "{text}");
+}
+
+/// A request with an unknown code gets the error frame of the first service.
+#[tokio::test]
+async fn services_on_one_port_need_the_same_error_frame() {
+    #[derive(Clone, Debug, Default, RiakMessage)]
+    #[riak(code = 1, response = OpenResp)]
+    struct DefaultPing;
+
+    #[derive(Clone, Debug, Default, RiakMessage)]
+    #[riak(code = 1, response = OpenResp, error = REFUSAL)]
+    struct Ping;
+
+    /// A method that the server does not have yet.
+    #[derive(Clone, Debug, Default, RiakMessage)]
+    #[riak(code = 2, response = OpenResp, error = REFUSAL)]
+    struct LockReq;
+
+    let doors = || unary(|_: OpenReq| async { Ok(OpenResp) });
+    let different = connect((unary(|_: DefaultPing| async { Ok(OpenResp) }), doors())).await;
+    let error = different.call(LockReq).await.unwrap_err();
+    assert!(!error.is(ServerErrorKind::NotServed) && error.may_have_been_applied(), "{error}");
+    let same = connect((unary(|_: Ping| async { Ok(OpenResp) }), doors())).await;
+    let error = same.call(LockReq).await.unwrap_err();
+    assert!(error.is(ServerErrorKind::NotServed) && !error.may_have_been_applied(), "{error}");
+}
+
+#[tokio::test]
+async fn a_stream_of_bytes_needs_a_message_instead_of_raw_responses() {
+    #[derive(Clone, Debug, Default, RiakMessage)]
+    #[riak(code = 1, response = RawLine, stream)]
+    struct RawReq;
+
+    #[derive(Clone, Debug, Default, RiakMessage)]
+    #[riak(code = 2, raw)]
+    struct RawLine {
+        body: Blob,
+    }
+
+    #[derive(Clone, Debug, Default, RiakMessage)]
+    #[riak(code = 3, response = Line, stream)]
+    struct LinesReq;
+
+    #[derive(Clone, Debug, Default, RiakMessage)]
+    #[riak(code = 4)]
+    struct Line(#[riak(tag = 1)] Blob);
+
+    let raw = streaming(|_: RawReq, lines: Sender<RawLine>| async move {
+        lines.send(RawLine { body: "a,b".into() }).await.map_err(|_| Failure::Hangup)
+    });
+    assert!(connect(raw).await.call_stream(RawReq).await.is_err());
+
+    let wrapped = streaming(|_: LinesReq, lines: Sender<Line>| async move {
+        lines.send(Line("a,b".into())).await.map_err(|_| Failure::Hangup)
+    });
+    let connection = connect(wrapped).await;
+    let mut lines = connection.call_stream(LinesReq).await.unwrap();
+    assert_eq!(lines.next().await.unwrap().unwrap().0, "a,b");
+    assert!(lines.next().await.is_none());
 }
 
 #[derive(Clone, Debug, Default, PartialEq, RiakMessage)]

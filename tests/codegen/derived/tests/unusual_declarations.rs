@@ -507,3 +507,33 @@ fn defaults_of_messages_with_two_forms_may_contain_braces() {
     let template = Template::default();
     assert_eq!((template.json(), template.bytes()), ("{}", &b"}{name"[..]));
 }
+
+/// `SystemTime` has no `Default`, which the values of a map need.
+#[test]
+fn a_module_converts_the_values_of_a_map_if_they_have_a_default() {
+    use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+    #[derive(Debug, PartialEq)]
+    struct Time(SystemTime);
+
+    impl Default for Time {
+        fn default() -> Self {
+            Self(UNIX_EPOCH)
+        }
+    }
+
+    impl Time {
+        fn to_wire(&self) -> u64 {
+            self.0.duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs())
+        }
+
+        fn from_wire(seconds: u64) -> Option<Self> {
+            UNIX_EPOCH.checked_add(Duration::from_secs(seconds)).map(Self)
+        }
+    }
+
+    #[derive(Debug, Default, PartialEq, RiakMessage)]
+    struct Visits(#[riak(tag = 1, uint64, with = "Time")] std::collections::BTreeMap<String, Time>);
+
+    crate::assert_round_trips(&Visits([("ada".into(), Time(UNIX_EPOCH + Duration::from_secs(5)))].into()));
+}

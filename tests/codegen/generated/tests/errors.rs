@@ -4,10 +4,10 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
-use riak_runtime::Coded;
-use riak_runtime::client::{CallError, Cluster, ClusterConfig, Connection, Node, ServerErrorKind, TcpConnector};
-use riak_runtime::operation::ErrorFlags;
-use riak_runtime::server::{ErrorReply, Failure, Server, ServerConfig, serve_connection_until};
+use riak_runtime::client::{CallError, Cluster, ClusterConfig, Connection, Node, ServerErrorKind, TcpConnector, frame};
+use riak_runtime::operation::{ErrorFlags, ErrorFrame};
+use riak_runtime::server::{ErrorReply, Failure, Outbox, Server, ServerConfig, Service, serve_connection_until};
+use riak_runtime::{Coded, Frame, Request};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpListener;
 use tokio::time::{Instant, sleep};
@@ -106,6 +106,38 @@ async fn an_error_message_may_have_more_fields() {
     // The default error frame has no such fields.
     assert_eq!(default.to_string(), "the server responded with an error: there is no job 7");
     assert!(default.server_error().unwrap().message::<Problem>().is_err());
+}
+
+/// The proxy of `docs/server.md`, adapted to `Jobs`.
+struct Forward(Connection);
+
+impl Service for Forward {
+    fn serves(&self, code: u8) -> bool {
+        code == GetJobReq::CODE
+    }
+
+    fn error_frame(&self, _: Option<u8>) -> Option<ErrorFrame> {
+        GetJobReq::OPERATION.error_frame()
+    }
+
+    async fn call(&self, request: Frame, outbox: &mut Outbox) -> Result<(), Failure> {
+        let response = frame(&self.0, GetJobReq::OPERATION, &request.body).await?;
+        outbox.frame(response.code, &response.body)
+    }
+}
+
+#[tokio::test]
+async fn a_proxy_of_frames_loses_the_flags_of_an_error() {
+    async fn connect(service: impl Service) -> Connection {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let address = listener.local_addr().unwrap();
+        tokio::spawn(Server::default().serve(listener, service));
+        Connection::connect(address).await.unwrap()
+    }
+
+    let backend = connect(JobsService(Failing(ErrorReply::new("busy").nothing_applied().retryable()))).await;
+    let error = Jobs::new(connect(Forward(backend)).await).get(GetJobReq::default()).await.unwrap_err();
+    assert!(error.to_string().contains("busy") && error.may_have_been_applied() && !error.is_retryable(), "{error}");
 }
 
 /// Refuses the first request.

@@ -7,7 +7,7 @@ use quote::{ToTokens, quote};
 use syn::ext::IdentExt;
 use syn::{DeriveInput, Generics, LifetimeParam, Type};
 
-use crate::reserved_names::is_reserved;
+use crate::reserved_names::is_newer_keyword;
 use crate::warning::begins_warning;
 
 /// Collects the identifiers in tokens. Identifiers after `::` are skipped, because they are resolved relative to the
@@ -165,7 +165,7 @@ pub(crate) fn without_lints(tokens: TokenStream) -> TokenStream {
         let mut token = match token {
             TokenTree::Group(group) => Group::new(group.delimiter(), without_lints(group.stream())).into(),
             // The span decides which crate `$crate` refers to, and whether a word such as `gen` is a keyword.
-            TokenTree::Ident(ident) if ident == "$crate" || is_reserved(&ident) => return TokenTree::Ident(ident),
+            TokenTree::Ident(ident) if ident == "$crate" || is_newer_keyword(&ident) => return TokenTree::Ident(ident),
             token => token,
         };
         token.set_span(span);

@@ -1,47 +1,51 @@
 //! [`with_raw_names`]: lets a declaration use names that are keywords in a later edition than its own, such as `gen`.
 //!
-//! The span of a token decides its edition. The derives give many names their own span, which has the edition of this crate,
-//! and `syn` refuses most of these names in any edition. A raw identifier such as `r#gen` is the same name in all editions.
+//! The span of a token decides its edition. The derives give many identifiers a span of this crate, and with it this
+//! crate's edition. `syn` also refuses most of these keywords in any edition. A raw identifier such as `r#gen` is the same name in all editions.
 
 use proc_macro2::{Delimiter, Ident, TokenStream, TokenTree};
 
 use crate::names::with_contents;
 
 /// Reports whether an identifier is a name in the edition 2015, and a keyword in the edition of this crate.
-pub(crate) fn is_reserved(ident: &Ident) -> bool {
+pub(crate) fn is_newer_keyword(ident: &Ident) -> bool {
     ["async", "await", "dyn", "gen", "try"].iter().any(|word| ident == word)
 }
 
-/// Makes the reserved names raw, in a declaration or in the value of an attribute.
+/// Makes the [newer keywords](is_newer_keyword) raw, in a declaration or in the value of an attribute.
 ///
-/// The arguments of macros stay unchanged, because the pattern `gen` does not match `r#gen`. So do blocks, as in
-/// `[u8; { … }]`, in which `async` and `await` can be keywords.
+/// Skips the arguments of macros, because the pattern `gen` does not match `r#gen`. Also skips blocks, as in `[u8; { … }]`,
+/// because `async` and `await` can be keywords there.
 pub(crate) fn with_raw_names(tokens: TokenStream) -> TokenStream {
     make_raw(tokens, true)
 }
 
-fn make_raw(tokens: TokenStream, is_top_level: bool) -> TokenStream {
+/// `braces_are_body` says that braces in `tokens` enclose the members of the type, and are no block.
+fn make_raw(tokens: TokenStream, braces_are_body: bool) -> TokenStream {
     let tokens: Vec<TokenTree> = tokens.into_iter().collect();
-    let with_raw_name = |(index, token): (usize, &TokenTree)| {
-        let follows = |sign| matches!(&tokens[..index], [.., TokenTree::Punct(punct)] if punct.as_char() == sign);
+    let convert = |(index, token): (usize, &TokenTree)| {
+        let follows = |symbol| matches!(&tokens[..index], [.., TokenTree::Punct(punct)] if punct.as_char() == symbol);
         match token {
+            // A trait object. `'dyn` is a lifetime.
             TokenTree::Ident(ident) if ident == "dyn" && !follows('\'') && begins_bound(&tokens[index + 1..]) => {
                 token.clone()
             }
-            TokenTree::Ident(ident) if is_reserved(ident) => Ident::new_raw(&ident.to_string(), ident.span()).into(),
-            TokenTree::Group(group) if !follows('!') && (is_top_level || group.delimiter() != Delimiter::Brace) => {
+            TokenTree::Ident(ident) if is_newer_keyword(ident) => {
+                Ident::new_raw(&ident.to_string(), ident.span()).into()
+            }
+            TokenTree::Group(group) if !follows('!') && (braces_are_body || group.delimiter() != Delimiter::Brace) => {
                 with_contents(group, make_raw(group.stream(), false))
             }
             _ => token.clone(),
         }
     };
-    tokens.iter().enumerate().map(with_raw_name).collect()
+    tokens.iter().enumerate().map(convert).collect()
 }
 
 /// Reports whether the tokens after `dyn` can be the bounds of a trait object.
 ///
-/// A macro cannot ask for the edition of a token. So `dyn(…)` and `dyn::…` count as trait objects, as they do since the
-/// edition 2018.
+/// A macro cannot ask for the edition of a token. So `dyn(…)` and `dyn::…` count as trait objects, as in the edition 2018
+/// and later.
 fn begins_bound(tokens: &[TokenTree]) -> bool {
     match tokens {
         [TokenTree::Ident(_), ..] => true,

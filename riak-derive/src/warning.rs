@@ -1,8 +1,8 @@
 //! Emits compiler warnings, for attributes that are valid but may lose data.
 //!
-//! Invariant: a warning is one item, `#[expect(…)] const _: () = …;`, which [`without_lints`] leaves unchanged, because the
-//! compiler reports a lint only at the user's span. So the function that emits a warning applies `without_lints` to the user's
-//! types and members in it.
+//! Invariant: a warning is one item, `#[expect(…)] const _: () = …;`. [`without_lints`], which hides derived code from lints,
+//! skips such items, because it would hide the warning, too. So the user's types and members inside a warning have to be hidden
+//! when the warning is emitted.
 
 use std::collections::HashSet;
 
@@ -29,30 +29,32 @@ pub(crate) fn warning_unless(runtime: &TokenStream, condition: &TokenStream, spa
     warning_if_enum(argument, |call| quote!(_ = #call;), span, text)
 }
 
-/// Emits a warning at a span, if `argument` is a reference to an enum. `with_context` gets a call with this argument, and
-/// returns the statements or items that contain the call.
+/// Emits a warning at a span, if `argument` is a reference to an enum. `wrap_call` puts the call `discriminant(argument)` into
+/// a statement or a function.
 pub(crate) fn warning_if_enum(
     argument: TokenStream,
-    with_context: impl FnOnce(TokenStream) -> TokenStream,
+    wrap_call: impl FnOnce(TokenStream) -> TokenStream,
     span: Span,
     text: &str,
 ) -> TokenStream {
-    // The expected lint occurs if the argument is no enum. It is denied by default, so that no crate has a reason to forbid
-    // it, and `forbid(warnings)` does not include it.
+    // The lint occurs for anything but an enum, so an enum leaves the `#[expect]` unfulfilled, which is the warning. The lint is
+    // denied by default, so that no crate has a reason to forbid it, and `forbid(warnings)` does not include it.
+    //
+    // Only the attribute and the call get the user's span, without which the compiler would report neither lint.
     let expectation = quote_spanned!(span=> #[expect(enum_intrinsics_non_enums, reason = #text)]);
     let argument = without_lints(argument);
-    let body = with_context(quote_spanned!(span=> discriminant(#argument)));
+    let body = wrap_call(quote_spanned!(span=> discriminant(#argument)));
     quote! {
         #expectation
         const _: () = {
-            // Imported with the span of the derive, because the edition 2015 has no `::core`.
+            // Imported with the span of the derive, because `::core` does not resolve in the edition 2015.
             use ::core::mem::discriminant;
             #body
         };
     }
 }
 
-/// Reports whether a token is the `[expect(…)]` at the start of a warning.
+/// Reports whether a token is an `[expect(…)]`. In derived code, only warnings have that attribute.
 pub(crate) fn begins_warning(token: &TokenTree) -> bool {
     let tokens: Vec<TokenTree> = match token {
         TokenTree::Group(group) if group.delimiter() == Delimiter::Bracket => group.stream().into_iter().collect(),

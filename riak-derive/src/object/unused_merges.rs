@@ -42,11 +42,11 @@ fn unused_struct_merge(object: &Object<'_>) -> TokenStream {
     let has_member_merges = object.members.iter().any(|member| member.merge.is_some());
     let text = format!(
         "`{}` implements `Merge`, but that merge is not called for its siblings, so concurrent changes can be lost. To call \
-         it, first test it with `typed::check_merge`, and then write `#[riak(merge)]` before the struct{}. If the merge has \
-         another purpose, write `#[allow(unfulfilled_lint_expectations)]` before the struct, which turns off all warnings of \
-         this derive",
+         it, first {}test it with `riak_client::typed::check_merge`, and then write `#[riak(merge)]` before the struct. If the \
+         merge has another purpose, write `#[allow(unfulfilled_lint_expectations)]` before the struct, which turns off all \
+         warnings of this derive",
         object.input.ident,
-        if has_member_merges { ", and move the merges of the members into it" } else { "" }
+        if has_member_merges { "move the merges of the members into it, " } else { "" }
     );
     warning_if_merges(object, &quote!(*object), object.input.ident.span(), &text)
 }
@@ -55,15 +55,15 @@ fn unused_merge_of(object: &Object<'_>, member: &Member) -> TokenStream {
     let Member { ident, name, .. } = member;
     let text = format!(
         "the type of the member `{name}` implements `Merge`, but that merge is not called, so only the value of the newest \
-         sibling is kept. To call it, first test it with `typed::check_merge`, and then write `#[riak(merge)]` before the \
-         member. Write `#[riak(merge = newest)]` if the newest value is meant to win"
+         sibling is kept. To call it, first test it with `riak_client::typed::check_merge`, and then write \
+         `#[riak(merge)]` before the member. Write `#[riak(merge = newest)]` if the newest value is meant to win"
     );
     warning_if_merges(object, &quote!(object.#ident), ident.span(), &text)
 }
 
 /// Emits a warning at a span, if the type of `place` implements `Merge`. In `place`, `object` is a reference to the struct.
 ///
-/// The probe names no member's type, because that type may contain `Self` or cause lints of its own.
+/// The check refers to a member instead of its type, because the type may contain `Self` or cause lints of its own.
 fn warning_if_merges(object: &Object<'_>, place: &TokenStream, span: Span, text: &str) -> TokenStream {
     let (client, ident) = (&object.client, call_site_ident(object.input));
     let probe = quote!(&#client::typed::merge_probe::MergeProbe::of(&raw const #place)[()]);

@@ -13,8 +13,8 @@ use crate::operation::ErrorFrame;
 /// Responds to requests with certain message codes.
 ///
 /// Generated dispatchers implement this trait. So do tuples of up to twelve services: the first service that serves a
-/// code gets the request, and its error frame is used. An unknown code gets the first service's error frame, so give all
-/// services the same one.
+/// code gets the request, and its error frame is used. An unknown code gets the error frame of the tuple's first element, so
+/// give all services the same error frame.
 ///
 /// A service can also wrap another one, for example to inspect frames. The wrapper has to implement the methods below,
 /// because the defaults of [`error_flags`](Self::error_flags) and [`on_refused`](Self::on_refused) would ignore the inner

@@ -159,8 +159,8 @@ impl ClientConfig {
         self
     }
 
-    /// Replaces the settings of pools, circuit breakers and retries. These include [`timeout`](Self::timeout) and
-    /// [`query_timeout`](Self::query_timeout), so call this method first: it removes the timeouts of earlier calls or of a URL.
+    /// Replaces the settings of pools, circuit breakers and retries, and also [`timeout`](Self::timeout) and
+    /// [`query_timeout`](Self::query_timeout), even if a URL has set them. So call this method first, and then set the timeouts.
     ///
     /// ```
     /// use std::time::Duration;

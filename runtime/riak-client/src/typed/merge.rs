@@ -9,8 +9,8 @@ use std::hash::{BuildHasher, Hash};
 
 /// A type whose siblings, which are concurrent writes, can be merged.
 ///
-/// The client calls this only for an object that has `#[riak(merge)]`, or for one of the object's own members that has it. For
-/// a value inside a member, as in an `Option<T>`, give the member `merge = function`, and call the merge there.
+/// The client calls `merge` only for an object or a direct member with `#[riak(merge)]`. For a nested value, as in an
+/// `Option<T>`, give the member `merge = your_function`, and call `merge` there.
 ///
 /// Siblings are merged from the newest to the oldest. Merging a sibling again must change nothing. The result should not depend
 /// on the order either, because the clocks of the nodes decide which sibling is the newest. [`check_merge`] tests both.
@@ -44,17 +44,17 @@ use std::hash::{BuildHasher, Hash};
             `merge = newest`, or `merge = combine`, with your own `fn combine(newer: &mut T, older: T)`"
 )]
 pub trait Merge {
-    /// Merges `other` into this value. `other` is the older value: an older sibling, or in a `save` the stored object. So a
-    /// merge that overwrites with `other`, as `extend` does in a map, undoes the changes of a `save`.
+    /// Merges `other` into this value. `other` is the older value: an older sibling, or in a `save` the stored object. So if
+    /// `other` always wins, as with a map's `extend`, the merge undoes the changes of a `save`.
     ///
-    /// The merge of a struct with `#[derive(RiakObject)]` has to keep its key.
+    /// The merge of a whole object has to keep the object's key.
     fn merge(&mut self, other: Self);
 }
 
 /// A collection whose siblings are merged by union: `#[riak(merge = union)]`.
 ///
 /// An older element is added unless the collection already has an equal one. So an element that only one sibling has removed
-/// is restored, and a `Vec` loses duplicates: a `save` of `[7]` over `[5, 5, 5]` gives `[7, 5]`.
+/// is restored, and a `Vec` can lose duplicates: a `save` of `[7]` over `[5, 5, 5]` gives `[7, 5]`.
 ///
 /// A map keeps all keys, with the values of the newest sibling that has them. So of concurrent changes of values, even of
 /// different keys, only those of one sibling are kept: store such a map as a [Riak map](crate::RiakMap).
@@ -74,7 +74,7 @@ pub trait Union {
 
 impl<T: Ord> Union for BTreeSet<T> {
     fn unite(&mut self, older: Self) {
-        // Not `append`, because the version of Rust decides which of two equal elements that keeps.
+        // `append` would keep the older of two equal elements in some versions of Rust, such as 1.89.
         self.extend(older);
     }
 }

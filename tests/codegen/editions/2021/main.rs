@@ -72,7 +72,7 @@ fn a_macro_in_a_type_gets_the_name_unchanged() {
 }
 
 #[test]
-#[allow(unused_parens)]
+#[allow(unused_parens, clippy::type_complexity)]
 fn keywords_stay_keywords() {
     trait Hook: Send + Sync {}
 

@@ -21,7 +21,7 @@ pub struct Count(u64);
 #[riak(bucket = "bikes", bucket_type = "accounts")]
 pub struct Bike {
     //~^ ERROR: this lint expectation is unfulfilled
-    //~| NOTE: first test it with `typed::check_merge`, and then write `#[riak(merge)]` before the struct. If the merge has another purpose
+    //~| NOTE: first test it with `riak_client::typed::check_merge`, and then write `#[riak(merge)]` before the struct. If the merge has another purpose
     #[riak(key)]
     pub id: u64,
     pub dock: String,
@@ -31,7 +31,7 @@ pub struct Bike {
 #[riak(bucket = "docks")]
 pub struct Dock {
     //~^ ERROR: this lint expectation is unfulfilled
-    //~| NOTE: before the struct, and move the merges of the members into it
+    //~| NOTE: first move the merges of the members into it, test it with
     #[riak(key)]
     pub id: u64,
     #[riak(merge = max)]
@@ -52,7 +52,7 @@ pub struct Station {
     #[riak(index)]
     pub repairs: Count,
     //~^ ERROR: this lint expectation is unfulfilled
-    //~| NOTE: first test it with `typed::check_merge`, and then write `#[riak(merge)]` before the member
+    //~| NOTE: first test it with `riak_client::typed::check_merge`, and then write `#[riak(merge)]` before the member
     #[serde(skip)]
     #[riak(meta)]
     pub thefts: Count,

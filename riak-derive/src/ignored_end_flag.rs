@@ -47,7 +47,7 @@ pub(crate) fn warning(
     let span = ["stream", "stream_if", "response"].into_iter().find_map(|name| attributes.span(name))?;
     let (runtime, flags) = (context.runtime(), flags_of(context, response));
     let lacks_done = quote!(#runtime::operation::StreamEnd::named(#flags, "done").is_none());
-    Some(warning_unless(&runtime, &lacks_done, span, text))
+    Some(warning_unless(context, &lacks_done, span, text))
 }
 
 /// Reports whether Riak may respond to a request with a stream.

@@ -1,7 +1,8 @@
 //! [`with_raw_names`]: lets a declaration use names that are keywords in a later edition than its own, such as `gen`.
 //!
 //! The span of a token decides its edition. The derives give many identifiers a span of this crate, and with it this
-//! crate's edition. `syn` also refuses most of these keywords in any edition. A raw identifier such as `r#gen` is the same name in all editions.
+//! crate's edition. `syn` also refuses most of these keywords in any edition. A raw identifier such as `r#gen` is the same
+//! name in all editions.
 
 use proc_macro2::{Delimiter, Ident, TokenStream, TokenTree};
 
@@ -20,11 +21,12 @@ pub(crate) fn with_raw_names(tokens: TokenStream) -> TokenStream {
     make_raw(tokens, true)
 }
 
-/// `braces_are_body` says that braces in `tokens` enclose the members of the type, and are no block.
-fn make_raw(tokens: TokenStream, braces_are_body: bool) -> TokenStream {
+/// `ends_with_body` says that braces at the end of `tokens` enclose the members of the type, and are no block.
+fn make_raw(tokens: TokenStream, ends_with_body: bool) -> TokenStream {
     let tokens: Vec<TokenTree> = tokens.into_iter().collect();
     let convert = |(index, token): (usize, &TokenTree)| {
         let follows = |symbol| matches!(&tokens[..index], [.., TokenTree::Punct(punct)] if punct.as_char() == symbol);
+        let is_body = ends_with_body && index + 1 == tokens.len();
         match token {
             // A trait object. `'dyn` is a lifetime.
             TokenTree::Ident(ident) if ident == "dyn" && !follows('\'') && begins_bound(&tokens[index + 1..]) => {
@@ -33,7 +35,7 @@ fn make_raw(tokens: TokenStream, braces_are_body: bool) -> TokenStream {
             TokenTree::Ident(ident) if is_newer_keyword(ident) => {
                 Ident::new_raw(&ident.to_string(), ident.span()).into()
             }
-            TokenTree::Group(group) if !follows('!') && (braces_are_body || group.delimiter() != Delimiter::Brace) => {
+            TokenTree::Group(group) if !follows('!') && (is_body || group.delimiter() != Delimiter::Brace) => {
                 with_contents(group, make_raw(group.stream(), false))
             }
             _ => token.clone(),

@@ -1,17 +1,18 @@
 //! Emits compiler warnings, for attributes that are valid but may lose data.
 //!
-//! Invariant: a warning is one item, `#[expect(…)] const _: () = …;`. [`without_lints`], which hides derived code from lints,
-//! skips such items, because it would hide the warning, too. So the user's types and members inside a warning have to be hidden
-//! when the warning is emitted.
+//! Invariant: a warning is one item, `#[expect(…)] const _: () = …;`. [`without_lints`](crate::names::without_lints), which
+//! hides derived code from lints, skips such items, because it would hide the warning, too. So the user's types and members
+//! inside a warning have to be hidden when the warning is emitted.
 
 use std::collections::HashSet;
 
 use proc_macro2::{Delimiter, Span, TokenStream, TokenTree};
 use quote::{ToTokens, quote, quote_spanned};
-use syn::Attribute;
+use syn::{Attribute, DeriveInput};
 
 use crate::attributes::{Attributes, Entry};
-use crate::names::{type_names, without_lints};
+use crate::context::Context;
+use crate::names::{type_names, without_lints_if_deprecated};
 
 /// Emits a warning at a span.
 pub(crate) fn warning(span: Span, text: &str) -> TokenStream {
@@ -24,14 +25,16 @@ pub(crate) fn warning(span: Span, text: &str) -> TokenStream {
 }
 
 /// Emits a warning at a span, unless `condition` is true. It is a constant expression without generic parameters.
-pub(crate) fn warning_unless(runtime: &TokenStream, condition: &TokenStream, span: Span, text: &str) -> TokenStream {
+pub(crate) fn warning_unless(context: &Context<'_>, condition: &TokenStream, span: Span, text: &str) -> TokenStream {
+    let runtime = context.runtime();
     let argument = quote!(&#runtime::wire::Condition::<{ #condition }>::ENUM_IF_FALSE);
-    warning_if_enum(argument, |call| quote!(_ = #call;), span, text)
+    warning_if_enum(context.input, argument, |call| quote!(_ = #call;), span, text)
 }
 
 /// Emits a warning at a span, if `argument` is a reference to an enum. `wrap_call` puts the call `discriminant(argument)` into
 /// a statement or a function.
 pub(crate) fn warning_if_enum(
+    input: &DeriveInput,
     argument: TokenStream,
     wrap_call: impl FnOnce(TokenStream) -> TokenStream,
     span: Span,
@@ -42,13 +45,14 @@ pub(crate) fn warning_if_enum(
     //
     // Only the attribute and the call get the user's span, without which the compiler would report neither lint.
     let expectation = quote_spanned!(span=> #[expect(enum_intrinsics_non_enums, reason = #text)]);
-    let argument = without_lints(argument);
-    let body = wrap_call(quote_spanned!(span=> discriminant(#argument)));
+    let argument = without_lints_if_deprecated(input, argument);
+    let body = wrap_call(quote_spanned!(span=> discriminant_for_warning(#argument)));
     quote! {
         #expectation
         const _: () = {
-            // Imported with the span of the derive, because `::core` does not resolve in the edition 2015.
-            use ::core::mem::discriminant;
+            // Imported with the span of the derive, because `::core` does not resolve in the edition 2015. Renamed, so that it
+            // hides no item of the user.
+            use ::core::mem::discriminant as discriminant_for_warning;
             #body
         };
     }

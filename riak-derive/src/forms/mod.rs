@@ -103,7 +103,7 @@ fn compare(context: &Context<'_>, summary: &Summary, published: &TokenStream, sp
 
     let warnings = checked_marks(context, summary).iter().map(|mark @ Mark { attribute, fields }| {
         let is_same = quote!(!#runtime::forms::mark_differs(#other_marks, #attribute, #fields));
-        warning_unless(&runtime, &is_same, span, &mark.mismatch_text())
+        warning_unless(context, &is_same, span, &mark.mismatch_text())
     });
     let has_each_member = summary.wire_formats.iter().map(|wire_format @ WireFormat { name, text, span }| {
         let (members, error) = (other_members(*span), wire_format.mismatch_text());

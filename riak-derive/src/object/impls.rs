@@ -167,9 +167,9 @@ impl Object<'_> {
             // and so undo removals.
             match self.vclock_member() {
                 Some(Member { ident: clock, .. }) => quote! {
-                    let value = ::std::clone::Clone::clone(&self.#clock);
+                    let vclock_of_siblings = ::std::clone::Clone::clone(&self.#clock);
                     #merge
-                    self.#clock = value;
+                    self.#clock = vclock_of_siblings;
                 },
                 None => merge,
             }

@@ -12,7 +12,7 @@ use quote::quote;
 use syn::spanned::Spanned;
 
 use super::{Member, Object, ObjectPart};
-use crate::names::call_site_ident;
+use crate::names::{call_site_ident, without_lints};
 use crate::warning::{are_allowed, warning_if_enum};
 
 /// Emits the warnings about a struct and its members. Each applies only if a type implements `Merge`, which only the
@@ -42,9 +42,9 @@ fn unused_struct_merge(object: &Object<'_>) -> TokenStream {
     let has_member_merges = object.members.iter().any(|member| member.merge.is_some());
     let text = format!(
         "`{}` implements `Merge`, but that merge is not called for its siblings, so concurrent changes can be lost. To call \
-         it, first {}test it with `riak_client::typed::check_merge`, and then write `#[riak(merge)]` before the struct. If the \
-         merge has another purpose, write `#[allow(unfulfilled_lint_expectations)]` before the struct, which turns off all \
-         warnings of this derive",
+         it, first {}test it with `riak_client::typed::check_merge` on conflicting values, and then write `#[riak(merge)]` \
+         before the struct. If the merge has another purpose, write `#[allow(unfulfilled_lint_expectations)]` before the \
+         struct, which turns off all warnings of this derive",
         object.input.ident,
         if has_member_merges { "move the merges of the members into it, " } else { "" }
     );
@@ -55,8 +55,8 @@ fn unused_merge_of(object: &Object<'_>, member: &Member) -> TokenStream {
     let Member { ident, name, .. } = member;
     let text = format!(
         "the type of the member `{name}` implements `Merge`, but that merge is not called, so only the value of the newest \
-         sibling is kept. To call it, first test it with `riak_client::typed::check_merge`, and then write \
-         `#[riak(merge)]` before the member. Write `#[riak(merge = newest)]` if the newest value is meant to win"
+         sibling is kept. To call it, first test it with `riak_client::typed::check_merge` on conflicting values, and then \
+         write `#[riak(merge)]` before the member. Write `#[riak(merge = newest)]` if the newest value is meant to win"
     );
     warning_if_merges(object, &quote!(object.#ident), ident.span(), &text)
 }
@@ -66,6 +66,7 @@ fn unused_merge_of(object: &Object<'_>, member: &Member) -> TokenStream {
 /// The check refers to a member instead of its type, because the type may contain `Self` or cause lints of its own.
 fn warning_if_merges(object: &Object<'_>, place: &TokenStream, span: Span, text: &str) -> TokenStream {
     let (client, ident) = (&object.client, call_site_ident(object.input));
+    let place = without_lints(place.clone());
     let probe = quote!(&#client::typed::merge_probe::MergeProbe::of(&raw const #place)[()]);
     let in_function = |call| {
         quote! {
@@ -77,5 +78,5 @@ fn warning_if_merges(object: &Object<'_>, place: &TokenStream, span: Span, text:
             }
         }
     };
-    warning_if_enum(probe, in_function, span, text)
+    warning_if_enum(object.input, probe, in_function, span, text)
 }

@@ -106,3 +106,29 @@ mod same_names {
         discriminant: Option<u32>,
     }
 }
+
+/// The code of a warning, and the code that restores the clock after a merge, hide no item that a type needs.
+#[allow(dead_code, non_upper_case_globals, reason = "the items exist only to capture names")]
+mod names_in_types {
+    use riak_client::{Merge, RiakObject, VClock};
+    use riak_runtime::RiakMessage;
+
+    const discriminant: usize = 1;
+    const value: usize = 1;
+
+    #[derive(Clone, Default, RiakMessage)]
+    #[riak(code = 233)]
+    struct Response<const N: usize>;
+
+    #[derive(Default, RiakMessage)]
+    #[riak(code = 232, response = Response<discriminant>)]
+    struct Request;
+
+    #[derive(RiakObject)]
+    #[riak(bucket = "sums", merge)]
+    struct Sums(#[riak(key)] u64, #[riak(value)] [u8; value], #[riak(vclock)] Option<VClock>);
+
+    impl Merge for Sums {
+        fn merge(&mut self, _: Self) {}
+    }
+}

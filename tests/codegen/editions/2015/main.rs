@@ -31,3 +31,17 @@ fn dyn_can_be_a_name_and_a_keyword() {
     let task = Task { dyn: 3, hook: None };
     assert_eq!((task.encode_to_vec(), task.hook.is_none()), (vec![8, 3], true));
 }
+
+mod vendor {
+    pub(crate) use riak_client as client;
+}
+
+/// In this edition, `::` is the root of the crate.
+#[test]
+fn the_path_of_the_client_may_begin_with_colons() {
+    #[derive(Debug, PartialEq, riak_client::RiakObject)]
+    #[riak(crate = ::vendor::client, bucket = "jobs")]
+    struct Job(#[riak(key)] u64, #[riak(value)] String);
+
+    assert_eq!(riak_client::typed::check_round_trip([Job(1, "new".into())]), Ok(()));
+}

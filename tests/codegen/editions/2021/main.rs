@@ -77,7 +77,12 @@ fn keywords_stay_keywords() {
     trait Hook: Send + Sync {}
 
     #[derive(Default, RiakMessage)]
-    struct Task {
+    struct Task<
+        const N: usize = {
+            async fn _wait() {}
+            1
+        },
+    > {
         #[riak(tag = 1)]
         gen: u32,
         #[riak(skip)]
@@ -91,6 +96,6 @@ fn keywords_stay_keywords() {
         }],
     }
 
-    let task = Task { gen: 3, ..Task::default() };
+    let task: Task = Task { gen: 3, ..Task::default() };
     assert_eq!((task.encode_to_vec(), task.hooks.0.is_none(), task.flags), (vec![8, 3], true, [false]));
 }

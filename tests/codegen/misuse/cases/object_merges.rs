@@ -21,7 +21,7 @@ pub struct Count(u64);
 #[riak(bucket = "bikes", bucket_type = "accounts")]
 pub struct Bike {
     //~^ ERROR: this lint expectation is unfulfilled
-    //~| NOTE: first test it with `riak_client::typed::check_merge`, and then write `#[riak(merge)]` before the struct. If the merge has another purpose
+    //~| NOTE: first test it with `riak_client::typed::check_merge` on conflicting values, and then write `#[riak(merge)]` before the struct. If the merge has another purpose
     #[riak(key)]
     pub id: u64,
     pub dock: String,
@@ -52,7 +52,7 @@ pub struct Station {
     #[riak(index)]
     pub repairs: Count,
     //~^ ERROR: this lint expectation is unfulfilled
-    //~| NOTE: first test it with `riak_client::typed::check_merge`, and then write `#[riak(merge)]` before the member
+    //~| NOTE: first test it with `riak_client::typed::check_merge` on conflicting values, and then write `#[riak(merge)]` before the member
     #[serde(skip)]
     #[riak(meta)]
     pub thefts: Count,

@@ -116,7 +116,7 @@ impl Config {
     /// ```
     ///
     /// The alias is enough if every message or oneof that contains a `Uuid` also contains something that borrows: text, bytes,
-    /// a generated message or `unknown_fields`. Otherwise, the compiler reports an unused lifetime (E0392). Then derive
+    /// another generated message or `unknown_fields`. Otherwise, the compiler reports an unused lifetime (E0392). Then derive
     /// a type `UuidRef<'a>` that borrows, with `#[riak(owned = Uuid)]`, or turn off [`borrowed`](Self::borrowed).
     ///
     /// JSON and text have the names that a derived type declares, not those in the schema. So give each value of a

@@ -9,7 +9,7 @@ use std::slice;
 
 use riak_client::riak::RpbPair;
 use riak_client::riak_kv::RpbContent;
-use riak_client::typed::{IndexQuery, Order, TermRange, ValueFault};
+use riak_client::typed::{IndexQuery, Order, TermKind, TermRange, ValueFault};
 use riak_client::{Blob, Location, Riak, RiakObject, RiakTerm, starting_with};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -271,6 +271,35 @@ async fn a_hand_written_impl_needs_an_order_if_its_terms_sort_differently() {
     let (things, id) = (connect().await.typed::<Thing<OrderId<false>>>(), |number| OrderId("ada".into(), number));
     things.save(&Thing { value: id(7), same: id(7) }).await.unwrap();
     assert_eq!(things.by_key(id(2)..=id(10)).await.unwrap(), []);
+}
+
+#[tokio::test]
+async fn an_integer_index_has_an_order_of_its_own() {
+    /// The best rank has the least number.
+    #[derive(Clone, Debug, PartialEq, PartialOrd, Serialize, Deserialize)]
+    struct Rank(std::cmp::Reverse<u32>);
+
+    impl RiakTerm for Rank {
+        const KIND: TermKind = TermKind::Integer;
+
+        fn to_term(&self) -> Blob {
+            self.0.0.to_term()
+        }
+
+        fn from_term(term: &Blob) -> Result<Self, ValueFault> {
+            u32::from_term(term).map(std::cmp::Reverse).map(Self)
+        }
+
+        fn order() -> Option<Order<Self>> {
+            Some(Self::partial_cmp)
+        }
+
+        fn order_in_integer_index() -> Option<Order<Self>> {
+            Some(Self::partial_cmp)
+        }
+    }
+
+    check_all(&[10, 2, 1].map(std::cmp::Reverse).map(Rank)).await;
 }
 
 /// Orders texts by their length first.

@@ -15,8 +15,9 @@ use std::hash::{BuildHasher, Hash};
 /// Siblings are merged from the newest to the oldest. Merging a sibling again must change nothing. The result should not depend
 /// on the order either, because the clocks of the nodes decide which sibling is the newest. [`check_merge`] tests both.
 ///
-/// In a tie, such as equal times, a merge may keep `self`: the newer sibling, or the object that is being saved. All clients
-/// sort siblings alike, so they still agree. To test such a merge, pass `check_merge` values without ties.
+/// In a tie, such as equal times or two values for one key of a map, a merge may keep `self`: the newer sibling, or the object
+/// that is being saved. All clients sort siblings alike, so they still agree. `check_merge` refuses ties whichever value is kept.
+/// So make sure that your merge keeps `self`, and then test it with values without ties.
 ///
 /// ```
 /// use riak_client::typed::{Merge, check_merge};

@@ -11,7 +11,7 @@ use super::term::{IntoTerm, RiakTerm, TermKind};
 ///
 /// A range selects the values between its bounds in Rust's order. If Riak sorts the terms differently, such as the
 /// names of an enum's variants, the client queries the whole index and filters the entries. A hand-written
-/// `impl RiakTerm` needs [`RiakTerm::order`] for that.
+/// `impl RiakTerm` needs [`RiakTerm::order`] for that, or for an `_int` index [`RiakTerm::order_in_integer_index`].
 ///
 /// Riak has no open ranges. So an open range of bytes ends at 32 bytes of `0xff`, and misses longer terms that begin with
 /// them, which text never does. An open range of numbers ends at ±10^39, beyond all integers of 128 bits.

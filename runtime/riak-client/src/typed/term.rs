@@ -167,6 +167,7 @@ pub trait RiakTerm: Sized + Send + 'static {
     /// By default, ranges follow the order of the terms. So **a hand-written impl has to return `Some(Self::partial_cmp)` if
     /// its terms sort differently from its values**, as `ada/10` comes before `ada/2`. Otherwise, range queries miss objects
     /// without an error. With an order, queries cost more, because the client reads the whole index and filters the entries.
+    /// An `_int` index uses [`order_in_integer_index`](Self::order_in_integer_index) instead.
     #[must_use]
     fn order() -> Option<Order<Self>> {
         // An `_int` index sorts numbers by value. Keys are sorted as bytes.

@@ -72,7 +72,7 @@ fn a_macro_in_a_type_gets_the_name_unchanged() {
 }
 
 #[test]
-#[allow(unused_parens, clippy::type_complexity)]
+#[allow(unused_parens, clippy::type_complexity, clippy::unused_async)]
 fn keywords_stay_keywords() {
     trait Hook: Send + Sync {}
 

@@ -57,3 +57,18 @@ fn begins_bound(tokens: &[TokenTree]) -> bool {
         _ => false,
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The tests in `tests/codegen/editions` have no blocks, which `syn` parses only with its feature `full`.
+    #[test]
+    fn blocks_stay_unchanged() {
+        let declaration = |member: &str| -> TokenStream {
+            let block = "{ async fn wait() { async {}.await } 1 }";
+            format!("struct Task<const N: usize = {block}> {{ {member}: [u8; {block}] }}").parse().unwrap()
+        };
+        assert_eq!(with_raw_names(declaration("gen")).to_string(), declaration("r#gen").to_string());
+    }
+}

@@ -72,30 +72,18 @@ fn a_macro_in_a_type_gets_the_name_unchanged() {
 }
 
 #[test]
-#[allow(unused_parens, clippy::type_complexity, clippy::unused_async)]
-fn keywords_stay_keywords() {
+#[allow(unused_parens, clippy::type_complexity)]
+fn dyn_is_still_a_keyword() {
     trait Hook: Send + Sync {}
 
     #[derive(Default, RiakMessage)]
-    struct Task<
-        const N: usize = {
-            async fn _wait() {}
-            1
-        },
-    > {
+    struct Task {
         #[riak(tag = 1)]
         gen: u32,
         #[riak(skip)]
         hooks: (Option<Box<dyn Hook>>, Option<Box<dyn ::std::marker::Send + Sync>>, Option<Box<dyn (Hook)>>),
-        #[riak(skip)]
-        flags: [bool; {
-            async fn _wait() {
-                async {}.await;
-            }
-            1
-        }],
     }
 
-    let task: Task = Task { gen: 3, ..Task::default() };
-    assert_eq!((task.encode_to_vec(), task.hooks.0.is_none(), task.flags), (vec![8, 3], true, [false]));
+    let task = Task { gen: 3, ..Task::default() };
+    assert_eq!((task.encode_to_vec(), task.hooks.0.is_none()), (vec![8, 3], true));
 }

@@ -9,15 +9,15 @@ use std::hash::{BuildHasher, Hash};
 
 /// A type whose siblings, which are concurrent writes, can be merged.
 ///
-/// The client calls `merge` only for an object or a direct member with `#[riak(merge)]`. For a nested value, as in an
+/// `merge` is called only if the object's struct, or a direct member of it, has `#[riak(merge)]`. For a nested value, as in an
 /// `Option<T>`, give the member `merge = your_function`, and call `merge` there.
 ///
 /// Siblings are merged from the newest to the oldest. Merging a sibling again must change nothing. The result should not depend
 /// on the order either, because the clocks of the nodes decide which sibling is the newest. [`check_merge`] tests both.
 ///
-/// In a tie, such as equal times or two values for one key of a map, a merge may keep `self`: the newer sibling, or the object
-/// that is being saved. All clients sort siblings alike, so they still agree. `check_merge` refuses ties whichever value is kept.
-/// So make sure that your merge keeps `self`, and then test it with values without ties.
+/// If a merge cannot rank two values, such as equal times or two values for one key of a map, it should keep `self`: the newer
+/// sibling, or the object that is being saved. All clients sort siblings alike, so they still agree. `check_merge` refuses such
+/// ties whichever value is kept. So make sure that your merge keeps `self`, and leave only these ties out of the test.
 ///
 /// ```
 /// use riak_client::typed::{Merge, check_merge};
@@ -48,7 +48,7 @@ pub trait Merge {
     /// Merges `other` into this value. `other` is the older value: an older sibling, or in a `save` the stored object. So if
     /// `other` always wins, as with a map's `extend`, the merge undoes the changes of a `save`.
     ///
-    /// The merge of a whole object has to keep the object's key.
+    /// The merge of a whole object has to keep the object's key. Both values have that key.
     fn merge(&mut self, other: Self);
 }
 
@@ -143,6 +143,7 @@ impl std::error::Error for MergeFault {}
 /// at a time, and that merging a sibling again changes nothing.
 ///
 /// Three values are enough to find each fault, so call this function in a property test with three random values.
+/// A merge that keeps `self` in a tie is refused, although it is safe: see [`Merge`].
 ///
 /// ```
 /// use riak_client::typed::check_merge;

@@ -2,13 +2,12 @@
 
 use std::collections::HashSet;
 
-use proc_macro2::{Group, Ident, Span, TokenStream, TokenTree};
+use proc_macro2::{Delimiter, Group, Ident, Span, TokenStream, TokenTree};
 use quote::{ToTokens, quote};
 use syn::ext::IdentExt;
 use syn::{DeriveInput, Generics, LifetimeParam, Type};
 
 use crate::reserved_names::is_newer_keyword;
-use crate::warning::begins_warning;
 
 /// Collects the identifiers in tokens. Identifiers after `::` are skipped, because they are resolved relative to the
 /// path before the `::`.
@@ -153,11 +152,11 @@ pub(crate) fn hide_lifetimes_from_lints(generics: &mut Generics) {
 /// does not report uses of deprecated items in code that a macro emits. An `#[allow(deprecated)]` would be an error in
 /// a crate that forbids the lint.
 ///
-/// The derive's own [warnings](crate::warning) keep their spans, because they are lints, too.
+/// The derive's own [warnings](crate::warning) are lints, too. So each keeps its spans, from its `#[expect]` to its `;`.
 pub(crate) fn without_lints(tokens: TokenStream) -> TokenStream {
     let mut is_in_warning = false;
     let with_derive_span = |token: TokenTree| {
-        if is_in_warning || begins_warning(&token) {
+        if is_in_warning || is_expect_attribute(&token) {
             is_in_warning = !matches!(&token, TokenTree::Punct(punct) if punct.as_char() == ';');
             return token;
         }
@@ -172,6 +171,15 @@ pub(crate) fn without_lints(tokens: TokenStream) -> TokenStream {
         token
     };
     tokens.into_iter().map(with_derive_span).collect()
+}
+
+/// Reports whether a token is the `[expect(…)]` of an attribute.
+fn is_expect_attribute(token: &TokenTree) -> bool {
+    let tokens: Vec<TokenTree> = match token {
+        TokenTree::Group(group) if group.delimiter() == Delimiter::Bracket => group.stream().into_iter().collect(),
+        _ => return false,
+    };
+    matches!(&tokens[..], [TokenTree::Ident(name), TokenTree::Group(_)] if name == "expect")
 }
 
 /// Applies [`without_lints`] to the code for a declaration that may have or use deprecated items.

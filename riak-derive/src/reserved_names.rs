@@ -1,8 +1,7 @@
 //! [`with_raw_names`]: lets a declaration use names that are keywords in a later edition than its own, such as `gen`.
 //!
-//! The span of a token decides its edition. The derives give many identifiers a span of this crate, and with it this
-//! crate's edition. `syn` also refuses most of these keywords in any edition. A raw identifier such as `r#gen` is the same
-//! name in all editions.
+//! The span of a token decides its edition. The derives give many identifiers a span of this crate, whose edition makes `gen` a
+//! keyword. `syn` also refuses most of these keywords in any edition. A raw identifier such as `r#gen` is never a keyword.
 
 use proc_macro2::{Delimiter, Ident, TokenStream, TokenTree};
 
@@ -15,27 +14,30 @@ pub(crate) fn is_newer_keyword(ident: &Ident) -> bool {
 
 /// Makes the [newer keywords](is_newer_keyword) raw, in a declaration or in the value of an attribute.
 ///
-/// Skips the arguments of macros, because the pattern `gen` does not match `r#gen`. Also skips blocks, as in `[u8; { … }]`,
-/// because `async` and `await` can be keywords there.
+/// Skips the arguments of macros, because a `macro_rules!` rule for `gen` does not match `r#gen`. Also skips blocks, as in
+/// `[u8; { … }]`, because `async` and `await` can be keywords there.
 pub(crate) fn with_raw_names(tokens: TokenStream) -> TokenStream {
     make_raw(tokens, true)
 }
 
-/// `ends_with_body` says that braces at the end of `tokens` enclose the members of the type, and are no block.
-fn make_raw(tokens: TokenStream, ends_with_body: bool) -> TokenStream {
+fn make_raw(tokens: TokenStream, is_top_level: bool) -> TokenStream {
     let tokens: Vec<TokenTree> = tokens.into_iter().collect();
     let convert = |(index, token): (usize, &TokenTree)| {
-        let follows = |symbol| matches!(&tokens[..index], [.., TokenTree::Punct(punct)] if punct.as_char() == symbol);
-        let is_body = ends_with_body && index + 1 == tokens.len();
+        let (before, after) = (&tokens[..index], &tokens[index + 1..]);
+        let is_preceded_by = |symbol| matches!(before, [.., TokenTree::Punct(punct)] if punct.as_char() == symbol);
         match token {
             // A trait object. `'dyn` is a lifetime.
-            TokenTree::Ident(ident) if ident == "dyn" && !follows('\'') && begins_bound(&tokens[index + 1..]) => {
-                token.clone()
-            }
+            TokenTree::Ident(ident) if ident == "dyn" && !is_preceded_by('\'') && begins_bound(after) => token.clone(),
             TokenTree::Ident(ident) if is_newer_keyword(ident) => {
                 Ident::new_raw(&ident.to_string(), ident.span()).into()
             }
-            TokenTree::Group(group) if !follows('!') && (is_body || group.delimiter() != Delimiter::Brace) => {
+            TokenTree::Group(group) => {
+                let is_macro_arguments = is_preceded_by('!');
+                // The braces at the end of a declaration enclose its members. A type or path never ends with a block.
+                let is_block = group.delimiter() == Delimiter::Brace && !(is_top_level && after.is_empty());
+                if is_macro_arguments || is_block {
+                    return token.clone();
+                }
                 with_contents(group, make_raw(group.stream(), false))
             }
             _ => token.clone(),
@@ -62,7 +64,7 @@ fn begins_bound(tokens: &[TokenTree]) -> bool {
 mod tests {
     use super::*;
 
-    /// The tests in `tests/codegen/editions` have no blocks, which `syn` parses only with its feature `full`.
+    /// Tested on tokens instead of a derived type, because `syn` parses such blocks only with its feature `full`.
     #[test]
     fn blocks_stay_unchanged() {
         let declaration = |member: &str| -> TokenStream {

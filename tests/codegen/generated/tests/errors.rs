@@ -15,6 +15,7 @@ use tokio::time::{Instant, sleep};
 use self::generated::jobs::{
     Control, ControlServer, ControlService, GetJobReq, Job, Jobs, JobsServer, JobsService, Problem, StopJobReq,
 };
+use crate::calls::connect;
 
 #[allow(unreachable_pub, reason = "usually the root module of a crate")]
 mod generated {
@@ -38,11 +39,7 @@ impl ControlServer for Failing {
 
 /// Returns the errors of a service with the default error frame, and of a service with an error message of its own.
 async fn errors(reply: ErrorReply) -> [CallError; 2] {
-    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let address = listener.local_addr().unwrap();
-    let service = (JobsService(Failing(reply.clone())), ControlService(Failing(reply)));
-    tokio::spawn(Server::default().serve(listener, service));
-    let connection = Connection::connect(address).await.unwrap();
+    let connection = connect((JobsService(Failing(reply.clone())), ControlService(Failing(reply)))).await;
     let get = Jobs::new(&connection).get(GetJobReq::default()).await.unwrap_err();
     [get, Control::new(&connection).stop(StopJobReq::default()).await.unwrap_err()]
 }
@@ -128,13 +125,6 @@ impl Service for Forward {
 
 #[tokio::test]
 async fn a_proxy_of_frames_loses_the_flags_of_an_error() {
-    async fn connect(service: impl Service) -> Connection {
-        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let address = listener.local_addr().unwrap();
-        tokio::spawn(Server::default().serve(listener, service));
-        Connection::connect(address).await.unwrap()
-    }
-
     let backend = connect(JobsService(Failing(ErrorReply::new("busy").nothing_applied().retryable()))).await;
     let error = Jobs::new(connect(Forward(backend)).await).get(GetJobReq::default()).await.unwrap_err();
     assert!(error.to_string().contains("busy") && error.may_have_been_applied() && !error.is_retryable(), "{error}");

@@ -8,7 +8,7 @@ use std::collections::HashSet;
 
 use proc_macro2::{Span, TokenStream};
 use quote::{ToTokens, quote, quote_spanned};
-use syn::Attribute;
+use syn::{Attribute, DeriveInput};
 
 use crate::attributes::{Attributes, Entry};
 use crate::context::Context;
@@ -27,29 +27,34 @@ pub(crate) fn warning(span: Span, text: &str) -> TokenStream {
 /// Emits a warning at a span, unless `condition` is true. `condition` is a constant expression without generic parameters.
 pub(crate) fn warning_unless(context: &Context<'_>, condition: &TokenStream, span: Span, text: &str) -> TokenStream {
     let runtime = context.runtime();
-    let value = quote!(&#runtime::wire::Condition::<{ #condition }>::ENUM_IF_FALSE);
-    warning_if_enum(&TokenStream::new(), &without_lints_if_deprecated(context.input, value), span, text)
+    let argument = quote!(&#runtime::wire::Condition::<{ #condition }>::ENUM_IF_FALSE);
+    // Not in a function, because only a constant counts as a use of the types in `condition`, for the lint `dead_code`.
+    warning_if_enum(context.input, argument, |call| quote!(_ = #call;), span, text)
 }
 
-/// Emits a warning at a span, if `value` is a reference to an enum. `value` is compiled in a function with these `parameters`,
-/// and never evaluated.
-pub(crate) fn warning_if_enum(parameters: &TokenStream, value: &TokenStream, span: Span, text: &str) -> TokenStream {
+/// Emits a warning at a span, if `argument` is a reference to an enum. `wrap_call` puts the call `discriminant(argument)` into
+/// a statement or a function.
+pub(crate) fn warning_if_enum(
+    input: &DeriveInput,
+    argument: TokenStream,
+    wrap_call: impl FnOnce(TokenStream) -> TokenStream,
+    span: Span,
+    text: &str,
+) -> TokenStream {
     // The lint occurs for anything but an enum, so an enum leaves the `#[expect]` unfulfilled, which is the warning. The lint is
     // denied by default, so that no crate has a reason to forbid it, and `forbid(warnings)` does not include it.
     //
     // Only the attribute and the call get the user's span, without which the compiler would report neither lint.
     let expectation = quote_spanned!(span=> #[expect(enum_intrinsics_non_enums, reason = #text)]);
-    let call = quote_spanned!(span=> discriminant_for_warning(#value));
+    let argument = without_lints_if_deprecated(input, argument);
+    let body = wrap_call(quote_spanned!(span=> discriminant_for_warning(#argument)));
     quote! {
         #expectation
         const _: () = {
-            // The path has the span of the derive, because `::core` does not resolve in the edition 2015. The new name hides no
-            // item of the user.
+            // Imported with the span of the derive, because `::core` does not resolve in the edition 2015. Renamed, so that it
+            // hides no item of the user.
             use ::core::mem::discriminant as discriminant_for_warning;
-
-            fn _never_called(#parameters) {
-                _ = #call;
-            }
+            #body
         };
     }
 }

@@ -48,7 +48,7 @@ fn unused_struct_merge(object: &Object<'_>) -> TokenStream {
         object.input.ident,
         if has_member_merges { "move the merges of the members into it, " } else { "" }
     );
-    warning_if_merges(object, quote!(*object_for_warning), object.input.ident.span(), &text)
+    warning_if_merges(object, &quote!(*object), object.input.ident.span(), &text)
 }
 
 fn unused_merge_of(object: &Object<'_>, member: &Member) -> TokenStream {
@@ -58,16 +58,25 @@ fn unused_merge_of(object: &Object<'_>, member: &Member) -> TokenStream {
          sibling is kept. To call it, first test it with `riak_client::typed::check_merge` on conflicting values, and then \
          write `#[riak(merge)]` before the member. Write `#[riak(merge = newest)]` if the newest value is meant to win"
     );
-    warning_if_merges(object, quote!(object_for_warning.#ident), ident.span(), &text)
+    warning_if_merges(object, &quote!(object.#ident), ident.span(), &text)
 }
 
-/// Emits a warning at a span, if the type of `place` implements `Merge`. In `place`, `object_for_warning` is a reference
-/// to the struct.
+/// Emits a warning at a span, if the type of `place` implements `Merge`. In `place`, `object` is a reference to the struct.
 ///
 /// The check refers to a member instead of its type, because the type may contain `Self` or cause lints of its own.
-fn warning_if_merges(object: &Object<'_>, place: TokenStream, span: Span, text: &str) -> TokenStream {
+fn warning_if_merges(object: &Object<'_>, place: &TokenStream, span: Span, text: &str) -> TokenStream {
     let (client, ident) = (&object.client, call_site_ident(object.input));
-    let place = without_lints(place);
+    let place = without_lints(place.clone());
     let probe = quote!(&#client::typed::merge_probe::MergeProbe::of(&raw const #place)[()]);
-    warning_if_enum(&quote!(object_for_warning: &#ident), &probe, span, text)
+    let in_function = |call| {
+        quote! {
+            // `object` is imported for the reason in `local_names`.
+            use ::core::mem::drop as object;
+
+            fn _never_called(object: &#ident) {
+                _ = #call;
+            }
+        }
+    };
+    warning_if_enum(object.input, probe, in_function, span, text)
 }

@@ -169,7 +169,9 @@ impl Object<'_> {
                 Some(Member { ident: clock, .. }) => quote! {
                     let vclock_of_siblings = ::std::clone::Clone::clone(&self.#clock);
                     #merge
-                    self.#clock = vclock_of_siblings;
+                    if vclock_of_siblings.is_some() {
+                        self.#clock = vclock_of_siblings;
+                    }
                 },
                 None => merge,
             }

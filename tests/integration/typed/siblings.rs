@@ -317,3 +317,21 @@ async fn the_union_of_lists_drops_older_duplicates() {
     throws.save(&Throws(1, vec![7])).await.unwrap();
     assert_eq!(throws.get(1).await.unwrap().unwrap().1, [7, 5]);
 }
+
+#[test]
+fn an_object_without_a_clock_keeps_the_clock_that_its_merge_takes() {
+    #[derive(RiakObject)]
+    #[riak(bucket = "notes", merge)]
+    struct Note(#[riak(key)] u64, #[riak(value)] String, #[riak(vclock)] Option<VClock>);
+
+    impl Merge for Note {
+        fn merge(&mut self, other: Self) {
+            *self = other;
+        }
+    }
+
+    let clock = VClock::from_bytes("clock");
+    let mut note = Note(1, "new".into(), None);
+    note.merge_older(Note(1, "stored".into(), clock.clone()));
+    assert!(clock.is_some() && note.2 == clock);
+}

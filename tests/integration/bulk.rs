@@ -14,9 +14,9 @@ use riak_runtime::client::{Discover, DiscoverError, Discovering, Dns};
 use riak_runtime::server::{Server, Service, unary};
 use riak_testkit::{Network, Node};
 
-use crate::connect;
 use crate::in_memory::start_in_memory;
 use crate::index_pages::put;
+use crate::{connect, reporting};
 
 fn get(number: usize) -> RpbGetReq {
     RpbGetReq::new("b", format!("k{number:05}"))
@@ -171,7 +171,7 @@ async fn streams_dropped_half_way_leave_the_pool_intact() {
 #[tokio::test]
 async fn unreachable_nodes_are_not_added() {
     let unused_address = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap().local_addr().unwrap();
-    let node = Node::builder().advertise(unused_address).start().await.unwrap();
+    let node = Node::builder().with_service(reporting(&[unused_address; 2])).start().await.unwrap();
     let config = ClientConfig::new([NodeAddress::from(node.addr())]);
     let riak = Riak::connect(&config).await.unwrap();
     let error = riak.carrier().discover(&Membership).await.unwrap_err();
@@ -220,28 +220,29 @@ impl Discover for FixedNodes {
 #[tokio::test]
 async fn a_working_node_stays_although_the_cluster_does_not_report_its_address() {
     // With the same seed, the nodes have the same cluster id.
-    let named = Node::builder().seed(1).start().await.unwrap();
-    let unnamed = Node::builder().seed(1).advertise(named.addr()).start().await.unwrap();
-    let nodes = [&named, &unnamed].map(|node| NodeAddress::from(node.addr()));
+    let named = Node::builder().seed(1).nodes(2).start().await.unwrap();
+    let unnamed = Node::builder().seed(1).with_service(reporting(&named.addrs())).start().await.unwrap();
+    let nodes = [&named[0], &named[1], &unnamed].map(|node| NodeAddress::from(node.addr()));
     let riak = Riak::over(ClientConfig::new(nodes.clone()).build().unwrap());
     riak.carrier().discover(&Membership).await.unwrap();
     assert_eq!(riak.carrier().nodes(), nodes);
     drop(unnamed);
-    while riak.stats().nodes[1].breaker == BreakerState::Closed {
+    while riak.stats().nodes[2].breaker == BreakerState::Closed {
         riak.server().ping().await.unwrap();
     }
     riak.carrier().discover(&Membership).await.unwrap();
-    assert_eq!(riak.carrier().nodes(), nodes[..1]);
+    assert_eq!(riak.carrier().nodes(), nodes[..2]);
 }
 
 #[tokio::test]
 async fn nodes_are_discovered_by_membership_or_by_dns() {
-    // Two nodes, both of which report the second as the only member.
-    let second = Node::start().await.unwrap();
-    let first = Node::builder().advertise(second.addr()).start().await.unwrap();
+    // All three nodes report the second and the third as the only members.
+    let members = Node::builder().nodes(2).start().await.unwrap();
+    let (second, third) = (&members[0], &members[1]);
+    let first = Node::builder().with_service(reporting(&members.addrs())).start().await.unwrap();
     let url = format!("riak://{}?discover=membership&discover_every=10ms", first.addr());
     let riak = Riak::connect(&url).await.unwrap();
-    while riak.carrier().nodes() != [NodeAddress::from(second.addr())] {
+    while riak.carrier().nodes() != [second.addr(), third.addr()].map(NodeAddress::from) {
         tokio::time::sleep(Duration::from_millis(2)).await;
     }
     riak.server().ping().await.unwrap();

@@ -6,14 +6,14 @@ use std::time::Duration;
 
 use riak_client::client::{BreakerState, DiscoverError, Node as Address};
 use riak_client::config::Membership;
-use riak_client::riak_kv::{RpbClusterMemberEntry, RpbMembershipReq, RpbMembershipResp};
+use riak_client::riak_kv::RpbMembershipReq;
 use riak_client::{MessageCode, Riak};
 use riak_runtime::server::unary;
 use riak_testkit::{Cluster, Network, Node};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout};
 
-use crate::{in_network, put};
+use crate::{in_network, membership_response, put, reporting};
 
 /// Without a `timeout`, and with one that is much shorter or longer than the time limit of a query.
 const TIMEOUTS: [&str; 4] = ["timeout=off", "timeout=100ms", "timeout=2s", "timeout=30s"];
@@ -44,11 +44,11 @@ async fn connect_with_discovery(network: &Network, nodes: &[SocketAddr], options
 }
 
 /// Returns a client that calls `preferred` first, because its other node is slower. Also returns the slower node, and the
-/// joining node that only the slower node reports.
-async fn connect_preferring(network: &Network, preferred: &Node, options: &str) -> (Riak, Node, Node) {
+/// two joining nodes that only the slower node reports.
+async fn connect_preferring(network: &Network, preferred: &Node, options: &str) -> (Riak, Node, Cluster) {
     let node = || Node::builder().network(network).seed(1);
-    let joining = node().start().await.unwrap();
-    let slower = node().advertise(joining.addr()).start().await.unwrap();
+    let joining = node().nodes(2).start().await.unwrap();
+    let slower = node().with_service(reporting(&joining.addrs())).start().await.unwrap();
     slower.set_delay(Duration::from_millis(20));
     let riak = connect(network, &[preferred.addr(), slower.addr()], options).await;
     sleep(Duration::from_millis(200)).await;
@@ -167,7 +167,7 @@ async fn a_query_moves_on_from_a_node_that_is_frozen_or_down() {
             let (riak, _slower, joining) = connect_preferring(&network, &failing, options).await;
             fail(&failing);
             riak.carrier().discover(&Membership).await.unwrap();
-            assert_eq!((riak.carrier().nodes(), riak.stats().repeats), (addresses(&[joining.addr()]), 1), "{options}");
+            assert_eq!((riak.carrier().nodes(), riak.stats().repeats), (addresses(&joining.addrs()), 1), "{options}");
         }
     }
 }
@@ -185,7 +185,7 @@ async fn discovery_leaves_a_frozen_node_even_if_attempts_outlast_the_query() {
             if riak.carrier().discover(&Membership).await.is_err() {
                 riak.carrier().discover(&Membership).await.unwrap_or_else(|error| panic!("{options}: {error}"));
             }
-            assert_eq!(riak.carrier().nodes(), addresses(&[joining.addr()]), "{options}");
+            assert_eq!(riak.carrier().nodes(), addresses(&joining.addrs()), "{options}");
         }
     }
 }
@@ -198,20 +198,20 @@ async fn a_query_moves_on_from_a_node_that_responds_to_all_other_requests() {
         let waiting = node_beside_frozen_member(&network).await;
         let (riak, _slower, joining) = connect_preferring(&network, &waiting, options).await;
         riak.carrier().discover(&Membership).await.unwrap();
-        assert_eq!((riak.carrier().nodes(), riak.stats().repeats), (addresses(&[joining.addr()]), 1), "{options}");
+        assert_eq!((riak.carrier().nodes(), riak.stats().repeats), (addresses(&joining.addrs()), 1), "{options}");
     }
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_slow_response_is_not_given_up() {
     let network = Network::new();
-    let joining = Node::builder().network(&network).seed(1).start().await.unwrap();
-    let entry = RpbClusterMemberEntry::new(joining.addr().ip().to_string(), joining.addr().port().into());
+    let joining = Node::builder().network(&network).seed(1).nodes(2).start().await.unwrap();
+    let response = membership_response(&joining.addrs());
     let respond_slowly = unary(move |_: RpbMembershipReq| {
-        let up_nodes = vec![entry.clone()];
+        let response = response.clone();
         async move {
             sleep(Duration::from_secs(8)).await;
-            Ok(RpbMembershipResp { up_nodes, ..RpbMembershipResp::default() })
+            Ok(response)
         }
     });
     let slow = Node::builder().network(&network).seed(1).with_service(respond_slowly);
@@ -219,7 +219,7 @@ async fn a_slow_response_is_not_given_up() {
     for options in TIMEOUTS {
         let riak = connect(&network, &nodes.addrs(), options).await;
         riak.carrier().discover(&Membership).await.unwrap();
-        assert_eq!(riak.carrier().nodes(), addresses(&[joining.addr()]));
+        assert_eq!(riak.carrier().nodes(), addresses(&joining.addrs()));
     }
 }
 

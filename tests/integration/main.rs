@@ -48,12 +48,13 @@ mod typed;
 mod typed_maps;
 mod wrong_bucket_types;
 
+use std::future::ready;
 use std::net::SocketAddr;
 
 use riak_client::riak::RpbBucketProps;
-use riak_client::riak_kv::{RpbContent, RpbPutReq};
+use riak_client::riak_kv::{RpbClusterMemberEntry, RpbContent, RpbMembershipReq, RpbMembershipResp, RpbPutReq};
 use riak_client::{Blob, ClientConfig, Riak};
-use riak_runtime::server::Service;
+use riak_runtime::server::{Service, unary};
 use riak_testkit::{Network, Node, NodeBuilder};
 
 /// Returns a client of a node without objects: the real node that the environment variable `RIAK_ADDR` names, or else a
@@ -98,6 +99,17 @@ async fn start_and_connect<S: Service>(node: NodeBuilder<S>) -> (Node, Riak) {
 fn in_network(network: &Network, nodes: impl IntoIterator<Item = SocketAddr>, options: &str) -> ClientConfig {
     let nodes: Vec<String> = nodes.into_iter().map(|address| address.to_string()).collect();
     in_memory::config(network.clone(), &format!("riak://{}?{options}", nodes.join(",")))
+}
+
+/// Returns a service that reports these addresses as the members that are up.
+fn reporting(members: &[SocketAddr]) -> impl Service + use<> {
+    let response = membership_response(members);
+    unary(move |_: RpbMembershipReq| ready(Ok(response.clone())))
+}
+
+fn membership_response(members: &[SocketAddr]) -> RpbMembershipResp {
+    let entry = |member: &SocketAddr| RpbClusterMemberEntry::new(member.ip().to_string(), member.port().into());
+    RpbMembershipResp { up_nodes: members.iter().map(entry).collect(), ..RpbMembershipResp::default() }
 }
 
 /// Returns a put of the bucket `b`.

@@ -6,7 +6,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-use riak_client::client::{BreakerState, Call, Connection, Dns, Node as Address, Outgoing, Placement, Pool};
+use riak_client::client::{
+    BreakerState, Call, Connection, DiscoverError, Dns, Node as Address, Outgoing, Placement, Pool,
+};
 use riak_client::config::Membership;
 use riak_client::riak_kv::{RpbGetReq, RpbListKeysReq};
 use riak_client::server::{Failure, Outbox, Service};
@@ -15,7 +17,7 @@ use riak_testkit::{Cluster, Faults, Network, Node, NodeBuilder, Proxy};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout};
 
-use crate::{in_network, put};
+use crate::{in_network, put, reporting};
 
 const ALWAYS: u32 = 1_000_000;
 
@@ -148,6 +150,66 @@ async fn discovery_by_membership_removes_an_empty_node() {
     let riak = Riak::connect(nodes.config(nodes.all(), "")).await.unwrap();
     riak.carrier().discover(&Membership).await.unwrap();
     assert!(!riak.carrier().nodes().contains(&nodes.empty.addr().into()));
+}
+
+const DISCOVERY: &str = "discover=membership&discover_every=3s";
+
+/// As after a loss of power. The empty node reports only itself.
+#[tokio::test(start_paused = true)]
+async fn discovery_returns_to_members_that_start_after_an_empty_node() {
+    let nodes = Nodes::start(3).await;
+    nodes.members.iter().for_each(Node::stop);
+    let riak = Riak::connect(nodes.config(nodes.all()[..3].to_vec(), DISCOVERY)).await.unwrap();
+    write_for_a_while(&riak).await;
+    assert!(!nodes.empty.store().is_empty());
+
+    for node in nodes.members.iter() {
+        node.restart().await.unwrap();
+    }
+    sleep(Duration::from_secs(60)).await;
+    nodes.empty.store().clear();
+    nodes.assert_members_get_all_writes(&riak).await;
+    assert_eq!(riak.carrier().nodes(), nodes.members.addrs().into_iter().map(Address::from).collect::<Vec<_>>());
+}
+
+/// The last member that is up reports only itself, and is the first to come back.
+#[tokio::test(start_paused = true)]
+async fn discovery_does_not_follow_the_last_member_when_it_loses_its_data() {
+    let mut nodes = Nodes::start(3).await;
+    let riak = Riak::connect(nodes.config(nodes.members.addrs(), DISCOVERY)).await.unwrap();
+    for node in nodes.members.iter() {
+        // Reads show the client that the previous node is down, so that discovery may remove it.
+        for _ in 0..100 {
+            let _ = riak.kv().get(get()).await;
+            sleep(Duration::from_millis(100)).await;
+        }
+        node.stop();
+    }
+    nodes.empty = Node::builder().network(&nodes.network).bind(nodes.members[2].addr()).start().await.unwrap();
+    sleep(Duration::from_secs(10)).await;
+    riak.kv().put(put("k", "v")).await.unwrap_err();
+
+    for node in &nodes.members[..2] {
+        node.restart().await.unwrap();
+    }
+    sleep(Duration::from_secs(60)).await;
+    nodes.assert_members_get_all_writes(&riak).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn only_a_response_with_several_nodes_changes_the_list() {
+    let nodes = Nodes::start(1).await;
+    let (member, unusable) = (nodes.members[0].addr(), SocketAddr::from(([0, 0, 0, 0], 8087)));
+    // Returns the client's list if the response has changed it.
+    let changed_list = async |reported: &[SocketAddr]| {
+        let listed = Node::builder().network(&nodes.network).with_service(reporting(reported)).start().await.unwrap();
+        let riak = Riak::connect(nodes.config([listed.addr()], "")).await.unwrap();
+        riak.carrier().discover(&Membership).await?;
+        Ok(Some(riak.carrier().nodes()).filter(|list| *list != [listed.addr().into()]))
+    };
+    assert_eq!(changed_list(&[member]).await.unwrap(), None);
+    assert_eq!(changed_list(&[member, unusable]).await.unwrap(), Some(vec![member.into()]));
+    assert!(matches!(changed_list(&[unusable]).await, Err(DiscoverError::NoNodes)));
 }
 
 /// The listed address stands for a host name that leads to the empty node.

@@ -31,6 +31,10 @@ const MIN_TIME_LIMIT: Duration = Duration::from_secs(12);
 /// index, it has one of the `max_streams` connections to itself, so that gets and puts do not wait behind it. After
 /// `attempt_timeout`, the query is retried on another node, unless its time limit has passed.
 ///
+/// A response that names only one node leaves the list as it is. A node that has lost its data, or has not joined yet, reports
+/// only itself, and without the members in its list, the client could not return to them. So a cluster of a single node keeps
+/// stale addresses in the list.
+///
 /// Riak does not name a node that listens on several addresses. If the cluster names some of the known nodes, the other
 /// known nodes therefore stay in the list for as long as they work.
 ///
@@ -61,6 +65,10 @@ impl Discover for Membership {
                 Ok(response) => {
                     let is_local = cluster.nodes().iter().any(|node| is_loopback(node.host()));
                     let mut nodes = usable_nodes(&response, is_local);
+                    // A node without a usable address remains an error, so that a wrong listener is reported.
+                    if response.up_nodes.len() == 1 && !nodes.is_empty() {
+                        return Ok(cluster.nodes());
+                    }
                     let unreported = unreported_nodes(cluster, &nodes).await;
                     nodes.extend(unreported);
                     Ok(nodes)

@@ -281,6 +281,38 @@ async fn check_merge_refuses_the_merges_that_spoil_a_save() {
     assert!(fault(&[settings(10, vec![1])]).contains("merged with itself"));
 }
 
+/// Each sibling also has the old value of the key that the other sibling has changed.
+#[tokio::test]
+async fn a_merge_that_keeps_self_loses_a_concurrent_change_of_another_key() {
+    #[derive(Serialize, Deserialize, RiakObject)]
+    #[riak(bucket = "stocks", bucket_type = "siblings", merge)]
+    struct Stock {
+        #[riak(key)]
+        id: u64,
+        counts: BTreeMap<char, u32>,
+        #[serde(skip)]
+        #[riak(vclock)]
+        clock: Option<VClock>,
+    }
+
+    impl Merge for Stock {
+        fn merge(&mut self, other: Self) {
+            for (key, value) in other.counts {
+                self.counts.entry(key).or_insert(value);
+            }
+        }
+    }
+
+    let stocks = connect().await.typed::<Stock>();
+    stocks.save(&Stock { id: 1, counts: [('a', 0), ('b', 0)].into(), clock: None }).await.unwrap();
+    let read = async || stocks.get(1).await.unwrap().unwrap();
+    for (key, mut stock) in [('a', read().await), ('b', read().await)] {
+        stock.counts.insert(key, 1);
+        stocks.save(&stock).await.unwrap();
+    }
+    assert_eq!(read().await.counts, [('a', 0), ('b', 1)].into());
+}
+
 #[tokio::test]
 async fn only_a_type_with_a_merge_reads_older_siblings() {
     #[derive(Debug, Serialize, Deserialize, RiakObject)]

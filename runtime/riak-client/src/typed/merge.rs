@@ -16,8 +16,12 @@ use std::hash::{BuildHasher, Hash};
 /// on the order either, because the clocks of the nodes decide which sibling is the newest. [`check_merge`] tests both.
 ///
 /// If a merge cannot rank two values, such as equal times or two values for one key of a map, it should keep `self`: the newer
-/// sibling, or the object that is being saved. All clients sort siblings alike, so they still agree. `check_merge` refuses such
-/// ties whichever value is kept. So make sure that your merge keeps `self`, and leave only these ties out of the test.
+/// sibling, or the object that is being saved. All clients sort siblings alike, so they still agree, but **the other sibling's
+/// value is lost**. In a map, that happens even if the siblings have changed different keys, so a map whose values change
+/// concurrently belongs in a [Riak map](crate::RiakMap).
+///
+/// `check_merge` refuses such ties whichever value is kept. So make sure that your merge keeps `self`, and leave only these ties
+/// out of the test.
 ///
 /// ```
 /// use riak_client::typed::{Merge, check_merge};
@@ -143,7 +147,7 @@ impl std::error::Error for MergeFault {}
 /// at a time, and that merging a sibling again changes nothing.
 ///
 /// Three values are enough to find each fault, so call this function in a property test with three random values.
-/// A merge that keeps `self` in a tie is refused, although it is safe: see [`Merge`].
+/// A merge that keeps `self` in a tie is refused, too: see [`Merge`].
 ///
 /// ```
 /// use riak_client::typed::check_merge;

@@ -169,7 +169,7 @@ impl Object<'_> {
                 Some(Member { ident: clock, .. }) => quote! {
                     let vclock_of_siblings = ::std::clone::Clone::clone(&self.#clock);
                     #merge
-                    if vclock_of_siblings.is_some() {
+                    if ::std::option::Option::is_some(&vclock_of_siblings) {
                         self.#clock = vclock_of_siblings;
                     }
                 },

@@ -217,6 +217,33 @@ fn a_function_of_the_user_may_have_the_name_of_a_variable() {
 }
 
 #[test]
+fn the_merge_of_a_struct_compiles_beside_a_trait_with_is_some() {
+    /// Its method takes precedence over `Option::is_some`, which takes a reference.
+    #[allow(dead_code, clippy::wrong_self_convention, reason = "only the name and the receiver matter")]
+    trait Assertion: Sized {
+        fn is_some(self) {}
+    }
+
+    impl<T> Assertion for Option<T> {}
+
+    #[derive(Debug, PartialEq, serde::Serialize, serde::Deserialize, riak_client::RiakObject)]
+    #[riak(bucket = "scores", merge)]
+    struct Score {
+        #[riak(key)]
+        id: u64,
+        #[serde(skip)]
+        #[riak(vclock)]
+        clock: Option<riak_client::VClock>,
+    }
+
+    impl riak_client::Merge for Score {
+        fn merge(&mut self, _: Self) {}
+    }
+
+    check_round_trip([Score { id: 1, clock: None }]).unwrap();
+}
+
+#[test]
 fn a_timeout_compiles_if_the_name_from_is_ambiguous() {
     /// Gives integers a second function `from`, as `num_traits::NumCast` does.
     #[allow(dead_code, reason = "only the name matters")]

@@ -185,3 +185,84 @@ async fn others_undo_the_change_of_a_flattened_field_only_if_they_come_first() {
     users.update("ada", |user| user.flattened = Plain::B(2)).await.unwrap();
     assert_eq!(users.get("ada").await.unwrap().unwrap().flattened, Plain::B(2));
 }
+
+#[tokio::test]
+async fn others_in_a_variant_of_a_flattened_enum_bring_back_a_cleared_field() {
+    #[derive(Debug, Serialize, Deserialize)]
+    #[serde(tag = "by")]
+    enum Delivery {
+        Post {
+            #[serde(flatten)]
+            others: BTreeMap<String, Value>,
+        },
+    }
+
+    #[derive(Debug, Serialize, Deserialize)]
+    struct Contact {
+        #[serde(skip_serializing_if = "Option::is_none")]
+        phone: Option<String>,
+    }
+
+    #[derive(Debug, RiakObject, Serialize, Deserialize)]
+    #[riak(bucket = "users")]
+    struct Customer {
+        #[riak(key)]
+        #[serde(skip)]
+        id: String,
+        #[serde(flatten)]
+        delivery: Delivery,
+        #[serde(flatten)]
+        contact: Contact,
+    }
+
+    let value = json!({"by": "Post", "phone": "555"});
+    let riak = connect_with(&value).await;
+    riak.typed::<Customer>().update("ada", |customer| customer.contact.phone = None).await.unwrap();
+    assert_eq!(stored(&riak).await, value);
+}
+
+/// The fields of these variants are nested in the stored value.
+#[tokio::test]
+async fn others_work_in_a_variant_of_a_flattened_enum_without_attributes_or_with_content() {
+    #[derive(Debug, Serialize, Deserialize)]
+    enum Payment {
+        Card {
+            #[serde(flatten)]
+            others: BTreeMap<String, Value>,
+        },
+    }
+
+    #[derive(Debug, Serialize, Deserialize)]
+    #[serde(tag = "by", content = "data")]
+    enum Delivery {
+        Post {
+            #[serde(flatten)]
+            others: BTreeMap<String, Value>,
+        },
+    }
+
+    let riak =
+        connect_with(&json!({"visits": 1, "Card": {"new": 1}, "by": "Post", "data": {"new": 2}, "phone": "555"})).await;
+    riak.typed::<User<Payment>>().update("ada", |user| user.others.retain(|name, _| name != "phone")).await.unwrap();
+    riak.typed::<User<Delivery>>().update("ada", |user| user.visits += 1).await.unwrap();
+    assert_eq!(stored(&riak).await, json!({"visits": 2, "Card": {"new": 1}, "by": "Post", "data": {"new": 2}}));
+}
+
+#[tokio::test]
+async fn others_write_the_tag_of_a_struct_twice() {
+    #[derive(Debug, RiakObject, Serialize, Deserialize)]
+    #[riak(bucket = "users")]
+    #[serde(tag = "kind")]
+    struct Tagged {
+        #[riak(key)]
+        #[serde(skip)]
+        id: String,
+        #[serde(flatten)]
+        others: BTreeMap<String, Value>,
+    }
+
+    let riak = connect_with(&json!({"kind": "Tagged"})).await;
+    riak.typed::<Tagged>().update("ada", |_| ()).await.unwrap();
+    let content = riak.objects().fetch(&ada()).await.unwrap().resolve(&Newest).0.unwrap();
+    assert_eq!(content.value, r#"{"kind":"Tagged","kind":"Tagged"}"#);
+}

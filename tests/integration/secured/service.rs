@@ -14,6 +14,7 @@ use tokio::task::{JoinHandle, JoinSet};
 use tokio::time::{Instant, sleep};
 
 use super::authority::{Authority, for_localhost};
+use super::handshakes::{VERSION_1, VERSION_1_KEY};
 use super::tls_error;
 
 #[derive(Clone, Debug, Default, RiakMessage)]
@@ -131,6 +132,22 @@ async fn a_server_can_require_certificates_of_its_clients() {
     for tls in [tls.clone(), tls.client_certificate_pem(certificate, key)] {
         add(&connect(address, &tls)).await.unwrap_err();
     }
+}
+
+#[tokio::test]
+async fn a_server_refuses_a_client_certificate_of_version_1() {
+    let authority = Authority::new();
+    let files = Files::write("version-1-service", &authority.sign(for_localhost));
+    // The client's certificate is self-signed, so the server trusts its issuer.
+    let ca = Path::new(env!("CARGO_TARGET_TMPDIR")).join("version-1-ca.pem");
+    fs::write(&ca, authority.pem() + VERSION_1).unwrap();
+    let address = free_address().await;
+    serve(Server::default().mutual_tls(&files.0, &files.1, &ca).unwrap(), address).await;
+
+    let tls = TlsConfig::new().ca_pem(authority.pem());
+    let (certificate, key) = authority.sign(|_| ());
+    assert_eq!(add(&connect(address, &tls.clone().client_certificate_pem(certificate, key))).await.unwrap(), 3);
+    add(&connect(address, &tls.client_certificate_pem(VERSION_1, VERSION_1_KEY))).await.unwrap_err();
 }
 
 #[tokio::test]

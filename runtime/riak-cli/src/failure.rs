@@ -1,16 +1,15 @@
 //! [`Failure`]: why a command has failed, entirely or for some objects, and its exit code.
 
+use std::env;
 use std::fmt::Display;
 use std::io::{self, Write};
 use std::process::ExitCode;
 
 use riak_client::{CallError, ConnectError, InvalidConfig, Location, ServerError, ServerErrorKind};
+use riak_dynamic::refused_urls::{contains_url, hide_passwords};
 
 use crate::escape;
 use crate::location::object_name;
-
-/// The exit code of [`Failure::Usage`].
-pub(crate) const USAGE_EXIT_CODE: u8 = 2;
 
 #[derive(Debug)]
 pub(crate) enum Failure {
@@ -37,7 +36,7 @@ impl Failure {
     pub(crate) fn report(self) -> ExitCode {
         let (code, text) = match self {
             Self::Failed(text) => (1, text),
-            Self::Usage(text) => (USAGE_EXIT_CODE, text),
+            Self::Usage(text) => return report_usage_error(&format!("riak-cli: {text}")),
             Self::NotFound(text) => (3, text),
             Self::Partial(text) => (4, text),
             // The exit code that shells report for a program that was ended by SIGINT.
@@ -48,6 +47,17 @@ impl Failure {
         print_message(&format!("riak-cli: {text}"));
         ExitCode::from(code)
     }
+}
+
+/// Prints why the arguments or the input are refused, without the passwords of URLs, and returns the exit code.
+pub(crate) fn report_usage_error(text: &str) -> ExitCode {
+    let arguments: Vec<String> = env::args_os().map(|argument| argument.to_string_lossy().into_owned()).collect();
+    print_message(&hide_passwords(text, &arguments));
+    let is_value_of_url = |previous: &str, argument: &str| previous == "--url" || argument.starts_with("--url=");
+    if arguments.windows(2).any(|pair| contains_url(&pair[1]) && !is_value_of_url(&pair[0], &pair[1])) {
+        print_message("riak-cli: if the URL names the cluster to call, write `--url` before it");
+    }
+    ExitCode::from(2)
 }
 
 /// Prints a message to standard error, with its control characters escaped. Write errors are ignored.

@@ -43,7 +43,7 @@ use riak_client::PARAMETERS;
 use riak_dynamic::arguments::completions;
 
 use cluster::ClusterArgs;
-use failure::{Failure, USAGE_EXIT_CODE, print_message};
+use failure::{Failure, report_usage_error};
 
 /// A command line for Riak: objects, keys, properties, exports and any other request
 #[derive(Parser)]
@@ -108,10 +108,7 @@ fn main() -> ExitCode {
     let arguments = match Arguments::try_parse() {
         Ok(arguments) => arguments,
         // The error quotes an argument, which a script may have taken from stored data.
-        Err(error) if error.use_stderr() => {
-            print_message(error.to_string().trim_end());
-            return ExitCode::from(USAGE_EXIT_CODE);
-        }
+        Err(error) if error.use_stderr() => return report_usage_error(error.to_string().trim_end()),
         Err(help) => help.exit(),
     };
     let result = match tokio::runtime::Runtime::new() {

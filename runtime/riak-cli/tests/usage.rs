@@ -99,6 +99,69 @@ async fn errors_about_arguments_say_what_to_write() {
     assert!(usage.contains(&format!("Usage: riak-cli{EXE_SUFFIX} get")) && !usage.contains("--url"), "{usage}");
 }
 
+/// A part of the hint at a URL in the wrong place.
+const URL_HINT: &str = "write `--url` before it";
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_url_in_the_wrong_place_gets_a_hint_and_shows_no_password() {
+    let node = node().await;
+    for url in [
+        "riak://ada:Hunter2@db",
+        "RIAK://ada:Hunter%402@db-1,db-2:8087?tls=full",
+        "riak://ada:Hunter=Hunter-Hunter@Hunter?Hunter@db",
+        "riak://ada@db?password=Hunter2&tls=full\r\n",
+    ] {
+        for (args, error) in [
+            (&["ping", url][..], "unexpected argument"),
+            (&[url, "ping"], "unrecognized subcommand"),
+            (&["import", url], "objects are read from standard input"),
+            (&["export", "users", url], "objects are written to standard output"),
+            (&["get", "users", "ada", url], "unexpected argument"),
+            (&["props", "users", url], "invalid value"),
+            (&["call", url], "there is no request"),
+            (&["call", "get", "--proto", url], ""),
+            (&["ls", "users", "--index", url], "--index: "),
+            (&["ls", "users", &format!("--index=age_int={url}")], "--index: "),
+            (&["--url", &node.url(), "ping", url], "unexpected argument"),
+        ] {
+            let refused = riak(&node, args);
+            refused.assert_fails(2, error);
+            let text = refused.stderr;
+            assert!(text.contains(URL_HINT) && !text.to_lowercase().contains("hunter"), "{args:?}: {text}");
+        }
+    }
+    riak(&node, &["ping", "riak://db:8087"]).assert_fails(2, URL_HINT);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_value_of_url_gets_no_hint_and_does_not_change_the_error() {
+    let node = node().await;
+    let plain = riak(&node, &["export", "users", "file"]).stderr;
+    for args in [&["--url", "riak://riak:riak@db"][..], &["--url=riak://ada:file@db"]] {
+        assert_eq!(riak(&node, &[args, &["export", "users", "file"]].concat()).stderr, plain);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_key_and_a_value_may_be_urls() {
+    let (node, url) = (node().await, "riak://ada:secret@db");
+    let missing = riak(&node, &["get", "links", url]);
+    missing.assert_fails(3, url);
+    assert!(!missing.stderr.contains(URL_HINT), "{}", missing.stderr);
+    riak(&node, &["put", "links", url, url]).text();
+    assert_eq!(riak(&node, &["get", "links", url]).text(), url);
+}
+
+#[cfg(unix)]
+#[tokio::test(flavor = "multi_thread")]
+async fn a_url_that_is_not_utf8_shows_no_password() {
+    use std::os::unix::ffi::OsStrExt;
+
+    let mut ping = command(&node().await, &["ping"]);
+    ping.arg(std::ffi::OsStr::from_bytes(b"riak://ada:s\xe9same@db"));
+    run(ping, b"").assert_fails(2, "'riak://ada:…@db'");
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn the_environment_has_the_password_that_the_url_lacks() {
     let node = node().await;

@@ -24,6 +24,7 @@ pub mod json;
 pub mod message;
 mod operation;
 pub mod protocol;
+pub mod refused_urls;
 mod secrets;
 pub mod wire;
 

@@ -53,7 +53,7 @@ async fn typed_commands_stop_and_start_a_node_of_a_cluster() {
 async fn data_in_a_file_survives_a_kill() {
     let file = tempfile::NamedTempFile::new().unwrap().into_temp_path();
     let args = ["--data", file.to_str().unwrap(), "--nodes", "2"];
-    let first = ServerProcess::start_node(&[&args[..], &["--bucket-type", "own:n_val=2"]].concat());
+    let first = ServerProcess::start_node(&[&args[..], &["--bucket-type", "own:n_val=2,notfound_ok=false"]].concat());
     Riak::connect(first.addr).await.unwrap().kv().put(put("k", "v")).await.unwrap();
     let (code, text) = outcome(&[&args[..], &["--port", "0"]].concat());
     assert!(code == 1 && text.contains(args[1]), "{text}");
@@ -64,11 +64,28 @@ async fn data_in_a_file_survives_a_kill() {
     assert_eq!(riak.kv().get(RpbGetReq::new("b", "k")).await.unwrap().content[0].value, "v");
     let own_type = riak.buckets().get_type_props(RpbGetBucketTypeReq::new("own")).await.unwrap();
     assert_eq!(own_type.props.n_val, Some(1), "what the command line says counts");
+    assert_eq!(own_type.props.notfound_ok, Some(true), "the other properties have their defaults again");
     drop(second);
     let mut third = ServerProcess::start_node(&args);
     let mut lines = BufReader::new(third.child.stdout.as_mut().unwrap()).lines().map_while(Result::ok);
     let types = lines.find(|line| line.starts_with("bucket types: ")).unwrap();
     assert!(types.ends_with(", hlls, own"), "{types}");
+}
+
+#[test]
+fn refused_arguments_show_no_password() {
+    for url in ["riak://ada:Hunter2@db", "riak://ada:Hunter=2,x@db?tls=full", "riak://ada@db?password=Hunter2"] {
+        for (args, error) in [
+            (&["inspect", url][..], "name the port for protocol buffers"),
+            (&["replay", "file", url], "name the port for protocol buffers"),
+            (&[url], "unrecognized subcommand 'riak://ada"),
+            (&[&format!("--listen={url}")], "write an IP address"),
+            (&["--bucket-type", url], "for '--bucket-type"),
+        ] {
+            let (code, text) = outcome(args);
+            assert!(code == 2 && text.contains(error) && !text.contains("Hunter"), "{args:?}: {text}");
+        }
+    }
 }
 
 /// A client that can connect gets responses, so the node does not listen while it waits for a data file that another

@@ -24,11 +24,13 @@ mod text;
 mod transcript;
 mod units;
 
+use std::env;
 use std::io::{self, Write};
 use std::process::ExitCode;
 
 use clap::{ArgAction, CommandFactory, Parser, Subcommand};
 use riak_dynamic::arguments::completions;
+use riak_dynamic::refused_urls::hide_passwords;
 
 /// A Riak node for trying and testing applications: nothing to install, nothing to configure
 #[derive(Parser)]
@@ -71,7 +73,16 @@ enum Command {
 }
 
 fn main() -> ExitCode {
-    let arguments = Arguments::parse();
+    let arguments = match Arguments::try_parse() {
+        Ok(arguments) => arguments,
+        Err(error) if error.use_stderr() => {
+            let arguments: Vec<String> =
+                env::args_os().map(|argument| argument.to_string_lossy().into_owned()).collect();
+            print_message(hide_passwords(&error.to_string(), &arguments).trim_end());
+            return ExitCode::from(2);
+        }
+        Err(help) => help.exit(),
+    };
     // Each connection takes an open file, and most systems allow 1,024 of them unless a program asks for more.
     #[cfg(unix)]
     let _ = rlimit::increase_nofile_limit(u64::MAX);

@@ -46,6 +46,9 @@
 //!   `{indexes_not_supported,riak_kv_bitcask_backend}` to [`Node::fail_next`].
 //! - Scans and preference lists for a bucket type that does not exist are refused with `no_type`. Riak closes the
 //!   connection.
+//! - It stores and reports a bucket's `node_confirms` and `sync_on_write`. Riak 3.2 ignores both over protocol buffers.
+//! - `riak-node --bucket-type` replaces all properties that a data file has for this type. An update of a type in Riak
+//!   keeps the properties that it does not name.
 //! - A put with `asis` keeps the vtag and the times of the request. Riak sets new ones.
 //! - A request that is sent before a stream of responses has ended is refused, and the connection closed. Riak
 //!   responds to some of these requests, in the middle of the stream.

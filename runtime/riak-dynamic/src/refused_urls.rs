@@ -1,7 +1,7 @@
 //! Keeps the passwords of `riak://` URLs out of the errors with which a command refuses its arguments.
 //!
-//! A password is recognised by the text beside it in its URL, because its own text is not enough: a password such as `riak`
-//! also occurs in messages, and an error may quote only a piece of an argument, such as the text before a `=`.
+//! A password is recognised by the text beside it in its URL. A search for the password alone would damage a message that
+//! has the same word, such as `riak`, and would miss an error that quotes only a piece, such as the text before a `=`.
 //!
 //! | argument                 | the error quotes         | it then shows          |
 //! |--------------------------|--------------------------|------------------------|
@@ -24,6 +24,8 @@ pub fn contains_url(argument: &str) -> bool {
 
 /// Returns `error` with `…` in place of the passwords of the `riak://` URLs in `arguments`. The URLs need not be valid.
 ///
+/// A password, or a piece of it, is hidden only if the error also quotes the text before or after the password.
+///
 /// ```
 /// use riak_dynamic::refused_urls::hide_passwords;
 ///
@@ -37,8 +39,10 @@ pub fn hide_passwords(error: &str, arguments: &[String]) -> String {
     let mut is_hidden = vec![false; error.len()];
     for argument in arguments {
         let argument = argument.to_ascii_lowercase();
-        let Some((_, url)) = argument.split_once(SCHEME) else { continue };
-        for password in [Password::before_hosts(url), Password::in_options(url)].into_iter().flatten() {
+        let Some((_, after_scheme)) = argument.split_once(SCHEME) else { continue };
+        for password in
+            [Password::in_credentials(after_scheme), Password::in_options(after_scheme)].into_iter().flatten()
+        {
             for range in password.ranges_in(&lower_case_error) {
                 is_hidden[range].fill(true);
             }
@@ -59,7 +63,7 @@ const SCHEME: &str = "riak://";
 
 /// The password of a URL, and the text beside it.
 struct Password<'u> {
-    /// Such as `/ada:` or `password=`.
+    /// Such as `password=`, or `/ada:`, whose slash is the end of the scheme.
     before: String,
     text: &'u str,
     /// Such as `@db`. `None` if the password extends to the end of the URL.
@@ -68,18 +72,18 @@ struct Password<'u> {
 
 impl<'u> Password<'u> {
     /// Finds the password in `ada:secret@db`. It extends to the last `@`, because it may contain any character.
-    fn before_hosts(url: &'u str) -> Option<Self> {
-        let (credentials, hosts) = url.split_at(url.rfind('@')?);
+    fn in_credentials(after_scheme: &'u str) -> Option<Self> {
+        let (credentials, from_at_sign) = after_scheme.split_at(after_scheme.rfind('@')?);
         let (user, text) = credentials.split_once(':')?;
-        // Only the first word of the hosts, because an error may cut the URL at any punctuation.
-        let word_len = hosts[1..].bytes().take_while(u8::is_ascii_alphanumeric).count();
-        Some(Self { before: format!("/{user}:"), text, after: Some(&hosts[..=word_len]) })
+        // `after` ends before the next punctuation, because an error may cut the URL there.
+        let word_len = from_at_sign[1..].bytes().take_while(u8::is_ascii_alphanumeric).count();
+        Some(Self { before: format!("/{user}:"), text, after: Some(&from_at_sign[..=word_len]) })
     }
 
     /// Finds the password in `db?password=secret`. It extends to the end of the URL, because it may contain an `&`.
-    fn in_options(url: &'u str) -> Option<Self> {
+    fn in_options(after_scheme: &'u str) -> Option<Self> {
         let before = "password=";
-        url.split_once(before).map(|(_, text)| Self { before: before.to_owned(), text, after: None })
+        after_scheme.split_once(before).map(|(_, text)| Self { before: before.to_owned(), text, after: None })
     }
 
     /// Returns where `error` quotes the password, its beginning or its end. A piece is hidden with the rest of its word,
@@ -89,21 +93,21 @@ impl<'u> Password<'u> {
         let mut ranges = Vec::new();
         for (offset, before) in error.match_indices(&self.before) {
             let start = offset + before.len();
-            ranges.push(start..start + quoted_len(bytes[start..].iter(), password.iter()));
+            ranges.push(start..start + len_to_hide(bytes[start..].iter(), password.iter()));
         }
         for (end, _) in self.after.into_iter().flat_map(|after| error.match_indices(after)) {
-            // Without this check, the name in an email address at the same host would be hidden.
+            // Other text, such as `ada@db`, may also contain `after`.
             if bytes[..end].last() == password.last() {
-                ranges.push(end - quoted_len(bytes[..end].iter().rev(), password.iter().rev())..end);
+                ranges.push(end - len_to_hide(bytes[..end].iter().rev(), password.iter().rev())..end);
             }
         }
         ranges
     }
 }
 
-/// Returns the length of `password` if `error` begins with it. Otherwise, returns the length of their common prefix and of
-/// the rest of that word in `error`.
-fn quoted_len<'b>(
+/// Returns how many bytes of `error` to hide: the whole password, or else the bytes that match and the rest of their word.
+/// Both iterators run forwards from the password's start, or backwards from its end.
+fn len_to_hide<'b>(
     error: impl Iterator<Item = &'b u8> + Clone,
     password: impl ExactSizeIterator<Item = &'b u8>,
 ) -> usize {

@@ -74,13 +74,14 @@ async fn data_in_a_file_survives_a_kill() {
 
 #[test]
 fn refused_arguments_show_no_password() {
-    for url in ["riak://ada:Hunter2@db", "riak://ada:Hunter=2,x@db?tls=full", "riak://ada@db?password=Hunter2"] {
+    for url in ["riak://ada:Hunter2@db", "riak://ada:a=1,Hunter,b@db?tls=full", "riak://ada@db?password=Hunter2"] {
         for (args, error) in [
             (&["inspect", url][..], "name the port for protocol buffers"),
             (&["replay", "file", url], "name the port for protocol buffers"),
             (&[url], "unrecognized subcommand 'riak://ada"),
             (&[&format!("--listen={url}")], "write an IP address"),
             (&["--bucket-type", url], "for '--bucket-type"),
+            (&["--fail", url], "for '--fail"),
         ] {
             let (code, text) = outcome(args);
             assert!(code == 2 && text.contains(error) && !text.contains("Hunter"), "{args:?}: {text}");

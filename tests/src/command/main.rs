@@ -75,12 +75,7 @@ enum Command {
 fn main() -> ExitCode {
     let arguments = match Arguments::try_parse() {
         Ok(arguments) => arguments,
-        Err(error) if error.use_stderr() => {
-            let arguments: Vec<String> =
-                env::args_os().map(|argument| argument.to_string_lossy().into_owned()).collect();
-            print_message(hide_passwords(&error.to_string(), &arguments).trim_end());
-            return ExitCode::from(2);
-        }
+        Err(error) if error.use_stderr() => return report_usage_error(error),
         Err(help) => help.exit(),
     };
     // Each connection takes an open file, and most systems allow 1,024 of them unless a program asks for more.
@@ -102,6 +97,17 @@ fn main() -> ExitCode {
     // Does not wait for threads that read standard input or look up a name.
     runtime.shutdown_background();
     ended.unwrap_or_else(|error| fail(&error))
+}
+
+/// Prints why the arguments are refused, without the passwords of URLs, and returns the exit code.
+fn report_usage_error(error: clap::Error) -> ExitCode {
+    let arguments: Vec<String> = env::args_os().map(|argument| argument.to_string_lossy().into_owned()).collect();
+    // Options such as `--bucket-type` split their value, and quote pieces in which no password can be recognised. So the
+    // error comes from arguments without passwords, unless these are valid.
+    let without_passwords = arguments.iter().map(|argument| hide_passwords(argument, &arguments));
+    let error = Arguments::try_parse_from(without_passwords).err().filter(clap::Error::use_stderr).unwrap_or(error);
+    print_message(hide_passwords(&error.to_string(), &arguments).trim_end());
+    ExitCode::from(2)
 }
 
 fn fail(error: &str) -> ExitCode {

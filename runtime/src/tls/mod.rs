@@ -16,7 +16,8 @@
 //! - An X.509 version 3 certificate that is not an authority's (`CA:FALSE`), with an RSA key of at least 2048 bits, an
 //!   ECDSA key on P-256, P-384 or, except with the provider `ring`, P-521, or an Ed25519 key, signed with SHA-256 or
 //!   stronger. `openssl x509 -req` makes a version 1 certificate unless it is given extensions. Authorities may have
-//!   version 1 certificates. From clients, only Riak accepts them: `Server::mutual_tls` and `riak-node --tls` refuse them.
+//!   version 1 certificates. Only Riak accepts a client certificate of version 1: `Server::mutual_tls` and
+//!   `riak-node --tls` refuse it.
 //! - The host's name among the certificate's subject alternative names, or
 //!   [`Verify::Chain`].
 //! - For clients with a certificate, its authority in the file that `ssl.cacertfile` in riak.conf names.

@@ -261,8 +261,19 @@ async fn others_write_the_tag_of_a_struct_twice() {
         others: BTreeMap<String, Value>,
     }
 
+    #[derive(Debug, Serialize, Deserialize)]
+    #[serde(tag = "kind")]
+    struct Flattened {
+        a: u32,
+    }
+
     let riak = connect_with(&json!({"kind": "Tagged"})).await;
     riak.typed::<Tagged>().update("ada", |_| ()).await.unwrap();
     let content = riak.objects().fetch(&ada()).await.unwrap().resolve(&Newest).0.unwrap();
     assert_eq!(content.value, r#"{"kind":"Tagged","kind":"Tagged"}"#);
+
+    let riak = connect_with(&json!({"visits": 1, "kind": "Flattened", "a": 1})).await;
+    riak.typed::<User<Flattened>>().update("ada", |_| ()).await.unwrap();
+    let content = riak.objects().fetch(&ada()).await.unwrap().resolve(&Newest).0.unwrap();
+    assert_eq!(content.value, r#"{"visits":1,"kind":"Flattened","a":1,"kind":"Flattened"}"#);
 }

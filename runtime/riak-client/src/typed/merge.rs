@@ -20,8 +20,8 @@ use std::hash::{BuildHasher, Hash};
 /// value is lost**. In a map, that happens even if the siblings have changed different keys, so a map whose values change
 /// concurrently belongs in a [Riak map](crate::RiakMap).
 ///
-/// `check_merge` refuses such ties whichever value is kept. So make sure that your merge keeps `self`, and leave only these ties
-/// out of the test.
+/// `check_merge` refuses a tie between two values whichever value is kept. So make sure that your merge keeps `self`, and leave
+/// only the ties out of the test.
 ///
 /// ```
 /// use riak_client::typed::{Merge, check_merge};
@@ -147,7 +147,7 @@ impl std::error::Error for MergeFault {}
 /// at a time, and that merging a sibling again changes nothing.
 ///
 /// Three values are enough to find each fault, so call this function in a property test with three random values.
-/// A merge that keeps `self` in a tie is refused, too: see [`Merge`].
+/// A merge that keeps `self` in a tie is refused, and loses the other value: see [`Merge`].
 ///
 /// ```
 /// use riak_client::typed::check_merge;

@@ -89,6 +89,19 @@ fn refused_arguments_show_no_password() {
     }
 }
 
+#[test]
+fn hiding_a_password_keeps_the_rest_of_the_error() {
+    let valid_type = r#"t:{"backend":"riak://db?password=Hunter2"}"#;
+    for (args, error) in [
+        (&["inspect", "riak://ada:Hunter2@db?tls=full"][..], "invalid value 'riak://ada:…@db?tls=full' for"),
+        (&["--bucket-type", valid_type, "--nodes", "0"], "invalid value '0' for '--nodes"),
+        (&["--grant", "riak://ada:a=Hunter2@db"], "--tls"),
+    ] {
+        let (code, text) = outcome(args);
+        assert!(code == 2 && text.contains(error) && !text.contains("Hunter"), "{args:?}: {text}");
+    }
+}
+
 /// A client that can connect gets responses, so the node does not listen while it waits for a data file that another
 /// node has open.
 #[tokio::test]

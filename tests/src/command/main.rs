@@ -28,6 +28,7 @@ use std::env;
 use std::io::{self, Write};
 use std::process::ExitCode;
 
+use clap::error::ContextKind;
 use clap::{ArgAction, CommandFactory, Parser, Subcommand};
 use riak_dynamic::arguments::completions;
 use riak_dynamic::refused_urls::hide_passwords;
@@ -75,7 +76,7 @@ enum Command {
 fn main() -> ExitCode {
     let arguments = match Arguments::try_parse() {
         Ok(arguments) => arguments,
-        Err(error) if error.use_stderr() => return report_usage_error(error),
+        Err(error) if error.use_stderr() => return report_usage_error(&error),
         Err(help) => help.exit(),
     };
     // Each connection takes an open file, and most systems allow 1,024 of them unless a program asks for more.
@@ -100,13 +101,19 @@ fn main() -> ExitCode {
 }
 
 /// Prints why the arguments are refused, without the passwords of URLs, and returns the exit code.
-fn report_usage_error(error: clap::Error) -> ExitCode {
+fn report_usage_error(error: &clap::Error) -> ExitCode {
     let arguments: Vec<String> = env::args_os().map(|argument| argument.to_string_lossy().into_owned()).collect();
+    let hide = |text: &String| hide_passwords(text, &arguments);
+    let refused_value = |error: &clap::Error| error.get(ContextKind::InvalidValue).map(ToString::to_string);
+    let hidden_value = refused_value(error).as_ref().map(hide);
     // Options such as `--bucket-type` split their value, and quote pieces in which no password can be recognised. So the
-    // error comes from arguments without passwords, unless these are valid.
-    let without_passwords = arguments.iter().map(|argument| hide_passwords(argument, &arguments));
-    let error = Arguments::try_parse_from(without_passwords).err().filter(clap::Error::use_stderr).unwrap_or(error);
-    print_message(hide_passwords(&error.to_string(), &arguments).trim_end());
+    // arguments are parsed again with their passwords hidden. That can make another argument invalid, so the second error is
+    // used only if it refuses the same value.
+    let text = match Arguments::try_parse_from(arguments.iter().map(hide)) {
+        Err(second) if hidden_value.is_some() && refused_value(&second) == hidden_value => second.to_string(),
+        _ => hide(&error.to_string()),
+    };
+    print_message(text.trim_end());
     ExitCode::from(2)
 }
 

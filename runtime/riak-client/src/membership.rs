@@ -33,7 +33,7 @@ const MIN_TIME_LIMIT: Duration = Duration::from_secs(12);
 ///
 /// A response that names only one node leaves the list as it is. A node that has lost its data, or has not joined yet, reports
 /// only itself, and without the members in its list, the client could not return to them. So while a single node is
-/// reported, the list keeps stale addresses, and gets no new one.
+/// reported, the list keeps stale addresses, and gets no new address.
 ///
 /// Riak does not name a node that listens on several addresses. If the cluster names some of the known nodes, the other
 /// known nodes therefore stay in the list for as long as they work.
@@ -65,7 +65,7 @@ impl Discover for Membership {
                 Ok(response) => {
                     let is_local = cluster.nodes().iter().any(|node| is_loopback(node.host()));
                     let mut nodes = usable_nodes(&response, is_local);
-                    // If the node's address is unusable, such as `0.0.0.0`, the empty result reports that as `NoNodes`.
+                    // If the node's address is unusable, such as `0.0.0.0`, `nodes` is empty, which causes `NoNodes`.
                     if response.up_nodes.len() == 1 && !nodes.is_empty() {
                         return Ok(cluster.nodes());
                     }

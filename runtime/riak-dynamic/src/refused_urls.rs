@@ -24,7 +24,7 @@ pub fn contains_url(argument: &str) -> bool {
 
 /// Returns `error` with `…` in place of the passwords of the `riak://` URLs in `arguments`. The URLs need not be valid.
 ///
-/// A password, or a piece of it, is hidden only if the error also quotes the text before or after the password.
+/// A password, or a piece of it, is hidden only if the error also quotes the text directly before or after the password.
 ///
 /// ```
 /// use riak_dynamic::refused_urls::hide_passwords;

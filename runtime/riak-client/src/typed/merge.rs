@@ -147,7 +147,7 @@ impl std::error::Error for MergeFault {}
 /// at a time, and that merging a sibling again changes nothing.
 ///
 /// Three values are enough to find each fault, so call this function in a property test with three random values.
-/// A merge that keeps `self` in a tie is refused, and loses the other value: see [`Merge`].
+/// A merge that keeps `self` in a tie loses the other value, and is refused: see [`Merge`].
 ///
 /// ```
 /// use riak_client::typed::check_merge;

@@ -4,11 +4,12 @@ use std::future::ready;
 use std::sync::mpsc;
 
 use riak_client::client::NotSent;
+use riak_client::operation::Request;
 use riak_client::riak_kv::rpb_aae_fold_erase_keys_req::ChangeMethod;
 use riak_client::riak_kv::{
     RpbAaeFoldEraseKeysReq, RpbAaeFoldKeyCountResp, RpbAaeFoldReapTombsReq, RpbAaeFoldRepairKeysReq, RpbKeysCount,
 };
-use riak_client::{CallError, Decode, Message, Owned, Request, Riak};
+use riak_client::{CallError, Decode, Message, Owned, Riak};
 use riak_runtime::server::{Service, unary};
 use riak_testkit::Node;
 

@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use futures_util::future::join_all;
+use riak_client::operation::Request;
 use riak_client::riak_kv::rpb_index_req::IndexQueryType;
 use riak_client::riak_kv::{RpbCSBucketReq, RpbGetReq, RpbIndexReq, RpbIndexResp, RpbListKeysReq, RpbMapRedReq};
 use riak_client::{
-    Blob, CallError, CallOptions, Checked, Message, MessageCode, ObjectError, Quorum, Quorums, Request, Riak,
-    RiakObject, client,
+    Blob, CallError, CallOptions, Checked, Message, MessageCode, ObjectError, Quorum, Quorums, Riak, RiakObject, client,
 };
 use riak_runtime::server::unary;
 use riak_testkit::{Cluster, Network, Node};

@@ -62,9 +62,9 @@ pub(crate) fn derive(input: &DeriveInput) -> TokenStream {
         if !member.is_optional && !depends_on_parameter(ty, &input.generics) {
             checks.extend(default_check(ty, &input.generics, &client));
         }
-        reads.push(quote!(#ident: #client::MapFields::#method::<#ty>(fields, #field)?));
+        reads.push(quote!(#ident: #client::data_type::MapFields::#method::<#ty>(fields, #field)?));
         let value = if member.is_optional { quote!(self.#ident.as_ref()) } else { quote!(&self.#ident) };
-        changes.push(quote!(#client::MapChanges::#method::<#ty>(&mut changes, #field, #value);));
+        changes.push(quote!(#client::typed::MapChanges::#method::<#ty>(&mut changes, #field, #value);));
     }
     let map = if errors.is_some() {
         quote!(::core::unreachable!())
@@ -75,13 +75,13 @@ pub(crate) fn derive(input: &DeriveInput) -> TokenStream {
         #checks
 
         #[automatically_derived]
-        impl #impl_generics #client::MapValue for #ident #type_generics #where_clause {
-            const TYPE: #client::MapFieldType = #client::MapFieldType::Map;
+        impl #impl_generics #client::typed::MapValue for #ident #type_generics #where_clause {
+            const TYPE: #client::data_type::MapFieldType = #client::data_type::MapFieldType::Map;
 
             fn read(
                 stored: &#client::riak_dt::MapEntry,
             ) -> ::core::result::Result<Self, #client::typed::ValueFault> {
-                let fields = #client::MapFields::within(stored);
+                let fields = #client::data_type::MapFields::within(stored);
                 #map
             }
 
@@ -90,7 +90,7 @@ pub(crate) fn derive(input: &DeriveInput) -> TokenStream {
                 stored: ::core::option::Option<&#client::riak_dt::MapEntry>,
                 update: #client::riak_dt::MapUpdate,
             ) -> ::core::option::Option<#client::riak_dt::MapUpdate> {
-                let mut changes = #client::MapChanges::of(stored);
+                let mut changes = #client::typed::MapChanges::of(stored);
                 #(#changes)*
                 changes.end(update)
             }
@@ -201,7 +201,7 @@ fn default_check(ty: &Type, generics: &Generics, client: &TokenStream) -> TokenS
     let span = ty.span().resolved_at(Span::call_site());
     let ty = with_static(quote!(#ty), generics);
     // The text is not the format string, because a type may contain braces, as in `Code<{ 1 + 1 }>`.
-    quote_spanned!(span=> const _: () = ::core::assert!(<#ty as #client::MapValue>::DEFAULT_IS_NOTHING, "{}", #error);)
+    quote_spanned!(span=> const _: () = ::core::assert!(<#ty as #client::typed::MapValue>::DEFAULT_IS_NOTHING, "{}", #error);)
 }
 
 /// Returns the bounds of a generic struct, for the members whose types depend on a parameter.
@@ -223,8 +223,8 @@ fn bounds(input: &DeriveInput, members: &[Member<'_>], client: &TokenStream) -> 
         }
         bounds.push(match (&member.field, member.is_optional) {
             (None, _) => quote!(#ty: ::core::default::Default),
-            (Some(_), true) => quote!(#ty: #client::MapValue),
-            (Some(_), false) => quote!(#ty: #client::MapValue + ::core::default::Default),
+            (Some(_), true) => quote!(#ty: #client::typed::MapValue),
+            (Some(_), false) => quote!(#ty: #client::typed::MapValue + ::core::default::Default),
         });
     }
     bounds

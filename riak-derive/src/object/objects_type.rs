@@ -41,7 +41,7 @@ impl<'o> ObjectsType<'o> {
         let Object { input, client, .. } = object;
         let (ident, (_, arguments, _)) = (&input.ident, input.generics.split_for_impl());
         let (transport, mut generics) = (unused_name(input, 'C'), input.generics.clone());
-        generics.params.push(parse_quote!(#transport = #client::Cluster));
+        generics.params.push(parse_quote!(#transport = #client::client::Cluster));
         Self { object, name: objects_name(input), user_type: quote!(#ident #arguments), transport, generics }
     }
 
@@ -107,7 +107,7 @@ impl<'o> ObjectsType<'o> {
         let (parameters, arguments, _) = generics.split_for_impl();
         // A query reads objects, so it needs the same bounds as the impl of `RiakObject`.
         let mut predicates = object.generics_with_bounds().make_where_clause().clone();
-        predicates.predicates.push(parse_quote!(#transport: #client::Call + ::std::clone::Clone));
+        predicates.predicates.push(parse_quote!(#transport: #client::client::Call + ::std::clone::Clone));
         (!methods.is_empty()).then(|| quote!(impl #parameters #name #arguments #predicates { #methods }))
     }
 

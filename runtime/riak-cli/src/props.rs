@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
+use riak_client::object::ConcurrentWrites;
 use riak_client::riak::{RpbBucketProps, RpbGetBucketReq, RpbSetBucketReq};
-use riak_client::{CallError, ConcurrentWrites, Riak, ServerErrorKind};
+use riak_client::{CallError, Riak, ServerErrorKind};
 use riak_dynamic::bucket_props;
 use tokio::time::{Instant, sleep};
 

@@ -187,30 +187,3 @@ pub use {
     riak_derive::{RiakMap, RiakObject, RiakTerm},
     typed::{Counter, Merge, ObjectError, RiakMap, RiakObject, RiakTerm, Typed, starting_with},
 };
-
-// Few programs name the items below, so only their modules document them. `tests/hidden_paths.rs` keeps these paths.
-#[cfg(feature = "tls-no-provider")]
-#[doc(hidden)]
-pub use riak_runtime::tls::{TlsError, Verify};
-#[doc(hidden)]
-pub use riak_runtime::{Answer, FrameReader, Framed, Operation, Request, WriteBuffer};
-#[cfg(feature = "client")]
-#[doc(hidden)]
-pub use {
-    bulk::{Bulk, Results},
-    client::{
-        Attempt, Balance, BreakerConfig, BreakerState, Call, CallExt, Candidate, Cluster, ClusterConfig, ClusterStats,
-        Connection, ConnectionConfig, ConnectionError, InvalidNode, LeastLoaded, Node, NodeStats, PoolConfig,
-        PoolStats, QueueLimit, Responses, RetryConfig, RoundRobin, Tried, With,
-    },
-    config::{Discovery, DiscoverySource, IntoConfig, Membership, Parameter, Secret},
-    data_type::{Blind, Causality, Context, DataTypes, Map, MapFieldType, MapFields, Removes, Seen, Set},
-    index::{IndexEntries, IndexEntry, IndexPages},
-    object::{ConcurrentWrites, Object, Objects, Siblings},
-};
-#[cfg(feature = "derive")]
-#[doc(hidden)]
-pub use {
-    map_reduce::{MapReduce, MapReduceResults, PhaseResults},
-    typed::{MapChanges, MapValue, TypedMap},
-};

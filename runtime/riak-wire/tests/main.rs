@@ -4,7 +4,6 @@ extern crate riak_wire as riak_runtime;
 
 #[cfg(all(feature = "derive", feature = "json"))]
 mod equal_names;
-mod hidden_paths;
 #[cfg(all(feature = "derive", feature = "json"))]
 mod json;
 mod serde;

@@ -69,7 +69,7 @@ pub use writer::Writer;
 pub(crate) use writer::too_long;
 
 // For generated and derived code. Each item is hidden where it is defined, because rustdoc ignores an attribute here when
-// it copies this module into `riak-runtime`. `tests/hidden_paths.rs` names the items, so that none is removed unnoticed.
+// it copies this module into `riak-runtime`.
 pub use {
     condition::Condition,
     delimited::{Bytes, Text, text_field},

@@ -4,8 +4,8 @@
 use std::collections::BTreeMap;
 use std::marker::PhantomData;
 
-use riak_client::typed::IndexQuery;
-use riak_client::{MapValue, Riak, RiakMap, RiakObject, RiakTerm};
+use riak_client::typed::{IndexQuery, MapValue};
+use riak_client::{Riak, RiakMap, RiakObject, RiakTerm};
 use riak_runtime::{Message, RiakMessage};
 use serde::{Deserialize, Serialize};
 

@@ -6,7 +6,7 @@
 use riak_runtime::Blob;
 
 use super::MapValue;
-use crate::MapFields;
+use crate::data_type::MapFields;
 use crate::riak_dt::{MapEntry, MapField, MapOp, MapUpdate};
 
 /// The update that writes the changes of a struct to a stored map. The code of `#[derive(RiakMap)]` adds one field at a

@@ -11,11 +11,12 @@ use std::str::FromStr;
 use riak_runtime::Blob;
 
 use super::{Counter, MapChanges};
+use crate::RiakTerm;
+use crate::data_type::MapFields;
 use crate::riak_dt::map_field::MapFieldType;
 use crate::riak_dt::map_update::FlagOp;
 use crate::riak_dt::{CounterOp, MapEntry, MapUpdate, SetOp};
 use crate::typed::ValueFault;
-use crate::{MapFields, RiakTerm};
 
 /// A type that a field of a map can have.
 ///

@@ -7,7 +7,7 @@ use std::time::Duration;
 use riak_client::client::{BreakerState, Call};
 use riak_client::riak::{RpbBucketProps, RpbSetBucketReq};
 use riak_client::riak_dt::{CounterOp, DtFetchReq, DtFetchResp, DtOp, DtUpdateReq};
-use riak_client::riak_kv::{RpbContent, RpbGetReq, RpbGetResp, RpbPutReq};
+use riak_client::riak_kv::{RpbContent, RpbDelReq, RpbGetReq, RpbGetResp, RpbPutReq};
 use riak_client::{
     CallError, Coded, Counter, DataType, Decode, Fetched, Frame, Location, Newest, ObjectError, Quorum, Quorums, Riak,
     RiakMap, RiakObject, ServerErrorKind, SetUpdate, Update,
@@ -192,7 +192,7 @@ async fn typed_objects_are_found_while_fallback_nodes_respond_first() {
     let orders = Riak::over(FallbackResponses::new(riak.carrier())).typed::<Order>();
     assert_eq!(orders.get("1").await.unwrap().unwrap(), order("1", &["nuts"]));
     assert_eq!(orders.get_many(["0", "1"]).all().await.unwrap().len(), 1);
-    assert_eq!(orders.by_customer(7).all().await.unwrap().len(), 1);
+    assert_eq!(orders.by_customer(7).stream().all().await.unwrap().len(), 1);
     assert!(matches!(orders.create(&order("1", &[])).await, Err(ObjectError::Exists(_))));
     orders.update("1", |order| order.articles.push("figs".into())).await.unwrap();
     orders.update_or_create(&order("1", &[]), |order| order.articles.push("oats".into())).await.unwrap();
@@ -244,6 +244,54 @@ async fn a_cluster_finds_an_object_while_two_of_its_three_primary_nodes_are_down
         }
     }
     assert!(missing > 0, "the fallbacks never responded first");
+}
+
+#[tokio::test]
+async fn quorums_and_bulks_miss_no_object_while_two_of_five_nodes_are_down() {
+    let cluster = Node::builder().nodes(5).start().await.unwrap();
+    let riak = Riak::connect(cluster[4].addr()).await.unwrap();
+    let locations = |bucket: &'static str| (0..100).map(move |number| Location::new(bucket, number.to_string()));
+    // Each method has its own bucket, because a read repairs the objects that it finds.
+    for location in ["quorums", "gets", "deletes"].into_iter().flat_map(locations) {
+        riak.objects().store_blindly(&location, RpbContent::new("v")).await.unwrap();
+    }
+    cluster[..2].iter().for_each(Node::stop);
+    let strict = riak.with_quorums(Quorums::new().r(Quorum::QUORUM));
+    for location in locations("quorums") {
+        assert!(matches!(strict.objects().fetch(&location).await.unwrap(), Fetched::Found(_)), "{location}");
+    }
+    let get_all = async |bucket| riak.bulk().get_many(locations(bucket).map(|location| location.get())).all().await;
+    assert!(get_all("gets").await.into_iter().all(|found| found.unwrap().content.len() == 1));
+    let deleted = riak
+        .bulk()
+        .delete_many(locations("deletes").map(|at| RpbDelReq::new(at.bucket().clone(), at.key().clone())))
+        .all()
+        .await;
+    assert!(deleted.iter().all(Result::is_ok));
+    assert!(get_all("deletes").await.into_iter().all(|found| found.unwrap() == RpbGetResp::default()));
+}
+
+/// On a real cluster, only one replica has each object: the others are as after an outage.
+#[tokio::test]
+async fn bulks_get_and_delete_objects_on_a_single_replica() {
+    let riak = connect().await;
+    let locations = |bucket: &'static str| (0..50).map(move |number| Location::new(bucket, number.to_string()));
+    for location in locations("gets").chain(locations("deletes")) {
+        let put = RpbPutReq::new(location.bucket().clone(), RpbContent::new("v")).with_key(location.key().clone());
+        riak.kv().put(put.with_n_val(1)).await.unwrap();
+    }
+    let count = async |bucket| {
+        let found = riak.bulk().get_many(locations(bucket).map(|location| location.get())).all().await;
+        found.into_iter().map(|found| found.unwrap().content.len()).sum::<usize>()
+    };
+    assert_eq!(count("gets").await, 50);
+    let deleted = riak
+        .bulk()
+        .delete_many(locations("deletes").map(|at| RpbDelReq::new(at.bucket().clone(), at.key().clone())))
+        .all()
+        .await;
+    assert!(deleted.iter().all(Result::is_ok), "{deleted:?}");
+    assert_eq!(count("deletes").await, 0);
 }
 
 /// Responses take half a second, as on busy machines, and two of five nodes are down, as while the cluster restarts.
@@ -305,10 +353,10 @@ async fn the_pr_of_a_client_applies_to_the_first_read_only() {
     behind.with_quorums(pr).objects().fetch(&location).await.unwrap();
     assert_eq!(take_prs(), [Some(Quorum::ALL), Some(Quorum(0))]);
 
-    // `r` turns off the second read in any layer.
+    // `r` does not turn off the second read.
     for (inner, outer) in [(r, pr), (pr, r)] {
         behind.with_quorums(inner).with_quorums(outer).objects().fetch(&location).await.unwrap();
-        assert_eq!(take_prs(), [Some(Quorum::ALL)]);
+        assert_eq!(take_prs(), [Some(Quorum::ALL), Some(Quorum(0))]);
     }
 }
 
@@ -335,17 +383,17 @@ async fn reads_are_not_repeated_if_their_quorums_are_set_or_they_find_a_tombston
         assert_eq!(behind.objects().fetch(&location).await.unwrap(), Fetched::NotFound);
         assert_eq!(behind.objects().fetch_or_fail(location.get()).await.unwrap(), Fetched::NotFound);
         assert_eq!(behind.typed::<Order>().get("1").await.unwrap(), None);
-        assert_eq!(calls.take_reads().len(), 3, "{quorums:?}");
+        assert_eq!(calls.take_reads().len(), 6, "{quorums:?}");
     }
     behind.with_quorums(Quorums::new().w(2)).objects().fetch(&location).await.unwrap();
     assert_eq!(calls.take_reads().len(), 2);
 
     // Quorums also apply beneath a layer of the program's own.
     riak.kv().put(RpbPutReq { key: Some("k".into()), ..RpbPutReq::new("b", RpbContent::new("v")) }).await.unwrap();
-    for (quorums, expected) in [(Quorums::new().w(2), true), (Quorums::new().r(2), false)] {
+    for quorums in [Quorums::new().w(2), Quorums::new().r(2)] {
         let strict = riak.with_quorums(quorums);
         let found = Riak::over(FallbackResponses::new(strict.carrier())).objects().fetch(&location).await.unwrap();
-        assert_eq!(found != Fetched::NotFound, expected, "{quorums:?}");
+        assert_ne!(found, Fetched::NotFound, "{quorums:?}");
     }
 
     // A tombstone is a result.

@@ -15,6 +15,8 @@ use riak_runtime::{Message, Request};
 use crate::Riak;
 use crate::checked::Checked;
 use crate::jobs::{Job, ResultOrder, run_jobs};
+use crate::object::ReplicaReader;
+use crate::object::time_limit::TimeLimit;
 use crate::riak_kv::{RpbDelReq, RpbGetReq, RpbGetResp, RpbPutReq, RpbPutResp};
 use crate::riak_services::RpbDelResp;
 
@@ -26,7 +28,7 @@ pub(crate) const DEFAULT_CONCURRENCY: usize = 64;
 /// No task is spawned.
 #[derive(Debug)]
 pub struct Bulk<C> {
-    call: Checked<C>,
+    riak: Riak<C>,
     concurrency: usize,
     order: ResultOrder,
 }
@@ -56,11 +58,7 @@ impl<C: Call> Riak<C> {
     where
         C: Clone,
     {
-        Bulk {
-            call: Checked::new(self.carrier().clone()),
-            concurrency: DEFAULT_CONCURRENCY,
-            order: ResultOrder::OfArrival,
-        }
+        Bulk { riak: self.clone(), concurrency: DEFAULT_CONCURRENCY, order: ResultOrder::OfArrival }
     }
 }
 
@@ -89,12 +87,14 @@ impl<C: Call + Clone> Bulk<C> {
     }
 
     /// Gets many objects. For an object that does not exist, the response has no content.
+    ///
+    /// An object that is not found is read again, as [`Objects`](crate::object::Objects) describes.
     pub fn get_many<'c, I>(self, requests: I) -> Results<'c, RpbGetResp>
     where
         I: IntoIterator<Item = RpbGetReq, IntoIter: Send + 'c>,
         C: 'c,
     {
-        self.call_many(requests)
+        self.run(requests, |riak, request| Get { riak, request })
     }
 
     /// Stores many objects.
@@ -110,20 +110,19 @@ impl<C: Call + Clone> Bulk<C> {
 
     /// Deletes many objects.
     ///
-    /// **A delete can succeed and delete nothing.** Without a vector clock, Riak first reads the object, and while two of its
-    /// nodes are down, that read can miss it. `pr` with a quorum prevents that, but not after a node has lost its data.
-    /// Vector clocks from [`get_many`](Self::get_many) are not enough either, because that method makes no second read, and can
-    /// miss the object, too. So if each delete counts, use `typed().delete`, or [`Objects::delete`](crate::Objects::delete)
-    /// with the vector clock from [`Objects::fetch`](crate::Objects::fetch).
+    /// For a request without a vector clock, the object is read first, as by [`get_many`](Self::get_many), and the values
+    /// that this read finds are deleted. Otherwise, Riak could miss the object while nodes are down, and delete nothing.
+    /// A delete that fails may have been applied: see [`CallError::may_have_been_applied`].
     pub fn delete_many<'c, I>(self, requests: I) -> Results<'c, RpbDelResp>
     where
         I: IntoIterator<Item = RpbDelReq, IntoIter: Send + 'c>,
         C: 'c,
     {
-        self.call_many(requests)
+        self.run(requests, |riak, request| Delete { riak, request })
     }
 
-    /// Makes many calls with requests of one type, each of which gets a single response.
+    /// Makes many calls with requests of one type, each of which gets a single response. Like [`Riak::kv`], this sends
+    /// only the given requests: for objects, use [`get_many`](Self::get_many) and [`delete_many`](Self::delete_many).
     ///
     /// A call that times out because of the other calls, or because the results were not polled, is repeated,
     /// unless it may have changed data.
@@ -135,16 +134,26 @@ impl<C: Call + Clone> Bulk<C> {
         I: IntoIterator<Item = R, IntoIter: Send + 'c>,
         C: 'c,
     {
-        let call = self.call.clone();
-        let jobs = stream::iter(requests).map(move |request| SingleCall { call: call.clone(), request });
-        let results = run_jobs(&self.call, jobs, self.concurrency, self.order);
+        self.run(requests, |riak, request| SingleCall { riak, request })
+    }
+
+    /// Runs a job for each request.
+    fn run<'c, I, J>(self, requests: I, job: fn(Riak<C>, I::Item) -> J) -> Results<'c, J::Output>
+    where
+        I: IntoIterator<Item: 'c, IntoIter: Send + 'c>,
+        J: Job + 'c,
+        C: 'c,
+    {
+        let riak = self.riak.clone();
+        let jobs = stream::iter(requests).map(move |request| job(riak.clone(), request));
+        let results = run_jobs(self.riak.carrier(), jobs, self.concurrency, self.order);
         Results { results: results.map(|(index, _, result)| (index, result)).boxed() }
     }
 }
 
 /// The call for one request.
 struct SingleCall<C, R> {
-    call: C,
+    riak: Riak<C>,
     request: R,
 }
 
@@ -155,7 +164,7 @@ impl<C: Call, R: Request> Job for SingleCall<C, R> {
     const IS_LONG: bool = matches!(R::OPERATION.cost, Cost::Long);
 
     fn run(&self) -> impl Future<Output = Result<R::Response, CallError>> + Send {
-        unary(&self.call, &self.request)
+        unary(Checked::new(self.riak.carrier()), &self.request)
     }
 
     fn request_len(&self) -> usize {
@@ -163,6 +172,82 @@ impl<C: Call, R: Request> Job for SingleCall<C, R> {
     }
 
     fn response_len(response: &R::Response) -> usize {
+        response.encoded_len()
+    }
+}
+
+/// The reads of one object.
+struct Get<C> {
+    riak: Riak<C>,
+    request: RpbGetReq,
+}
+
+impl<C: Call> Job for Get<C> {
+    type Output = RpbGetResp;
+
+    const IS_READ: bool = true;
+
+    async fn run(&self) -> Result<RpbGetResp, CallError> {
+        // Without its clock, a tombstone would look like "not found", and the second read could find the deleted value on a
+        // replica that has missed the delete.
+        let request = RpbGetReq { deletedvclock: Some(true), ..self.request.clone() };
+        let mut response = ReplicaReader::DEFAULT.get(&self.riak, &request).await?;
+        if response.content.is_empty() && self.request.deletedvclock != Some(true) {
+            response.vclock = None;
+        }
+        Ok(response)
+    }
+
+    fn request_len(&self) -> usize {
+        self.request.encoded_len()
+    }
+
+    fn response_len(response: &RpbGetResp) -> usize {
+        response.encoded_len()
+    }
+}
+
+/// The delete of one object, after a read of its clock if the request has none.
+struct Delete<C> {
+    riak: Riak<C>,
+    request: RpbDelReq,
+}
+
+impl<C: Call> Job for Delete<C> {
+    type Output = RpbDelResp;
+
+    const IS_READ: bool = false;
+
+    async fn run(&self) -> Result<RpbDelResp, CallError> {
+        let Self { riak, request } = self;
+        if request.vclock.as_ref().is_some_and(|clock| !clock.is_empty()) {
+            return riak.kv().delete(request).await;
+        }
+        let limit = TimeLimit::of(riak.carrier());
+        let &RpbDelReq { r, pr, timeout, sloppy_quorum, n_val, .. } = request;
+        let head = RpbGetReq {
+            r#type: request.r#type.clone(),
+            head: Some(true),
+            deletedvclock: Some(true),
+            r: r.or(request.rw),
+            pr,
+            timeout,
+            sloppy_quorum,
+            n_val,
+            ..RpbGetReq::new(request.bucket.clone(), request.key.clone())
+        };
+        let found = ReplicaReader::BEFORE_WRITE.get(&limit.apply_to(riak), &head).await?;
+        if found.content.is_empty() {
+            return Ok(RpbDelResp::default());
+        }
+        limit.apply_to(riak).kv().delete(RpbDelReq { vclock: found.vclock, ..request.clone() }).await
+    }
+
+    fn request_len(&self) -> usize {
+        self.request.encoded_len()
+    }
+
+    fn response_len(response: &RpbDelResp) -> usize {
         response.encoded_len()
     }
 }

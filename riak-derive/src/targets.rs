@@ -1,7 +1,6 @@
 //! The list of all attributes, with the items that each applies to.
 //!
-//! Invariant: on each [`Target`], an attribute is either used or an error. The member of a struct with
-//! `#[derive(RiakTerm)]` is not a target: its attributes are not read.
+//! Invariant: on each [`Target`], an attribute is either used or an error.
 
 use crate::attributes::Attributes;
 

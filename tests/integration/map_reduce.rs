@@ -8,6 +8,7 @@ use riak_client::riak_services::{RiakMapReduceServer, RiakMapReduceService};
 use riak_client::{Coded, Inputs, Location, MapReduceError, Riak, RiakObject, ServerErrorKind};
 use riak_runtime::server::{Failure, Replies};
 use riak_testkit::{DeleteMode, Node};
+use rust_decimal::Decimal;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -187,16 +188,20 @@ async fn results_have_the_requested_type() {
     assert!(reason.contains("expected u64"), "{reason}");
 }
 
-/// An object with several terms in the range is an input for each of them, so a sum counts it several times.
 #[tokio::test]
-async fn an_object_with_several_terms_in_the_range_is_counted_once_if_a_job_begins_with_a_union() {
+async fn an_object_with_several_terms_in_the_range_is_one_input() {
     let riak = connect_to_people().await;
     let index = |age: &'static str| RpbPair { value: Some(age.into()), ..RpbPair::new("age_int") };
     let content = RpbContent { indexes: vec![index("7"), index("8")], ..RpbContent::new("15") };
-    riak.objects().store_blindly(&Location::new("people", "twins"), content).await.unwrap();
-    let children = || riak.map_reduce_over(Inputs::index("people", "age_int", 0..=9));
-    assert_eq!(children().map_object_value().all::<u32>().await.unwrap(), [15, 15]);
-    assert_eq!(children().reduce_set_union().map_object_value().all::<u32>().await.unwrap(), [15]);
+    for bucket_type in ["default", "siblings"] {
+        let twins = Location::new("people", "twins").of_type(bucket_type);
+        riak.objects().store_blindly(&twins, content.clone()).await.unwrap();
+        let young = || riak.map_reduce_over(Inputs::index("people", "age_int", 0..=40).of_type(bucket_type));
+        assert_eq!(young().reduce_count_inputs().all::<u32>().await.unwrap(), [2]);
+        let mut values = young().map_object_value().all::<String>().await.unwrap();
+        values.sort();
+        assert_eq!(values, ["15", r#"{"age":36}"#]);
+    }
 }
 
 /// Until their tombstones are reaped, deleted objects are inputs with an empty value.
@@ -226,7 +231,10 @@ async fn errors_explain_invalid_jobs() {
         (riak.map_reduce_over(Inputs::index("people", "$key", "b"..="a")), "no term is in the range"),
         // The next jobs would crash Riak.
         (riak.map_reduce_over(Inputs::index("people", "name_bin", 1..=2)), "has text as its terms"),
-        (riak.map_reduce_over(Inputs::index("people", "age_int", 1.5..=2.5)), "has whole numbers as its terms"),
+        (riak.map_reduce_over(Inputs::index("people", "age_int", "1.5"..="2.5")), "has whole numbers as its terms"),
+        (riak.map_reduce_over(Inputs::index("people", "total_bin", Decimal::TWO..=Decimal::TEN)), "cannot select"),
+        (all().reduce_set_union().map_object_value(), "follows a reduce phase"),
+        (all().reduce_identity().link("_", "_"), "follows a reduce phase"),
         (all().keep(), "`keep` applies to a phase"),
         (all().map_object_value().arg(std::collections::BTreeMap::from([((), 1)])), "an argument is no JSON"),
     ] {
@@ -292,11 +300,10 @@ async fn a_reduce_phase_that_returns_keys_of_a_bucket_type_is_explained() {
         let locations = job.all::<(String, String, Option<String>, String)>().await.unwrap();
         assert!(matches!(&locations[..], [(_, key, _, name)] if key == "ulm" && name == "siblings"), "{locations:?}");
     }
-    assert_eq!(job().reduce_sort().map_object_value().all::<String>().await.unwrap(), ["Ulm"]);
 }
 
 #[tokio::test]
-async fn links_lead_into_the_default_type_unless_a_second_job_names_the_type() {
+async fn links_in_a_bucket_type_are_followed_by_a_second_job() {
     let riak = connect().await;
     let (ada, ulm) = (Location::new("people", "ada").of_type("plain"), Location::new("towns", "ulm"));
     riak.objects().store_blindly(&ulm, RpbContent::new("in default")).await.unwrap();
@@ -307,10 +314,30 @@ async fn links_lead_into_the_default_type_unless_a_second_job_names_the_type() {
     riak.objects().store_blindly(&ada, RpbContent { links: vec![link], ..RpbContent::new("Ada") }).await.unwrap();
     riak.objects().store_blindly(&ulm.of_type("plain"), RpbContent::new("in plain")).await.unwrap();
     let homes = || riak.map_reduce_over(Inputs::keys([ada.clone()])).link("_", "home");
-    assert_eq!(homes().map_object_value().all::<String>().await.unwrap(), ["in default"]);
+    let error = homes().map_object_value().all::<String>().await.unwrap_err();
+    assert!(matches!(&error, MapReduceError::Job(reason) if reason.contains("links have no bucket type")), "{error}");
 
     let links = homes().all::<(String, String, String)>().await.unwrap();
     let targets = Inputs::keys(links.into_iter().map(|(bucket, key, _tag)| Location::new(bucket, key)));
     let values = riak.map_reduce_over(targets.of_type("plain")).map_object_value().all::<String>().await.unwrap();
     assert_eq!(values, ["in plain"]);
+}
+
+#[tokio::test]
+async fn errors_quote_no_stored_values() {
+    let riak = connect().await;
+    let card = Location::new("cards", "ada");
+    riak.objects().store_blindly(&card, RpbContent::new(r#"{"pin":"secret"}"#)).await.unwrap();
+    let job = || riak.map_reduce_over(Inputs::keys([card.clone()]));
+    let of_object = job().map_object_value_list().all::<u32>().await.unwrap_err();
+    assert!(of_object.to_string().contains("for the object cards"), "{of_object:#?}");
+    for error in [
+        of_object,
+        job().map_object_value().all::<u32>().await.unwrap_err(),
+        job().map_object_value().all::<std::collections::BTreeMap<String, u32>>().await.unwrap_err(),
+        job().map_object_value().reduce_string_to_integer().all::<u32>().await.unwrap_err(),
+        job().map_object_value().reduce_sum().all::<u32>().await.unwrap_err(),
+    ] {
+        assert!(!format!("{error} {error:?}").contains("secret"), "{error}");
+    }
 }

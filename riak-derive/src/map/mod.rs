@@ -77,6 +77,7 @@ pub(crate) fn derive(input: &DeriveInput) -> TokenStream {
         #[automatically_derived]
         impl #impl_generics #client::typed::MapValue for #ident #type_generics #where_clause {
             const TYPE: #client::data_type::MapFieldType = #client::data_type::MapFieldType::Map;
+            const DEFAULT_IS_NOTHING: bool = true;
 
             fn read(
                 stored: &#client::riak_dt::MapEntry,
@@ -196,7 +197,9 @@ fn option_argument(ty: &Type) -> Option<&Type> {
 /// Emits a check that a field that a map lacks can be read as the default of the member's type.
 fn default_check(ty: &Type, generics: &Generics, client: &TokenStream) -> TokenStream {
     let name = quote!(#ty).to_string().replace(' ', "");
-    let error = format!("a map may lack this field, and `{name}` has no default for it: write `Option<{name}>`");
+    let error = format!(
+        "a map may lack this field, and `{name}` has no default for it: write `Option<{name}>`, or set `DEFAULT_IS_NOTHING` in a hand-written impl"
+    );
     // Use the span of the user's type, so that the compiler reports the error there.
     let span = ty.span().resolved_at(Span::call_site());
     let ty = with_static(quote!(#ty), generics);

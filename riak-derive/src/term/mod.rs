@@ -43,6 +43,7 @@ struct Settings {
 pub(crate) fn derive(input: &DeriveInput) -> TokenStream {
     let mut errors = Errors::default();
     let settings = read_settings(input, &mut errors);
+    check_members(input, &mut errors);
     let client = &settings.client;
     let mut generics = input.generics.clone();
     let mut warnings = TokenStream::new();
@@ -108,9 +109,32 @@ fn read_settings(input: &DeriveInput, errors: &mut Errors) -> Settings {
     Settings { client, is_text, sorts_like_member, rename_all }
 }
 
+/// Records an error for each `#[riak(…)]` attribute on a member of a struct, because the derive would ignore it.
+fn check_members(input: &DeriveInput, errors: &mut Errors) {
+    let Data::Struct(data) = &input.data else { return };
+    for field in &data.fields {
+        let attributes = Attributes::of("riak", &field.attrs);
+        // A struct can also derive `RiakMessage`, which reads the attributes of a member with `tag`.
+        if attributes.get("tag").is_some() {
+            continue;
+        }
+        for entry in attributes.entries() {
+            let name = entry.name.to_string();
+            let advice = if Target::Term.accepts(&name) { "write it before the struct" } else { "remove it" };
+            errors.add(&entry.name, format!("`{name}` has no effect on the member of a term: {advice}"));
+        }
+    }
+}
+
 /// Emits the required methods for a type with errors, so that uses of the type cause no follow-up errors.
 fn placeholder_items(client: &TokenStream) -> TokenStream {
     quote! {
+        const DEFAULT_IS_NOTHING: bool = true;
+
+        fn order() -> ::std::option::Option<#client::typed::Order<Self>> {
+            ::std::unreachable!()
+        }
+
         fn to_term(&self) -> #client::Blob {
             ::std::unreachable!()
         }

@@ -61,7 +61,7 @@ impl<'i> Newtype<'i> {
         let predicates = &mut generics.make_where_clause().predicates;
         if *is_text {
             predicates.push(parse_quote!(#member_type: ::std::fmt::Display));
-            predicates.push(parse_quote!(#member_type: ::std::str::FromStr<Err: ::std::fmt::Display>));
+            predicates.push(parse_quote!(#member_type: ::std::str::FromStr));
         } else {
             predicates.push(parse_quote!(#member_type: #client::RiakTerm));
         }
@@ -102,12 +102,14 @@ impl<'i> Newtype<'i> {
         };
         let order_function = self.order_function(&quote!(order), &member_order);
         let to_term = quote!(<#member_type as ::std::string::ToString>::to_string(&self.#member).into());
+        // The error of `FromStr` is dropped, because it may quote the stored text.
+        let reason = format!("the stored text is not a valid `{}`", quote!(#member_type).to_string().replace(' ', ""));
         let parse_member = quote! {
             <#member_type as ::std::str::FromStr>::from_str(term.to_str()?)
-                .map_err(|error| #client::typed::ValueFault::new(::std::format!("{term:?}: {error}")))?
+                .map_err(|_| #client::typed::ValueFault::new(#reason))?
         };
         let conversions = self.conversions(&to_term, &parse_member);
-        quote!(#order_function #conversions)
+        quote!(const DEFAULT_IS_NOTHING: bool = true; #order_function #conversions)
     }
 
     /// Emits `to_term` with this body, and `from_term`, in which `parse_member` makes the member from the variable `term`.

@@ -15,13 +15,16 @@ use crate::attributes::Attributes;
 use crate::errors::Errors;
 use crate::targets::Target;
 
-/// Emits `order`, `to_term` and `from_term`. `rule` is that of `rename_all`, and `client` is the path of `riak-client`.
+/// Emits the items of the impl. `rule` is that of `rename_all`, and `client` is the path of `riak-client`.
 pub(super) fn impl_items(data: &DataEnum, rule: RenameRule, client: &TokenStream, errors: &mut Errors) -> TokenStream {
     let variants: Vec<&Ident> = data.variants.iter().map(|variant| &variant.ident).collect();
     let terms = read_terms(data, rule, errors);
     let order_function = order_function(&variants, &terms, client);
     let term_list = terms.iter().map(|term| format!("`{}`", term.value())).collect::<Vec<_>>().join(", ");
+    let reason = format!("the stored text is none of {term_list}");
     quote! {
+        const DEFAULT_IS_NOTHING: bool = true;
+
         #order_function
 
         fn to_term(&self) -> #client::Blob {
@@ -34,9 +37,7 @@ pub(super) fn impl_items(data: &DataEnum, rule: RenameRule, client: &TokenStream
         fn from_term(term: &#client::Blob) -> ::std::result::Result<Self, #client::typed::ValueFault> {
             match term.to_str() {
                 #(::std::result::Result::Ok(#terms) => ::std::result::Result::Ok(Self::#variants),)*
-                _ => ::std::result::Result::Err(#client::typed::ValueFault::new(::std::format!(
-                    "{:?} is none of {}", term, #term_list
-                ))),
+                _ => ::std::result::Result::Err(#client::typed::ValueFault::new(#reason)),
             }
         }
     }

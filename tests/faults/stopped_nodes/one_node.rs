@@ -55,7 +55,7 @@ pub(crate) async fn check(data: &Data<'_>) {
         let expected = [Log::new(number, &["before", "during"]), Log::new(format!("new {number}"), &["during"])];
         assert_eq!(found.all().await.unwrap(), expected);
     }
-    assert_eq!(logs.by_owner(1).all().await.unwrap().len(), 2 * OBJECTS as usize);
+    assert_eq!(logs.by_owner(1).await.unwrap().len(), 2 * OBJECTS as usize);
     let found = data.riak.convergent().fetch(&data.location("sets", 0)).await.unwrap();
     assert!(matches!(found, Some(DataType::Set(set)) if set.elements.len() == 1 + OBJECTS as usize));
     let increments = i64::from(OBJECTS);

@@ -25,7 +25,7 @@ async fn an_index_is_queried_by_terms_and_ranges() {
     save_users(&riak, (5..=120).step_by(5)).await;
     let users = riak.typed::<User>();
     let ages = |found: Vec<User>| found.into_iter().map(|user| user.age).collect::<Vec<_>>();
-    assert_eq!(ages(users.by_age(35).all().await.unwrap()), [35]);
+    assert_eq!(ages(users.by_age(35).await.unwrap()), [35]);
     // Riak orders the terms as numbers.
     assert_eq!(ages(users.by_age(90..=105).stream().all().await.unwrap()), [90, 95, 100, 105]);
     assert_eq!(ages(users.by_age(..15).stream().all().await.unwrap()), [5, 10]);
@@ -129,6 +129,47 @@ async fn riaks_own_indexes_are_queried_by_their_names() {
     let users = riak.typed::<User>();
     assert_eq!(users.index::<String>("$key", "u002"..).keys().all().await.unwrap(), ["u002", "u003"]);
     assert_eq!(users.index::<String>("$bucket", "users").await.unwrap().len(), 3);
+}
+
+#[tokio::test]
+async fn the_name_of_an_index_may_have_its_suffix() {
+    let riak = connect().await;
+    save_users(&riak, 1..=3).await;
+    let users = riak.typed::<User>();
+    for name in ["age", "age_int", "Age_INT"] {
+        assert_eq!(users.index::<u32>(name, 2..).await.unwrap().len(), 2, "{name}");
+    }
+    let as_text = || users.index::<String>("age_int", "2");
+    for error in [
+        as_text().await.unwrap_err(),
+        as_text().keys().all().await.unwrap_err(),
+        as_text().page(5).await.unwrap_err(),
+        users.index::<u32>("email_bin", 2).await.unwrap_err(),
+    ] {
+        assert!(error.to_string().contains("does not fit the type of its terms"), "{error}");
+    }
+}
+
+#[tokio::test]
+async fn the_key_of_an_object_with_siblings_is_listed_once() {
+    let riak = connect().await;
+    let users = riak.typed::<User>();
+    for (name, age) in [("ada", 20), ("bob", 30), ("ada", 36)] {
+        users.save_blindly(&user(name, age)).await.unwrap();
+    }
+    assert_eq!(users.by_age(..).keys().all().await.unwrap(), ["ada", "bob"]);
+}
+
+#[tokio::test]
+async fn a_page_has_an_object_with_siblings_and_many_terms_once() {
+    let riak = connect().await;
+    let users = riak.typed::<User>();
+    let ada = |domain| User { emails: (0..10_000).map(|n| format!("{n}@{domain}")).collect(), ..user("ada", 36) };
+    for domain in ["a.example", "b.example"] {
+        users.save_blindly(&ada(domain)).await.unwrap();
+    }
+    let page = users.by_email(..).page(10).await.unwrap();
+    assert!(page.objects == [ada("b.example")]);
 }
 
 /// The query reads at most 64 objects ahead.

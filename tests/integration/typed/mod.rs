@@ -6,6 +6,7 @@ mod index_and_meta;
 mod indexes;
 mod model;
 mod nested_types;
+mod outdated_terms;
 mod pages;
 mod pages_with_siblings;
 mod ranges;

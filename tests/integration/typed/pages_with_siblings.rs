@@ -1,6 +1,5 @@
 //! In pages, an object with siblings behaves like the plain object that it merges to.
 
-use std::collections::HashSet;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 
@@ -218,39 +217,6 @@ async fn an_object_that_gets_a_sibling_between_the_listing_and_its_read_is_on_on
             *proxy.late_sibling.lock().unwrap() = Some(member("ada", new_age));
             let found = pages(|| riak.typed::<Member>().by_age(..), size).await;
             assert_eq!(found, expected.chunks(size as usize).collect::<Vec<_>>());
-        }
-    }
-}
-
-#[tokio::test]
-async fn the_order_of_a_hash_set_does_not_hide_the_terms_that_another_program_has_stored() {
-    #[derive(Serialize, Deserialize, RiakObject)]
-    #[riak(bucket = "tagged-posts", bucket_type = "siblings")]
-    struct Post {
-        #[riak(key)]
-        id: u32,
-        #[riak(index)]
-        tags: HashSet<String>,
-        #[riak(merge = max)]
-        views: u32,
-    }
-    let riak = connect().await;
-    let (posts, ids) = (riak.typed::<Post>(), (10..50).collect::<Vec<_>>());
-    for (id, views) in ids.iter().flat_map(|id| [(*id, 2), (*id, 1)]) {
-        let post = Post { id, tags: ["Riak".into(), "Rust".into()].into(), views };
-        let indexes = post.tags.iter().map(|tag| RpbPair::new("tags_bin").with_value(tag.to_lowercase())).collect();
-        let content = RpbContent { indexes, ..RpbContent::new(serde_json::to_vec(&post).unwrap()) };
-        riak.objects().store_blindly(&posts.location(id), content).await.unwrap();
-    }
-    let query = || posts.by_tags(riak_client::starting_with("r"));
-    assert_eq!(query().await.unwrap().iter().map(|post| post.id).collect::<Vec<_>>(), ids);
-    let (mut on_pages, mut next) = (Vec::new(), None);
-    loop {
-        let page = query().after(next).page(7).await.unwrap();
-        on_pages.extend(page.objects.iter().map(|post| post.id));
-        next = page.next;
-        if next.is_none() {
-            break assert_eq!(on_pages, ids);
         }
     }
 }

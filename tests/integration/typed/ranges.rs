@@ -76,7 +76,7 @@ impl<T: Term> Case<T> {
 
     /// Checks the results as objects, with their terms, and in pages.
     async fn check_objects(&self) {
-        let objects = (self.query)().all().await.unwrap();
+        let objects = (self.query)().stream().all().await.unwrap();
         self.assert_found(&objects.into_iter().map(|thing| thing.value).collect::<Vec<_>>());
         let with_terms = (self.query)().with_terms().all().await.unwrap();
         self.assert_found(&with_terms.into_iter().map(|(term, _)| term).collect::<Vec<_>>());
@@ -274,7 +274,7 @@ async fn a_hand_written_impl_needs_an_order_if_its_terms_sort_differently() {
 }
 
 #[tokio::test]
-async fn an_integer_index_has_an_order_of_its_own() {
+async fn the_order_of_a_hand_written_impl_also_applies_in_an_integer_index() {
     /// The best rank has the least number.
     #[derive(Clone, Debug, PartialEq, PartialOrd, Serialize, Deserialize)]
     struct Rank(std::cmp::Reverse<u32>);
@@ -293,13 +293,33 @@ async fn an_integer_index_has_an_order_of_its_own() {
         fn order() -> Option<Order<Self>> {
             Some(Self::partial_cmp)
         }
-
-        fn order_in_integer_index() -> Option<Order<Self>> {
-            Some(Self::partial_cmp)
-        }
     }
 
     check_all(&[10, 2, 1].map(std::cmp::Reverse).map(Rank)).await;
+}
+
+#[tokio::test]
+async fn keys_that_are_numbers_need_no_hand_written_order() {
+    #[derive(Clone, Debug, PartialEq, PartialOrd, Serialize, Deserialize)]
+    struct Floor(u32);
+
+    impl RiakTerm for Floor {
+        const KIND: TermKind = TermKind::Integer;
+
+        fn to_term(&self) -> Blob {
+            self.0.to_term()
+        }
+
+        fn from_term(term: &Blob) -> Result<Self, ValueFault> {
+            u32::from_term(term).map(Self)
+        }
+
+        fn order() -> Option<Order<Self>> {
+            None
+        }
+    }
+
+    check_all(&[2, 9, 10, 100].map(Floor)).await;
 }
 
 /// Orders texts by their length first.
@@ -387,8 +407,8 @@ fn an_attribute_says_that_a_struct_sorts_like_its_member() {
     struct Urgency(Priority);
 
     assert!(Age::order_in_integer_index().is_none());
-    // Keys are still sorted as text, and a member keeps an order of its own.
-    assert!(Age::order().is_some() && Urgency::order().is_some());
+    // A member keeps an order of its own.
+    assert!(Urgency::order().is_some());
 }
 
 /// With these types, the client reads only the terms in the range.
@@ -441,7 +461,7 @@ async fn an_object_with_several_terms_in_a_range_comes_once() {
     tickets.save(&both).await.unwrap();
     tickets.save(&Ticket { id: 2, priorities: [Priority::Urgent].into() }).await.unwrap();
     let range = || tickets.by_priority(Priority::Low..=Priority::High);
-    assert_eq!(range().all().await.unwrap(), [both]);
+    assert_eq!(range().await.unwrap(), [both]);
     assert_eq!(range().keys().all().await.unwrap(), [1]);
     assert_eq!(range().page(10).await.unwrap().objects.len(), 1);
     let mut terms: Vec<_> = range().with_terms().all().await.unwrap().into_iter().map(|(term, _)| term).collect();
@@ -461,7 +481,7 @@ async fn an_unknown_term_is_an_error_among_the_results() {
     let range = || tickets.by_priority(Priority::Low..);
     let is_fault = |error: &dyn std::error::Error| {
         let text = error.to_string();
-        assert!(text.starts_with("default/tickets/2: \"Severe\" is none of"), "{text}");
+        assert!(text.starts_with("default/tickets/2: `priority_bin`: the stored text is none of"), "{text}");
     };
     let (mut found, mut faults, mut keys) = (0, 0, range().keys());
     while let Some(key) = keys.next().await {
@@ -500,7 +520,7 @@ async fn a_prefix_query_finds_all_terms_with_the_prefix() {
         }
     }
     assert_eq!(orders.by_newest(starting_with("ada/")).keys().all().await.unwrap().len(), 7);
-    assert_eq!(orders.by_newest(starting_with("ada/日")).all().await.unwrap(), [of("ada", "日本")]);
+    assert_eq!(orders.by_newest(starting_with("ada/日")).await.unwrap(), [of("ada", "日本")]);
     assert_eq!(orders.by_newest(starting_with("ada")).keys().all().await.unwrap().len(), 14);
     assert_eq!(orders.by_key(starting_with("ada-")).keys().all().await.unwrap().len(), 7);
     assert_eq!(orders.by_newest(starting_with("")).keys().all().await.unwrap().len(), 28);

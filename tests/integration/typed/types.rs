@@ -86,16 +86,16 @@ async fn types_of_other_crates_are_stored_and_queried() {
         (orders.by_created(february - TimeDelta::days(1)..february), &first),
         (orders.by_created(starting_with("2026-02")), &second),
     ] {
-        assert_eq!(query.all().await.unwrap(), std::slice::from_ref(found));
+        assert_eq!(query.await.unwrap(), std::slice::from_ref(found));
     }
     // As text, 9 would come after 100.5.
     for query in [orders.by_total(Decimal::TEN..), orders.by_total(Decimal::new(100_500, 3))] {
-        assert_eq!(query.all().await.unwrap(), std::slice::from_ref(&second));
+        assert_eq!(query.await.unwrap(), std::slice::from_ref(&second));
     }
-    assert_eq!(orders.by_status(..=Status::Paid).all().await.unwrap().len(), 2);
-    assert_eq!(orders.by_shipped(..).all().await.unwrap(), []);
+    assert_eq!(orders.by_status(..=Status::Paid).await.unwrap().len(), 2);
+    assert_eq!(orders.by_shipped(..).await.unwrap(), []);
     let shipped = orders.update(uuid(1), |order| order.shipped = Some(february)).await.unwrap();
-    assert_eq!(orders.by_shipped(february).all().await.unwrap(), [shipped]);
+    assert_eq!(orders.by_shipped(february).await.unwrap(), [shipped]);
 }
 
 #[tokio::test]
@@ -145,6 +145,10 @@ fn check_round_trip_accepts_a_hash_as_a_term_but_not_as_a_key() {
 
         fn from_term(_: &Blob) -> Result<Self, ValueFault> {
             Err(ValueFault::new("a hash cannot be reversed"))
+        }
+
+        fn order() -> Option<riak_client::typed::Order<Self>> {
+            None
         }
     }
 
@@ -234,6 +238,7 @@ async fn a_job_gets_the_objects_of_a_query() {
     let second = noon + TimeDelta::seconds(1);
     for (inputs, expected) in [
         (Inputs::query(orders.by_created(noon..=second)), 3),
+        (Inputs::index("orders", "created_bin", noon..=second).of_type("siblings"), 3),
         (Inputs::query(orders.by_created(..second)), 2),
         (Inputs::query(orders.by_created(second..)), 2),
         (Inputs::query(orders.by_created(starting_with("2026-01-31T12:00:00"))), 2),
@@ -297,7 +302,7 @@ fn a_time_has_the_same_term_in_every_crate() {
         assert_eq!(jiff::Timestamp::from_term(&time.to_term()).unwrap(), time);
     }
     let error = jiff::Timestamp::from_term(&DateTime::<Utc>::MAX_UTC.to_term()).unwrap_err();
-    assert!(error.to_string().contains("no time such as `1970-01-01T00:00:00.000000000Z`"), "{error}");
+    assert!(error.to_string().contains("not a time such as `1970-01-01T00:00:00.000000000Z`"), "{error}");
 }
 
 /// Another program may store a time where this one expects a date.

@@ -226,6 +226,10 @@ impl RiakTerm for State {
     fn from_term(term: &Blob) -> Result<Self, ValueFault> {
         if *term == "0" { Ok(Self(0)) } else { Err(ValueFault::new(format!("{term} is no state"))) }
     }
+
+    fn order() -> Option<riak_client::typed::Order<Self>> {
+        None
+    }
 }
 
 /// An object in a format without `serde`, with a field that is only in the metadata.

@@ -223,18 +223,11 @@ async fn a_default_variant_is_written_only_in_an_option() {
 }
 
 #[tokio::test]
-async fn a_new_map_begins_as_its_default() {
-    #[derive(Debug, RiakMap)]
+async fn a_map_is_in_the_bucket_type_of_its_struct() {
+    #[derive(Debug, Default, RiakMap)]
     #[riak(bucket_type = "settings")]
     struct Settings {
-        language: String,
         theme: String,
-    }
-
-    impl Default for Settings {
-        fn default() -> Self {
-            Self { language: "en".into(), theme: String::new() }
-        }
     }
 
     let riak = connect().await;
@@ -245,8 +238,43 @@ async fn a_new_map_begins_as_its_default() {
     settings.edit(|_| {}).await.unwrap();
     assert!(settings.get().await.unwrap().is_none());
     settings.edit(|settings| settings.theme = "dark".into()).await.unwrap();
-    let settings = settings.get().await.unwrap().unwrap();
-    assert_eq!((&*settings.language, &*settings.theme), ("en", "dark"));
+    assert_eq!(settings.get().await.unwrap().unwrap().theme, "dark");
+}
+
+/// Two concurrent first edits would each add the 100 credits.
+#[tokio::test]
+async fn a_default_that_is_not_empty_is_refused_at_any_depth() {
+    #[derive(Debug, RiakMap)]
+    struct Wallet {
+        credits: Counter,
+    }
+
+    impl Default for Wallet {
+        fn default() -> Self {
+            Self { credits: 100.into() }
+        }
+    }
+
+    #[derive(Debug, Default, RiakMap)]
+    struct Outer<T> {
+        inner: T,
+    }
+
+    let riak = connect().await;
+    let wallet = riak.typed_map::<Wallet>("profiles", "ada");
+    let nested = riak.typed_map::<Outer<Outer<Wallet>>>("profiles", "ada");
+    let keyed = riak.typed_map::<BTreeMap<u8, Outer<Wallet>>>("profiles", "ada");
+    for error in [
+        wallet.edit(|wallet| wallet.credits -= 1).await.unwrap_err(),
+        nested.edit(|outer| outer.inner.inner.credits -= 1).await.unwrap_err(),
+        keyed.edit(|wallets| _ = wallets.entry(1).or_default()).await.unwrap_err(),
+    ] {
+        assert!(error.to_string().contains("Wallet` sets `credits`"), "{error}");
+    }
+    assert_eq!(riak.carrier().take_updates(), []);
+
+    riak.convergent().update(&ada(), MapUpdate::new().increment("credits", 7)).await.unwrap();
+    assert_eq!(wallet.get().await.unwrap().unwrap().credits, 7, "a stored map can still be read");
 }
 
 #[tokio::test]
@@ -270,7 +298,7 @@ async fn an_error_names_the_field_that_has_another_type() {
     let both = MapUpdate::new().map("address", |address| address.assign("street", "Main").assign("floor", "top"));
     riak.convergent().update(&ada(), both).await.unwrap();
     let error = maps.get().await.unwrap_err();
-    assert!(error.to_string().contains("`address.floor`: \"top\" is no `i32`"), "{error}");
+    assert!(error.to_string().contains("`address.floor`: the stored text is not a valid `i32`"), "{error}");
 
     riak.convergent().update(&ada().of_type("sets"), SetUpdate::new().insert("x")).await.unwrap();
     let error = maps.clone().of_type("sets").get().await.unwrap_err();

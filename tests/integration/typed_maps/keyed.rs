@@ -1,8 +1,10 @@
 //! Maps whose field names are data: a `BTreeMap` or `HashMap` in place of a struct.
 
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::{BTreeMap, HashMap};
 
-use riak_client::typed::check_map_round_trip;
+use riak_client::data_type::MapFieldType;
+use riak_client::riak_dt::{MapEntry, MapField};
+use riak_client::typed::{MapValue, check_map_round_trip};
 use riak_client::{Counter, DataType, MapUpdate};
 
 use super::Address;
@@ -64,21 +66,35 @@ fn the_values_can_be_structs() {
 }
 
 #[tokio::test]
-async fn an_edit_without_a_change_creates_no_map_whatever_the_order_of_its_default() {
-    #[derive(Debug, PartialEq, riak_client::RiakMap)]
-    struct Rooms {
-        open: HashSet<u8>,
-        seats: HashMap<u8, HashSet<u8>>,
-    }
-    impl Default for Rooms {
-        fn default() -> Self {
-            Self { open: (0..20).collect(), seats: (0..20).map(|room| (room, (0..20).collect())).collect() }
-        }
-    }
+async fn a_new_entry_that_is_false_is_stored() {
     let riak = connect().await;
-    let rooms = riak.typed_map::<Rooms>("rooms", "first-floor");
-    rooms.edit(|_| ()).await.unwrap();
-    assert_eq!(rooms.get().await.unwrap(), None);
-    rooms.edit(|rooms| _ = rooms.open.insert(20)).await.unwrap();
-    assert_eq!(rooms.get().await.unwrap(), Some(Rooms { open: (0..21).collect(), ..Rooms::default() }));
+    let settings = riak.typed_map::<BTreeMap<String, BTreeMap<String, bool>>>("settings", "ada");
+    // The first edit has no context from its read, and the second edit has one.
+    for channel in ["mail", "phone"] {
+        let edit =
+            settings.edit(|settings| _ = settings.entry("ads".into()).or_default().insert(channel.into(), false));
+        edit.await.unwrap();
+    }
+    let disabled = BTreeMap::from([("mail".to_owned(), false), ("phone".to_owned(), false)]);
+    assert_eq!(settings.get().await.unwrap().unwrap()["ads"], disabled);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_new_entry_that_is_false_does_not_undo_a_concurrent_enabling() {
+    let riak = connect().await;
+    let settings = riak.typed_map::<BTreeMap<String, bool>>("settings", "ada");
+    let edit = settings.edit(|mine| {
+        block_on(riak.convergent().update(settings.location(), MapUpdate::new().enable("mail"))).unwrap();
+        mine.insert("mail".into(), false);
+    });
+    edit.await.unwrap();
+    assert!(settings.get().await.unwrap().unwrap()["mail"]);
+}
+
+#[test]
+fn many_names_may_exist_with_two_types() {
+    let entry = |number: u32, ty| MapEntry::new(MapField::new(number.to_string(), ty));
+    let entries = (0..10_000).flat_map(|number| [MapFieldType::Counter, MapFieldType::Set].map(|ty| entry(number, ty)));
+    let map = MapEntry { map_value: entries.collect(), ..MapEntry::default() };
+    assert_eq!(BTreeMap::<u32, Counter>::read(&map).unwrap().len(), 10_000);
 }

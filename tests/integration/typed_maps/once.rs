@@ -74,7 +74,7 @@ async fn orders(cluster: &Cluster) -> Vec<(Order, BTreeMap<String, i64>)> {
     for node in cluster.iter() {
         let riak = Riak::connect(node.addr()).await.unwrap();
         let mut orders = Vec::new();
-        for order in riak.typed::<Order>().all().all().await.unwrap() {
+        for order in riak.typed::<Order>().all().await.unwrap() {
             let carts = riak.typed_map::<Carts>("carts", order.customer.as_str()).get().await.unwrap().unwrap();
             let items = carts.items[&order.cart].iter().map(|(item, count)| (item.clone(), count.value()));
             orders.push((order, items.collect()));

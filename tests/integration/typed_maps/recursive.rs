@@ -87,6 +87,7 @@ struct Id<T>(u32, PhantomData<T>);
 
 impl<T: Entity> MapValue for Id<T> {
     const TYPE: MapFieldType = MapFieldType::Register;
+    const DEFAULT_IS_NOTHING: bool = true;
 
     fn read(stored: &MapEntry) -> Result<Self, ValueFault> {
         u32::read(stored).map(|id| Self(id, PhantomData))

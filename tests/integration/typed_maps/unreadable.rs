@@ -62,7 +62,7 @@ async fn the_error_names_the_unreadable_field_and_nothing_is_sent() {
     ] {
         let error = weather.edit(|weather| *weather = changed).await.unwrap_err().to_string();
         let expected = format!("maps/profiles/ada (application/riak_map): `{member}`: not stored, since ");
-        assert!(error.starts_with(&expected) && error.contains("5 below zero"), "{error}");
+        assert!(error.starts_with(&expected) && error.ends_with("not a valid `Celsius`"), "{error}");
     }
     assert_eq!(riak.carrier().take_updates(), []);
     assert_eq!(weather.get().await.unwrap().unwrap().days, 1);
@@ -99,9 +99,7 @@ fn check_map_round_trip_finds_changed_values() {
     }
 
     let alarm = |is_on| Alarm { days: BTreeMap::from([(1, is_on)]), factor: f64::INFINITY };
-    check_map_round_trip([Alarm::default(), alarm(true)]).unwrap();
-    let fault = check_map_round_trip([alarm(false)]).unwrap_err().to_string();
-    assert!(fault.contains("{1: false}, factor: inf } would be read as Alarm { days: {}"), "{fault}");
+    check_map_round_trip([Alarm::default(), alarm(true), alarm(false)]).unwrap();
     let fault = check_map_round_trip([Inside { now: Some(COLD) }]).unwrap_err();
     assert_eq!(fault.field.unwrap(), "now");
 }

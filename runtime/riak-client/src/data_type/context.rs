@@ -21,6 +21,15 @@ impl Context {
         (!bytes.is_empty()).then_some(Self(bytes))
     }
 
+    /// Returns the context of a read that has found no set or map, and so has seen no changes.
+    ///
+    /// With it, the first update of a map can create a disabled flag, without undoing a concurrent enabling.
+    #[must_use]
+    pub fn initial() -> Self {
+        // A context is a vector clock in Erlang's external term format. These bytes are the empty list.
+        Self(Blob::from_static(&[131, 106]))
+    }
+
     /// Returns the bytes, to be stored or put into a request.
     #[must_use]
     pub fn as_bytes(&self) -> &Blob {

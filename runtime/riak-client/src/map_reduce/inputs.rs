@@ -1,19 +1,24 @@
 //! [`Inputs`]: the inputs of a map-reduce job.
 //!
 //! Invariant: names that are not UTF-8 are refused, because a job is JSON. Ranges that Riak would misinterpret are
-//! refused, too.
+//! refused, too. An object is an input once, however many terms it has in a range.
 
 use std::ops::RangeInclusive;
 
 use riak_runtime::Blob;
 use riak_runtime::client::Call;
-use serde::Serialize;
 use serde_json::{Value, json};
 
-use crate::Location;
+use super::MapReduceError;
 use crate::checked::parse_integer;
+use crate::index::DistinctKeys;
 use crate::riak_kv::RpbIndexReq;
-use crate::typed::{IndexQuery, RiakObject, RiakTerm, TermKind};
+use crate::riak_kv::rpb_index_req::IndexQueryType;
+use crate::typed::{IndexQuery, RiakObject, RiakTerm, TermKind, has_binary_terms};
+use crate::{Location, Riak};
+
+/// The number of entries on a page when the client lists a range. Larger than for queries, because nothing is read.
+const LISTING_PAGE_SIZE: u32 = 10_000;
 
 /// The objects that a job of map-reduce works on: see [`Riak::map_reduce_over`](crate::Riak::map_reduce_over).
 #[derive(Clone, Debug)]
@@ -31,8 +36,45 @@ enum Source {
         bucket: Blob,
         index: String,
         /// The first and the last term, or the reason why they are invalid.
-        terms: Result<[Value; 2], String>,
+        terms: Result<[Blob; 2], String>,
     },
+}
+
+/// Types of the bounds in [`Inputs::index`]: a [`RiakTerm`](trait@RiakTerm), or borrowed text.
+#[diagnostic::on_unimplemented(message = "a `{Self}` is not a term of an index", label = "write text, or a `RiakTerm`")]
+pub trait IndexBound {
+    /// The type of the terms.
+    type Term: RiakTerm;
+
+    /// Returns the term.
+    fn into_bound(self) -> Self::Term;
+}
+
+#[diagnostic::do_not_recommend]
+impl<T: RiakTerm> IndexBound for T {
+    type Term = T;
+
+    fn into_bound(self) -> T {
+        self
+    }
+}
+
+#[diagnostic::do_not_recommend]
+impl IndexBound for &str {
+    type Term = String;
+
+    fn into_bound(self) -> String {
+        self.to_owned()
+    }
+}
+
+#[diagnostic::do_not_recommend]
+impl IndexBound for &String {
+    type Term = String;
+
+    fn into_bound(self) -> String {
+        self.clone()
+    }
 }
 
 impl Inputs {
@@ -60,32 +102,29 @@ impl Inputs {
     /// # }
     /// ```
     ///
-    /// Riak merges no siblings, so the inputs are the entries of the index: an object is an input for each term in the
-    /// range that any of its siblings has. To count it once, begin the job with
-    /// [`reduce_set_union`](crate::MapReduce::reduce_set_union), but note that later phases can then
-    /// [miss inputs under overload](crate::Riak::map_reduce_over). With `all` and `by_key`, deleted objects are inputs
-    /// until Riak has removed them.
+    /// Each object is an input once, as [`index`](Self::index) describes. Only Riak's index decides, as for
+    /// [`keys`](IndexQuery::keys). With `all` and `by_key`, deleted objects are inputs until Riak has removed them.
     ///
-    /// The job fails with [`MapReduceError::Job`](crate::MapReduceError::Job) if the range is empty, or if Riak cannot
+    /// The job fails with [`MapReduceError::Job`] if the range is empty, or if Riak cannot
     /// select it: a range of a type with an [order](RiakTerm::order) of its own, such as decimals or integer keys, a range
     /// of terms that may not be UTF-8, and a query [after](IndexQuery::after) a page.
     #[expect(clippy::needless_pass_by_value, reason = "a query is used once, as by its own methods")]
     pub fn query<T: RiakObject, I: RiakTerm, C: Call + Clone>(query: IndexQuery<T, I, C>) -> Self {
         let RpbIndexReq { r#type, bucket, index, .. } = query.request();
         let index = index.to_string();
-        let terms = query
-            .range_in_riak()
-            .and_then(|[first, last]| index_bounds(&index, [to_json_text(&first)?, last_term_to_json::<I>(&last)?]));
+        let terms =
+            query.range_in_riak().and_then(|[first, last]| checked_range(&index, [first, textual_end::<I>(last)?]));
         Self { source: Source::Index { bucket, index, terms }, bucket_type: r#type }
     }
 
-    /// Selects the objects with a term in this range, for numbers and for text as it is stored in the index. `index` is
-    /// the full name of the index, such as `age_int`. A range that ends before it begins is an error.
+    /// Selects the objects with a term in this range. `index` is the full name of the index, such as `age_int`. The bounds
+    /// are text, or any [`RiakTerm`](trait@RiakTerm), such as numbers and times.
     ///
-    /// **For times, decimals and other types, use [`query`](Self::query).** This function writes the bounds with `serde`,
-    /// whose texts differ from the terms, so that the job would get other objects.
+    /// Each object is an input once. Riak would pass it on for each of its terms in the range, so the client lists the
+    /// range first, which needs the permission `riak_kv.index`. If a key repeats, the client sends the keys with the job.
     ///
-    /// An object with several terms in the range is an input for each of them.
+    /// The job fails with [`MapReduceError::Job`] if the range ends before it begins, or if Riak does not sort the terms
+    /// in the [order](RiakTerm::order) of their values, as with decimals.
     ///
     /// ```
     /// use riak_client::Inputs;
@@ -94,11 +133,20 @@ impl Inputs {
     /// let orders = Inputs::index("orders", "day_bin", "2026-12-01"..="2026-12-31").of_type("shop");
     /// # let _ = (adults, orders);
     /// ```
-    pub fn index<T: Serialize>(bucket: impl Into<Blob>, index: impl Into<String>, terms: RangeInclusive<T>) -> Self {
-        let (first, last) = terms.into_inner();
-        let json = |term: T| serde_json::to_value(term).map_err(|error| format!("a term is no JSON: {error}"));
-        let index = index.into();
-        let terms = json(first).and_then(|first| index_bounds(&index, [first, json(last)?]));
+    pub fn index<T: IndexBound>(bucket: impl Into<Blob>, index: impl Into<String>, terms: RangeInclusive<T>) -> Self {
+        let (index, (first, last)) = (index.into(), terms.into_inner());
+        let ends = [first, last].map(|end| end.into_bound().to_term());
+        let kind = kind_of(&index);
+        let terms = if kind == Some(TermKind::Bytes) && T::Term::KIND == TermKind::Integer {
+            Err(format!("the index `{index}` has text as its terms"))
+        } else if ends[0] != ends[1] && kind.is_some_and(|kind| kind.order::<T::Term>().is_some()) {
+            Err(format!(
+                "Riak cannot select this range of `{index}`, because it sorts the terms differently from their type: \
+                 collect the keys of a query, and pass their locations to `Inputs::keys`"
+            ))
+        } else {
+            checked_range(&index, ends)
+        };
         Self::new(Source::Index { bucket: bucket.into(), index, terms })
     }
 
@@ -106,7 +154,7 @@ impl Inputs {
     /// (`leveled`, `leveldb`, `memory`).
     pub fn bucket(bucket: impl Into<Blob>) -> Self {
         let bucket = bucket.into();
-        let terms = to_json_text(&bucket).map(|name| [name.clone(), name]);
+        let terms = Ok([bucket.clone(), bucket.clone()]);
         Self::new(Source::Index { bucket, index: "$bucket".to_owned(), terms })
     }
 
@@ -123,6 +171,48 @@ impl Inputs {
         self
     }
 
+    /// Reports whether an input is in another bucket type than the default.
+    pub(super) fn has_bucket_type(&self) -> bool {
+        match &self.source {
+            Source::Keys(keys) => keys.iter().any(|key| self.type_of(key).is_some()),
+            _ => non_default_type(self.bucket_type.as_ref()).is_some(),
+        }
+    }
+
+    /// Lists the entries of an index input. Returns their distinct keys as new inputs if a key repeats, and `None` if Riak
+    /// can select the inputs itself.
+    ///
+    /// # Errors
+    ///
+    /// Fails as a query does, for example in a bucket type that Riak does not index.
+    pub(super) async fn without_repeats<C: Call>(&self, riak: &Riak<C>) -> Result<Option<Self>, MapReduceError> {
+        let Source::Index { bucket, index, terms: Ok([first, last]) } = &self.source else { return Ok(None) };
+        let is_of_keys = TermKind::of_index(index.as_bytes()).is_none();
+        let is_single_term = first == last;
+        if is_of_keys || (is_single_term && !self.has_bucket_type()) {
+            return Ok(None);
+        }
+        let request = RpbIndexReq {
+            r#type: non_default_type(self.bucket_type.as_ref()).cloned(),
+            range_min: Some(first.clone()),
+            range_max: Some(last.clone()),
+            max_results: Some(if is_single_term { 1 } else { LISTING_PAGE_SIZE }),
+            ..RpbIndexReq::new(bucket.clone(), index.as_str(), IndexQueryType::Range)
+        };
+        let mut entries = Riak::over(riak.carrier()).index_pages(request).entries();
+        if is_single_term {
+            // No key can repeat. The first entry only shows that the bucket type is indexed.
+            entries.next().await.transpose()?;
+            return Ok(None);
+        }
+        let (mut keys, mut has_repeats) = (DistinctKeys::default(), false);
+        while let Some(entry) = entries.next().await {
+            has_repeats |= !keys.insert(&entry?.key);
+        }
+        let locations = keys.iter().map(|key| Location::new(bucket.clone(), key));
+        Ok(has_repeats.then(|| Self { bucket_type: self.bucket_type.clone(), ..Self::keys(locations) }))
+    }
+
     /// Returns the inputs as JSON, or the reason why they cannot be represented.
     pub(super) fn to_json(&self) -> Result<Value, String> {
         let bucket = |name| match non_default_type(self.bucket_type.as_ref()) {
@@ -137,14 +227,20 @@ impl Inputs {
             Source::Scan(name) => bucket(name),
             Source::Index { bucket: name, index, terms } => {
                 let [first, last] = terms.clone()?;
+                let (first, last) = (bound_to_json(index, &first)?, bound_to_json(index, &last)?);
                 Ok(json!({ "bucket": bucket(name)?, "index": index, "start": first, "end": last }))
             }
         }
     }
 
+    /// Returns the bucket type of an input, unless it is the default.
+    fn type_of<'l>(&'l self, location: &'l Location) -> Option<&'l Blob> {
+        non_default_type(location.bucket_type().or(self.bucket_type.as_ref()))
+    }
+
     fn key_to_json(&self, location: &Location) -> Result<Value, String> {
         let (bucket, key) = (to_json_text(location.bucket())?, to_json_text(location.key())?);
-        Ok(match non_default_type(location.bucket_type().or(self.bucket_type.as_ref())) {
+        Ok(match self.type_of(location) {
             // The third element is data for the function of the first phase.
             Some(bucket_type) => json!([bucket, key, "", to_json_text(bucket_type)?]),
             None => json!([bucket, key]),
@@ -158,47 +254,45 @@ fn non_default_type(bucket_type: Option<&Blob>) -> Option<&Blob> {
     bucket_type.filter(|name| **name != *"default")
 }
 
-/// Returns the bounds of an index range, or the reason why the range is invalid. If the first bound is greater than the
-/// last, Riak swaps them, and so selects objects from an empty range. Riak crashes on terms that do not fit the index.
-fn index_bounds(index: &str, ends: [Value; 2]) -> Result<[Value; 2], String> {
-    let name = index.to_ascii_lowercase();
-    let (kind, terms) = match &*name {
-        "$key" | "$bucket" => (TermKind::Bytes, "text"),
-        name if name.ends_with("_bin") => (TermKind::Bytes, "text"),
-        name if name.ends_with("_int") => (TermKind::Integer, "whole numbers"),
-        _ => return Err(format!("the name of the index `{index}` ends neither in `_int` nor in `_bin`")),
-    };
-    let term = |end: &Value| {
-        let term = match end {
-            Value::String(text) => Blob::from(text),
-            Value::Number(number) if kind == TermKind::Integer => number.to_string().into(),
-            _ => return None,
-        };
-        (kind == TermKind::Bytes || parse_integer(&term).is_some()).then_some(term)
-    };
-    let [Some(first), Some(last)] = ends.each_ref().map(term) else {
-        return Err(format!("the index `{index}` has {terms} as its terms"));
-    };
-    let range = [first, last];
-    if kind.is_empty(&range) {
-        return Err(format!("no term is in the range from {} to {}", range[0], range[1]));
-    }
-    Ok(ends)
+/// Returns how Riak sorts the index with this full name; `None` if the name is invalid.
+fn kind_of(index: &str) -> Option<TermKind> {
+    let is_of_keys = ["$key", "$bucket"].iter().any(|name| index.eq_ignore_ascii_case(name));
+    if is_of_keys { Some(TermKind::Bytes) } else { TermKind::of_index(index.as_bytes()) }
 }
 
-/// Returns the end of a range as JSON. An open range and a prefix end with bytes that are not UTF-8. The greatest
+/// Returns the bounds of an index range, or the reason why the range is invalid. If the first bound is greater than the
+/// last, Riak swaps them, and so selects objects from an empty range. Riak crashes on terms that do not fit the index.
+fn checked_range(index: &str, range: [Blob; 2]) -> Result<[Blob; 2], String> {
+    let Some(kind) = kind_of(index) else {
+        return Err(format!("the name of the index `{index}` ends neither in `_int` nor in `_bin`"));
+    };
+    if kind == TermKind::Integer && range.iter().any(|term| parse_integer(term).is_none()) {
+        return Err(format!("the index `{index}` has whole numbers as its terms"));
+    }
+    if kind.is_empty(&range) {
+        return Err(format!("no term is in the range of `{index}`, because it ends before it begins"));
+    }
+    Ok(range)
+}
+
+/// Returns the end of a range as text. An open range and a prefix end with bytes that are not UTF-8. The greatest
 /// characters take their place, which select the same terms if all terms are text.
-fn last_term_to_json<I: RiakTerm>(last: &Blob) -> Result<Value, String> {
+fn textual_end<I: RiakTerm>(last: Blob) -> Result<Blob, String> {
     let greatest = TermKind::Bytes.greatest();
-    let Some(prefix) = last.strip_suffix(greatest.as_slice()) else { return to_json_text(last) };
-    // Tries each length, because a type such as `[u8; 16]` accepts only one.
-    let has_binary_terms = (1..=1024).any(|len| I::from_term(&vec![0xff; len].into()).is_ok());
-    if has_binary_terms {
+    let Some(prefix) = last.strip_suffix(greatest.as_slice()) else { return Ok(last) };
+    if has_binary_terms::<I>() {
         return Err("a job is JSON, and cannot name the end of an open range or a prefix of bytes: give the range an \
                     end, or the index the type `String`"
             .to_owned());
     }
-    to_json_text(&[prefix, char::MAX.to_string().repeat(8).as_bytes()].concat().into())
+    Ok([prefix, char::MAX.to_string().repeat(8).as_bytes()].concat().into())
+}
+
+/// Returns a bound of a range as JSON. Riak also accepts an integer as text, which keeps all digits of a large one.
+fn bound_to_json(index: &str, term: &Blob) -> Result<Value, String> {
+    let text = term.to_str().map_err(|_| format!("a bound of `{index}` is not UTF-8, which a job needs"))?;
+    let number = text.parse::<i64>().ok().filter(|_| kind_of(index) == Some(TermKind::Integer));
+    Ok(number.map_or_else(|| text.into(), Value::from))
 }
 
 fn to_json_text(name: &Blob) -> Result<Value, String> {

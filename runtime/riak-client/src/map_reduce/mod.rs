@@ -2,6 +2,7 @@
 //!
 //! Invariant: the job is sent when its results are requested. An invalid part of the job is reported then.
 
+mod erlang_text;
 mod inputs;
 mod request;
 mod results;
@@ -17,7 +18,7 @@ use serde_json::{Value, json};
 use crate::Riak;
 use crate::riak_kv::{RpbMapRedReq, RpbMapRedResp};
 
-pub use inputs::Inputs;
+pub use inputs::{IndexBound, Inputs};
 use request::JobRequest;
 pub use results::{MapReduceError, MapReduceResults, PhaseResults};
 
@@ -44,10 +45,27 @@ pub struct MapReduce<'c, C> {
 
 /// A phase of a job.
 struct Phase {
-    /// `map`, `reduce` or `link`.
-    step: &'static str,
+    kind: PhaseKind,
     /// A JSON object with the function or link, and the options of the phase.
     members: Value,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum PhaseKind {
+    Map,
+    Reduce,
+    Link,
+}
+
+impl PhaseKind {
+    /// Returns the name in a job's JSON.
+    fn name(self) -> &'static str {
+        match self {
+            Self::Map => "map",
+            Self::Reduce => "reduce",
+            Self::Link => "link",
+        }
+    }
 }
 
 impl<C: Call> Riak<C> {
@@ -78,8 +96,9 @@ impl<C: Call> Riak<C> {
     /// object, use a [query](crate::typed::IndexQuery), and first check for the events that make queries incomplete: see
     /// "Events in a cluster that make results wrong" in `docs/operating.md`.
     ///
-    /// **An overloaded Riak can return a wrong result without an error, if another phase follows a reduce phase.**
-    /// For the remedies, see "Phases" in `docs/map-reduce.md`.
+    /// An overloaded Riak drops the results of a reduce phase that it cannot pass on, without an error. So a map or link
+    /// phase after a reduce phase is refused. A second reduce phase is sent, but has the same risk: let the job end with
+    /// the first one, and do the rest in the program.
     ///
     /// A job reads all objects in its inputs, so use it for reports, not while a user waits.
     pub fn map_reduce_over(&self, inputs: Inputs) -> MapReduce<'_, C> {
@@ -131,27 +150,47 @@ impl<C: Call> MapReduce<'_, C> {
     /// Adds a phase that calls an Erlang function with each object: `module:function(Object, KeyData, Argument)`, which
     /// returns a list of results. The operator has to install the module on every node.
     pub fn map(self, module: &str, function: &str) -> Self {
-        self.phase("map", json!({ "language": "erlang", "module": module, "function": function }))
+        self.phase(PhaseKind::Map, json!({ "language": "erlang", "module": module, "function": function }))
     }
 
     /// Adds a phase that calls an Erlang function with lists of inputs: `module:function(Inputs, Argument)`. Riak also
     /// passes the results of earlier calls to later calls, together with further inputs.
     pub fn reduce(self, module: &str, function: &str) -> Self {
-        self.phase("reduce", json!({ "language": "erlang", "module": module, "function": function }))
+        self.phase(PhaseKind::Reduce, json!({ "language": "erlang", "module": module, "function": function }))
     }
 
     /// Adds a phase that follows the links of the objects to this bucket with this tag; `"_"` stands for any bucket or
     /// tag. Riak refuses this phase if security is on.
     ///
-    /// Links have no bucket type, so they lead into the default type, even from an object in another type. To stay in
-    /// that type, see "Phases" in `docs/map-reduce.md`.
+    /// Links have no bucket type, so Riak would read their targets in the default type. If an input is in another bucket
+    /// type, a map or link phase after this one is therefore refused. End the job with this phase, read the bucket, key
+    /// and tag of each link with `all::<(String, String, String)>()`, and run a second job over
+    /// `Inputs::keys(…).of_type(…)`.
     pub fn link(self, bucket: &str, tag: &str) -> Self {
-        self.phase("link", json!({ "bucket": bucket, "tag": tag }))
+        self.phase(PhaseKind::Link, json!({ "bucket": bucket, "tag": tag }))
     }
 
-    fn phase(mut self, step: &'static str, members: Value) -> Self {
-        self.phases.push(Phase { step, members });
+    fn phase(mut self, kind: PhaseKind, members: Value) -> Self {
+        if let Some(reason) = self.reason_to_refuse(kind) {
+            self.fault.get_or_insert_with(|| reason.to_owned());
+        }
+        self.phases.push(Phase { kind, members });
         self
+    }
+
+    /// Returns why Riak could return a wrong result if a phase of this kind came next.
+    fn reason_to_refuse(&self, next: PhaseKind) -> Option<&'static str> {
+        match (self.phases.last()?.kind, next) {
+            (PhaseKind::Reduce, PhaseKind::Map | PhaseKind::Link) => Some(
+                "under load, Riak loses the inputs of a map or link phase that follows a reduce phase, without an \
+                 error: end the job before that phase, and run a second job over `Inputs::keys`",
+            ),
+            (PhaseKind::Link, PhaseKind::Map | PhaseKind::Link) if self.inputs.has_bucket_type() => Some(
+                "links have no bucket type, so Riak would read other objects in the default type: end the job with \
+                 `link`, and run a second job over `Inputs::keys(…).of_type(…)`",
+            ),
+            _ => None,
+        }
     }
 
     /// Sets the argument of the last phase's function.
@@ -250,7 +289,11 @@ impl<C: Call> MapReduce<'_, C> {
     }
 
     async fn run(self) -> Result<Responses<RpbMapRedResp>, MapReduceError> {
-        let job = self.job()?;
+        // An invalid job is reported before anything is listed.
+        let mut job = self.job()?;
+        if let Some(distinct) = self.inputs.without_repeats(self.riak).await? {
+            job["inputs"] = distinct.to_json().map_err(MapReduceError::Job)?;
+        }
         let message = RpbMapRedReq::new(job.to_string(), "application/json");
         let request =
             JobRequest { message, max_result_interval: self.effective_timeout().unwrap_or(MAX_RESULT_INTERVAL) };
@@ -268,7 +311,7 @@ impl<C: Call> MapReduce<'_, C> {
             return Err(MapReduceError::Job(fault.clone()));
         }
         let inputs = self.inputs.to_json().map_err(MapReduceError::Job)?;
-        let phases = self.phases.iter().map(|phase| json!({ phase.step: phase.members }));
+        let phases = self.phases.iter().map(|phase| json!({ phase.kind.name(): phase.members }));
         let timeout = self.effective_timeout().unwrap_or(DEFAULT_TIMEOUT);
         // Riak interprets 0 as its default timeout, and its timers are limited to seven weeks.
         let timeout = u32::try_from(timeout.as_millis()).unwrap_or(u32::MAX).max(1);

@@ -1,6 +1,7 @@
 //! [`MapReduceResults`] and [`PhaseResults`]: the results of a job as Rust types.
 //!
-//! Invariant: a result that cannot be converted to `T` is an error that contains the result. No result is skipped.
+//! Invariant: a result that cannot be converted to `T` is an error. No result is skipped. The text of an error quotes
+//! no stored value, because errors are logged.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -14,6 +15,7 @@ use serde::de::value::SeqAccessDeserializer;
 use serde::de::{Deserialize, DeserializeOwned, Deserializer, MapAccess, SeqAccess, Visitor};
 use serde_json::{Value, json};
 
+use super::erlang_text;
 use crate::riak_kv::RpbMapRedResp;
 
 /// The results of a job's last phase, as they arrive: see [`MapReduce::stream`](crate::MapReduce::stream).
@@ -134,7 +136,7 @@ fn convert_result<T: DeserializeOwned>(phase: usize, value: &Value) -> Result<T,
         Some(Err(text_error)) if text_error.is_data() => text_error,
         _ => error,
     };
-    let mut reason = error.to_string();
+    let mut reason = reason_without_value::<T>(&error.to_string());
     if value == "" {
         reason += " (an object that was deleted has an empty value until Riak has removed it: take the inputs from an \
                    index of your own, which does not have it any more)";
@@ -142,9 +144,19 @@ fn convert_result<T: DeserializeOwned>(phase: usize, value: &Value) -> Result<T,
     Err(MapReduceError::Result { phase, value: value.to_string(), reason })
 }
 
+/// Returns the part of an error of `serde` that is about the type `T`, because the other parts quote the value.
+fn reason_without_value<T>(error: &str) -> String {
+    match error.rsplit_once(", expected ") {
+        Some((_, expected)) => format!("expected {expected}"),
+        None if error.starts_with("missing field") => error.to_owned(),
+        None => format!("expected a `{}`", std::any::type_name::<T>()),
+    }
+}
+
 /// Why a job of map-reduce has failed.
 ///
-/// `{:?}` prints the same text as `{}`, because `main` and `unwrap` use `{:?}`; `{:#?}` shows the structure.
+/// The text quotes no stored values. `{:?}` prints the same text as `{}`, because `main` and `unwrap` use `{:?}`; `{:#?}`
+/// shows the structure, whose fields can contain such values.
 #[derive(Clone)]
 #[non_exhaustive]
 pub enum MapReduceError {
@@ -207,12 +219,12 @@ impl fmt::Display for MapReduceError {
             ),
             Self::Call(error) => error.fmt(f),
             Self::Phase { phase, reason, input } => {
-                write!(f, "phase {phase} has failed: {}", Excerpt(reason))?;
-                input.as_ref().map_or(Ok(()), |input| write!(f, ", for the input {}", Excerpt(input)))
+                write!(f, "phase {phase} has failed: {}", Excerpt(erlang_text::leading_atoms(reason)))?;
+                let object = input.as_deref().and_then(erlang_text::object_name);
+                object.map_or(Ok(()), |object| write!(f, ", for the object {}", Excerpt(object)))
             }
-            Self::Result { phase, value, reason } => {
-                let (reason, value) = (Excerpt(reason), Excerpt(value));
-                write!(f, "a result of phase {phase} is not of the type asked for: {reason}: {value}")
+            Self::Result { phase, reason, .. } => {
+                write!(f, "a result of phase {phase} is not of the type asked for: {}", Excerpt(reason))
             }
         }
     }

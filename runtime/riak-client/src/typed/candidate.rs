@@ -1,14 +1,16 @@
 //! [`Candidate`]: compares an object that a query has read with the index entry that has led to it.
 //!
 //! An *entry* is a term and the key of an object, such as `(36, "ada")` in an index of ages. The object need not have the
-//! term of its entry, for two reasons:
+//! term of its entry, for three reasons:
 //!
 //! - Riak lists an object under the terms of all its *siblings*, the values that concurrent writes have left. If Ada has
 //!   siblings with the ages 36 and 37, she has both entries, but a read merges the siblings to one user with one age.
 //! - The object is read after Riak has listed it, so another writer may have changed it in between.
+//! - Another program may have changed the value, and left the old term. So the value decides, and not the stored terms.
 //!
 //! Invariant: an object is [`Match::OutOfRange`] only if that is certain.
 
+use std::collections::HashSet;
 use std::iter;
 
 use riak_runtime::Blob;
@@ -25,9 +27,9 @@ use crate::riak_kv::RpbContent;
 pub(super) enum Match {
     /// The object has the term of the entry.
     SameTerm,
-    /// The object has siblings, and the entry is not that of the merged value. The merged value is in the range too, and
-    /// this is its first term there.
-    OtherSibling(Blob),
+    /// The entry belongs to another sibling, or is outdated. The merged value is in the range too, and this is its first
+    /// term there.
+    OtherTerm(Blob),
     /// The object has no siblings. It has changed since Riak listed it, but is still in the range.
     Moved,
     /// The object has no term in the range.
@@ -73,8 +75,8 @@ impl<'r> Candidate<'r> {
 
     /// Compares the entry with `merged`, which is the result of merging the siblings.
     pub(super) fn compare<T: RiakObject, C>(&self, objects: &Typed<T, C>, merged: &T) -> Result<Match, ObjectError> {
-        // A key never changes. And in the ordinary case, the object has no siblings and has not changed.
-        if self.range.is_of_keys() || (!self.has_siblings() && self.has_listed_term()) {
+        // A key never changes.
+        if self.range.is_of_keys() {
             return Ok(Match::SameTerm);
         }
         let terms = self.terms_of_merged(objects, merged)?;
@@ -82,7 +84,7 @@ impl<'r> Candidate<'r> {
             return Ok(Match::SameTerm);
         }
         Ok(match self.range.first_of(terms.iter().filter(|term| self.range.contains(term))) {
-            Some(first_term) if self.has_siblings() => Match::OtherSibling(first_term.clone()),
+            Some(first_term) if self.has_siblings() || self.has_listed_term() => Match::OtherTerm(first_term.clone()),
             Some(_) => Match::Moved,
             None => Match::OutOfRange,
         })
@@ -104,48 +106,32 @@ impl<'r> Candidate<'r> {
         let merged_terms = if self.has_siblings()
             && let Ok(Some(merged)) = objects.merge(self.key, self.siblings, None)
         {
-            self.terms_of_merged(objects, &merged).unwrap_or_default()
+            self.terms_of_merged(objects, &merged).unwrap_or_default().into_iter().collect()
         } else {
-            Vec::new()
+            HashSet::new()
         };
-        let first_merged_term = self.range.first_of(self.terms_of_entries().filter(|term| merged_terms.contains(term)));
+        let first_merged_term =
+            self.range.first_of(self.terms_of_entries().filter(|term| merged_terms.contains(*term)));
         let term = first_merged_term.or_else(|| self.range.first_of(self.terms_of_entries()));
         entry(term.unwrap_or(self.listed_term))
     }
 
     /// Returns the terms that the merged object has in the index.
     ///
-    /// These are normally the terms that are stored with the newest sibling. They are preferred to those that the type
-    /// computes, because another program may write terms in another form, such as an address in lower case.
+    /// If the type declares the index, these are the terms of its member. Otherwise, they are the stored terms of the
+    /// newest sibling.
     fn terms_of_merged<T: RiakObject, C>(&self, objects: &Typed<T, C>, merged: &T) -> Result<Vec<Blob>, ObjectError> {
         let Some(newest) = newest_value(self.siblings) else { return Ok(Vec::new()) };
-        let stored: Vec<Blob> = stored_terms(newest, &self.range.index).cloned().collect();
-        if stored.is_empty() {
-            // That proves nothing, because the sibling may be from an older program, which does not know the index.
-            return self.computed_terms(objects, merged);
-        }
-        if T::MERGES && self.has_siblings() {
-            // A merge such as `max` can take the indexed member from an older sibling.
-            let with_merge = self.computed_terms(objects, merged)?;
-            let without_merge = self.computed_terms(objects, &objects.decode(self.key, newest, None)?)?;
-            if with_merge != without_merge {
-                return Ok(with_merge);
-            }
-        }
-        Ok(stored)
-    }
-
-    /// Returns the terms that the type computes for `object`. If the type does not declare the index, returns the terms
-    /// of all the object's entries, so that the query trusts Riak's entries.
-    fn computed_terms<T: RiakObject, C>(&self, objects: &Typed<T, C>, object: &T) -> Result<Vec<Blob>, ObjectError> {
-        // Writing an object replaces the terms of the indexes that its type declares, and keeps all others.
         let pair = |term: &Blob| RpbPair { value: Some(term.clone()), ..RpbPair::new(self.range.index.clone()) };
-        let mut content = RpbContent { indexes: self.terms_of_entries().map(pair).collect(), ..RpbContent::default() };
+        let mut indexes: Vec<_> = stored_terms(newest, &self.range.index).map(pair).collect();
+        if indexes.is_empty() {
+            // That proves nothing, because the writer of the sibling may not know the index. So Riak's entries count.
+            indexes = self.terms_of_entries().map(pair).collect();
+        }
+        // Writing an object replaces the terms of the indexes that its type declares, and keeps all others.
+        let mut content = RpbContent { indexes, ..RpbContent::default() };
         let mut writer = ObjectWriter { content: &mut content, purpose: Purpose::Terms };
-        object.write_to(&mut writer).map_err(|fault| objects.bucket.fault(self.key, None, fault))?;
-        let mut terms: Vec<Blob> = stored_terms(&content, &self.range.index).cloned().collect();
-        // Sorted so that two results can be compared: equal `HashSet`s yield their values in different orders.
-        terms.sort_unstable();
-        Ok(terms)
+        merged.write_to(&mut writer).map_err(|fault| objects.bucket.fault(self.key, None, fault))?;
+        Ok(stored_terms(&content, &self.range.index).cloned().collect())
     }
 }

@@ -7,6 +7,7 @@ use std::panic::RefUnwindSafe;
 use std::sync::Arc;
 
 use riak_runtime::Blob;
+use riak_runtime::client::{CallError, NotSent};
 
 use super::bucket::Bucket;
 use super::range::TermRange;
@@ -51,9 +52,20 @@ struct ValueFilter {
 type TermPredicate = dyn Fn(&Blob) -> Result<bool, ValueFault> + Send + Sync + RefUnwindSafe;
 
 impl IndexRange {
-    /// Selects a range in the index with this name, which is given without `_int` or `_bin`.
+    /// Selects a range in the index with this name. Adds `_int` or `_bin` unless the name has one of them.
     pub(super) fn of_terms<I: RiakTerm>(name: &str, range: impl TermRange<I>) -> Self {
-        Self::new(I::KIND.index(name), I::KIND, range)
+        let index = if TermKind::of_index(name.as_bytes()).is_some() { name.into() } else { I::KIND.index(name) };
+        Self::new(index, I::KIND, range)
+    }
+
+    /// Fails if the suffix of the index's name does not fit the type of the terms.
+    pub(super) fn check_name(&self) -> Result<(), CallError> {
+        if TermKind::of_index(&self.index).is_none_or(|kind| kind == self.kind) {
+            return Ok(());
+        }
+        let reason = "the name of the index does not fit the type of its terms: query an `_int` index with whole \
+                      numbers, and a `_bin` index with text or bytes";
+        Err(NotSent::Refused { reason }.into())
     }
 
     /// Selects a range of keys. Riak sorts keys as bytes, whatever their type.
@@ -142,7 +154,7 @@ impl IndexRange {
         let Some(filter) = &self.filter else { return Some(Ok(entry)) };
         match (filter.contains)(self.term_of(&entry)) {
             Ok(is_in_range) => is_in_range.then_some(Ok(entry)),
-            Err(fault) => Some(Err(bucket.fault(&entry.key, None, fault))),
+            Err(fault) => Some(Err(bucket.fault(&entry.key, None, fault.of(&self.index.to_string_lossy())))),
         }
     }
 

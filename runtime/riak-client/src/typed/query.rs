@@ -11,18 +11,17 @@
 //! If an object has several entries, step 2 or step 3 removes the repeats. Step 2 does it where that saves many reads,
 //! by skipping each entry whose key was listed before:
 //!
-//! | method                                                    | repeats are removed by                       |
-//! |-----------------------------------------------------------|----------------------------------------------|
-//! | `page`                                                    | step 2                                       |
-//! | `stream` or `keys`, of a range of a collection, like tags | step 2, which reads nothing for `keys`       |
-//! | any other `stream`                                        | step 3                                       |
-//! | any other `keys`                                          | no step, because no object is read           |
-//! | `with_terms`                                              | step 3, which keeps one result for each term |
+//! | method                                            | repeats are removed by                       |
+//! |---------------------------------------------------|----------------------------------------------|
+//! | `page`                                            | step 2                                       |
+//! | `keys`                                            | step 2, which reads nothing                  |
+//! | `stream` of a range of a collection, like tags    | step 2                                       |
+//! | any other `stream`                                | step 3                                       |
+//! | `with_terms`                                      | step 3, which keeps one result for each term |
 //!
 //! A page may need these steps several times until it is full, which [`read_page`] does. A query that continues after a
 //! page also gives step 3 an [`EarlierPages`], which recognizes the objects that earlier pages have returned.
 
-use std::collections::HashSet;
 use std::future::{IntoFuture, ready};
 use std::marker::PhantomData;
 
@@ -41,14 +40,15 @@ use super::selection::{Keys, Selection};
 use super::term::{RiakTerm, Terms};
 use super::term_selection::TermSelection;
 use super::{ObjectError, RiakObject, Typed};
-use crate::index::IndexEntry;
+use crate::index::{DistinctKeys, IndexEntry};
 use crate::riak_kv::RpbIndexReq;
 
 /// A query of objects of the type `T` by an index with terms of the type `I`. The methods `by_…` of a derived type
 /// return it.
 ///
 /// The query is sent when its results are requested. Riak lists the keys in the range, and the client reads their objects,
-/// up to 64 at a time. Each object that does not change meanwhile is returned once.
+/// up to 64 at a time. Each object that does not change meanwhile is returned once. If `T` declares the index, an object
+/// is returned only if its member is in the range, even if another program has changed the member and left the old term.
 ///
 /// **The objects are returned in Riak's order of their terms.** For integer keys, decimals and other types with an
 /// [order](RiakTerm::order) of their own, that is the order of their texts: 1, 10, 100, 2. So to continue a query, use
@@ -64,11 +64,11 @@ use crate::riak_kv::RpbIndexReq;
 ///   has it at the place of the merged age.
 /// - **A merge computes a term that no sibling has**, such as a sum. Riak indexes only what is stored, so that term finds
 ///   the object only after its next update.
-/// - **The newest value has no terms in the index**, for example because an older program has written it. Then the terms
-///   that `T` computes decide. If `T` does not declare the index, the object is returned because Riak has listed it,
-///   even if another program has removed its term meanwhile.
+/// - **Another program writes an object without its terms.** Riak lists the object only after its next update.
 ///
-/// Awaiting a query returns all objects in a `Vec`, as [`all`](Self::all) does.
+/// Awaiting a query returns all objects in a `Vec`, or the first error. [`stream`](Self::stream) goes on after an object
+/// that is not a `T`. A query of an index fails in a bucket type with `write_once` or strong consistency, because Riak
+/// does not index its objects.
 ///
 /// ```no_run
 /// # use riak_client::{ObjectError, RiakObject};
@@ -86,7 +86,6 @@ use crate::riak_kv::RpbIndexReq;
 /// // The keys alone, which need no reads.
 /// let mut names = users.by_age(36).keys();
 /// // Changes the field by which the objects are found: first all keys, then the updates.
-/// // The change has to be safe to repeat, because a key can be listed once for each sibling.
 /// for name in users.by_age(121..).keys().all().await? {
 ///     users.update(name, |user| user.age = user.age.min(120)).await?;
 /// }
@@ -110,9 +109,9 @@ impl<T: RiakObject, C: Call + Clone> Typed<T, C> {
     /// Queries an index for objects with a term in a range. `I` is the type of the member that has the terms. The
     /// methods `by_…` of a derived type call this.
     ///
-    /// **Give the name without `_int` or `_bin`**, because the suffix for `I` is always added: `"email"` queries
-    /// `email_bin`, and `"email_bin"` queries `email_bin_bin`. Only `"$key"` and `"$bucket"` get no suffix, and select
-    /// the same objects as [`by_key`](Self::by_key) and [`all`](Self::all).
+    /// The name may leave out `_int` or `_bin`, which follows from `I`: for text, `"email"` and `"email_bin"` both query
+    /// `email_bin`. With the other suffix, the query fails. `"$key"` and `"$bucket"` select the same objects as
+    /// [`by_key`](Self::by_key) and [`all`](Self::all).
     pub fn index<I: Terms>(&self, name: &str, range: impl TermRange<I::Term>) -> IndexQuery<T, I::Term, C> {
         match name {
             KEY_INDEX => self.query(IndexRange::of_keys(range)),
@@ -149,20 +148,13 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
         C: 'c,
     {
         let (bucket, request) = (&self.objects.bucket, self.request_for_objects());
-        let (entries, keys) = bucket.entries_without_collection_repeats(&self.range, request, self.is_of_collection);
+        // A post with five tags has five entries in `by_tags(..)`, and would be read five times. In other queries, only the
+        // few objects with siblings have several entries, which is not worth the memory for remembering every key.
+        let keys = if self.is_of_collection { Keys::Distinct } else { Keys::MayRepeat };
+        let entries = bucket.entries_with(keys, &self.range, request);
         let mut selection = Selection::new(&self.objects, &self.range, self.earlier_pages(), keys);
         let reads = bucket.read_all(entries);
         Matches::new(reads.try_filter_map(move |read| ready(selection.select(&read))))
-    }
-
-    /// Returns all objects at once.
-    ///
-    /// # Errors
-    ///
-    /// Fails if the query or a read fails, or if one of the objects is not a `T`: [`stream`](Self::stream) also returns
-    /// the other objects.
-    pub async fn all(self) -> Result<Vec<T>, ObjectError> {
-        self.stream().all().await
     }
 
     /// Returns the objects with the terms by which they were found, one at a time. An object with several terms in the
@@ -179,8 +171,10 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
 
     /// Returns the keys of the objects, one at a time. The objects are not read.
     ///
-    /// So siblings are not merged: a key is returned if any sibling is in the range, and can be returned once for each
-    /// sibling. Check the field again in an update.
+    /// Each key is returned once. For that, a query of a range keeps the keys in memory until it is dropped.
+    ///
+    /// Only Riak's index decides. So a key is returned if any sibling is in the range, or if another program has changed
+    /// the member and left its old term. Check the member again in an update.
     ///
     /// A query of the bucket's keys ([`all`](Typed::all), [`by_key`](Typed::by_key)) also returns the keys of deleted
     /// objects, until Riak has removed them.
@@ -189,8 +183,7 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
         C: 'c,
     {
         // No object is compared with its entry, so terms are not requested.
-        let (bucket, request) = (&self.objects.bucket, self.request());
-        let (entries, _) = bucket.entries_without_collection_repeats(&self.range, request, self.is_of_collection);
+        let entries = self.objects.bucket.entries_with(Keys::Distinct, &self.range, self.request());
         Matches::new(entries.map(move |entry| self.objects.key_of(&entry?.key)))
     }
 
@@ -210,8 +203,8 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
     /// - The object's terms change, for example because another writer adds a sibling. If the object then belongs on a
     ///   page that was already returned, it is on none of the following pages. If it moves to a later page, it can be
     ///   returned again.
-    /// - Riak has no entry in the range for the merged value, because the newest sibling has no terms, or because the
-    ///   merge computes a new term. The object is then on the page of its first entry. An update stores the term of the
+    /// - Riak has no entry in the range for the merged value, because another program has not updated the terms, or
+    ///   because the merge computes a new term. The object is then on the page of its first entry. An update stores the term of the
     ///   merged value, at which the object can be returned again.
     /// - A sibling without terms is written between two pages. An object with siblings can then be missed.
     ///
@@ -246,6 +239,7 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
     ///
     /// Fails if the query fails.
     pub async fn page_of_results(self, size: u32) -> Result<Page<Result<T, ObjectError>>, ObjectError> {
+        self.range.check_name()?;
         if self.range.is_empty() {
             return Ok(Page { objects: Vec::new(), next: None });
         }
@@ -265,6 +259,7 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
     ///
     /// Fails with the reason if Riak alone cannot select the objects of the query.
     pub(crate) fn range_in_riak(&self) -> Result<[Blob; 2], String> {
+        self.range.check_name().map_err(|error| error.to_string())?;
         let index = &self.range.index;
         if self.range.is_narrower_than_request() {
             return Err(format!(
@@ -308,9 +303,9 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone + 'static> IntoFuture for Index
     type Output = Result<Vec<T>, ObjectError>;
     type IntoFuture = BoxFuture<'static, Self::Output>;
 
-    /// Returns all objects, as [`all`](Self::all) does.
+    /// Returns all objects.
     fn into_future(self) -> Self::IntoFuture {
-        Box::pin(self.all())
+        Box::pin(self.stream().all())
     }
 }
 
@@ -327,32 +322,29 @@ impl<C: Call + Clone> Bucket<C> {
         C: 'c,
     {
         let (bucket, range) = (self.clone(), range.clone());
-        let entries = (!range.is_empty()).then(|| bucket.riak.index_pages(request).entries());
-        let entries = stream::iter(entries).flatten().err_into();
+        let entries = match range.check_name() {
+            Ok(()) if range.is_empty() => None,
+            checked => Some(checked.map(|()| bucket.riak.index_pages(request).entries())),
+        };
+        let entries = stream::iter(entries).try_flatten().err_into();
         entries.try_filter_map(move |entry| ready(range.keep_entry(&bucket, entry).transpose()))
     }
 
-    /// Like [`entries`](Self::entries). In a range of a collection, returns only the first entry of each key. Also
-    /// returns whether that has made the keys distinct.
-    ///
-    /// A post with five tags has five entries in `by_tags(..)`, and would be read five times. In other queries, only the
-    /// few objects with siblings have several entries, which is not worth the memory for remembering every key.
-    fn entries_without_collection_repeats<'c>(
+    /// Like [`entries`](Self::entries). With [`Keys::Distinct`], returns only the first entry of each key.
+    fn entries_with<'c>(
         &self,
+        keys: Keys,
         range: &IndexRange,
         request: RpbIndexReq,
-        is_of_collection: bool,
-    ) -> (impl Stream<Item = Result<IndexEntry, ObjectError>> + Send + use<'c, C>, Keys)
+    ) -> impl Stream<Item = Result<IndexEntry, ObjectError>> + Send + use<'c, C>
     where
         C: 'c,
     {
         let entries = self.entries(range, request);
-        if is_of_collection && range.spans_several_terms() {
-            let mut listed_keys = HashSet::new();
-            let first_entries = entries.try_filter(move |entry| ready(listed_keys.insert(entry.key.clone())));
-            (Either::Left(first_entries), Keys::Distinct)
-        } else {
-            (Either::Right(entries), Keys::MayRepeat)
+        if keys == Keys::MayRepeat || !range.spans_several_terms() {
+            return Either::Left(entries);
         }
+        let mut listed_keys = DistinctKeys::default();
+        Either::Right(entries.try_filter(move |entry| ready(listed_keys.insert(&entry.key))))
     }
 }

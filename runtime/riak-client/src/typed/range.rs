@@ -10,8 +10,7 @@ use super::term::{IntoTerm, RiakTerm, TermKind};
 /// or `18..`, or all terms that [start with](starting_with) a text.
 ///
 /// A range selects the values between its bounds in Rust's order. If Riak sorts the terms differently, such as the
-/// names of an enum's variants, the client queries the whole index and filters the entries. A hand-written
-/// `impl RiakTerm` needs [`RiakTerm::order`] for that, or for an `_int` index [`RiakTerm::order_in_integer_index`].
+/// names of an enum's variants, the client queries the whole index and filters the entries.
 ///
 /// Riak has no open ranges. So an open range of bytes ends at 32 bytes of `0xff`, and misses longer terms that begin with
 /// them, which text never does. An open range of numbers ends at ±10^39, beyond all integers of 128 bits.
@@ -30,9 +29,7 @@ pub trait TermRange<T> {
     /// Reports for each end of the range whether it is the term of a value that bounds the range. This is false for an
     /// open end, and for both ends of a range that is defined by terms instead of values, such as a
     /// [prefix](starting_with).
-    fn are_bounds(&self) -> [bool; 2] {
-        [false; 2]
-    }
+    fn are_bounds(&self) -> [bool; 2];
 }
 
 #[diagnostic::do_not_recommend]
@@ -40,12 +37,20 @@ impl<T: RiakTerm> TermRange<T> for T {
     fn ends(self) -> [Blob; 2] {
         [self.to_term(), self.to_term()]
     }
+
+    fn are_bounds(&self) -> [bool; 2] {
+        [true, true]
+    }
 }
 
 #[diagnostic::do_not_recommend]
 impl<T: RiakTerm> TermRange<T> for &T {
     fn ends(self) -> [Blob; 2] {
         [self.to_term(), self.to_term()]
+    }
+
+    fn are_bounds(&self) -> [bool; 2] {
+        [true, true]
     }
 }
 
@@ -63,6 +68,10 @@ macro_rules! borrowed {
         impl TermRange<$owned> for $borrowed {
             fn ends(self) -> [Blob; 2] {
                 [self.into(), self.into()]
+            }
+
+            fn are_bounds(&self) -> [bool; 2] {
+                [true, true]
             }
         }
     )*};
@@ -108,6 +117,10 @@ impl<T: RiakTerm, Q: IntoTerm<T>> TermRange<T> for RangeToInclusive<Q> {
 impl<T: RiakTerm> TermRange<T> for RangeFull {
     fn ends(self) -> [Blob; 2] {
         [T::KIND.least(), T::KIND.greatest()]
+    }
+
+    fn are_bounds(&self) -> [bool; 2] {
+        [false, false]
     }
 }
 
@@ -158,7 +171,7 @@ pub struct Prefix(Blob);
 /// # struct User { #[riak(key)] name: String, #[riak(index)] city: String }
 /// # async fn example(riak: riak_client::Riak) -> Result<(), ObjectError> {
 /// let users = riak.typed::<User>();
-/// let saints = users.by_city(starting_with("San ")).all().await?;
+/// let saints = users.by_city(starting_with("San ")).await?;
 /// let names = users.by_key(starting_with("a")).keys().all().await?;
 /// # let _ = (saints, names);
 /// # Ok(())
@@ -175,6 +188,10 @@ impl<T: RiakTerm> TermRange<T> for Prefix {
         const { assert!(matches!(T::KIND, TermKind::Bytes), "numbers are found by a range of them, not by a text") }
         let last = [&*self.0, &*TermKind::Bytes.greatest()].concat().into();
         [self.0, last]
+    }
+
+    fn are_bounds(&self) -> [bool; 2] {
+        [false, false]
     }
 }
 

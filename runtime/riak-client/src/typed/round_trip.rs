@@ -112,9 +112,7 @@ fn check_same_terms(stored: &[RpbPair], read: &[RpbPair]) -> Result<(), ValueFau
 /// }
 ///
 /// let settings = |value| Settings { enabled: BTreeMap::from([("mail".to_owned(), value)]) };
-/// check_map_round_trip([settings(true)])?;
-/// // An edit does not create a disabled flag.
-/// assert!(check_map_round_trip([settings(false)]).is_err());
+/// check_map_round_trip([settings(true), settings(false)])?;
 /// # Ok::<(), riak_client::typed::ValueFault>(())
 /// ```
 ///

@@ -42,6 +42,16 @@ impl TermKind {
         }
     }
 
+    /// Returns the kind of the index with this full name; `None` if the name ends neither in `_int` nor in `_bin`.
+    pub(crate) fn of_index(name: &[u8]) -> Option<Self> {
+        // Riak ignores the letter case.
+        match &name.last_chunk::<4>()?.map(|byte| byte.to_ascii_lowercase()) {
+            b"_int" => Some(Self::Integer),
+            b"_bin" => Some(Self::Bytes),
+            _ => None,
+        }
+    }
+
     /// Returns the lowest term.
     pub(super) fn least(self) -> Blob {
         match self {
@@ -73,9 +83,13 @@ impl TermKind {
     }
 
     /// Returns the order of the values of `T`, if an index of this kind sorts their terms differently.
-    pub(super) fn order<T: RiakTerm>(self) -> Option<Order<T>> {
+    pub(crate) fn order<T: RiakTerm>(self) -> Option<Order<T>> {
         match self {
             Self::Integer => T::order_in_integer_index(),
+            // Keys are sorted as bytes even if they are numbers, so `10` comes before `9`.
+            Self::Bytes if T::KIND == Self::Integer => {
+                T::order().or(Some(|one, other| Some(Self::Integer.compare(&one.to_term(), &other.to_term()))))
+            }
             Self::Bytes => T::order(),
         }
     }
@@ -117,7 +131,7 @@ pub type Order<T> = fn(&T, &T) -> Option<Ordering>;
 /// ```
 /// use std::time::{Duration, SystemTime, UNIX_EPOCH};
 ///
-/// use riak_client::typed::{TermKind, ValueFault};
+/// use riak_client::typed::{Order, TermKind, ValueFault};
 /// use riak_client::{Blob, RiakTerm};
 ///
 /// struct Created(SystemTime);
@@ -131,6 +145,10 @@ pub type Order<T> = fn(&T, &T) -> Option<Ordering>;
 ///
 ///     fn from_term(term: &Blob) -> Result<Self, ValueFault> {
 ///         Ok(Self(UNIX_EPOCH + Duration::from_secs(u64::from_term(term)?)))
+///     }
+///
+///     fn order() -> Option<Order<Self>> {
+///         None // a later time has a greater number
 ///     }
 /// }
 /// # assert_eq!(Created(UNIX_EPOCH).to_term(), "0");
@@ -148,9 +166,9 @@ pub trait RiakTerm: Sized + Send + 'static {
     /// The field type in a map: a register, which contains the term.
     const FIELD: MapFieldType = MapFieldType::Register;
 
-    /// Whether a field that a map lacks may be read as the type's `Default`, such as 0 or an empty text. If the default
-    /// has another meaning, such as the beginning of 1970, the field has to be an `Option`.
-    const DEFAULT_IS_NOTHING: bool = true;
+    /// Whether a field that a map lacks may be read as the type's `Default`, such as 0 or an empty text. Otherwise, the
+    /// field has to be an `Option`, because the default can have another meaning, such as the beginning of 1970.
+    const DEFAULT_IS_NOTHING: bool = false;
 
     /// Returns the term.
     fn to_term(&self) -> Blob;
@@ -159,27 +177,22 @@ pub trait RiakTerm: Sized + Send + 'static {
     ///
     /// # Errors
     ///
-    /// Fails if no value of this type has the term.
+    /// Fails if no value of this type has the term. The fault should not quote the term, because errors are logged.
     fn from_term(term: &Blob) -> Result<Self, ValueFault>;
 
-    /// Returns the order of the values if Riak sorts their terms differently; `None` if both orders are the same.
+    /// Returns the order of the values if Riak sorts their terms differently; `None` if an index of this
+    /// [kind](Self::KIND) sorts them like the values, or if the type has no ranges.
     ///
-    /// By default, ranges follow the order of the terms. So **a hand-written impl has to return `Some(Self::partial_cmp)` if
-    /// its terms sort differently from its values**, as `ada/10` comes before `ada/2`. Otherwise, range queries miss objects
-    /// without an error. With an order, queries cost more, because the client reads the whole index and filters the entries.
-    /// An `_int` index uses [`order_in_integer_index`](Self::order_in_integer_index) instead.
+    /// In doubt, return `Some(Self::partial_cmp)`. The terms `ada/2` and `ada/10` need it, because Riak sorts them as
+    /// bytes. With an order, range queries cost more, because the client reads the whole index and filters the entries.
     #[must_use]
-    fn order() -> Option<Order<Self>> {
-        // An `_int` index sorts numbers by value. Keys are sorted as bytes.
-        let compare = |one: &Self, other: &Self| Some(TermKind::Integer.compare(&one.to_term(), &other.to_term()));
-        (Self::KIND == TermKind::Integer).then_some(compare)
-    }
+    fn order() -> Option<Order<Self>>;
 
-    /// Does the same as [`order`](Self::order) for an `_int` index, which Riak sorts by the numbers in the terms. `order`
-    /// applies to keys and `_bin` indexes, which Riak sorts as bytes.
+    /// Returns the [order](Self::order) for an `_int` index. A type whose `order` is only needed for keys, which Riak sorts
+    /// as bytes, can return `None` here, so that Riak selects the ranges of the index.
     #[must_use]
     fn order_in_integer_index() -> Option<Order<Self>> {
-        None
+        Self::order()
     }
 
     /// Reports whether `term` is the value's term. Called for the key of each object that is read, so text is compared
@@ -191,13 +204,19 @@ pub trait RiakTerm: Sized + Send + 'static {
 
 #[diagnostic::do_not_recommend]
 impl RiakTerm for String {
+    const DEFAULT_IS_NOTHING: bool = true;
+
     fn to_term(&self) -> Blob {
         self.into()
     }
 
     fn from_term(term: &Blob) -> Result<Self, ValueFault> {
         let text = term.to_str().map(str::to_owned);
-        text.map_err(|_| ValueFault::new(format!("{term:?} is not UTF-8: its type has to be `Blob`")))
+        text.map_err(|_| ValueFault::new("the stored bytes are not UTF-8: their type has to be `Blob`"))
+    }
+
+    fn order() -> Option<Order<Self>> {
+        None
     }
 
     fn has_term(&self, term: &Blob) -> bool {
@@ -207,6 +226,8 @@ impl RiakTerm for String {
 
 #[diagnostic::do_not_recommend]
 impl RiakTerm for Blob {
+    const DEFAULT_IS_NOTHING: bool = true;
+
     fn to_term(&self) -> Blob {
         self.clone()
     }
@@ -214,23 +235,34 @@ impl RiakTerm for Blob {
     fn from_term(term: &Blob) -> Result<Self, ValueFault> {
         Ok(term.clone())
     }
+
+    fn order() -> Option<Order<Self>> {
+        None
+    }
 }
 
 #[diagnostic::do_not_recommend]
 impl<const N: usize> RiakTerm for [u8; N] {
+    const DEFAULT_IS_NOTHING: bool = true;
+
     fn to_term(&self) -> Blob {
         self.into()
     }
 
     fn from_term(term: &Blob) -> Result<Self, ValueFault> {
         let bytes = term.as_slice().try_into();
-        bytes.map_err(|_| ValueFault::new(format!("{term:?} does not have {N} bytes")))
+        bytes.map_err(|_| ValueFault::new(format!("{} bytes are stored, and {N} are declared", term.len())))
+    }
+
+    fn order() -> Option<Order<Self>> {
+        None
     }
 }
 
 #[diagnostic::do_not_recommend]
 impl RiakTerm for bool {
     const FIELD: MapFieldType = MapFieldType::Flag;
+    const DEFAULT_IS_NOTHING: bool = true;
 
     fn to_term(&self) -> Blob {
         if *self { "true" } else { "false" }.into()
@@ -240,8 +272,12 @@ impl RiakTerm for bool {
         match term.as_slice() {
             b"true" => Ok(true),
             b"false" => Ok(false),
-            _ => Err(ValueFault::new(format!("{term:?} is neither `true` nor `false`"))),
+            _ => Err(ValueFault::new("the stored text is neither `true` nor `false`")),
         }
+    }
+
+    fn order() -> Option<Order<Self>> {
+        None
     }
 }
 
@@ -249,14 +285,16 @@ impl RiakTerm for bool {
 #[cfg(feature = "uuid")]
 #[diagnostic::do_not_recommend]
 impl RiakTerm for uuid::Uuid {
-    const DEFAULT_IS_NOTHING: bool = false;
-
     fn to_term(&self) -> Blob {
         (&*self.hyphenated().encode_lower(&mut Self::encode_buffer())).into()
     }
 
     fn from_term(term: &Blob) -> Result<Self, ValueFault> {
-        Self::try_parse_ascii(term).map_err(|error| ValueFault::new(format!("{term:?}: {error}")))
+        Self::try_parse_ascii(term).map_err(|_| unparsable("Uuid"))
+    }
+
+    fn order() -> Option<Order<Self>> {
+        None
     }
 }
 
@@ -264,17 +302,30 @@ impl RiakTerm for uuid::Uuid {
 #[cfg(feature = "rust_decimal")]
 #[diagnostic::do_not_recommend]
 impl RiakTerm for rust_decimal::Decimal {
+    const DEFAULT_IS_NOTHING: bool = true;
+
     fn to_term(&self) -> Blob {
         self.normalize().to_string().into()
     }
 
     fn from_term(term: &Blob) -> Result<Self, ValueFault> {
-        Self::from_str_exact(term.to_str()?).map_err(|error| ValueFault::new(format!("{term:?}: {error}")))
+        term.to_str().ok().and_then(|text| Self::from_str_exact(text).ok()).ok_or_else(|| unparsable("Decimal"))
     }
 
     fn order() -> Option<Order<Self>> {
         Some(Self::partial_cmp)
     }
+}
+
+/// Returns the fault for a term or register that is not a value of the type with this name.
+pub(crate) fn unparsable(type_name: &str) -> ValueFault {
+    ValueFault::new(format!("the stored text is not a valid `{type_name}`"))
+}
+
+/// Reports whether a type reads terms that are not UTF-8, as `Blob` and `[u8; 16]` do.
+pub(crate) fn has_binary_terms<T: RiakTerm>() -> bool {
+    // Tries each length, because an array accepts only one.
+    (1..=1024).any(|len| T::from_term(&vec![0xff; len].into()).is_ok())
 }
 
 /// Returns the value of an object's key.
@@ -314,7 +365,7 @@ pub trait Terms: Sized {
     type Term: RiakTerm;
 
     /// Whether there may be several terms.
-    const SEVERAL: bool = false;
+    const SEVERAL: bool;
 
     /// Returns the terms.
     fn terms(&self) -> impl Iterator<Item = &Self::Term>;
@@ -330,29 +381,39 @@ pub trait Terms: Sized {
 #[diagnostic::do_not_recommend]
 impl<T: RiakTerm> Terms for T {
     type Term = T;
+    const SEVERAL: bool = false;
 
     fn terms(&self) -> impl Iterator<Item = &T> {
         std::iter::once(self)
     }
 
-    fn of_terms(mut terms: Vec<T>) -> Result<Self, ValueFault> {
+    fn of_terms(terms: Vec<T>) -> Result<Self, ValueFault> {
         const MISSING: &str = "the object has none: make it an `Option` only if the field is new or may be absent; if \
                                the field has moved between the value, an index and metadata, an `Option` lets an update \
                                erase its data, so follow \"Using a second field\" in docs/stored-values.md instead";
-        terms.pop().ok_or_else(|| ValueFault::new(MISSING))
+        Option::of_terms(terms)?.ok_or_else(|| ValueFault::new(MISSING))
     }
 }
 
 #[diagnostic::do_not_recommend]
 impl<T: RiakTerm> Terms for Option<T> {
     type Term = T;
+    const SEVERAL: bool = false;
 
     fn terms(&self) -> impl Iterator<Item = &T> {
         self.iter()
     }
 
     fn of_terms(mut terms: Vec<T>) -> Result<Self, ValueFault> {
-        Ok(terms.pop())
+        let Some(last) = terms.pop() else { return Ok(None) };
+        // An update would delete the others. Metadata can repeat a value, which loses nothing.
+        if terms.iter().any(|other| !other.has_term(&last.to_term())) {
+            let count = terms.len() + 1;
+            return Err(ValueFault::new(format!(
+                "the object has {count} values for it, and its type holds one: declare it as a `BTreeSet`"
+            )));
+        }
+        Ok(Some(last))
     }
 }
 
@@ -379,6 +440,26 @@ collections! {
     impl[T: RiakTerm + Ord] BTreeSet<T>;
     impl[T: RiakTerm + Eq + Hash, S: BuildHasher + Default] HashSet<T, S>;
 }
+
+/// The [`Terms`] that can be read from an index: all except `Vec`, because Riak sorts terms and removes duplicates.
+#[diagnostic::on_unimplemented(
+    message = "a `{Self}` cannot be stored only in an index",
+    label = "Riak sorts the terms of an index, and removes duplicates",
+    note = "write `BTreeSet` or `HashSet` in place of `Vec`, which read the same stored terms"
+)]
+pub trait UnorderedTerms: Terms {}
+
+#[diagnostic::do_not_recommend]
+impl<T: RiakTerm> UnorderedTerms for T {}
+
+#[diagnostic::do_not_recommend]
+impl<T: RiakTerm> UnorderedTerms for Option<T> {}
+
+#[diagnostic::do_not_recommend]
+impl<T: RiakTerm + Ord> UnorderedTerms for BTreeSet<T> {}
+
+#[diagnostic::do_not_recommend]
+impl<T: RiakTerm + Eq + Hash, S: BuildHasher + Default> UnorderedTerms for HashSet<T, S> {}
 
 /// Types that are accepted as a key or a term of the type `T`: a `T`, a `&T`, and a `&str` or `&&str` for a `String`.
 #[diagnostic::on_unimplemented(message = "a `{Self}` is no key or term of the type `{T}`", label = "write a `{T}`")]
@@ -451,6 +532,7 @@ macro_rules! integers {
         #[diagnostic::do_not_recommend]
         impl RiakTerm for $integer {
             const KIND: TermKind = TermKind::Integer;
+            const DEFAULT_IS_NOTHING: bool = true;
 
             fn to_term(&self) -> Blob {
                 self.to_string().into()
@@ -458,8 +540,11 @@ macro_rules! integers {
 
             fn from_term(term: &Blob) -> Result<Self, ValueFault> {
                 let number = term.to_str().ok().and_then(|text| text.parse().ok());
-                let reason = || ValueFault::new(format!("{term:?} is no `{}`", stringify!($integer)));
-                number.ok_or_else(reason)
+                number.ok_or_else(|| unparsable(stringify!($integer)))
+            }
+
+            fn order() -> Option<Order<Self>> {
+                None
             }
         }
     )*};
@@ -487,5 +572,17 @@ mod tests {
         assert!(u8::from_term(&"256".into()).unwrap_err().to_string().contains("u8"));
         assert!(String::from_term(&[0xff].into()).is_err());
         assert!(<[u8; 2]>::from_term(&"ada".into()).is_err());
+    }
+
+    #[test]
+    fn faults_do_not_quote_the_term() {
+        fn fault<T: RiakTerm>() -> String {
+            T::from_term(&b"secret\xff".into()).err().unwrap().to_string()
+        }
+        for text in
+            [fault::<u8>(), fault::<bool>(), fault::<String>(), fault::<[u8; 2]>(), fault::<std::time::SystemTime>()]
+        {
+            assert!(!text.contains("secret"), "{text}");
+        }
     }
 }

@@ -29,8 +29,8 @@ pub(super) struct TermSelection<T, C> {
     objects: Typed<T, C>,
     range: IndexRange,
     earlier_pages: EarlierPages,
-    /// For each returned object with siblings, by its key, the term of its first result. Other objects are not remembered,
-    /// because each of their entries is a result of its own.
+    /// For each returned object with siblings or further entries, by its key, the term of its first result. Other objects
+    /// are not remembered, because the query does not meet them again.
     first_results: HashMap<Blob, Blob>,
 }
 
@@ -47,10 +47,12 @@ impl<T: RiakObject, C: Clone> TermSelection<T, C> {
         let Some(object) = self.objects.object_in(candidate.key, &read.response)? else { return Ok(None) };
         let comparison = candidate.compare(&self.objects, &object)?;
         let Some(term) = self.term_of_result(&candidate, comparison) else { return Ok(None) };
-        if candidate.has_siblings() {
+        if candidate.has_siblings() || candidate.terms_of_other_entries().next().is_some() {
             self.first_results.entry(candidate.key.clone()).or_insert_with(|| term.clone());
         }
-        let value = I::from_term(&term).map_err(|fault| self.objects.bucket.fault(candidate.key, None, fault))?;
+        let value = I::from_term(&term).map_err(|fault| {
+            self.objects.bucket.fault(candidate.key, None, fault.of(&self.range.index.to_string_lossy()))
+        })?;
         Ok(Some((value, object)))
     }
 
@@ -61,7 +63,7 @@ impl<T: RiakObject, C: Clone> TermSelection<T, C> {
             || first_result.is_none() && !self.earlier_pages.have_returned(&self.objects, &self.range, candidate);
         match comparison {
             // The merged object has another term, as at Ada's entry 20. It is returned with that term, so that it is not lost.
-            Match::OtherSibling(merged_term) => has_no_result_yet().then_some(merged_term),
+            Match::OtherTerm(merged_term) => has_no_result_yet().then_some(merged_term),
             // Each term of the object is a result, also if earlier pages had the object with other terms. The exception is a
             // term that the arm above has already returned, as at Ada's entry 36.
             Match::SameTerm => (first_result != Some(candidate.listed_term)).then(|| candidate.listed_term.clone()),

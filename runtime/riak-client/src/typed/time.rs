@@ -8,7 +8,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use riak_runtime::Blob;
 use riak_runtime::calendar::{NANOS_PER_SECOND, format_time, parse_time};
 
-use super::term::{RiakTerm, TermKind};
+use super::term::{Order, RiakTerm, TermKind};
 use super::{TermRange, ValueFault};
 
 /// Returns the text of the day that a time is in: `2026-01-31`.
@@ -168,11 +168,11 @@ impl Time for time::PrimitiveDateTime {
 }
 
 /// Explains why a term is not a time of the type whose terms `format` writes.
-fn invalid_term(term: &Blob, format: fn(i128) -> String) -> ValueFault {
+fn invalid_term(format: fn(i128) -> String) -> ValueFault {
     let example = format(0);
     let lacks_zone = example.contains('T') && !example.ends_with('Z');
     let advice = if lacks_zone { "the type has no zone" } else { "hours need a zone" };
-    ValueFault::new(format!("{term:?} is no time such as `{example}`: {advice}"))
+    ValueFault::new(format!("the stored text is not a time such as `{example}`: {advice}"))
 }
 
 macro_rules! terms {
@@ -180,14 +180,16 @@ macro_rules! terms {
         $(#[$feature])*
         #[diagnostic::do_not_recommend]
         impl $(<$($generics)*>)? RiakTerm for $time $(where $($bound)*)? {
-            const DEFAULT_IS_NOTHING: bool = false;
-
             fn to_term(&self) -> Blob {
                 $format(self.nanos()).into()
             }
 
             fn from_term(term: &Blob) -> Result<Self, ValueFault> {
-                term.to_str().ok().and_then($parse).and_then(Self::of).ok_or_else(|| invalid_term(term, $format))
+                term.to_str().ok().and_then($parse).and_then(Self::of).ok_or_else(|| invalid_term($format))
+            }
+
+            fn order() -> Option<Order<Self>> {
+                None
             }
         }
 
@@ -198,6 +200,10 @@ macro_rules! terms {
             fn ends(self) -> [Blob; 2] {
                 [self.start.to_term(), $format(self.end.nanos() - 1).into()]
             }
+
+            fn are_bounds(&self) -> [bool; 2] {
+                [true, true]
+            }
         }
 
         $(#[$feature])*
@@ -205,6 +211,10 @@ macro_rules! terms {
         impl $(<$($generics)*>)? TermRange<$time> for RangeTo<$time> $(where $($bound)*)? {
             fn ends(self) -> [Blob; 2] {
                 [TermKind::Bytes.least(), $format(self.end.nanos() - 1).into()]
+            }
+
+            fn are_bounds(&self) -> [bool; 2] {
+                [false, true]
             }
         }
     )*};

@@ -66,7 +66,7 @@ async fn paid(riak: &Riak) -> Result<Vec<Order>, ObjectError> {
     orders.update(OrderId(7), |order| order.status = Status::Paid).await?;
     riak.typed::<Product>().save(&Product { name: "nuts".into() }).await?;
     println!("{:?}", riak.typed_map::<Profile>("profiles", "ada").get().await?.map(|profile| profile.address.city));
-    orders.by_status(Status::Placed..=Status::Paid).all().await
+    orders.by_status(Status::Placed..=Status::Paid).await
     //~^ E0599
 }
 

@@ -55,7 +55,7 @@ async fn recent(riak: &Riak, id: Uuid, since: DateTime<Utc>) -> Result<Vec<Order
         println!("{}", order?.created);
     }
     riak.typed_map::<Cart>("carts", "ada").edit(|cart| *cart.items.entry(id).or_default() += 1).await?;
-    orders.by_total(Decimal::ONE).all().await
+    orders.by_total(Decimal::ONE).await
     //~^ E0599
 }
 

@@ -48,4 +48,21 @@ enum Unit {
 //~^ ERROR: `rename_all` renames the variants of an enum: remove it
 struct Name(String);
 
+#[derive(RiakTerm)]
+struct Port(#[riak(text)] u16);
+//~^ ERROR: `text` has no effect on the member of a term: write it before the struct
+
+struct Year(u16);
+
+impl RiakTerm for Year {
+//~^ E0046
+    fn to_term(&self) -> riak_client::Blob {
+        self.0.to_term()
+    }
+
+    fn from_term(term: &riak_client::Blob) -> Result<Self, riak_client::typed::ValueFault> {
+        u16::from_term(term).map(Self)
+    }
+}
+
 fn main() {}

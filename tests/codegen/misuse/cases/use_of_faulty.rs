@@ -30,7 +30,7 @@ async fn count(riak: &Riak, app: &App) -> Result<usize, ObjectError> {
     users.update("ada", |user| user.name.clear()).await?;
     app.users.save(&User { name: "ada".into() }).await?;
     let lines = riak.typed_map::<Lines>("lines", Point(1, 2)).get().await?;
-    Ok(users.all().all().await?.len() + users.by_name("ada").all().await?.len() + lines.unwrap_or_default().lines.len())
+    Ok(users.all().await?.len() + users.by_name("ada").await?.len() + lines.unwrap_or_default().lines.len())
 }
 
 #[derive(Clone, Debug, Default, RiakMessage)]

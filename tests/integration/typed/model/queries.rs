@@ -233,7 +233,7 @@ impl<'a, const MERGES: bool> Queries<'a, MERGES> {
             return assert_eq!(keys, expected);
         }
         assert_eq!(keys, expected);
-        let job = self.riak.map_reduce_over(case.inputs()).reduce_set_union().reduce_count_inputs();
+        let job = self.riak.map_reduce_over(case.inputs()).reduce_count_inputs();
         match job.all::<usize>().await {
             Ok(count) => assert_eq!(count, [expected.len()]),
             Err(MapReduceError::Job(reason)) => {

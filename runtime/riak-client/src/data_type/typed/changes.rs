@@ -1,13 +1,15 @@
 //! [`MapChanges`]: the difference between a stored map and a struct.
 //!
 //! Invariant: a struct field that has not changed since the read is not in the update, even if the map lacks it.
-//! A map that does not exist counts as empty, so its first update has the values of a hand-written `Default`.
 
 use riak_runtime::Blob;
 
 use super::MapValue;
+use crate::data_type::MapFieldType;
 use crate::data_type::MapFields;
+use crate::riak_dt::map_update::FlagOp;
 use crate::riak_dt::{MapEntry, MapField, MapOp, MapUpdate};
+use crate::typed::ValueFault;
 
 /// The update that writes the changes of a struct to a stored map. The code of `#[derive(RiakMap)]` adds one field at a
 /// time.
@@ -71,4 +73,34 @@ pub(super) fn difference<T: MapValue + Default>(
 ) -> Option<MapUpdate> {
     let change = value.change(stored, no_op::<T>(name));
     change.filter(|change| stored.is_some() || T::default().change(None, no_op::<T>(name)).as_ref() != Some(change))
+}
+
+/// Returns the value of a map or field that does not exist, which is the `Default`.
+///
+/// # Errors
+///
+/// Fails for a map whose `Default` has contents. Each of several concurrent first edits would write these contents, so
+/// two edits that take 1 from a counter of 100 would store 198.
+pub(super) fn empty<T: MapValue + Default>() -> Result<T, ValueFault> {
+    let default = T::default();
+    if T::TYPE != MapFieldType::Map {
+        return Ok(default);
+    }
+    // Calls this function for each nested struct. The update below leaves those out if they equal their own `Default`.
+    T::read(&MapEntry::default())?;
+    let contents = default.change(None, no_op::<T>(&Blob::new())).and_then(|update| update.map_op);
+    match contents.unwrap_or_default().updates.first() {
+        Some(update) => Err(ValueFault::new(format!(
+            "the `Default` of `{}` sets `{}`, which concurrent first edits would each write: derive `Default`, and use \
+             an `Option` for another initial value",
+            std::any::type_name::<T>(),
+            update.field.name
+        ))),
+        None => Ok(default),
+    }
+}
+
+/// Reports whether an update disables a flag, at any depth.
+pub(super) fn disables_flag(update: &MapUpdate) -> bool {
+    update.flag_op == Some(FlagOp::Disable) || update.map_op.iter().flat_map(|op| &op.updates).any(disables_flag)
 }

@@ -3,6 +3,7 @@
 //! Invariant: stored values in another notation, such as the number `007`, are compared by value and removed by their
 //! stored bytes, so an edit neither rewrites nor misses them.
 
+use std::any::type_name;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::fmt;
 use std::hash::{BuildHasher, Hash};
@@ -10,13 +11,13 @@ use std::str::FromStr;
 
 use riak_runtime::Blob;
 
-use super::{Counter, MapChanges};
+use super::{Counter, MapChanges, changes};
 use crate::RiakTerm;
 use crate::data_type::MapFields;
 use crate::riak_dt::map_field::MapFieldType;
 use crate::riak_dt::map_update::FlagOp;
 use crate::riak_dt::{CounterOp, MapEntry, MapUpdate, SetOp};
-use crate::typed::ValueFault;
+use crate::typed::{ValueFault, unparsable};
 
 /// A type that a field of a map can have.
 ///
@@ -40,7 +41,7 @@ pub trait MapValue: Sized {
     const TYPE: MapFieldType;
 
     /// Whether a field that a map lacks may read as the type's `Default`: see [`RiakTerm::DEFAULT_IS_NOTHING`].
-    const DEFAULT_IS_NOTHING: bool = true;
+    const DEFAULT_IS_NOTHING: bool = false;
 
     /// Reads a stored field.
     ///
@@ -56,6 +57,7 @@ pub trait MapValue: Sized {
 
 impl MapValue for Counter {
     const TYPE: MapFieldType = MapFieldType::Counter;
+    const DEFAULT_IS_NOTHING: bool = true;
 
     fn read(stored: &MapEntry) -> Result<Self, ValueFault> {
         Ok(stored.counter_value.unwrap_or(0).into())
@@ -82,11 +84,7 @@ impl<T: RiakTerm> MapValue for T {
 
     fn change(&self, stored: Option<&MapEntry>, update: MapUpdate) -> Option<MapUpdate> {
         let value = self.to_term();
-        let current = match stored {
-            Some(stored) => Self::read(stored).ok().map(|current| current.to_term()),
-            // Riak refuses to disable a flag that does not exist.
-            None => (T::FIELD == MapFieldType::Flag).then(|| false.to_term()),
-        };
+        let current = stored.and_then(|stored| Self::read(stored).ok()).map(|current| current.to_term());
         (current.as_ref() != Some(&value)).then(|| match T::FIELD {
             MapFieldType::Flag => {
                 let op = if value == true.to_term() { FlagOp::Enable } else { FlagOp::Disable };
@@ -107,6 +105,7 @@ macro_rules! registers {
     ($($register:ty: $read:expr, $write:expr;)*) => {$(
         impl MapValue for $register {
             const TYPE: MapFieldType = MapFieldType::Register;
+            const DEFAULT_IS_NOTHING: bool = true;
 
             fn read(stored: &MapEntry) -> Result<Self, ValueFault> {
                 $read(&register_bytes(stored))
@@ -129,7 +128,7 @@ registers! {
 
 fn parse_number<T: FromStr>(term: &Blob) -> Result<T, ValueFault> {
     let number = term.to_str().ok().and_then(|text| text.trim().parse().ok());
-    number.ok_or_else(|| ValueFault::new(format!("{term:?} is no number")))
+    number.ok_or_else(|| unparsable(type_name::<T>()))
 }
 
 /// Formats a number as `1.0` or `1.0e300`, because Erlang does not parse `1` or `1e300` as a float.
@@ -145,6 +144,7 @@ macro_rules! sets {
     ($(impl[$($generics:tt)*] $set:ty;)*) => {$(
         impl<$($generics)*> MapValue for $set {
             const TYPE: MapFieldType = MapFieldType::Set;
+            const DEFAULT_IS_NOTHING: bool = true;
 
             fn read(stored: &MapEntry) -> Result<Self, ValueFault> {
                 stored.set_value.iter().map(E::from_term).collect()
@@ -180,20 +180,18 @@ macro_rules! maps {
     ($(impl[$($generics:tt)*] $map:ty;)*) => {$(
         impl<$($generics)*> MapValue for $map {
             const TYPE: MapFieldType = MapFieldType::Map;
+            const DEFAULT_IS_NOTHING: bool = true;
 
             fn read(stored: &MapEntry) -> Result<Self, ValueFault> {
-                let fields = MapFields::within(stored);
+                let (entries, others): (Vec<_>, Vec<_>) =
+                    stored.map_value.iter().partition(|entry| entry.field.r#type == V::TYPE);
+                check_other_types(&entries, &others, V::TYPE)?;
                 let read = |entry: &MapEntry| {
                     let name = &entry.field.name;
-                    if entry.field.r#type != V::TYPE {
-                        // A field of another type is an error, unless the map also has a field with this name and the
-                        // type of the values.
-                        return fields.field_of_type::<V>(name).map(|_| None);
-                    }
                     let pair = K::from_term(name).and_then(|key| Ok((key, V::read(entry)?)));
-                    pair.map(Some).map_err(|fault| with_field_name(name, fault))
+                    pair.map_err(|fault| with_field_name(name, fault))
                 };
-                stored.map_value.iter().filter_map(|entry| read(entry).transpose()).collect()
+                entries.into_iter().map(read).collect()
             }
 
             fn change(&self, stored: Option<&MapEntry>, update: MapUpdate) -> Option<MapUpdate> {
@@ -226,6 +224,22 @@ maps! {
     impl[K: RiakTerm + Eq + Hash, V: MapValue, S: BuildHasher + Default] HashMap<K, V, S>;
 }
 
+/// Fails for a field of another type than `declared`, unless `entries`, which have that type, include its name.
+fn check_other_types(entries: &[&MapEntry], others: &[&MapEntry], declared: MapFieldType) -> Result<(), ValueFault> {
+    if others.is_empty() {
+        return Ok(());
+    }
+    let names: HashSet<&Blob> = entries.iter().map(|entry| &entry.field.name).collect();
+    let unmatched = others.iter().find(|other| !names.contains(&other.field.name));
+    unmatched.map_or(Ok(()), |other| Err(wrong_type(other, declared)))
+}
+
+fn wrong_type(stored: &MapEntry, declared: MapFieldType) -> ValueFault {
+    let [stored_type, declared] = [stored.field.r#type, declared].map(|ty| ty.name().to_lowercase());
+    let reason = format!("it is a {stored_type} there, and declared as a {declared}");
+    with_field_name(&stored.field.name, ValueFault::new(reason))
+}
+
 /// Typed access to fields, for the code of `#[derive(RiakMap)]`.
 impl<'a> MapFields<'a> {
     /// Returns the fields of a nested map.
@@ -246,11 +260,12 @@ impl<'a> MapFields<'a> {
     ///
     /// # Errors
     ///
-    /// Fails if the map has a field of this name and of another type, or with a value that `T` cannot hold.
+    /// Fails if the map has a field of this name and of another type, or with a value that `T` cannot hold. Fails if
+    /// the map lacks the field, and `T` is a map whose `Default` is not empty.
     pub fn value<T: MapValue + Default>(self, name: impl AsRef<[u8]>) -> Result<T, ValueFault> {
         match self.optional(&name)? {
             Some(value) => Ok(value),
-            None if T::DEFAULT_IS_NOTHING => Ok(T::default()),
+            None if T::DEFAULT_IS_NOTHING => changes::empty().map_err(|fault| with_field_name(name.as_ref(), fault)),
             None => {
                 Err(with_field_name(name.as_ref(), ValueFault::new("the map does not have it: read it as an `Option`")))
             }
@@ -275,11 +290,7 @@ impl<'a> MapFields<'a> {
             return Ok(has_value.then_some(entry));
         }
         match self.entries.iter().find(|entry| entry.field.name == *name) {
-            Some(other) => {
-                let [stored, declared] = [other.field.r#type, T::TYPE].map(|ty| ty.name().to_lowercase());
-                let reason = format!("it is a {stored} there, and declared as a {declared}");
-                Err(with_field_name(name, ValueFault::new(reason)))
-            }
+            Some(other) => Err(wrong_type(other, T::TYPE)),
             None => Ok(None),
         }
     }
@@ -319,6 +330,6 @@ mod tests {
         }
         assert_eq!(written(&0.1_f32), "0.1");
         assert_eq!(read::<f64>("3\n").unwrap().to_bits(), 3.0_f64.to_bits());
-        assert!(read::<f64>("").unwrap_err().to_string().contains("no number"));
+        assert!(read::<f64>("").unwrap_err().to_string().contains("not a valid `f64`"));
     }
 }

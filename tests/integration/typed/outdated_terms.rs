@@ -1,0 +1,42 @@
+//! Queries of objects whose stored terms do not match their values, because another program has changed only the value.
+
+use riak_client::Riak;
+use riak_client::riak::RpbPair;
+use riak_client::riak_kv::RpbContent;
+
+use super::{User, user};
+use crate::connect;
+
+async fn store_with_ages(riak: &Riak, user: &User, ages: &[u32]) {
+    let indexes = ages.iter().map(|age| RpbPair::new("age_int").with_value(age.to_string())).collect();
+    let content = RpbContent { indexes, ..RpbContent::new(serde_json::to_vec(user).unwrap()) };
+    riak.objects().store_blindly(&riak.typed::<User>().location(&user.name), content).await.unwrap();
+}
+
+#[tokio::test]
+async fn an_object_is_returned_only_if_its_member_matches() {
+    let riak = connect().await;
+    let users = riak.typed::<User>();
+    store_with_ages(&riak, &user("ada", 37), &[36]).await;
+    users.save(&user("bob", 36)).await.unwrap();
+    for youngest in [36, 30] {
+        let query = || users.by_age(youngest..=36);
+        assert_eq!(query().await.unwrap(), [user("bob", 36)]);
+        assert_eq!(query().page(1).await.unwrap().objects, [user("bob", 36)]);
+        assert_eq!(query().with_terms().all().await.unwrap(), [(36, user("bob", 36))]);
+    }
+    assert_eq!(users.by_age(30..40).await.unwrap(), [user("ada", 37), user("bob", 36)]);
+}
+
+#[tokio::test]
+async fn an_object_with_outdated_terms_is_returned_once_with_the_term_of_its_member() {
+    let riak = connect().await;
+    let users = riak.typed::<User>();
+    let stored = [("ada", &[30, 31][..]), ("bob", &[30, 37]), ("eve", &[37, 39])];
+    for (name, ages) in stored {
+        store_with_ages(&riak, &user(name, 37), ages).await;
+    }
+    let expected = stored.map(|(name, _)| user(name, 37));
+    assert_eq!(users.by_age(30..40).await.unwrap(), expected);
+    assert_eq!(users.by_age(30..40).with_terms().all().await.unwrap(), expected.map(|user| (37, user)));
+}

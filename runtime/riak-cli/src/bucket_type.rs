@@ -5,6 +5,7 @@ use riak_client::riak::{RpbBucketProps, RpbGetBucketTypeReq};
 use riak_client::{Blob, CallError, Location, Riak, ServerErrorKind};
 use riak_dynamic::json::{self, Binary};
 use riak_dynamic::protocol;
+use riak_dynamic::quote::excerpt;
 use serde_json::{Map, Value as Json, json};
 
 use crate::escape;
@@ -71,7 +72,7 @@ pub(crate) async fn recorded_props(riak: &Riak, name: &Blob) -> Result<Map<Strin
 
 /// Says how to create a bucket type with the properties that an export has recorded, for objects of this data type.
 pub(crate) fn how_to_create(name: &Blob, props: &Map<String, Json>, datatype: Option<&str>) -> String {
-    let name = shell_word(&text::to_line(name)).into_owned();
+    let name = excerpt(&shell_word(&text::to_line(name))).into_owned();
     let mut props = props.clone();
     let mut hint = "";
     if let Some(datatype) = datatype {
@@ -99,8 +100,8 @@ pub(crate) fn how_to_create(name: &Blob, props: &Map<String, Json>, datatype: Op
          riak admin bucket-type create {name} '{}'\n  \
          riak admin bucket-type activate {name}\n\
          In Riak 2, the command is riak-admin. A riak-node has it with --bucket-type {name}{separator}{}{hint}",
-        json!({ "props": props }),
-        assignments.join(",")
+        excerpt(&json!({ "props": props }).to_string()),
+        excerpt(&assignments.join(","))
     )
 }
 

@@ -41,7 +41,7 @@ pub(crate) async fn run(cluster: &ClusterArgs, args: CallArgs) -> Result<(), Fai
     let json_text = if args.fields == "-" { read_input()? } else { args.fields.trim_start_matches('\u{feff}').into() };
     let fields = serde_json::from_slice(&json_text).map_err(|error| {
         let reason = input::encoding_fault(&json_text).map_or_else(|| error.to_string(), str::to_owned);
-        Failure::Usage(format!("the fields are not valid JSON: {reason}"))
+        Failure::Usage(format!("the fields are {} ({reason})", json::refusal(&error)))
     })?;
     let operation =
         protocol.operation(code).ok_or_else(|| Failure::Usage(format!("{} is not a request", args.request)))?;
@@ -71,12 +71,16 @@ async fn print_responses(
     connection: &impl Call,
 ) -> Result<(), Failure> {
     let mut out = io::stdout().lock();
-    let mut print = |frame: &Frame| {
-        let response = json::object(&protocol.read_frame(frame), Binary::Base64);
-        out.write_all(&json_line(&response)).and_then(|()| out.flush())
+    let limits = connection.decode_limits();
+    let mut print = |frame: &Frame| -> Result<(), Failure> {
+        let response = protocol.read_valid_frame(frame, &limits).map_err(|fault| {
+            Failure::Failed(format!("the request was sent, but its response cannot be decoded: {fault}"))
+        })?;
+        out.write_all(&json_line(&json::object(&response, Binary::Base64)))?;
+        Ok(out.flush()?)
     };
     if !operation.is_streamed(body).map_err(|error| Failure::Usage(error.to_string()))? {
-        return Ok(print(&client::frame(connection, operation, body).await?)?);
+        return print(&client::frame(connection, operation, body).await?);
     }
     let mut responses = client::frames(connection, operation, body).await?;
     while let Some(response) = responses.next().await {

@@ -25,6 +25,9 @@ pub(crate) enum DataTypeValue {
     Hll(u64),
 }
 
+/// The context of a map that has no events yet: an empty list, in Erlang's external term format.
+const CONTEXT_OF_NEW_MAP: &[u8] = &[131, 106];
+
 /// The types of a map's fields, with the suffixes of their names in JSON.
 const FIELD_TYPES: [(MapFieldType, &str); 5] = [
     (MapFieldType::Counter, "counter"),
@@ -116,6 +119,9 @@ impl DataTypeValue {
                     map.removes = current.entries.into_iter().map(|entry| entry.field).collect();
                     context = current.context;
                 }
+                if context.is_none() && disables_flag(&map) {
+                    context = Context::from_bytes(CONTEXT_OF_NEW_MAP);
+                }
                 op.map_op = Some(map);
             }
             Self::Hll(_) => {
@@ -126,6 +132,12 @@ impl DataTypeValue {
         }
         Ok((op, context))
     }
+}
+
+/// Reports whether an operation disables a flag, for which it needs a context, even if the flag is new.
+fn disables_flag(map: &MapOp) -> bool {
+    let disables = |update: &MapUpdate| update.flag_op == Some(FlagOp::Disable);
+    map.updates.iter().any(|update| disables(update) || update.map_op.as_ref().is_some_and(disables_flag))
 }
 
 /// Returns the elements that are not in `others`.
@@ -176,8 +188,7 @@ fn map_operation(members: &Map<String, Json>) -> Result<MapOp, String> {
             }
             MapFieldType::Register => update.register_op = Some(Text::deserialize(value).map_err(invalid)?.0),
             MapFieldType::Flag if bool::deserialize(value).map_err(invalid)? => update.flag_op = Some(FlagOp::Enable),
-            // A new flag is disabled, and Riak has no operation that creates a disabled flag.
-            MapFieldType::Flag => continue,
+            MapFieldType::Flag => update.flag_op = Some(FlagOp::Disable),
             MapFieldType::Map => {
                 let fields = value.as_object().ok_or_else(|| format!("{member} is an object, {{…}}, not {value}"))?;
                 update.map_op = Some(map_operation(fields)?);

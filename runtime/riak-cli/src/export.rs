@@ -9,11 +9,13 @@ use std::io::{self, BufWriter, IsTerminal, Write};
 use futures_util::StreamExt;
 use riak_client::jobs::{Job, ResultOrder, run_jobs};
 use riak_client::{CallError, Location, Riak};
+use riak_dynamic::quote;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value as Json};
 
 use crate::bucket_type::recorded_props;
 use crate::cluster::{ClusterArgs, MAX_IN_FLIGHT, are_all_nodes_down};
+use crate::data_type::DataTypeValue;
 use crate::failure::{Failure, error_text, print_message, with_subject};
 use crate::keys::{NameStream, ScanArg, all_keys};
 use crate::location::{BucketArgs, object_name};
@@ -30,8 +32,8 @@ Examples:
   riak-cli export users > users.jsonl
   riak-cli export users | riak-cli --url riak://new-1.example.com import
 
-Objects that are written meanwhile may be exported or not. An object that cannot be read is
-reported, and the exit code is then 4. After a node was frozen, has lost its data, or was
+Objects that are written meanwhile may be exported or not. An object that cannot be exported, such
+as a HyperLogLog, is reported, and the exit code is then 4. After a node was frozen, has lost its data, or was
 replaced without its data, an export can succeed and still lack objects: see
 \"Incomplete listings after a freeze or a lost disk\" in copying.md.")]
 pub(crate) struct ExportArgs {
@@ -39,6 +41,9 @@ pub(crate) struct ExportArgs {
     bucket: BucketArgs,
     #[command(flatten)]
     scan: ScanArg,
+    /// Succeed if the bucket has no objects; otherwise that is an error, because a name may be wrong
+    #[arg(long)]
+    allow_empty: bool,
     /// A file name, which is refused with the advice to redirect standard output.
     #[arg(hide = true)]
     file: Option<String>,
@@ -65,6 +70,7 @@ pub(crate) enum ExportMark {
 pub(crate) async fn run(cluster: &ClusterArgs, args: ExportArgs) -> Result<(), Failure> {
     let bucket = args.bucket;
     if let Some(file) = args.file {
+        let file = quote::argument(&file);
         return Err(Failure::Usage(format!("objects are written to standard output: write `>` before {file}")));
     }
     let (riak, start) = cluster.connect_for_copy().await?;
@@ -84,18 +90,21 @@ pub(crate) async fn run(cluster: &ClusterArgs, args: ExportArgs) -> Result<(), F
     write_objects(&riak, &bucket, keys, &mut out, &mut progress).await?;
     start.check_unchanged(&riak).await?;
     let (objects, failed) = progress.end();
-    if failed == 0 {
-        out.write_all(&json_line(&ExportMark::End { objects }))?;
-    }
     out.flush()?;
     if failed > 0 {
-        return Err(Failure::Partial(format!("objects exported: {objects}, could not be read: {failed}")));
+        return Err(Failure::Partial(format!("objects exported: {objects}, failed: {failed}")));
     }
-    if objects == 0 {
-        let bucket_name = text::to_line(&bucket.bucket);
+    if objects == 0 && !args.allow_empty {
         let bucket_type = bucket.bucket_type.name.as_deref().map_or("default".into(), text::to_line);
-        print_message(&format!("the bucket {bucket_name} has no objects in the bucket type {bucket_type}"));
-    } else if !are_outputs_merged {
+        return Err(Failure::NotFound(format!(
+            "the bucket {} has no objects in the bucket type {}: check its name and -t, or add --allow-empty",
+            quote::excerpt(&text::to_line(&bucket.bucket)),
+            quote::excerpt(&bucket_type)
+        )));
+    }
+    out.write_all(&json_line(&ExportMark::End { objects }))?;
+    out.flush()?;
+    if !are_outputs_merged {
         print_message(&format!("objects exported: {objects}"));
     }
     Ok(())
@@ -128,11 +137,9 @@ async fn write_objects(
                 progress.count_done();
             }
             Ok(ObjectLine::Deleted) => {}
-            Ok(ObjectLine::Mixed) => progress.report_failure(&format!(
-                "{}: the object has a data type and a plain value as siblings, which `import` cannot write: `riak-cli \
-                 get --json` shows both",
-                object_name(&read.location)
-            ))?,
+            Ok(ObjectLine::NotImportable(reason)) => {
+                progress.report_failure(&format!("{}: {reason}", object_name(&read.location)))?;
+            }
             Err(error) if are_all_nodes_down(riak, &error).await => {
                 let (objects, _) = progress.end();
                 let text = format!("objects exported: {objects}; then no node responded, so export again: {error}");
@@ -150,15 +157,18 @@ enum ObjectLine {
     Json(Vec<u8>),
     /// The object was deleted. Its key is listed until its tombstone is reaped.
     Deleted,
-    /// The object has a data type and a plain value as siblings.
-    Mixed,
+    /// No import could restore the object, for this reason.
+    NotImportable(&'static str),
 }
 
 impl ObjectLine {
     fn of(object: Option<ExportedObject>) -> Self {
         match object {
             None => Self::Deleted,
-            Some(object) if object.is_mixed() => Self::Mixed,
+            Some(object) if object.is_mixed() => Self::NotImportable(object::MIXED),
+            Some(object) if matches!(object.data, Some(DataTypeValue::Hll(_))) => {
+                Self::NotImportable("a HyperLogLog cannot be exported, because Riak does not store its elements")
+            }
             Some(object) => Self::Json(json_line(&object)),
         }
     }
@@ -188,7 +198,7 @@ impl Job for ObjectRead {
     fn response_len(line: &Self::Output) -> usize {
         match line {
             ObjectLine::Json(line) => line.len(),
-            ObjectLine::Deleted | ObjectLine::Mixed => 0,
+            ObjectLine::Deleted | ObjectLine::NotImportable(_) => 0,
         }
     }
 }

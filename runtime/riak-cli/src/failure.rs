@@ -1,12 +1,12 @@
 //! [`Failure`]: why a command has failed, entirely or for some objects, and its exit code.
 
-use std::env;
 use std::fmt::Display;
 use std::io::{self, Write};
 use std::process::ExitCode;
 
 use riak_client::{CallError, ConnectError, InvalidConfig, Location, ServerError, ServerErrorKind};
-use riak_dynamic::refused_urls::{contains_url, hide_passwords};
+use riak_dynamic::command_line::arguments_without_url;
+use riak_dynamic::quote::has_url_with_password;
 
 use crate::escape;
 use crate::location::object_name;
@@ -17,10 +17,12 @@ pub(crate) enum Failure {
     Failed(String),
     /// The arguments or the input are invalid or missing.
     Usage(String),
-    /// There is no such object.
+    /// There is no such object, or the bucket has no objects.
     NotFound(String),
     /// Some objects failed, and their errors have been printed; or the input may be incomplete.
     Partial(String),
+    /// The object has changed since the read whose clock the user has passed.
+    Changed(String),
     /// The user has pressed Ctrl-C.
     Interrupted(String),
     /// The output was closed, as in `riak-cli ls users | head`.
@@ -32,6 +34,13 @@ impl Failure {
         Self::NotFound(format!("{}: there is no such object", object_name(location)))
     }
 
+    pub(crate) fn changed(location: &Location) -> Self {
+        Self::Changed(format!(
+            "{} was changed or deleted after its clock was read, so it stays as it is: read it again with `get --json`",
+            object_name(location)
+        ))
+    }
+
     /// Prints the reason, and returns the exit code.
     pub(crate) fn report(self) -> ExitCode {
         let (code, text) = match self {
@@ -39,6 +48,7 @@ impl Failure {
             Self::Usage(text) => return report_usage_error(&format!("riak-cli: {text}")),
             Self::NotFound(text) => (3, text),
             Self::Partial(text) => (4, text),
+            Self::Changed(text) => (5, text),
             // The exit code that shells report for a program that was ended by SIGINT.
             Self::Interrupted(text) => (128 + 2, text),
             // The exit code that shells report for a program that was ended by SIGPIPE.
@@ -49,13 +59,15 @@ impl Failure {
     }
 }
 
-/// Prints why the arguments or the input are refused, without the passwords of URLs, and returns the exit code.
+/// Prints why the arguments or the input are refused, and returns the exit code.
 pub(crate) fn report_usage_error(text: &str) -> ExitCode {
-    let arguments: Vec<String> = env::args_os().map(|argument| argument.to_string_lossy().into_owned()).collect();
-    print_message(&hide_passwords(text, &arguments));
-    let is_value_of_url = |previous: &str, argument: &str| previous == "--url" || argument.starts_with("--url=");
-    if arguments.windows(2).any(|pair| contains_url(&pair[1]) && !is_value_of_url(&pair[0], &pair[1])) {
+    print_message(text);
+    let arguments = arguments_without_url();
+    if arguments.iter().any(|argument| argument.to_ascii_lowercase().contains("riak://")) {
         print_message("riak-cli: if the URL names the cluster to call, write `--url` before it");
+    }
+    if arguments.iter().any(|argument| has_url_with_password(argument)) {
+        print_message("riak-cli: otherwise, pass a value on standard input, and a key as {\"base64\":\"…\"}");
     }
     ExitCode::from(2)
 }
@@ -92,7 +104,10 @@ pub(crate) fn how_to_pipe(filter: &str) -> String {
 /// Puts the subject of an error, such as an object, in front of the error's text, unless the text already names the
 /// subject.
 pub(crate) fn with_subject(subject: &impl Display, text: String) -> String {
-    if text.contains(&subject.to_string()) { text } else { format!("{subject}: {text}") }
+    let subject = subject.to_string();
+    // Of a long subject, both texts have only an excerpt, which begins alike.
+    let start = subject.split_once('…').map_or(&*subject, |(start, _)| start);
+    if text.contains(start) { text } else { format!("{subject}: {text}") }
 }
 
 impl From<InvalidConfig> for Failure {

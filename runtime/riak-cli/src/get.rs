@@ -14,7 +14,7 @@ use crate::{escape, object};
 Examples:
   riak-cli get photos cat > cat.jpg
   riak-cli get -t counters visits home
-  riak-cli get users ada --json      siblings, indexes, metadata, the time of the write
+  riak-cli get users ada --json      siblings, indexes, metadata, the time, the clock for `put`
 
 On a terminal, control characters are escaped, as in \\u001b.")]
 pub(crate) struct GetArgs {
@@ -32,6 +32,9 @@ pub(crate) async fn run(cluster: &ClusterArgs, args: GetArgs) -> Result<(), Fail
     };
     if args.json {
         return print(&json_line(&object));
+    }
+    if object.is_mixed() {
+        return Err(Failure::Failed(format!("{}: {}", object_name(&location), object::MIXED)));
     }
     if let Some(data) = object.data {
         return print(&json_line(&data.value()));

@@ -11,6 +11,7 @@ use std::time::Duration;
 use riak_client::riak::RpbBucketProps;
 use riak_client::riak_kv::RpbGetReq;
 use riak_client::{Blob, Location, Riak, ServerErrorKind};
+use riak_dynamic::quote::{self, excerpt};
 use serde_json::{Map, Value as Json};
 use tokio::sync::mpsc::Receiver;
 use tokio::time::sleep;
@@ -69,7 +70,7 @@ pub(crate) struct ImportArgs {
 pub(crate) async fn run(cluster: &ClusterArgs, args: ImportArgs) -> Result<(), Failure> {
     if args.file.is_some() || io::stdin().is_terminal() {
         let advice = match args.file {
-            Some(file) => format!("write `<` before {file}"),
+            Some(file) => format!("write `<` before {}", quote::argument(&file)),
             None => "add `< FILE` to the command".to_owned(),
         };
         return Err(Failure::Usage(format!("objects are read from standard input: {advice}")));
@@ -105,7 +106,7 @@ fn describe_invalid_line(line: usize, value: &[u8], error: &serde_json::Error) -
         return format!("line {line}: this is a JSON array, not an object: {}", how_to_pipe("jq -c '.[]'"));
     }
     let column = if error.line() == 1 { format!(", column {}", error.column()) } else { String::new() };
-    format!("line {line}{column}: {}", text::json_error(error))
+    format!("line {line}{column}: {}", excerpt(&text::json_error(error)))
 }
 
 struct Import<'s> {
@@ -145,7 +146,7 @@ impl InputCounts {
         let Self { objects, exports, ended_exports, exported_objects } = self;
         if ended_exports < exports {
             // The input may be a backup, whose good values a new export would replace with damaged ones.
-            let text = "an export was cut off, or lacks objects that could not be read: export it again only if the \
+            let text = "an export was cut off, or has failed: export it again only if the \
                         exported bucket is undamaged; write to a pipe or a new file, never over the input file";
             return Some(text.to_owned());
         }
@@ -321,7 +322,15 @@ impl Import<'_> {
                 format!("{name}: {UNKNOWN_INCREMENT}: {}", error_text(&error))
             }
             StoreError::Interrupted => format!("{name}: the import was interrupted"),
-            StoreError::Invalid(text) => format!("{name}: {text}"),
+            StoreError::Invalid(text) => format!("{name}: {}", excerpt(&text)),
+            StoreError::OnlyOldestSiblings => format!(
+                "{name}: the object has only the oldest of the exported siblings, because an application has removed \
+                 the others, or an import was interrupted: to restore all siblings, import its line with --replace"
+            ),
+            StoreError::Mixed => format!(
+                "{name}: the object has a plain value where a data type is, or is to be, and --replace cannot remove it: \
+                 `riak-cli get --json` shows the object; to restore it, delete it, and import its line"
+            ),
             StoreError::Siblings(props) => {
                 let advice = self.how_to_keep_siblings(location, &props);
                 format!("{name}: the object has siblings, and this bucket keeps none: {advice}")
@@ -336,7 +345,7 @@ impl Import<'_> {
                 return format!("{name}=true cannot be changed, so select another bucket type with -t");
             }
         }
-        let argument = |name: &Blob| shell_word(&text::to_line(name)).into_owned();
+        let argument = |name: &Blob| excerpt(&shell_word(&text::to_line(name))).into_owned();
         let type_option = location.bucket_type().map(|name| format!(" -t {}", argument(name))).unwrap_or_default();
         let allow_mult = if props.allow_mult == Some(true) { "" } else { " allow_mult=true" };
         let last_write_wins = if props.last_write_wins == Some(true) { " last_write_wins=false" } else { "" };
@@ -357,7 +366,10 @@ impl Import<'_> {
                 let datatype = object.data.as_ref().map(DataTypeValue::type_name);
                 let props = self.type_props.get(name).cloned().unwrap_or_default();
                 let advice = how_to_create(name, &props, datatype);
-                Err(Failure::Failed(format!("the cluster has no bucket type {}. {advice}", text::to_line(name))))
+                Err(Failure::Failed(format!(
+                    "the cluster has no bucket type {}. {advice}",
+                    excerpt(&text::to_line(name))
+                )))
             }
             response => Ok(response.map(drop)?),
         }
@@ -379,7 +391,7 @@ impl Import<'_> {
                 "the import ends before {}, because it is a plain value, and the bucket type {} is for data types: \
                  select another type with -t, or, if the export is of such a type, put its first line first",
                 object_name(location),
-                text::to_line(name)
+                excerpt(&text::to_line(name))
             )));
         }
         Ok(())

@@ -25,22 +25,21 @@ use tokio::sync::mpsc::{Receiver, channel};
 /// How many values are read ahead. Each may be an object of many megabytes.
 const MAX_VALUES_AHEAD: usize = 16;
 
+/// How often the same lines are searched in vain for the end of a value. Without a limit, input in which each line begins
+/// a value that never ends would take quadratic time.
+const MAX_FAILED_SEARCHES: usize = 16;
+
 /// Returns standard input, decoded according to its byte order mark. PowerShell writes files in UTF-16, and some editors
 /// put a mark in front of UTF-8.
 pub(crate) fn decoded_stdin() -> impl Read {
     DecodeReaderBytesBuilder::new().utf8_passthru(true).strip_bom(true).build(io::stdin().lock())
 }
 
-/// Explains why input is not JSON, if its character encoding is the reason.
+/// Explains why input is not JSON, if its character encoding is the reason. JSON in UTF-8 has no zero bytes.
 pub(crate) fn encoding_fault(input: &[u8]) -> Option<&'static str> {
-    match input {
-        [b'{', 0, ..] => Some("this is UTF-16 without a byte order mark: convert it with iconv -f UTF-16LE -t UTF-8"),
-        [0, b'{', ..] => Some("this is UTF-16 without a byte order mark: convert it with iconv -f UTF-16BE -t UTF-8"),
-        _ if std::str::from_utf8(input).is_err() => {
-            Some("this is not UTF-8: convert it, for example with iconv -f WINDOWS-1252 -t UTF-8")
-        }
-        _ => None,
-    }
+    (input.contains(&0) || std::str::from_utf8(input).is_err()).then_some(
+        "this is not UTF-8: convert it to UTF-8, or to UTF-16 with a byte order mark, for example with iconv",
+    )
 }
 
 /// Starts to read standard input. Each item is a line, or the lines of a value that has several. It ends with its line
@@ -49,7 +48,7 @@ pub(crate) fn values() -> Receiver<io::Result<Vec<u8>>> {
     let (sender, receiver) = channel(MAX_VALUES_AHEAD);
     thread::spawn(move || {
         let input = BufReader::with_capacity(64 * 1024, decoded_stdin());
-        let mut lines = Lines { input, read_ahead: VecDeque::new() };
+        let mut lines = Lines { input, read_ahead: VecDeque::new(), failed_searches: 0 };
         loop {
             let value = match lines.next_value() {
                 Ok(value) if value.is_empty() => break,
@@ -70,6 +69,8 @@ struct Lines<R> {
     input: R,
     /// Lines that were read to find the end of a value.
     read_ahead: VecDeque<Vec<u8>>,
+    /// How many searches for the end of a value have failed since `read_ahead` was last empty.
+    failed_searches: usize,
 }
 
 impl<R: BufRead> Lines<R> {
@@ -86,17 +87,24 @@ impl<R: BufRead> Lines<R> {
     /// Returns how many lines the next value has. If the value is not completed by the lines after its first, returns 1,
     /// so that objects in these lines are not lost.
     fn count_lines_of_value(&mut self) -> io::Result<usize> {
+        if self.read_ahead.is_empty() {
+            self.failed_searches = 0;
+        }
         let first = self.line(0)?;
         if first.is_empty() {
             return Ok(0);
         }
-        if !is_unfinished(first) {
+        if !is_unfinished(first) || self.failed_searches >= MAX_FAILED_SEARCHES {
             return Ok(1);
         }
         let mut reader = LineReader { lines: self, index: 0, position: 0 };
         // The parser stops behind the value.
         let value = IgnoredAny::deserialize(&mut serde_json::Deserializer::from_reader(&mut reader));
-        Ok(if value.is_ok() { reader.index + 1 } else { 1 })
+        if value.is_ok() {
+            return Ok(reader.index + 1);
+        }
+        self.failed_searches += 1;
+        Ok(1)
     }
 
     /// Returns a line without removing it. `index` is at most the number of lines read ahead. Empty at the end of the
@@ -150,4 +158,19 @@ fn split_at_carriage_returns(text: &[u8]) -> impl Iterator<Item = Vec<u8>> {
 /// Reports whether a line is the beginning of a JSON value.
 fn is_unfinished(line: &[u8]) -> bool {
     !line.trim_ascii().is_empty() && serde_json::from_slice::<IgnoredAny>(line).is_err_and(|error| error.is_eof())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn lines_that_never_end_their_value_are_searched_a_limited_number_of_times() {
+        let input = "[\n".repeat(1000);
+        let mut lines = Lines { input: input.as_bytes(), read_ahead: VecDeque::new(), failed_searches: 0 };
+        for _ in 0..1000 {
+            assert_eq!(lines.next_value().unwrap(), b"[\n");
+        }
+        assert_eq!(lines.failed_searches, MAX_FAILED_SEARCHES);
+    }
 }

@@ -6,7 +6,7 @@
 //! After an [`Outage`], a query goes on with the page that has failed. A scan starts over, because Riak cannot resume it.
 
 use std::fs::File;
-use std::io::{self, BufRead, BufReader, BufWriter, IsTerminal, Seek, Write};
+use std::io::{self, BufRead, BufReader, BufWriter, Seek, Write};
 use std::pin::Pin;
 
 use futures_util::stream::{self, BoxStream, StreamExt, TryStreamExt};
@@ -15,6 +15,7 @@ use riak_client::riak_kv::rpb_index_req::IndexQueryType;
 use riak_client::riak_kv::{RpbIndexReq, RpbListKeysReq};
 use riak_client::{Blob, CallError, Riak, ServerErrorKind};
 
+use crate::confirm::confirm;
 use crate::failure::Failure;
 use crate::location::BucketArgs;
 use crate::outage::Outage;
@@ -110,19 +111,7 @@ impl ScanArg {
     pub(crate) fn confirm(self) -> Result<(), Failure> {
         const REASON: &str = "the storage backend has no indexes, so Riak has to read the keys of all buckets, which \
                               slows the whole cluster down";
-        if self.scan {
-            return Ok(());
-        }
-        if !(io::stdin().is_terminal() && io::stderr().is_terminal()) {
-            return Err(Failure::Usage(format!("{REASON}: add --scan to allow that")));
-        }
-        let _ = write!(io::stderr(), "riak-cli: {REASON}. Go on? [y/N] ");
-        let mut answer = String::new();
-        let _ = io::stdin().lock().read_line(&mut answer);
-        match answer.trim() {
-            "y" | "Y" | "yes" => Ok(()),
-            _ => Err(Failure::Failed("nothing was read".to_owned())),
-        }
+        if self.scan { Ok(()) } else { confirm(REASON, "--scan") }
     }
 }
 

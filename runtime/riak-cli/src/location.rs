@@ -1,6 +1,7 @@
 //! The arguments that name a bucket or an object.
 
 use riak_client::{Blob, Location};
+use riak_dynamic::quote::excerpt;
 
 use crate::text;
 
@@ -16,7 +17,7 @@ pub(crate) fn location(bucket_type: Option<&Blob>, bucket: &Blob, key: Blob) -> 
 /// Returns a location for a message: `default/users/ada`. A name that is not printable is in the form that `ls` prints.
 pub(crate) fn object_name(location: &Location) -> String {
     let bucket_type = location.bucket_type().map_or(&b"default"[..], |name| name);
-    [bucket_type, location.bucket(), location.key()].map(text::printable).join("/")
+    excerpt(&[bucket_type, location.bucket(), location.key()].map(text::printable).join("/")).into_owned()
 }
 
 #[derive(Clone, clap::Args)]

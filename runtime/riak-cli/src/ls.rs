@@ -5,6 +5,7 @@ use std::io::{self, BufWriter, Write};
 use futures_util::stream::{self, StreamExt, TryStreamExt};
 use riak_client::riak_kv::RpbListBucketsReq;
 use riak_client::{Blob, CallError, Riak};
+use riak_dynamic::quote;
 
 use crate::cluster::ClusterArgs;
 use crate::failure::Failure;
@@ -23,6 +24,7 @@ Examples:
   riak-cli ls users | sort > keys
   riak-cli ls users --index age_int=18..30          from 18 to 30, both included; 18.. is an open range
   riak-cli ls users --index email_bin=ada@example.com
+  riak-cli ls users --index name_bin=a..c --range   text with two dots needs --range or --exact
   riak-cli ls files --index path_bin=src/../lib --exact
 
 An open range includes all terms of up to 512 bits: it ends at -10^155 or 10^155, or at 64 bytes of 0xff. For terms \
@@ -41,6 +43,9 @@ pub(crate) struct LsArgs {
     /// Take TERM for one term, even if it has the two dots of a range
     #[arg(long, requires = "index")]
     exact: bool,
+    /// Take TERM for a range of texts, FIRST..LAST
+    #[arg(long, requires = "index", conflicts_with = "exact")]
+    range: bool,
     #[command(flatten)]
     scan: ScanArg,
 }
@@ -53,15 +58,46 @@ struct IndexArg {
     range: [Blob; 2],
 }
 
+/// Whether the user has said that the value of `--index` is one term or a range.
+#[derive(Clone, Copy, PartialEq)]
+enum TermForm {
+    Exact,
+    Range,
+    Unstated,
+}
+
 impl IndexArg {
-    fn parse(text: &str, is_exact: bool) -> Result<Self, String> {
-        let (index, terms) = text.split_once('=').ok_or_else(|| format!("write {text}=TERM, or {text}=FIRST..LAST"))?;
-        let index = index.to_ascii_lowercase();
-        let range = match terms.split_once("..").filter(|_| !is_exact) {
-            Some((first, last)) => parse_range(&index, first, last)?,
-            None => [parse_term(&index, terms)?, parse_term(&index, terms)?],
+    fn parse(text: &str, form: TermForm) -> Result<Self, String> {
+        // These errors quote pieces of the argument.
+        let quoting = |error: String| match quote::may_have_password(text) {
+            true => "write NAME_bin=TEXT, NAME_int=NUMBER, or FIRST..LAST after the =".to_owned(),
+            false => quote::excerpt(&error).into_owned(),
         };
-        Ok(Self { index: stored_name(index.as_bytes()), range })
+        let no_term = || quoting(format!("write {text}=TERM, or {text}=FIRST..LAST"));
+        let (index, terms) = text.split_once('=').ok_or_else(no_term)?;
+        let index = index.to_ascii_lowercase();
+        let range = match range_ends(&index, terms, form)? {
+            Some((first, last)) => parse_range(&index, first, last),
+            None => parse_term(&index, terms).map(|term| [term.clone(), term]),
+        };
+        Ok(Self { index: stored_name(index.as_bytes()), range: range.map_err(quoting)? })
+    }
+}
+
+/// Returns the ends of the range in `terms`; `None` if it is one term. Fails if both can be meant, because a script may
+/// have taken the text from its input.
+fn range_ends<'t>(index: &str, terms: &'t str, form: TermForm) -> Result<Option<(&'t str, &'t str)>, &'static str> {
+    let is_text = index.ends_with("_bin") || index == "$key";
+    match (form, terms.split_once("..")) {
+        (TermForm::Exact, _) | (TermForm::Unstated, None) => Ok(None),
+        (TermForm::Range, None) => Err("with --range, write FIRST..LAST"),
+        (TermForm::Unstated, Some(_)) if is_text => {
+            Err("the text has two dots: add --exact if it is one term, or --range if it is a range")
+        }
+        _ if terms.find("..") != terms.rfind("..") => {
+            Err("a range has `..` once: write an end that has dots as {\"base64\":\"…\"}")
+        }
+        (_, ends) => Ok(ends),
     }
 }
 
@@ -81,19 +117,19 @@ fn parse_term(index: &str, text: &str) -> Result<Blob, String> {
 /// has no open ranges.
 fn parse_range(index: &str, first: &str, last: &str) -> Result<[Blob; 2], String> {
     let [first_term, last_term] = [parse_term(index, first)?, parse_term(index, last)?];
-    let (lowest, highest, is_reversed, advice) = match index_type(index, &first_term)? {
+    let (lowest, highest, is_reversed) = match index_type(index, &first_term)? {
         IndexType::Int => {
             let numbers = first.parse::<i128>().ok().zip(last.parse::<i128>().ok());
             let bound = |sign: &str| Blob::from(format!("{sign}1{:0155}", 0));
-            (bound("-"), bound(""), numbers.is_some_and(|(first, last)| first > last), "")
+            (bound("-"), bound(""), numbers.is_some_and(|(first, last)| first > last))
         }
         IndexType::Bin => {
             let is_reversed = !last.is_empty() && first_term > last_term;
-            (Blob::new(), [0xff; 64].into(), is_reversed, "; for one term with two dots, add --exact")
+            (Blob::new(), [0xff; 64].into(), is_reversed)
         }
     };
     if is_reversed {
-        return Err(format!("a range begins with its lower end: {last}..{first}{advice}"));
+        return Err(format!("a range begins with its lower end: {last}..{first}"));
     }
     Ok([if first.is_empty() { lowest } else { first_term }, if last.is_empty() { highest } else { last_term }])
 }
@@ -103,7 +139,12 @@ fn index_type(index: &str, term: &[u8]) -> Result<IndexType, String> {
 }
 
 pub(crate) async fn run(cluster: &ClusterArgs, args: LsArgs) -> Result<(), Failure> {
-    let index = args.index.map(|text| IndexArg::parse(&text, args.exact)).transpose();
+    let form = match (args.exact, args.range) {
+        (true, _) => TermForm::Exact,
+        (_, true) => TermForm::Range,
+        _ => TermForm::Unstated,
+    };
+    let index = args.index.map(|text| IndexArg::parse(&text, form)).transpose();
     let index = index.map_err(|error| Failure::Usage(format!("--index: {error}")))?;
     let riak = cluster.connect().await?;
     let mut names = match args.bucket {
@@ -157,13 +198,13 @@ mod tests {
 
     #[test]
     fn a_range_includes_its_ends_and_may_be_open() {
-        let range = |text: &str| IndexArg::parse(text, false).unwrap().range;
+        let range = |text: &str| IndexArg::parse(text, TermForm::Range).unwrap().range;
         assert_eq!(range("age_int=18..30"), ["18", "30"]);
         assert_eq!(range("name_bin=a.."), [&b"a"[..], &[0xff; 64]]);
         assert_eq!(range("age_int=..30")[1], "30");
-        assert_eq!(range("age_int=18"), ["18", "18"]);
+        assert_eq!(IndexArg::parse("age_int=18", TermForm::Unstated).unwrap().range, ["18", "18"]);
         for wrong in ["age=18", "age_int"] {
-            assert!(IndexArg::parse(wrong, false).is_err(), "{wrong}");
+            assert!(IndexArg::parse(wrong, TermForm::Unstated).is_err(), "{wrong}");
         }
     }
 }

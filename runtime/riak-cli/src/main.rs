@@ -7,7 +7,9 @@
 
 mod bucket_type;
 mod call;
+mod clock;
 mod cluster;
+mod confirm;
 mod ctrl_c;
 mod data_type;
 mod delete;
@@ -41,6 +43,7 @@ use std::process::ExitCode;
 use clap::{CommandFactory, Parser, Subcommand};
 use riak_client::PARAMETERS;
 use riak_dynamic::arguments::completions;
+use riak_dynamic::command_line;
 
 use cluster::ClusterArgs;
 use failure::{Failure, report_usage_error};
@@ -71,8 +74,9 @@ Exit codes:
     0  all is done
     1  failed: no node responds, or Riak refuses the request
     2  wrong arguments
-    3  there is no such object
+    3  there is no such object, or the exported bucket is empty
     4  some objects or nodes failed, or the input is not complete
+    5  the object has changed since the read that --vclock names
   130  interrupted by Ctrl-C
   141  the output was closed, as by `head`";
 
@@ -105,11 +109,9 @@ enum Command {
 }
 
 fn main() -> ExitCode {
-    let arguments = match Arguments::try_parse() {
+    let arguments = match command_line::parse() {
         Ok(arguments) => arguments,
-        // The error quotes an argument, which a script may have taken from stored data.
-        Err(error) if error.use_stderr() => return report_usage_error(error.to_string().trim_end()),
-        Err(help) => help.exit(),
+        Err(error) => return report_usage_error(error.text()),
     };
     let result = match tokio::runtime::Runtime::new() {
         Ok(runtime) => {

@@ -8,7 +8,8 @@ use riak_client::client::Call;
 use riak_client::riak::RpbPair;
 use riak_client::riak_kv::{RpbContent, RpbLink};
 use riak_client::{CallError, DataType, Fetched, Location, Riak};
-use serde::{Deserialize, Serialize};
+use riak_dynamic::json;
+use serde::{Deserialize, Serialize, Serializer};
 
 use crate::data_type::DataTypeValue;
 use crate::index::stored_name;
@@ -24,6 +25,10 @@ const DATA_TYPE_CONTENT_TYPES: [&[u8]; 5] = [
     b"application/riak_hll",
 ];
 
+/// The error for an object that [`ExportedObject::is_mixed`].
+pub(crate) const MIXED: &str =
+    "the object has a data type and a plain value as siblings: `riak-cli get --json` shows both";
+
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, expecting = "an object: {\"bucket\":\"…\",\"key\":\"…\",\"values\":[…]}")]
 pub(crate) struct ExportedObject {
@@ -35,8 +40,14 @@ pub(crate) struct ExportedObject {
     pub(crate) values: Vec<Sibling>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) data: Option<DataTypeValue>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default, skip_serializing_if = "Option::is_none", serialize_with = "always_in_base64")]
     vclock: Option<Text>,
+}
+
+/// Writes a clock in one form, even if its bytes happen to be UTF-8, so that scripts can pass it to `--vclock`.
+#[expect(clippy::ref_option, reason = "the signature that serde calls")]
+fn always_in_base64<S: Serializer>(clock: &Option<Text>, serializer: S) -> Result<S::Ok, S::Error> {
+    clock.as_ref().map(|Text(bytes)| json::base64_object(bytes)).serialize(serializer)
 }
 
 /// A value with its metadata. Concurrent writes leave an object with several values: siblings.
@@ -80,7 +91,7 @@ pub(crate) async fn read<C: Call>(riak: &Riak<C>, location: &Location) -> Result
     };
     if object.values.iter().any(Sibling::is_data_type) {
         // A data type can have plain values as siblings, which its fetch does not return.
-        object.values.retain(|sibling| !sibling.is_data_type() && !sibling.deleted);
+        object.values.retain(Sibling::is_plain_value);
         object.data = fetch_data_type(riak, location).await?.and_then(DataTypeValue::of);
         object.vclock = None;
     }
@@ -138,21 +149,17 @@ impl Sibling {
         self.content_type.as_ref().is_some_and(|Text(name)| DATA_TYPE_CONTENT_TYPES.contains(&name.as_slice()))
     }
 
+    /// Reports whether this is neither a data type nor a tombstone.
+    pub(crate) fn is_plain_value(&self) -> bool {
+        !self.is_data_type() && !self.deleted
+    }
+
     /// Returns the parts that a put can set, as Riak stores them, and in an order that does not depend on the node.
     pub(crate) fn normalized(&self) -> Self {
         let mut value = Self { last_modified: None, ..self.clone() };
         value.indexes.iter_mut().for_each(|(name, _)| *name = Text(stored_name(&name.0)));
         value.indexes.sort_unstable();
         value.metadata.sort_unstable();
-        value
-    }
-
-    /// Like [`Self::normalized`], but also makes the empty parts of links absent.
-    pub(crate) fn normalized_without_empty_link_parts(&self) -> Self {
-        let mut value = self.normalized();
-        for LinkPart(part) in value.links.iter_mut().flat_map(|(bucket, key, tag)| [bucket, key, tag]) {
-            part.take_if(|bytes| bytes.is_empty());
-        }
         value
     }
 }

@@ -6,10 +6,12 @@ use riak_client::object::ConcurrentWrites;
 use riak_client::riak::{RpbBucketProps, RpbGetBucketReq, RpbSetBucketReq};
 use riak_client::{CallError, Riak, ServerErrorKind};
 use riak_dynamic::bucket_props;
+use riak_dynamic::quote::excerpt;
 use tokio::time::{Instant, sleep};
 
 use crate::bucket_type::{assignment, props_by_name};
 use crate::cluster::ClusterArgs;
+use crate::confirm::confirm;
 use crate::failure::{Failure, print_message};
 use crate::hooks::check_hooks_are_kept;
 use crate::ignored_props;
@@ -22,13 +24,18 @@ use crate::text::printable;
 #[command(after_help = "\
 Examples:
   riak-cli props users
-  riak-cli props users allow_mult=true notfound_ok=false")]
+  riak-cli props users allow_mult=true notfound_ok=false
+
+Before a change that can hide objects or destroy siblings, the command asks for confirmation.")]
 pub(crate) struct PropsArgs {
     #[command(flatten)]
     bucket: BucketArgs,
     /// A property to set
     #[arg(value_name = "PROPERTY=VALUE", value_parser = parse_pair)]
     assignments: Vec<(String, String)>,
+    /// Do not ask before a change of `n_val` or `backend`, or one that stops keeping siblings
+    #[arg(long, requires = "assignments")]
+    force: bool,
 }
 
 fn parse_pair(text: &str) -> Result<(String, String), String> {
@@ -54,11 +61,13 @@ pub(crate) async fn run(cluster: &ClusterArgs, args: PropsArgs) -> Result<(), Fa
         let set = RpbSetBucketReq { r#type: bucket_type.name, ..RpbSetBucketReq::new(bucket, props.clone()) };
         let riak = cluster.connect().await?;
         check_hooks_are_kept(cluster, &riak, &get, &props).await?;
-        let warnings = warnings(&riak, &get, &props).await?;
-        riak.buckets().set_props(set).await?;
-        for warning in warnings {
-            print_message(&warning);
+        if !args.force {
+            let harms = harms(&riak, &get, &props).await?;
+            if !harms.is_empty() {
+                confirm(&harms.join(". Also, "), "--force")?;
+            }
         }
+        riak.buckets().set_props(set).await?;
         return wait_until_set(&riak, &get, &props).await;
     }
     let response = cluster.connect().await?.buckets().get_props(get).await?;
@@ -67,13 +76,12 @@ pub(crate) async fn run(cluster: &ClusterArgs, args: PropsArgs) -> Result<(), Fa
     print(lines.as_bytes())
 }
 
-/// Returns a warning for each of the `new` properties that can hide objects or lose siblings. Call this before the
-/// properties are set.
-async fn warnings(riak: &Riak, get: &RpbGetBucketReq, new: &RpbBucketProps) -> Result<Vec<String>, CallError> {
+/// Describes how setting the `new` properties can hide objects or destroy siblings.
+async fn harms(riak: &Riak, get: &RpbGetBucketReq, new: &RpbBucketProps) -> Result<Vec<String>, CallError> {
     let compare = |old: Option<&RpbBucketProps>| -> Vec<String> {
-        n_val_warning(old, new).into_iter().chain(backend_warning(old, new)).chain(sibling_warnings(old, new)).collect()
+        [n_val_harm(old, new), backend_harm(old, new), sibling_harm(old, new)].into_iter().flatten().collect()
     };
-    // `compare(None)` returns every possible warning. If it returns no warning, the old properties are not needed.
+    // `compare(None)` returns every possible harm. If there is none, the old properties are not needed.
     if compare(None).is_empty() {
         return Ok(Vec::new());
     }
@@ -84,66 +92,50 @@ async fn warnings(riak: &Riak, get: &RpbGetBucketReq, new: &RpbBucketProps) -> R
     Ok(compare(old.as_ref()))
 }
 
-/// Returns a warning if `n_val` is raised. `old` is `None` if the user may not read the properties.
+/// Describes the harm of a change of `n_val`. `old` is `None` if the user may not read the properties.
 ///
-/// Riak does not copy existing objects to the additional replicas, but asks these replicas when it lists keys.
-fn n_val_warning(old: Option<&RpbBucketProps>, new: &RpbBucketProps) -> Option<String> {
+/// Riak neither fills the additional replicas nor empties the former ones, but asks all of them when it lists keys.
+fn n_val_harm(old: Option<&RpbBucketProps>, new: &RpbBucketProps) -> Option<String> {
+    const MISSED: &str = "`ls`, `export` and index queries can miss existing objects without an error, until each object \
+                          has been read or written again";
     let new = new.n_val?;
-    let change = match old.and_then(|old| old.n_val) {
-        Some(old) if old >= new => return None,
-        Some(old) => format!("n_val was raised from {old} to {new}"),
-        None => "n_val may have been raised".to_owned(),
-    };
-    Some(format!(
-        "riak-cli: {change}: until each existing object has been read or written again, `ls`, `export` and index queries \
-         can miss objects without an error; to list all of them, set the old n_val again"
-    ))
+    Some(match old.and_then(|old| old.n_val) {
+        Some(old) if old == new => return None,
+        Some(old) if old < new => format!("if n_val is raised from {old} to {new}, {MISSED}"),
+        Some(old) => format!(
+            "if n_val is lowered from {old} to {new}, the former replicas keep their copies, so listings can repeat keys, \
+             and deleted objects can return"
+        ),
+        None => format!("the present n_val cannot be read, and if it is raised, {MISSED}"),
+    })
 }
 
-/// Returns a warning if `backend` is changed. `old` is `None` if the user may not read the properties.
-///
-/// Riak does not move existing objects, and looks for them only in the new backend.
-fn backend_warning(old: Option<&RpbBucketProps>, new: &RpbBucketProps) -> Option<String> {
+/// Describes the harm of a change of `backend`. `old` is `None` if the user may not read the properties.
+fn backend_harm(old: Option<&RpbBucketProps>, new: &RpbBucketProps) -> Option<String> {
     let new = new.backend.as_ref()?;
     let change = match old.map(|old| &old.backend) {
         Some(Some(old)) if old == new => return None,
-        Some(Some(old)) => format!("backend was changed from {} to {}", printable(old), printable(new)),
-        Some(None) => {
-            format!("backend was changed from the default (multi_backend.default in riak.conf) to {}", printable(new))
-        }
-        None => "backend may have been changed".to_owned(),
+        Some(Some(old)) => format!("if backend is changed from {}", excerpt(&printable(old))),
+        Some(None) => "if backend is changed from the default (multi_backend.default in riak.conf)".to_owned(),
+        None => "the present backend cannot be read, and if it is changed".to_owned(),
     };
-    Some(format!(
-        "riak-cli: {change}: with storage_backend = multi, existing objects stay in the old backend, so reads, `ls` and \
-         `export` can miss them without an error; to find them, set the old backend again, which hides the objects \
-         written since this change"
-    ))
+    Some(format!("{change}, existing objects stay in the old backend, where reads, `ls` and `export` do not find them"))
 }
 
-/// Returns a warning for each property that makes a bucket stop keeping siblings. `old` is `None` if the user may not read
+/// Describes the harm of properties with which a bucket stops keeping siblings. `old` is `None` if the user may not read
 /// the properties.
-fn sibling_warnings(old: Option<&RpbBucketProps>, new: &RpbBucketProps) -> Vec<String> {
-    let verb = match old.map(ConcurrentWrites::from) {
-        Some(ConcurrentWrites::Kept) => "was",
-        Some(_) => return Vec::new(),
-        None => "may have been",
+fn sibling_harm(old: Option<&RpbBucketProps>, new: &RpbBucketProps) -> Option<String> {
+    let property = match (new.allow_mult, new.last_write_wins) {
+        (Some(false), _) => "allow_mult=false",
+        (_, Some(true)) => "last_write_wins=true",
+        _ => return None,
     };
-    let mut warnings = Vec::new();
-    if new.allow_mult == Some(false) {
-        warnings.push(format!(
-            "riak-cli: allow_mult {verb} changed to false: gets and `export` show only one sibling of an object, and its \
-             next write destroys the others; to restore the siblings of the objects that were not written since this \
-             change, set allow_mult=true again"
-        ));
-    }
-    if new.last_write_wins == Some(true) {
-        warnings.push(format!(
-            "riak-cli: last_write_wins {verb} changed to true: the next write of an object destroys its siblings, and the \
-             next increment of a counter of Riak 1.4 loses its total; to protect the objects that were not written \
-             since this change, set last_write_wins=false again"
-        ));
-    }
-    warnings
+    let state = match old.map(ConcurrentWrites::from) {
+        Some(ConcurrentWrites::Kept) => "keeps",
+        Some(_) => return None,
+        None => "may keep",
+    };
+    Some(format!("the bucket {state} siblings, and with {property}, the next write of an object destroys its siblings"))
 }
 
 /// Reads the properties of a bucket until they have the new values. Riak ignores some properties without an error.

@@ -1,16 +1,21 @@
 //! `riak-cli put`: stores a value.
 
+use std::cell::Cell;
 use std::io::{self, IsTerminal, Read};
 
+use riak_client::object::ConcurrentWrites;
 use riak_client::riak::RpbPair;
-use riak_client::riak_kv::RpbContent;
-use riak_client::{Blob, CallError, Newest, NotSent};
+use riak_client::riak_kv::{RpbContent, RpbPutReq};
+use riak_client::{Blob, CallError, Location, Newest, NotSent, Riak, ServerErrorKind, VClock};
+use riak_dynamic::quote::excerpt;
 
 use crate::bucket_type::is_for_data_types;
+use crate::clock::{self, ClockArg};
 use crate::cluster::ClusterArgs;
 use crate::failure::{Failure, print_message};
 use crate::index::{IndexType, stored_name};
 use crate::location::{ObjectArgs, object_name};
+use crate::object::{self, Sibling};
 use crate::text;
 
 const JSON: &str = "application/json";
@@ -22,6 +27,10 @@ const BYTES: &str = "application/octet-stream";
 Examples:
   riak-cli put users ada '{\"age\":37}' --index age_int=37
   riak-cli put photos cat < cat.jpg
+
+To change a value that others may write as well, pass the clock of the read:
+  object=$(riak-cli get -t siblings users ada --json)
+  riak-cli put -t siblings users ada '{\"age\":38}' --vclock \"$(jq -c .vclock <<< \"$object\")\"
 
 If the object has siblings, the value replaces them all, and the metadata of the newest stays.")]
 pub(crate) struct PutArgs {
@@ -45,6 +54,8 @@ pub(crate) struct PutArgs {
     /// unchanged; '' removes it
     #[arg(long)]
     charset: Option<String>,
+    #[command(flatten)]
+    clock: ClockArg,
 }
 
 /// Returns the name of an index, and its term; `None` removes the index.
@@ -55,63 +66,156 @@ fn parse_index(text: &str) -> Result<(Blob, Option<Blob>), String> {
     Ok((stored_name(name.as_bytes()), (!argument.is_empty()).then_some(term)))
 }
 
+/// Why a value was not stored.
+enum PutError {
+    Call(CallError),
+    /// The object is a data type, or would become one.
+    DataType,
+    Other(Failure),
+}
+
+impl From<CallError> for PutError {
+    fn from(error: CallError) -> Self {
+        match error {
+            CallError::NotSent(NotSent::Refused { .. }) => Self::DataType,
+            error => Self::Call(error),
+        }
+    }
+}
+
 pub(crate) async fn run(cluster: &ClusterArgs, args: PutArgs) -> Result<(), Failure> {
-    let value = match args.value {
-        Some(value) if value != "-" => value.into_bytes(),
-        _ => read_input()?,
+    let value = match &args.value {
+        Some(value) if value != "-" => Blob::from(value.clone()),
+        _ => read_input()?.into(),
     };
-    let (location, value) = (args.object.location(), Blob::from(value));
+    let location = args.object.location();
     let riak = cluster.connect().await?;
-    let data_type_error = || {
-        Failure::Failed(format!(
+    let notices = Cell::new(Vec::new());
+    let change = |old: Option<RpbContent>| {
+        let new = args.new_content(old.as_ref(), &value);
+        let old = old.unwrap_or_default();
+        if let Some(reason) = args.refusal(&old, &new) {
+            return Err(PutError::Other(Failure::Usage(format!("{}: {reason}", object_name(&location)))));
+        }
+        notices.set(args.notices(&old, &new));
+        Ok(new)
+    };
+    let stored = match &args.clock.vclock {
+        _ if is_for_data_types(&riak, &location).await? => Err(PutError::DataType),
+        Some(clock) => put_if_unchanged(&riak, &location, clock, change).await,
+        None => riak.objects().try_update(&location, &Newest, |old| change(old).map(Some)).await.map(drop),
+    };
+    stored.map_err(|error| match error {
+        PutError::Call(error) => error.into(),
+        PutError::DataType => Failure::Failed(format!(
             "{} is a data type, which has operations in place of values: `riak-cli call --help` shows one",
             object_name(&location)
-        ))
-    };
-    if is_for_data_types(&riak, &location).await? {
-        return Err(data_type_error());
+        )),
+        PutError::Other(failure) => failure,
+    })?;
+    notices.take().iter().for_each(|notice| print_message(&format!("riak-cli: {notice}")));
+    Ok(())
+}
+
+/// Replaces the values that the read with this clock has found, unless the object has changed since.
+async fn put_if_unchanged(
+    riak: &Riak,
+    location: &Location,
+    clock: &VClock,
+    change: impl Fn(Option<RpbContent>) -> Result<RpbContent, PutError>,
+) -> Result<(), PutError> {
+    let writes = clock::check_unchanged(riak, location, clock).await.map_err(PutError::Other)?;
+    let found = riak.objects().fetch_or_fail(location.get()).await?;
+    let content = change(found.clone().resolve(&Newest).0)?;
+    if object::siblings(found).iter().chain([&content.clone().into()]).any(Sibling::is_data_type) {
+        return Err(PutError::DataType);
     }
-    let mut dropped_encoding = None;
-    let change = |found: Option<RpbContent>| {
-        let mut content = found.unwrap_or_default();
-        content.content_type = match &args.content_type {
+    // Riak compares the clock of a strongly consistent object in any case, and `OpenRiak` 3.4 crashes if such a put has
+    // the condition as well.
+    let put = RpbPutReq {
+        r#type: location.bucket_type().cloned(),
+        key: Some(location.key().clone()),
+        vclock: Some(clock.clone().into()),
+        if_not_modified: (writes != ConcurrentWrites::Refused).then_some(true),
+        ..RpbPutReq::new(location.bucket().clone(), content)
+    };
+    let is_conflict =
+        |error: &CallError| error.is(ServerErrorKind::ConditionFailed) || error.is(ServerErrorKind::NotFound);
+    match riak.kv().put(put).await {
+        Ok(_) => Ok(()),
+        Err(error) if is_conflict(&error) && !error.may_have_been_applied() => {
+            Err(PutError::Other(Failure::changed(location)))
+        }
+        Err(error) => Err(PutError::Call(error)),
+    }
+}
+
+impl PutArgs {
+    /// Returns what the object has after the put.
+    fn new_content(&self, old: Option<&RpbContent>, value: &Blob) -> RpbContent {
+        let mut content = old.cloned().unwrap_or_default();
+        content.content_type = match &self.content_type {
             Some(content_type) => Some(content_type.clone().into()),
-            None => content.content_type.or_else(|| Some(content_type_of(&value).into())),
+            None => content.content_type.or_else(|| Some(content_type_of(value).into())),
         };
-        dropped_encoding = None;
-        if content.value != value {
+        if content.value != *value {
             // Both describe the bytes of the old value.
-            (content.charset, dropped_encoding) = (None, content.content_encoding.take());
+            (content.charset, content.content_encoding) = (None, None);
             content.value = value.clone();
         }
         for (argument, label) in
-            [(&args.content_encoding, &mut content.content_encoding), (&args.charset, &mut content.charset)]
+            [(&self.content_encoding, &mut content.content_encoding), (&self.charset, &mut content.charset)]
         {
             if let Some(name) = argument {
                 *label = (!name.is_empty()).then(|| name.clone().into());
             }
         }
-        content.indexes.retain(|pair| !args.indexes.iter().any(|(name, _)| *name == pair.key));
-        for (name, term) in args.indexes.iter().filter(|(_, term)| term.is_some()) {
+        content.indexes.retain(|pair| !self.indexes.iter().any(|(name, _)| *name == pair.key));
+        for (name, term) in self.indexes.iter().filter(|(_, term)| term.is_some()) {
             content.indexes.push(RpbPair { value: term.clone(), ..RpbPair::new(name.clone()) });
         }
-        Some(content)
-    };
-    let stored = match riak.objects().update(&location, &Newest, change).await {
-        Ok(stored) => stored,
-        Err(CallError::NotSent(NotSent::Refused { .. })) => return Err(data_type_error()),
-        Err(error) => return Err(error.into()),
-    };
-    if let Some(notice) = stored.filter(|_| args.content_type.is_none()).as_ref().and_then(content_type_notice) {
-        print_message(&format!("riak-cli: {notice}"));
+        content
     }
-    if let Some(encoding) = dropped_encoding.filter(|_| args.content_encoding.is_none()) {
-        let encoding = text::printable(&encoding);
-        print_message(&format!(
-            "riak-cli: the old value had the encoding {encoding}, and the new one has none: --content-encoding sets one"
-        ));
+
+    /// Says why `new` must not replace `old`, if it must not. What the object has already is never a reason.
+    fn refusal(&self, old: &RpbContent, new: &RpbContent) -> Option<String> {
+        if let Some(option) = option_with_new_line_break(old, new) {
+            return Some(format!(
+                "{option} has a line break, which would add headers to Riak's HTTP responses for this object: remove it"
+            ));
+        }
+        let is_type_kept = self.content_type.is_none() && old.content_type.is_some();
+        contradiction(new).filter(|_| is_type_kept && new.value != old.value)
     }
-    Ok(())
+
+    /// Returns what the user may not expect of a put that replaces `old` by `new`.
+    fn notices(&self, old: &RpbContent, new: &RpbContent) -> Vec<String> {
+        let mut notices = Vec::from_iter(json_as_text_notice(new).filter(|_| self.content_type.is_none()));
+        if let (Some(encoding), None, None) = (&old.content_encoding, &new.content_encoding, &self.content_encoding) {
+            notices.push(format!(
+                "the old value had the encoding {}, and the new one has none: --content-encoding sets one",
+                excerpt(&text::printable(encoding))
+            ));
+        }
+        notices
+    }
+}
+
+/// Returns the option that adds a line break to the metadata, which Riak copies unescaped into HTTP headers.
+fn option_with_new_line_break(old: &RpbContent, new: &RpbContent) -> Option<&'static str> {
+    let has_line_break = |text: &Blob| text.iter().any(|byte| matches!(byte, b'\r' | b'\n'));
+    let mut pairs_with_break =
+        new.indexes.iter().filter(|pair| pair.value.iter().chain([&pair.key]).any(has_line_break));
+    if pairs_with_break.any(|pair| !old.indexes.contains(pair)) {
+        return Some("--index");
+    }
+    let labels = [
+        ("--content-type", &old.content_type, &new.content_type),
+        ("--content-encoding", &old.content_encoding, &new.content_encoding),
+        ("--charset", &old.charset, &new.charset),
+    ];
+    let found = labels.into_iter().find(|(_, old, new)| new != old && new.as_ref().is_some_and(has_line_break));
+    found.map(|(option, ..)| option)
 }
 
 fn read_input() -> Result<Vec<u8>, Failure> {
@@ -147,30 +251,42 @@ fn json_error(value: &[u8]) -> Option<serde_json::Error> {
     serde_json::from_slice::<serde::de::IgnoredAny>(json_text(value)).err()
 }
 
-/// Returns a message if other clients will probably fail to decode a stored value, because of its content type.
-fn content_type_notice(content: &RpbContent) -> Option<String> {
-    let stored_type = text::printable(content.content_type.as_ref()?);
-    let lower_case = stored_type.to_ascii_lowercase();
+/// Returns the content type in lower case, without parameters. `None` if the bytes of the value cannot be compared with
+/// it, because they are compressed, or text in another character set than UTF-8.
+fn comparable_media_type(content: &RpbContent) -> Option<String> {
+    let lower_case = text::printable(content.content_type.as_ref()?).to_ascii_lowercase();
     let (media_type, parameters) = lower_case.split_once(';').unwrap_or((&lower_case, ""));
-    // The bytes of a compressed value, or of text in another character set, do not show its type.
     let has_other_charset = parameters.contains("charset") && !parameters.contains("utf-8")
         || content.charset.as_ref().is_some_and(|charset| !charset.eq_ignore_ascii_case(b"utf-8"));
-    if content.content_encoding.is_some() || has_other_charset {
-        return None;
-    }
-    let is_labelled_json = ["/json", "+json"].iter().any(|suffix| media_type.trim().ends_with(suffix));
-    let looks_like_json = media_type == "text/plain" && json_text(&content.value).starts_with(b"{");
-    let kept_type = |description: &str, value_type: &str| {
-        Some(format!(
-            "the value is {description}, but the object keeps its content type {stored_type}: --content-type \
-             {value_type} changes it"
-        ))
+    (content.content_encoding.is_none() && !has_other_charset).then(|| excerpt(media_type.trim()).into_owned())
+}
+
+/// Says why clients that trust the content type cannot decode the value, if they cannot.
+fn contradiction(content: &RpbContent) -> Option<String> {
+    let media_type = comparable_media_type(content)?;
+    let is_json_type = media_type.ends_with("/json") || media_type.ends_with("+json");
+    let is_text_type = media_type.starts_with("text/");
+    let fault = match (content_type_of(&content.value), json_error(&content.value)) {
+        (BYTES, _) if is_json_type || is_text_type => "not UTF-8".to_owned(),
+        (_, Some(error)) if is_json_type => format!("not valid JSON ({error})"),
+        (JSON, _) if !is_json_type && !is_text_type && media_type != BYTES => "JSON".to_owned(),
+        _ => return None,
     };
+    Some(format!(
+        "the object has the content type {media_type}, and the new value is {fault}: correct the value, or name its type \
+         with --content-type"
+    ))
+}
+
+/// Returns a message if a value that is probably meant as JSON is stored as plain text or bytes.
+fn json_as_text_notice(content: &RpbContent) -> Option<String> {
+    let media_type = comparable_media_type(content).filter(|name| name == "text/plain" || name == BYTES)?;
     match (content_type_of(&content.value), json_error(&content.value)) {
-        (JSON, _) if !is_labelled_json => kept_type("JSON", JSON),
-        (BYTES, _) if is_labelled_json || media_type.starts_with("text/") => kept_type("not UTF-8", BYTES),
-        (_, Some(error)) if is_labelled_json || looks_like_json => {
-            Some(format!("the value is stored as {stored_type}, and is not valid JSON: {error}"))
+        (JSON, _) => Some(format!(
+            "the value is JSON, but the object keeps its content type {media_type}: --content-type {JSON} changes it"
+        )),
+        ("text/plain", Some(error)) if json_text(&content.value).starts_with(b"{") => {
+            Some(format!("the value is stored as {media_type}, and is not valid JSON: {error}"))
         }
         _ => None,
     }

@@ -9,9 +9,9 @@
 //! 3. Another import may have been interrupted a moment ago, after it had sent a write of the same object. So the first
 //!    attempt waits as well, unless writing the object twice does no harm.
 //!
-//! Invariant: without `replace`, existing objects are not changed, except that the siblings that an interrupted import
-//! has left out are added. [`siblings_to_add`] says how such an object is recognised.
+//! Invariant: without `replace`, an object that existed before this import is not changed.
 
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use riak_client::client::{Cluster, With};
@@ -19,7 +19,7 @@ use riak_client::object::ConcurrentWrites;
 use riak_client::riak::{RpbBucketProps, RpbGetBucketReq};
 use riak_client::riak_dt::DtUpdateReq;
 use riak_client::riak_kv::{RpbGetReq, RpbPutReq};
-use riak_client::{CallError, CallOptions, Fetched, Location, Riak, ServerErrorKind, VClock};
+use riak_client::{CallError, CallOptions, Location, Riak, ServerErrorKind, VClock};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until};
 
@@ -48,6 +48,11 @@ pub(crate) enum StoreError {
     IncrementUnconfirmed(CallError),
     /// The object has siblings, and its bucket, which has these properties, keeps none.
     Siblings(Box<RpbBucketProps>),
+    /// The object has the first of the imported siblings, and no other values. Nothing shows whether an earlier import
+    /// was interrupted, or an application has resolved the siblings.
+    OnlyOldestSiblings,
+    /// The object has a plain value, and it has or would get a data type as a sibling.
+    Mixed,
     /// No request can store this object, for the reason in the text.
     Invalid(String),
     /// The import was interrupted before the object was written.
@@ -109,8 +114,13 @@ impl ObjectWriter {
         Self { riak, replace, earlier_writes_settled_at: Instant::now() + SETTLE_TIME, is_interrupted }
     }
 
-    /// Stores an object. If nodes restart meanwhile, waits for them.
-    pub(crate) async fn store(mut self, object: ExportedObject) -> Result<ImportOutcome, StoreError> {
+    /// Stores an object. If nodes restart meanwhile, waits for them. `was_created` is set when this import sends the
+    /// object's first value, so that a later attempt may add the siblings that are missing.
+    pub(crate) async fn store(
+        mut self,
+        object: ExportedObject,
+        was_created: &AtomicBool,
+    ) -> Result<ImportOutcome, StoreError> {
         let location = object.location();
         if Instant::now() < self.earlier_writes_settled_at && !self.is_repeatable(&object, &location).await {
             self.pause_until(self.earlier_writes_settled_at).await?;
@@ -123,7 +133,7 @@ impl ObjectWriter {
                 return Err(StoreError::Interrupted);
             }
             let is_last = Instant::now() > retry_until;
-            let error = match self.try_to_store(&location, object.clone()).await {
+            let error = match self.try_to_store(&location, object.clone(), was_created).await {
                 Err(StoreError::Call(error)) => error,
                 stored => return stored,
             };
@@ -158,7 +168,12 @@ impl ObjectWriter {
         }
     }
 
-    async fn try_to_store(&self, location: &Location, object: ExportedObject) -> Result<ImportOutcome, StoreError> {
+    async fn try_to_store(
+        &self,
+        location: &Location,
+        object: ExportedObject,
+        was_created: &AtomicBool,
+    ) -> Result<ImportOutcome, StoreError> {
         match object.data {
             Some(_) if !object.values.is_empty() => {
                 Err(StoreError::Invalid("the line has both `values` and `data`: remove one of the two".to_owned()))
@@ -167,27 +182,40 @@ impl ObjectWriter {
             None if object.values.is_empty() => {
                 Err(StoreError::Invalid("the line has neither `values` nor `data`".to_owned()))
             }
-            None => self.store_siblings(location, object.values).await,
+            None => self.store_siblings(location, object.values, was_created).await,
         }
     }
 
-    async fn store_siblings(&self, location: &Location, imported: Vec<Sibling>) -> Result<ImportOutcome, StoreError> {
+    async fn store_siblings(
+        &self,
+        location: &Location,
+        imported: Vec<Sibling>,
+        was_created: &AtomicBool,
+    ) -> Result<ImportOutcome, StoreError> {
         // Whether a single value is written does not depend on the content of an existing object.
         let head = (imported.len() == 1).then_some(true);
         let found = self.riak.objects().fetch_or_fail(RpbGetReq { head, ..location.get() }).await?;
         let vclock = found.vclock().cloned();
-        let existing = if self.replace { Vec::new() } else { object::siblings(found) };
+        let existing = match object::siblings(found) {
+            existing if !self.replace => existing,
+            existing if existing.iter().any(Sibling::is_data_type) && existing.iter().any(Sibling::is_plain_value) => {
+                return Err(StoreError::Mixed);
+            }
+            _ => Vec::new(),
+        };
         match SiblingPlan::new(imported, &existing)? {
             SiblingPlan::Unchanged => Ok(ImportOutcome::Unchanged),
             SiblingPlan::Create { first, siblings } => {
                 if !siblings.is_empty() {
                     self.check_siblings_are_kept(location).await?;
                 }
+                was_created.store(true, Ordering::Relaxed);
                 match self.write_only_value(location, vclock, first).await? {
                     ImportOutcome::Written => self.add_siblings(location, siblings).await,
                     ImportOutcome::Unchanged => Ok(ImportOutcome::Unchanged),
                 }
             }
+            SiblingPlan::Add(_) if !was_created.load(Ordering::Relaxed) => Err(StoreError::OnlyOldestSiblings),
             SiblingPlan::Add(siblings) => {
                 self.check_siblings_are_kept(location).await?;
                 self.add_siblings(location, siblings).await
@@ -238,10 +266,12 @@ impl ObjectWriter {
 
     async fn store_data_type(&self, location: &Location, data: &DataTypeValue) -> Result<ImportOutcome, StoreError> {
         let found = self.riak.objects().fetch_or_fail(RpbGetReq { head: Some(true), ..location.get() }).await?;
-        let current = match found {
-            Fetched::Found(_) | Fetched::Siblings(_) if !self.replace => return Ok(ImportOutcome::Unchanged),
-            Fetched::Found(_) | Fetched::Siblings(_) => object::fetch_data_type(&self.riak, location).await?,
-            _ => None,
+        let current = match &object::siblings(found)[..] {
+            [] => None,
+            _ if !self.replace => return Ok(ImportOutcome::Unchanged),
+            // An update of a data type keeps plain values as its siblings.
+            existing if existing.iter().any(Sibling::is_plain_value) => return Err(StoreError::Mixed),
+            _ => object::fetch_data_type(&self.riak, location).await?,
         };
         let (op, context) = data.operation(current).map_err(StoreError::Invalid)?;
         let bucket_type = location.bucket_type().cloned().unwrap_or_else(|| "default".into());
@@ -285,21 +315,20 @@ impl SiblingPlan {
     }
 }
 
-/// Returns the siblings that an interrupted import has not written yet. `imported` is in the order in which an import
-/// writes.
+/// Returns the siblings that an interrupted attempt would not have written yet. `imported` is in the order in which an
+/// import writes.
 ///
-/// An interrupted import leaves an object with the first values of `imported`. If the `existing` values are any others,
-/// an application has written the object, for example to resolve its siblings, so nothing is added.
+/// An interrupted attempt leaves an object with the first values of `imported`. If the `existing` values are any others,
+/// an application has written the object, so nothing is missing.
 fn siblings_to_add(mut imported: Vec<Sibling>, existing: &[Sibling]) -> Vec<Sibling> {
-    let count_written = |normalize: fn(&Sibling) -> Sibling| {
-        let contains = |siblings: &[Sibling], wanted| siblings.iter().any(|it| normalize(it) == normalize(wanted));
-        let count = imported.iter().take_while(|sibling| contains(existing, sibling)).count();
-        existing.iter().all(|sibling| contains(&imported[..count], sibling)).then_some(count)
-    };
-    // The file or the existing values may come from an older build, which made the empty parts of links absent.
-    let written_count =
-        count_written(Sibling::normalized).or_else(|| count_written(Sibling::normalized_without_empty_link_parts));
-    written_count.map_or_else(Vec::new, |count| imported.split_off(count))
+    let contains =
+        |siblings: &[Sibling], wanted: &Sibling| siblings.iter().any(|it| it.normalized() == wanted.normalized());
+    let written_count = imported.iter().take_while(|sibling| contains(existing, sibling)).count();
+    if existing.iter().all(|sibling| contains(&imported[..written_count], sibling)) {
+        imported.split_off(written_count)
+    } else {
+        Vec::new()
+    }
 }
 
 impl From<CallError> for StoreError {

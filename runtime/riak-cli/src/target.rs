@@ -6,6 +6,7 @@
 use std::collections::HashMap;
 
 use riak_client::{Blob, Location};
+use riak_dynamic::quote::excerpt;
 use serde_json::json;
 
 use crate::failure::{Failure, how_to_pipe};
@@ -42,7 +43,7 @@ impl Target {
                  a time, {}, and with another name for --bucket",
                 object_name(source),
                 object_name(first_source),
-                how_to_pipe(&format!("grep -F {}", shell_word(&start_of_object_lines(source))))
+                how_to_pipe(&format!("grep -F {}", excerpt(&shell_word(&start_of_object_lines(source)))))
             )));
         }
         Ok(target)

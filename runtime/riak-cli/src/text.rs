@@ -1,14 +1,14 @@
 //! [`Text`]: bytes, such as keys, that are written as text: in a line, an argument, or a string of JSON.
 //!
 //! Invariant: written bytes are read back unchanged. Bytes that are not UTF-8 are written as `{"base64":"…"}`. In a
-//! line, text is also written in this form if it has a control character such as a line break, starts with `-`, or
-//! starts like this form.
+//! line, text is also written in this form if it has a control character such as a line break, starts like this form,
+//! or would be refused as an argument: if it starts with `-`, or has a URL with a password.
 
 use std::borrow::Cow;
 use std::fmt;
 
 use riak_client::Blob;
-use riak_dynamic::json;
+use riak_dynamic::{json, quote};
 use serde::de::{Deserializer, Error, MapAccess, Visitor};
 use serde::{Deserialize, Serialize, Serializer};
 
@@ -39,7 +39,8 @@ pub(crate) fn from_line(text: &str) -> Result<Blob, String> {
 
 /// Returns bytes as the text of a line, without a line break.
 pub(crate) fn to_line(bytes: &[u8]) -> Cow<'_, str> {
-    if bytes.starts_with(b"-") { json::base64_object(bytes).to_string().into() } else { printable(bytes) }
+    let is_refused = bytes.starts_with(b"-") || std::str::from_utf8(bytes).is_ok_and(quote::has_url_with_password);
+    if is_refused { json::base64_object(bytes).to_string().into() } else { printable(bytes) }
 }
 
 /// Does the same as [`to_line`] for text that cannot be taken for an option, so that it may start with `-`.
@@ -64,7 +65,7 @@ pub(crate) fn shell_word(argument: &str) -> Cow<'_, str> {
 /// Returns the reason why JSON cannot be read, without the position and the names of Rust types.
 pub(crate) fn json_error(error: &serde_json::Error) -> String {
     if error.is_syntax() || error.is_eof() {
-        return "this is not valid JSON".to_owned();
+        return format!("this is {}", json::refusal(error));
     }
     let text = error.to_string();
     let text = text.trim_end_matches(&format!(" at line {} column {}", error.line(), error.column()));
@@ -126,8 +127,8 @@ impl<'de> Visitor<'de> for TextVisitor {
     }
 }
 
-/// The bucket, key or tag of a link, which can be absent. In JSON, `""` is an absent part, because older builds
-/// export it in that form. So an empty part is `{"base64":""}`. Other parts are written like a [`Text`].
+/// The bucket, key or tag of a link, which can be absent. In JSON, `""` is an absent part, because existing exports
+/// have it in that form. So an empty part is `{"base64":""}`. Other parts are written like a [`Text`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct LinkPart(pub(crate) Option<Blob>);
 

@@ -5,6 +5,7 @@
 
 use std::collections::HashMap;
 use std::pin::pin;
+use std::sync::atomic::AtomicBool;
 
 use futures_util::{StreamExt, stream};
 use riak_client::jobs::{Job, ResultOrder, run_jobs};
@@ -59,7 +60,9 @@ impl WriteQueue {
     /// Adds the write of an object whose JSON has `len` bytes.
     pub(crate) fn push(&mut self, object: ExportedObject, len: usize) {
         self.pending.insert(object.location(), object.has_counter());
-        self.writes.send(ObjectWrite { writer: self.writer.clone(), object, len }).expect("a write does not panic");
+        self.writes
+            .send(ObjectWrite { writer: self.writer.clone(), object, len, was_created: AtomicBool::new(false) })
+            .expect("a write does not panic");
     }
 
     /// Waits for the next write that ends; `None` if the queue is empty. Cancel safe.
@@ -87,6 +90,8 @@ struct ObjectWrite {
     writer: ObjectWriter,
     object: ExportedObject,
     len: usize,
+    /// Whether a run of this job has sent the object's first value.
+    was_created: AtomicBool,
 }
 
 impl Job for ObjectWrite {
@@ -96,7 +101,7 @@ impl Job for ObjectWrite {
     const IS_READ: bool = false;
 
     async fn run(&self) -> Result<WriteResult, CallError> {
-        match self.writer.clone().store(self.object.clone()).await {
+        match self.writer.clone().store(self.object.clone(), &self.was_created).await {
             Err(StoreError::Call(error)) if !is_unreachable(&error) => Err(error),
             result => Ok(result),
         }

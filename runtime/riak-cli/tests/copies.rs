@@ -172,32 +172,13 @@ async fn an_empty_key_does_not_end_a_listing_or_an_export() {
 
         let exported = riak(&node, &["export", "--scan", "-t", "counters", "pages"]);
         assert_eq!(exported.code, 4, "{}", exported.stderr);
-        for text in ["counters/pages/: ", "objects exported: 2, could not be read: 1"] {
+        for text in ["counters/pages/: ", "objects exported: 2, failed: 1"] {
             assert!(exported.stderr.contains(text), "{}", exported.stderr);
         }
         let copy = crate::node().await;
         riak_with_input(&copy, &["import"], &exported.stdout).assert_fails(4, "the input is not complete");
         assert_eq!(riak(&copy, &["ls", "-t", "counters", "pages"]).text(), "a\nb\n");
     }
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn siblings_that_an_interrupted_import_has_left_out_are_added() {
-    let (node, copy) = (node().await, crate::node().await);
-    store_examples(&node).await;
-    let exported = riak(&node, &EXPORT_ARGS);
-    let client = Riak::connect(copy.addr()).await.unwrap();
-    let location = Location::new("users", "siblings").of_type("accounts");
-    // An import writes the oldest sibling first.
-    let mut sibling = RpbContent::new("one");
-    sibling.usermeta = vec![RpbPair { value: Some("one".into()), ..RpbPair::new("of") }];
-    client.objects().store_blindly(&location, sibling).await.unwrap();
-    assert_eq!(riak_with_input(&copy, &["import"], &exported.stdout).code, 0);
-    assert_eq!(objects_by_key(riak(&copy, &EXPORT_ARGS).text()), objects_by_key(exported.text()));
-    let Fetched::Siblings(siblings) = client.objects().fetch(&location).await.unwrap() else {
-        panic!("there are siblings")
-    };
-    assert_eq!(siblings.contents.len(), 3);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -290,10 +271,30 @@ async fn maps_are_copied() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_hyperloglog_cannot_be_imported() {
-    let (node, copy) = (node_with_data_type("hlls", Update::observe(["a", "b"])).await, node().await);
+async fn a_hyperloglog_is_neither_exported_nor_imported() {
+    let node = node_with_data_type("hlls", Update::observe(["a", "b"])).await;
     let exported = riak(&node, &["export", "-t", "hlls", "b"]);
-    riak_with_input(&copy, &["import"], &exported.stdout).assert_fails(4, "hlls/b/k: a HyperLogLog cannot be written");
+    assert!(
+        exported.code == 4 && exported.stderr.contains("hlls/b/k: a HyperLogLog cannot be exported"),
+        "{exported:?}"
+    );
+    assert_eq!(String::from_utf8(exported.stdout).unwrap().lines().count(), 1, "there is only the first line");
+    let line = riak(&node, &["get", "-t", "hlls", "b", "k", "--json"]).stdout;
+    riak_with_input(&crate::node().await, &["import"], &line).assert_fails(4, "a HyperLogLog cannot be written");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_flag_that_is_false_is_imported() {
+    let node = node().await;
+    for (key, args, map) in [
+        ("new", &["import"][..], json!({"paid_flag": false})),
+        ("k", &["import"], json!({"a_map": {"paid_flag": false}, "sent_flag": true})),
+        ("k", &["import", "--replace"], json!({"new_flag": false, "sent_flag": false})),
+    ] {
+        let line = json!({"type": "maps", "bucket": "b", "key": key, "data": {"map": map}});
+        riak_with_input(&node, args, line.to_string().as_bytes()).text();
+        assert_eq!(riak(&node, &["get", "-t", "maps", "b", key]).text(), format!("{map}\n"));
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -445,10 +446,21 @@ async fn files_with_missing_objects_are_reported() {
         riak_with_input(&node, &["import"], empty.as_bytes())
             .assert_fails(4, "the input is empty: did the export fail?");
     }
-    let exported = riak(&node, &["export", "usres"]);
-    exported.text();
-    assert!(exported.stderr.contains("the bucket usres has no objects in the bucket type default"));
-    assert_eq!(riak_with_input(&node, &["import"], &exported.stdout).code, 0);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_empty_export_is_complete_only_if_the_user_allows_it() {
+    let node = node().await;
+    riak(&node, &["put", "-t", "accounts", "users", "ada", "x"]).text();
+    let exported = riak(&node, &["export", "users"]);
+    assert_eq!((exported.code, &*exported.stdout), (3, &b"{\"export\":{\"bucket\":\"users\"}}\n"[..]));
+    let error =
+        "the bucket users has no objects in the bucket type default: check its name and -t, or add --allow-empty";
+    assert!(exported.stderr.contains(error), "{}", exported.stderr);
+    riak_with_input(&node, &["import"], &exported.stdout).assert_fails(4, "the input is not complete");
+
+    let allowed = riak(&node, &["export", "users", "--allow-empty"]);
+    riak_with_input(&node, &["import"], allowed.text().as_bytes()).text();
 }
 
 /// Returns an object in the bucket `b` as `jq` prints it, on several lines.
@@ -566,7 +578,7 @@ async fn errors_describe_invalid_lines() {
         (b"\n[\n  {\n    \"bucket\": \"b\"\n  }\n]\n", "line 2: this is a JSON array"),
         (b"{\"bucket\":\"b\",\"key\":\"Zo\xeb\"}", "line 1: this is not UTF-8: convert it"),
         (b"{\n\"bucket\":\"b\",\n\"key\":\"Zo\xeb\"}\n", "line 1: this is not UTF-8: convert it"),
-        (b"{\0}\0", "line 1: this is UTF-16 without a byte order mark: convert it with iconv -f UTF-16LE"),
+        (b"{\0}\0", "line 1: this is not UTF-8: convert it to UTF-8, or to UTF-16 with a byte order mark"),
     ] {
         riak_with_input(&node, &["import"], line).assert_fails(4, description);
     }
@@ -630,10 +642,9 @@ async fn objects_that_cannot_be_read_are_reported() {
     node.fail_next(MessageCode::RpbGetReq, "{crash,here}", 1);
     let exported = riak(&node, &["export", "users"]);
     assert_eq!(exported.code, 4);
-    assert!(exported.stderr.contains("objects exported: 2, could not be read: 1"), "{}", exported.stderr);
+    assert!(exported.stderr.contains("objects exported: 2, failed: 1"), "{}", exported.stderr);
     assert!(exported.stderr.contains("default/users/"), "{}", exported.stderr);
-    riak_with_input(&crate::node().await, &["import"], &exported.stdout)
-        .assert_fails(4, "could not be read: export it again");
+    riak_with_input(&crate::node().await, &["import"], &exported.stdout).assert_fails(4, "has failed: export it again");
 }
 
 /// Repeating the command that made the backup would replace its good values with the damaged ones.
@@ -644,7 +655,7 @@ async fn the_error_for_a_truncated_backup_warns_against_exporting_over_it() {
     let exported = riak(&node, &["export", "users"]);
     let (truncated, _) = exported.text().split_once(r#"{"end""#).unwrap();
     let imported = riak_with_input(&node, &["import", "--replace"], truncated.as_bytes());
-    imported.assert_fails(4, "riak-cli: an export was cut off, or lacks objects that could not be read: ");
+    imported.assert_fails(4, "riak-cli: an export was cut off, or has failed: ");
     imported.assert_fails(4, "a pipe or a new file, never over the input file");
 }
 

@@ -5,7 +5,8 @@ use riak_client::riak::RpbBucketProps;
 use riak_testkit::Node;
 use serde_json::{Value, json};
 
-use crate::{node, riak, riak_with_input};
+use crate::gate::GatedNode;
+use crate::{command, node, riak, riak_with_input, run, until};
 
 const NOTICE: &str =
     "existing objects are not overwritten; --replace overwrites them, and with them all changes since the export\n";
@@ -19,28 +20,52 @@ fn line_with_siblings(key: &str, values: &[&str]) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_object_is_completed_only_if_it_has_the_oldest_siblings() {
+async fn only_replace_brings_back_a_sibling_that_was_removed() {
     let node = node().await;
     let exported = ["open", "paid", "sent"];
-    // The key, and the values before and after the import.
-    let cases: [(&str, &[&str], &[&str]); 4] = [
-        ("resolved", &["paid"], &["paid"]),
-        ("with-gap", &["open", "sent"], &["open", "sent"]),
-        ("with-new-value", &["open", "returned"], &["open", "returned"]),
-        ("interrupted", &["open", "paid"], &exported),
+    let cases: [(&str, &[&str]); 5] = [
+        ("resolved", &["paid"]),
+        ("with-gap", &["open", "sent"]),
+        ("with-new-value", &["open", "returned"]),
+        // An interrupted import would leave these two as well.
+        ("oldest", &["open"]),
+        ("two-oldest", &["open", "paid"]),
     ];
-    let existing = cases.map(|(key, before, _)| line_with_siblings(key, before)).concat();
-    riak_with_input(&node, &["import"], existing.as_bytes()).text();
-    let backup = cases.map(|(key, ..)| line_with_siblings(key, &exported)).concat();
-    let imported = riak_with_input(&node, &["import"], backup.as_bytes());
-    assert_eq!((imported.code, imported.stderr), (0, format!("{NOTICE}objects written: 1, left as they are: 3\n")));
-    for (key, _, after) in cases {
+    let values = |key| {
         let object: Value = riak(&node, &["get", "-t", "accounts", "orders", key, "--json"]).text().parse().unwrap();
-        let siblings = object["values"].as_array().unwrap();
-        let mut values: Vec<&str> = siblings.iter().map(|sibling| sibling["value"].as_str().unwrap()).collect();
+        let siblings = object["values"].as_array().unwrap().iter();
+        let mut values: Vec<String> = siblings.map(|sibling| sibling["value"].as_str().unwrap().to_owned()).collect();
         values.sort_unstable();
-        assert_eq!(values, after, "{key}");
+        values
+    };
+    let existing = cases.map(|(key, before)| line_with_siblings(key, before)).concat();
+    riak_with_input(&node, &["import"], existing.as_bytes()).text();
+    let backup = cases.map(|(key, _)| line_with_siblings(key, &exported)).concat();
+    let imported = riak_with_input(&node, &["import"], backup.as_bytes());
+    imported.assert_fails(4, "objects written: 0, left as they are: 3, failed: 2");
+    for key in ["oldest", "two-oldest"] {
+        let error = imported.stderr.lines().find(|line| line.contains(&format!("orders/{key}: "))).unwrap();
+        assert!(error.contains("only the oldest of the exported siblings") && error.ends_with("--replace"), "{error}");
     }
+    for (key, before) in cases {
+        assert_eq!(values(key), before, "{key}");
+    }
+    riak_with_input(&node, &["import", "--replace"], backup.as_bytes()).text();
+    for (key, _) in cases {
+        assert_eq!(values(key), exported, "{key}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_import_completes_the_siblings_that_it_has_begun_itself() {
+    let node = GatedNode::start(MessageCode::RpbPutReq).await;
+    node.hold_after(1);
+    let (import, line) = (command(&node, &["import"]), line_with_siblings("k", &["open", "paid", "sent"]));
+    let import = std::thread::spawn(move || run(import, line.as_bytes()));
+    until(async || node.is_holding() || import.is_finished()).await;
+    node.crash_and_restart(|| import.is_finished()).await;
+    import.join().unwrap().text();
+    riak(&node, &["get", "-t", "accounts", "orders", "k"]).assert_fails(1, "3 siblings");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -66,7 +91,7 @@ async fn an_import_says_that_only_replace_restores_a_changed_object() {
 }
 
 /// Starts a node with the strongly consistent bucket type `strong`.
-async fn consistent_node() -> Node {
+pub(crate) async fn consistent_node() -> Node {
     let props = RpbBucketProps { consistent: Some(true), ..RpbBucketProps::default() };
     Node::builder().bucket_type("strong", &props).start().await.unwrap()
 }

@@ -5,7 +5,7 @@ use std::ops::Deref;
 
 use riak_client::operation::ErrorFrame;
 use riak_client::server::{ErrorReply, Failure, Outbox, Service};
-use riak_client::{Frame, MessageCode, Riak, client};
+use riak_client::{Frame, MessageCode, Riak, ServerErrorKind, client};
 use riak_testkit::Node;
 use tokio::sync::watch;
 
@@ -112,6 +112,7 @@ impl Service for Gate {
         self.state.subscribe().wait_for(|state| state.limit.is_none_or(|limit| number <= limit)).await.unwrap();
         match client::frame(self.backend.carrier(), self.code.operation().unwrap(), &request.body).await {
             Ok(response) => outbox.frame(response.code, &response.body),
+            Err(error) if error.is(ServerErrorKind::ConditionFailed) => Err(ErrorReply::new("modified").into()),
             // The nodes share their store, so the backend is down as well while the front node is stopped.
             Err(_) => Err(ErrorReply::new("timeout").into()),
         }

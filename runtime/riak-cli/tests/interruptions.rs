@@ -304,7 +304,20 @@ async fn copy_with_interruptions(url: &str, bucket: &str) {
         }
         child.wait_with_output().unwrap();
     }
-    run(command_for(url, &["import"]), lines.as_bytes()).text();
+    // An object whose siblings were only partly written is reported, and completed as the error says.
+    let last = run(command_for(url, &["import"]), lines.as_bytes());
+    let is_reported = |line: &&str| {
+        let key = line.parse::<Value>().unwrap()["key"].as_str().unwrap().to_owned();
+        let error = format!("siblings/{bucket}/{key}: the object has only the oldest");
+        line.contains(r#""type":"siblings""#) && last.stderr.contains(&error)
+    };
+    let reported: Vec<&str> = lines.lines().filter(is_reported).collect();
+    if reported.is_empty() {
+        last.text();
+    } else {
+        last.assert_fails(4, &format!("failed: {}\n", reported.len()));
+        run(command_for(url, &["import", "--replace"]), reported.join("\n").as_bytes()).text();
+    }
     assert_copied(url, bucket, &lines, "");
 }
 

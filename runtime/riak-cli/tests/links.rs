@@ -62,21 +62,3 @@ async fn an_empty_string_is_imported_as_an_absent_part() {
     import(&node, &[("one", &json!(""))]);
     assert_eq!(siblings(&node).await[0].links, [link([Some("b"), Some("k"), None])]);
 }
-
-#[tokio::test(flavor = "multi_thread")]
-async fn an_interrupted_import_is_completed_whichever_form_its_tags_had() {
-    let (absent, empty) = (&json!(""), &json!({"base64": ""}));
-    for (written, imported) in [
-        // An older build has imported the first sibling.
-        (absent, [("one", empty), ("other", empty)]),
-        // An older build has exported the file.
-        (empty, [("one", absent), ("other", absent)]),
-        // The siblings differ only in their tags.
-        (empty, [("one", empty), ("one", absent)]),
-    ] {
-        let node = node().await;
-        import(&node, &[("one", written)]);
-        import(&node, &imported);
-        assert_eq!(siblings(&node).await.len(), 2, "{written}, then {imported:?}");
-    }
-}

@@ -8,9 +8,17 @@ use riak_testkit::Node;
 
 use crate::{node, riak, riak_with_input, without_indexes};
 
-/// Keys, including a key that is not UTF-8, a key with a line break, and a key that looks like an option.
-const KEYS: [&[u8]; 7] =
-    [b"ada", b"\xff\0", b"two\nlines", b"--json", b" spaces ", br#"{"base64":"YQ=="}"#, "Zoë".as_bytes()];
+/// Keys, including a key that is not UTF-8, a key with a line break, and keys that look like an option or a URL.
+const KEYS: [&[u8]; 8] = [
+    b"ada",
+    b"riak://ada:secret@db",
+    b"\xff\0",
+    b"two\nlines",
+    b"--json",
+    b" spaces ",
+    br#"{"base64":"YQ=="}"#,
+    "Zoë".as_bytes(),
+];
 
 /// Stores an object at each of the keys.
 async fn with_keys(node: Node) -> Node {
@@ -69,13 +77,15 @@ async fn buckets_and_indexes_are_listed() {
     assert_eq!(by_age("30.."), "eve\nada\n");
     assert_eq!(by_age("37"), "ada\n");
     assert_eq!(riak(&node, &["ls", "users", "--index", "AGE_Int=37"]).text(), "ada\n");
-    assert_eq!(riak(&node, &["ls", "users", "--index", "$key=b..c"]).text(), "bob\n");
+    assert_eq!(riak(&node, &["ls", "users", "--index", "$key=b..c", "--range"]).text(), "bob\n");
     for (wrong, hint) in [
         ("age=1", "age_int"),
         ("email=ada", "email_bin"),
         ("age_int=18-30", "a range is written 18..30"),
         ("age_int=30..9", "a range begins with its lower end: 9..30"),
-        ("email_bin=b..a", "a..b"),
+        ("email_bin=a..b", "add --exact if it is one term, or --range"),
+        ("email_bin=..", "add --exact"),
+        ("$key=..", "add --exact"),
     ] {
         riak(&node, &["ls", "users", "--index", wrong]).assert_fails(2, hint);
     }
@@ -100,9 +110,11 @@ async fn each_term_that_can_be_stored_can_be_listed() {
     }
     assert_eq!(ls(&binary, &[]).text(), "5\n");
     assert_eq!(ls(r#"{"base64":"YS4uYg=="}"#, &[]).text(), "1\n");
-    assert_eq!(ls(&format!(r#"{{"base64":"/w=="}}..{binary}"#), &[]).text(), "5\n");
-    assert_eq!(ls("a..b", &[]).text(), "3\n1\n4\n");
-    ls("src/../lib", &[]).assert_fails(2, "for one term with two dots, add --exact");
+    assert_eq!(ls(&format!(r#"{{"base64":"/w=="}}..{binary}"#), &["--range"]).text(), "5\n");
+    assert_eq!(ls("a..b", &["--range"]).text(), "3\n1\n4\n");
+    for (terms, error) in [("b..a", "its lower end: a..b"), ("a", "write FIRST..LAST"), ("a...b", "has `..` once")] {
+        ls(terms, &["--range"]).assert_fails(2, error);
+    }
     assert!(riak(&node, &["get", "b", "5", "--json"]).text().contains(&binary));
 }
 
@@ -129,86 +141,61 @@ async fn the_values_of_enums_may_be_in_any_letter_case() {
     riak(&node, &["props", "users", "sync_on_write=some"]).assert_fails(2, "BACKEND or ONE or ALL");
 }
 
-/// Sets properties of the bucket `users`, and returns the messages of the command.
+/// Sets properties of the bucket `users` as a script does. Checks that this needs `--force` exactly if there is a `harm`.
 #[track_caller]
-fn set_props(node: &Node, assignments: &[&str]) -> String {
-    let set = riak(node, &[&["props", "users"], assignments].concat());
-    assert_eq!(set.text(), "");
-    set.stderr
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn a_raised_n_val_gets_a_warning() {
-    let node = node().await;
-    let messages = |assignment| set_props(&node, &[assignment]);
-    let warning = messages("n_val=5");
-    assert!(warning.contains("n_val was raised from 3 to 5") && warning.contains("`export`"), "{warning}");
-    for assignment in ["n_val=5", "n_val=3", "allow_mult=true"] {
-        assert_eq!(messages(assignment), "");
+fn set_props(node: &Node, assignments: &[&str], harm: Option<&str>) {
+    let props = |args: &[&str]| riak(node, &[&["props", "users"], args].concat());
+    let before = props(&[]);
+    let mut set = props(assignments);
+    if let Some(harm) = harm {
+        set.assert_fails(2, harm);
+        set.assert_fails(2, "add --force");
+        assert_eq!(props(&[]).text(), before.text());
+        set = props(&[assignments, &["--force"]].concat());
     }
-    let refusal = "Permission denied: User 'ada' does not have 'riak_core.get_bucket' on default/users";
-    node.fail_next(MessageCode::RpbGetBucketReq, refusal, usize::MAX);
-    let warning = messages("n_val=5");
-    assert!(warning.contains("n_val may have been raised"), "{warning}");
+    assert_eq!((set.text(), &*set.stderr), ("", ""));
+    let after = props(&[]);
+    assert!(assignments.iter().all(|new| after.text().lines().any(|line| line == *new)), "{}", after.text());
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_bucket_that_stops_keeping_siblings_gets_a_warning() {
-    const HIDDEN: &str = "allow_mult was changed to false";
-    const OVERWRITTEN: &str = "last_write_wins was changed to true";
+async fn a_change_of_n_val_or_backend_needs_force() {
     let node = node().await;
-    let messages = |assignments: &[&str]| set_props(&node, assignments);
+    set_props(&node, &["n_val=3", "r=one"], None);
+    set_props(&node, &["n_val=5"], Some("raised from 3 to 5, `ls`, `export` and index queries can miss"));
+    set_props(&node, &["n_val=2"], Some("lowered from 5 to 2"));
+    set_props(&node, &["backend=level"], Some("backend is changed from the default"));
+    set_props(&node, &["backend=level"], None);
+    set_props(&node, &["backend=cask", "n_val=3"], Some("Also, if backend is changed from level"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_bucket_stops_keeping_siblings_only_with_force() {
+    let node = node().await;
     let states = [(false, false), (false, true), (true, false), (true, true)];
     let assignments = |(mult, wins)| [format!("allow_mult={mult}"), format!("last_write_wins={wins}")];
     for (old, new) in states.into_iter().flat_map(|old| states.map(|new| (old, new))) {
-        messages(&assignments(old).each_ref().map(String::as_str));
-        let warnings = messages(&assignments(new).each_ref().map(String::as_str));
-        let kept_siblings = old == (true, false);
-        let expected = [kept_siblings && !new.0, kept_siblings && new.1];
-        assert_eq!([HIDDEN, OVERWRITTEN].map(|text| warnings.contains(text)), expected, "{old:?} {new:?}: {warnings}");
-        assert_eq!(warnings.lines().count(), usize::from(expected[0]) + usize::from(expected[1]), "{warnings}");
-    }
-
-    let refusal = "Permission denied: User 'ada' does not have 'riak_core.get_bucket' on default/users";
-    for (assignment, change, remedy) in [
-        ("allow_mult=false", HIDDEN, "set allow_mult=true again"),
-        ("last_write_wins=true", OVERWRITTEN, "set last_write_wins=false again"),
-    ] {
-        assert_eq!(messages(&["allow_mult=true", "last_write_wins=false"]), "");
-        let warning = messages(&[assignment]);
-        assert!(warning.contains(change) && warning.contains(remedy), "{warning}");
-        node.fail_next(MessageCode::RpbGetBucketReq, refusal, 1);
-        let warning = messages(&[assignment]);
-        assert!(warning.contains(&change.replace("was", "may have been")), "{warning}");
+        let [allow_mult, last_write_wins] = assignments(old);
+        riak(&node, &["props", "users", &allow_mult, &last_write_wins, "--force"]).text();
+        let harm = (old == (true, false) && new != old).then_some("destroys its siblings");
+        set_props(&node, &assignments(new).each_ref().map(String::as_str), harm);
     }
     // The bucket has `allow_mult` from its type.
-    let set = riak(&node, &["props", "-t", "accounts", "users", "allow_mult=false"]);
-    assert!(set.text().is_empty() && set.stderr.contains(HIDDEN), "{}", set.stderr);
+    riak(&node, &["props", "-t", "accounts", "users", "allow_mult=false"]).assert_fails(2, "destroys its siblings");
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_changed_backend_gets_a_warning() {
+async fn a_change_needs_force_if_the_present_properties_cannot_be_read() {
     let node = node().await;
-    let messages = |assignments: &[&str]| set_props(&node, assignments);
-    let warning = messages(&["backend=level"]);
-    for text in ["backend was changed from the default", "multi_backend.default", "`export`", "set the old backend"] {
-        assert!(warning.contains(text), "{warning}");
-    }
-    for assignment in ["backend=level", "allow_mult=true"] {
-        assert_eq!(messages(&[assignment]), "");
-    }
-    let warning = messages(&["backend=cask", "n_val=5"]);
-    assert!(warning.contains("backend was changed from level to cask"), "{warning}");
-    assert!(warning.contains("n_val was raised from 3 to 5"), "{warning}");
-
     let refusal = "Permission denied: User 'ada' does not have 'riak_core.get_bucket' on default/users";
-    node.fail_next(MessageCode::RpbGetBucketReq, refusal, 1);
-    let warning = messages(&["backend=level"]);
-    assert!(warning.contains("backend may have been changed") && !warning.contains("n_val"), "{warning}");
-    assert!(riak(&node, &["props", "users"]).text().contains("backend=level\n"));
+    node.fail_next(MessageCode::RpbGetBucketReq, refusal, usize::MAX);
+    for assignment in ["n_val=3", "backend=level", "allow_mult=false", "last_write_wins=true"] {
+        riak(&node, &["props", "users", assignment]).assert_fails(2, "add --force");
+    }
+    riak(&node, &["props", "users", "allow_mult=true"]).text();
 }
 
-/// Follows the advice of the warning about `n_val`. A cluster is needed, because an in-memory node that is alone has
+/// Shows the harm of raising `n_val`. A cluster is needed, because an in-memory node that is alone has
 /// all replicas.
 #[tokio::test(flavor = "multi_thread")]
 async fn listings_are_complete_with_the_old_n_val_or_after_reads() {
@@ -218,7 +205,7 @@ async fn listings_are_complete_with_the_old_n_val_or_after_reads() {
         riak(node, &["put", "users", key, "x"]).text();
     }
     let count_with = |n_val| {
-        riak(node, &["props", "users", n_val]).text();
+        riak(node, &["props", "users", n_val, "--force"]).text();
         riak(node, &["ls", "users"]).text().lines().count()
     };
     assert!(count_with("n_val=5") < keys.len());
@@ -315,7 +302,7 @@ async fn commands_need_only_the_permissions_of_their_requests() {
     riak(&node, &["delete", "-t", "accounts", "users", "ada"]).text();
     riak_with_input(&node, &["import"], exported.text().as_bytes()).text();
     assert_eq!(riak(&node, &["get", "-t", "accounts", "users", "ada"]).text(), "x");
-    let set = riak(&node, &["props", "-t", "accounts", "users", "n_val=2"]);
+    let set = riak(&node, &["props", "-t", "accounts", "users", "n_val=2", "--force"]);
     assert_eq!((set.code, set.stderr.contains("cannot be read back")), (0, true), "{}", set.stderr);
     let copy = Node::start().await.unwrap();
     riak_with_input(&copy, &["import"], exported.text().as_bytes())
@@ -350,6 +337,6 @@ async fn open_ranges_include_terms_of_512_bits() {
         ("bytes", format!("h_bin={bytes}"), "h_bin=~.."),
     ] {
         riak(&node, &["put", "hashes", key, "x", "--index", &term]).text();
-        assert_eq!(riak(&node, &["ls", "hashes", "--index", range]).text(), format!("{key}\n"));
+        assert_eq!(riak(&node, &["ls", "hashes", "--index", range, "--range"]).text(), format!("{key}\n"));
     }
 }

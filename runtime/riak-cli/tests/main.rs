@@ -2,11 +2,13 @@
 
 #[cfg(unix)]
 mod backups;
+mod clocks;
 mod copies;
 mod existing_objects;
 mod gate;
 mod hooks;
 mod interruptions;
+mod invalid_input;
 mod links;
 mod listings;
 mod mixed_values;

@@ -75,7 +75,29 @@ async fn a_counter_with_a_plain_sibling_fails_to_be_exported() {
 
     let shown: Value = riak(&node, &["get", "b", "mixed", "--json"]).text().parse().unwrap();
     assert_eq!((&shown["data"], &shown["values"][0]["value"]), (&json!({"counter": 5}), &json!("plain")));
-    assert_eq!(riak(&node, &["get", "b", "mixed"]).text(), "5\n");
+    riak(&node, &["get", "b", "mixed"]).assert_fails(1, error);
+    assert_eq!(riak(&node, &["get", "b", "once-deleted"]).text(), "5\n");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_replacing_import_neither_leaves_nor_makes_a_mixed_key() {
+    let (node, client) = node_with_map().await;
+    for key in ["ada", "plain"] {
+        let location = Location::new("users", key).of_type("maps");
+        client.objects().store_blindly(&location, RpbContent::new("plain")).await.unwrap();
+    }
+    let first_line = json!({"export": {"bucket": "users", "type": "maps", "props": {"datatype": "map"}}});
+    let map = json!({"map": {"city_register": "Bonn"}});
+    for (key, member, value) in
+        [("ada", "data", &map), ("plain", "data", &map), ("ada", "values", &json!([{"value": "v"}]))]
+    {
+        let get = || riak(&node, &["get", "-t", "maps", "users", key, "--json"]).text().to_owned();
+        let (before, line) = (get(), json!({"type": "maps", "bucket": "users", "key": key, member: value}));
+        let input = format!("{first_line}\n{line}\n{}\n", json!({"end": {"objects": 1}}));
+        riak_with_input(&node, &["import", "--replace"], input.as_bytes())
+            .assert_fails(4, &format!("maps/users/{key}: the object has a plain value where a data type is"));
+        assert_eq!(get(), before);
+    }
 }
 
 /// The steps of `docs/copying.md` for a key that `export` fails for.

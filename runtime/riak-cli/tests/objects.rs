@@ -43,7 +43,7 @@ async fn a_put_keeps_indexes_and_metadata() {
     let put = |args: &[&str]| assert_eq!(riak(&node, &[&["put", "users", "ada"], args].concat()).text(), "");
     put(&[r#"{"age":37}"#, "--index", "age_int=37", "--index", "email_bin=a@b.c", "--index", "email_bin=d@e.f"]);
     // Riak ignores the case of index names.
-    put(&["x", "--index", "Age_INT=38"]);
+    put(&["38", "--index", "Age_INT=38"]);
     let content = || async {
         let riak = Riak::connect(node.addr()).await.unwrap();
         riak.kv().get(RpbGetReq::new("users", "ada")).await.unwrap().content.remove(0)
@@ -61,7 +61,7 @@ async fn a_put_keeps_indexes_and_metadata() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_put_says_when_the_value_contradicts_the_content_type() {
+async fn a_put_says_when_json_is_stored_as_text() {
     let node = node().await;
     for (key, value, flags, message) in [
         ("a", &b"{age:37}"[..], &[][..], "stored as text/plain, and is not valid JSON: key must be a string"),
@@ -73,8 +73,6 @@ async fn a_put_says_when_the_value_contradicts_the_content_type() {
         ),
         ("a", br#"{"age":37}"#, &["--content-type", "application/json"], ""),
         ("a", b"37", &[], ""),
-        ("a", b"text", &[], "stored as application/json, and is not valid JSON"),
-        ("a", b"\xff\xd8", &[], "is not UTF-8, but the object keeps its content type application/json"),
         ("a", b"\x1f\x8b", &["--content-encoding", "gzip"], ""),
         ("b", b"\xef\xbb\xbf{\"age\":37}", &[], ""),
         ("b", b"[]", &[], ""),
@@ -87,6 +85,53 @@ async fn a_put_says_when_the_value_contradicts_the_content_type() {
         assert!(is_expected, "{}: {}", value.escape_ascii(), outcome.stderr);
     }
     assert!(riak(&node, &["get", "users", "b", "--json"]).text().contains("application/json"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_value_that_contradicts_the_content_type_is_refused() {
+    let node = node().await;
+    for (content_type, value, fault) in [
+        ("application/json", &b"{age:38}"[..], "not valid JSON (key must be a string"),
+        ("Application/LD+JSON; charset=utf-8", b"text", "not valid JSON"),
+        ("application/json", b"\"\xe4\"", "not UTF-8"),
+        ("text/csv", b"\xff\xd8", "not UTF-8"),
+        ("application/cbor", br#"{"age":38}"#, "JSON"),
+    ] {
+        let put = |value: &[u8], args: &[&str]| riak_with_input(&node, &[&["put", "b", "k"], args].concat(), value);
+        put(b"37", &["--content-type", content_type]).text();
+        put(value, &[]).assert_fails(2, &format!("the new value is {fault}"));
+        assert_eq!(riak(&node, &["get", "b", "k"]).text(), "37");
+        put(value, &["--content-type", content_type]).text();
+        // The value is unchanged now.
+        put(value, &["--index", "age_int=38"]).text();
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn only_an_import_adds_a_line_break_to_terms_and_metadata() {
+    let node = node().await;
+    let put = |args: &[&str]| riak(&node, &[&["put", "b", "k", "v"], args].concat());
+    for (option, value) in [
+        ("--index", "name_bin=a\nb"),
+        ("--index", r#"name_bin={"base64":"YQ1i"}"#),
+        ("--index", "a\nb_int=1"),
+        ("--content-type", "text/plain\r\nSet-Cookie: a"),
+        ("--content-encoding", "gzip\n"),
+        ("--charset", "utf-8\r"),
+    ] {
+        put(&[option, value]).assert_fails(2, &format!("{option} has a line break"));
+    }
+    assert!(node.store().is_empty());
+
+    let sibling = json!({"value": "old", "content_type": "a\nb", "indexes": [["name_bin", "a\r\nb"]], "metadata": [["m", "a\nb"]]});
+    let line = json!({"bucket": "b", "key": "k", "values": [sibling]});
+    riak_with_input(&node, &["import"], line.to_string().as_bytes()).text();
+    put(&[]).text();
+    put(&["--index", "name_bin=a\r\nb"]).text();
+    let stored: Value = riak(&node, &["get", "b", "k", "--json"]).text().parse().unwrap();
+    for member in ["content_type", "indexes", "metadata"] {
+        assert_eq!(stored["values"][0][member], sibling[member]);
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -2,6 +2,8 @@
 
 use std::fs::{self, File};
 use std::io::{self, Read, Write};
+use std::os::fd::OwnedFd;
+use std::os::unix::net::UnixStream;
 use std::os::unix::process::{CommandExt, ExitStatusExt};
 use std::process::{Child, Command, Stdio};
 use std::sync::Arc;
@@ -77,18 +79,27 @@ async fn ctrl_c_ends_the_loop_if_only_one_output_is_a_terminal() {
 async fn an_import_that_is_already_ending_also_ends_by_sigint() {
     let node = node().await;
     let (_controller, terminal) = open_terminal();
-    let mut command = command(&node, &["import"]);
-    let mut import =
-        command.stdin(Stdio::piped()).stdout(terminal).stderr(Stdio::piped()).process_group(0).spawn().unwrap();
-    // The error quotes this name, which exceeds the pipe's buffer. So the import blocks in its last message.
-    let missing_type = "t".repeat(1 << 20);
-    let line = format!(r#"{{"type":"{missing_type}","bucket":"b","key":"k","values":[{{"value":"v"}}]}}"#);
-    import.stdin.take().unwrap().write_all(line.as_bytes()).unwrap();
-    let expected = b"riak-cli: the cluster has no bucket type";
-    let mut beginning = vec![0; expected.len()];
-    import.stderr.as_mut().unwrap().read_exact(&mut beginning).unwrap();
-    assert_eq!(beginning, expected);
+    // Standard error is a full socket, so the import blocks in its last message.
+    let (mut stderr, mut messages) = UnixStream::pair().unwrap();
+    stderr.set_nonblocking(true).unwrap();
+    while stderr.write(b" ").is_ok() {}
+    stderr.set_nonblocking(false).unwrap();
+    let mut import = command(&node, &["import"])
+        .stdin(Stdio::piped())
+        .stdout(terminal)
+        .stderr(OwnedFd::from(stderr))
+        .process_group(0)
+        .spawn()
+        .unwrap();
+    until(async || node.connections() > 0).await;
+    let line = br#"{"type":"missing","bucket":"b","key":"k","values":[{"value":"v"}]}"#;
+    import.stdin.take().unwrap().write_all(line).unwrap();
+    // The import closes its connections before it prints why it has ended.
+    until(async || node.connections() == 0).await;
 
     interrupt_group(&import);
-    assert_eq!(import.wait_with_output().unwrap().status.signal(), Some(SIGINT));
+    let mut text = String::new();
+    messages.read_to_string(&mut text).unwrap();
+    assert!(text.trim_start().starts_with("riak-cli: the cluster has no bucket type"), "{text}");
+    assert_eq!(import.wait().unwrap().signal(), Some(SIGINT));
 }

@@ -61,7 +61,7 @@ async fn results_on_a_terminal_are_escaped() {
 
     let update = json!({"type": "sets", "bucket": "b", "key": "k", "op": {"set_op": {"adds": [CLEAR]}}});
     riak(&node, &["call", "DtUpdateReq", &update.to_string()]).text();
-    riak(&node, &["props", "b", &format!("backend={CLEAR_IN_BASE64}")]).text();
+    riak(&node, &["props", "b", &format!("backend={CLEAR_IN_BASE64}"), "--force"]).text();
     for (args, expected) in [
         (&["get", "b", CLEAR, "--json"][..], CLEAR_ESCAPED),
         (&["get", "-t", "sets", "b", "k"], CLEAR_ESCAPED),

@@ -62,12 +62,22 @@ async fn an_export_with_a_scan_can_be_imported() {
 async fn prompts_and_other_messages_are_still_shown() {
     let node = without_indexes(node().await);
     let (code, output) = through_terminal(&node, &["export", "users"], "y\n");
-    assert!(code == 0 && output.contains("Go on? [y/N]") && output.contains("users has no objects"), "{output}");
+    assert!(code == 3 && output.contains("Go on? [y/N]") && output.contains("users has no objects"), "{output}");
 
     riak(&node, &["put", "users", "ada", "1"]).text();
     node.fail_next(MessageCode::RpbGetReq, "Permission denied", usize::MAX);
     let (code, output) = through_terminal(&node, &["export", "users", "--scan"], "");
-    assert!(code == 4 && output.contains("users/ada: ") && output.contains("could not be read: 1"), "{output}");
+    assert!(code == 4 && output.contains("users/ada: ") && output.contains("failed: 1"), "{output}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn props_asks_before_a_harmful_change() {
+    let node = node().await;
+    for (answer, expected_code, n_val) in [("\n", 1, "n_val=3\n"), ("y\n", 0, "n_val=5\n")] {
+        let (code, output) = through_terminal(&node, &["props", "users", "n_val=5"], answer);
+        assert!(code == expected_code && output.contains("from 3 to 5") && output.contains("Go on?"), "{output}");
+        assert!(riak(&node, &["props", "users"]).text().contains(n_val));
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]

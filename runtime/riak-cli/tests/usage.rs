@@ -8,7 +8,7 @@ use std::{fs, thread};
 
 use riak_testkit::{SecuredNode, Security};
 
-use crate::{PROGRAM, command, node, riak, run};
+use crate::{PROGRAM, command, node, riak, riak_with_input, run};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_ping_checks_each_node() {
@@ -103,34 +103,62 @@ async fn errors_about_arguments_say_what_to_write() {
 const URL_HINT: &str = "write `--url` before it";
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_url_in_the_wrong_place_gets_a_hint_and_shows_no_password() {
+async fn a_url_with_a_password_is_refused_unless_it_is_the_value_of_url() {
     let node = node().await;
     for url in [
         "riak://ada:Hunter2@db",
         "RIAK://ada:Hunter%402@db-1,db-2:8087?tls=full",
-        "riak://ada:Hunter=Hunter-Hunter@Hunter?Hunter@db",
+        "riak://ada:Hunter=Hunter Hunter@Hunter?Hunter@db",
         "riak://ada@db?password=Hunter2&tls=full\r\n",
     ] {
-        for (args, error) in [
-            (&["ping", url][..], "unexpected argument"),
-            (&[url, "ping"], "unrecognized subcommand"),
-            (&["import", url], "objects are read from standard input"),
-            (&["export", "users", url], "objects are written to standard output"),
-            (&["get", "users", "ada", url], "unexpected argument"),
-            (&["props", "users", url], "invalid value"),
-            (&["call", url], "there is no request"),
-            (&["call", "get", "--proto", url], ""),
-            (&["ls", "users", "--index", url], "--index: "),
-            (&["ls", "users", &format!("--index=age_int={url}")], "--index: "),
-            (&["--url", &node.url(), "ping", url], "unexpected argument"),
+        for args in [
+            &["ping", url][..],
+            &[url, "ping"],
+            &["export", url],
+            &["export", "users", url],
+            &["get", "users", url],
+            &["put", url, "k", "v"],
+            &["put", "b", "k", url],
+            &["put", "--", "b", "--url", url],
+            &["call", "get", "--proto", url],
+            &["--url", &node.url(), "ping", url],
         ] {
             let refused = riak(&node, args);
-            refused.assert_fails(2, error);
+            refused.assert_fails(2, "an argument has a riak:// URL with a password");
             let text = refused.stderr;
             assert!(text.contains(URL_HINT) && !text.to_lowercase().contains("hunter"), "{args:?}: {text}");
         }
     }
+    riak(&node, &["put", "b", "k", "v", "--index=u_bin=riak://ada:Hunter2@db"]).assert_fails(2, "with a password");
+    assert!(node.store().is_empty());
     riak(&node, &["ping", "riak://db:8087"]).assert_fails(2, URL_HINT);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn errors_of_usage_quote_no_argument_that_may_have_a_password() {
+    let node = node().await;
+    for text in ["ada:Hunter2@db", "ada:Hunter=Hunter-Hunter@db"] {
+        for args in [
+            &["ping", text][..],
+            &[text, "ping"],
+            &["import", text],
+            &["export", "users", text],
+            &["get", "users", "ada", text],
+            &["props", "users", text],
+            &["put", "b", "k", "v", &format!("--index=age_int={text}")],
+            &["call", text],
+            &["call", "get", text],
+            &["call", "get", &format!(r#"{{"r":"{text}"}}"#)],
+            &["call", "get", "--proto", text],
+            &["ls", "users", "--index", text],
+            &["ls", "users", &format!("--index=age_int={text}")],
+            &["completions", text],
+        ] {
+            let refused = riak(&node, args);
+            assert!(refused.code == 2 && !refused.stderr.to_lowercase().contains("hunter"), "{args:?}: {refused:?}");
+        }
+    }
+    riak(&node, &["put", "b", "user:ada@example.com", "v", "--index", "age=3"]).assert_fails(2, "age_int");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -143,13 +171,11 @@ async fn the_value_of_url_gets_no_hint_and_does_not_change_the_error() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_key_and_a_value_may_be_urls() {
+async fn keys_and_values_can_still_have_each_form() {
     let (node, url) = (node().await, "riak://ada:secret@db");
-    let missing = riak(&node, &["get", "links", url]);
-    missing.assert_fails(3, url);
-    assert!(!missing.stderr.contains(URL_HINT), "{}", missing.stderr);
-    riak(&node, &["put", "links", url, url]).text();
-    assert_eq!(riak(&node, &["get", "links", url]).text(), url);
+    riak_with_input(&node, &["put", "users", "user:ada@example.com"], url.as_bytes()).text();
+    assert_eq!(riak(&node, &["get", "users", "user:ada@example.com"]).text(), url);
+    riak(&node, &["put", "links", "riak://ada@db:8087", r#"{"at":"riak://db:8087","by":"ada@example.com"}"#]).text();
 }
 
 #[cfg(unix)]
@@ -159,7 +185,7 @@ async fn a_url_that_is_not_utf8_shows_no_password() {
 
     let mut ping = command(&node().await, &["ping"]);
     ping.arg(std::ffi::OsStr::from_bytes(b"riak://ada:s\xe9same@db"));
-    run(ping, b"").assert_fails(2, "'riak://ada:…@db'");
+    run(ping, b"").assert_fails(2, "a riak:// URL with a password");
 }
 
 #[tokio::test(flavor = "multi_thread")]

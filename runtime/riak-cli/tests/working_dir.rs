@@ -29,7 +29,7 @@ async fn props_prints_and_sets_all_properties() {
 #[tokio::test(flavor = "multi_thread")]
 async fn export_records_the_data_type() {
     let node = node().await;
-    let text = same_in_all_dirs(|dir| output_in(dir, &node, &["export", "-t", "maps", "b"]));
+    let text = same_in_all_dirs(|dir| output_in(dir, &node, &["export", "-t", "maps", "b", "--allow-empty"]));
     assert!(text.contains(r#""datatype":"map""#), "{text}");
 }
 

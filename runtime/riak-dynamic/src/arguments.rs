@@ -3,8 +3,10 @@
 use std::path::{Path, PathBuf};
 
 use clap_complete::Shell;
+use protoc_gen_riak::Diagnostics;
 
 use crate::protocol::{self, Protocol};
+use crate::quote;
 
 /// The options that name the user's own schema.
 #[derive(clap::Args)]
@@ -29,13 +31,13 @@ impl SchemaArgs {
     }
 
     /// Like [`SchemaArgs::protocol`], for output that may be kept or passed on: fields with `debug_redact` are secrets
-    /// there.
+    /// there. With a schema of the user's, so are the bytes that the schema does not explain.
     ///
     /// # Errors
     ///
     /// As [`SchemaArgs::protocol`].
     pub fn protocol_for_logs(&self) -> Result<&'static Protocol, String> {
-        self.read(Protocol::hide_redacted)
+        self.read(Protocol::hide_possible_secrets)
     }
 
     /// Reads the schema, and calls `change` with it.
@@ -52,10 +54,16 @@ impl SchemaArgs {
             include.extend(self.files.iter().map(directory));
         }
         let load = |with_riak| Protocol::load(&self.files, &include, with_riak);
-        let mut protocol = load(true).or_else(|_| load(false)).map_err(|errors| errors.to_string())?;
+        let mut protocol = load(true).or_else(|_| load(false)).map_err(|errors| self.describe(&errors))?;
         change(&mut protocol);
         // Leaked, because the schema is read once, and used until the program ends.
         Ok(Box::leak(Box::new(protocol)))
+    }
+
+    /// Returns the text of the schema's errors, in which the paths are quoted like other arguments.
+    fn describe(&self, errors: &Diagnostics) -> String {
+        let paths = self.files.iter().chain(&self.include).map(|path| path.to_string_lossy());
+        paths.fold(errors.to_string(), |text, path| text.replace(&*path, &quote::argument(&path)))
     }
 }
 

@@ -3,7 +3,7 @@
 use riak_client::riak::RpbBucketProps;
 use riak_codegen::model::{Field, Presence, Type};
 use riak_codegen::suggest::did_you_mean;
-use riak_runtime::Decode;
+use riak_runtime::{Decode, Message};
 use serde_json::Value as Json;
 
 use crate::protocol;
@@ -21,6 +21,37 @@ pub fn parse(pairs: &[(String, String)]) -> Result<RpbBucketProps, String> {
     let props = RpbBucketProps::decode(&body).map_err(|error| error.to_string())?;
     check(&props)?;
     Ok(props)
+}
+
+/// Returns the properties of a bucket type after `changes`. The other properties keep their `old` values, as with
+/// `riak admin bucket-type update`.
+///
+/// ```
+/// use riak_dynamic::bucket_props::{parse, update};
+///
+/// let props = |name: &str, value: &str| parse(&[(name.to_owned(), value.to_owned())]);
+/// let updated = update(&props("n_val", "5")?, &props("allow_mult", "false")?)?;
+/// assert_eq!((updated.n_val, updated.allow_mult), (Some(5), Some(false)));
+/// # Ok::<(), String>(())
+/// ```
+///
+/// # Errors
+///
+/// If a property is changed that Riak fixes when it creates a type, or if no type can have the resulting properties.
+pub fn update(old: &RpbBucketProps, changes: &RpbBucketProps) -> Result<RpbBucketProps, String> {
+    // Decoding two encoded messages as one merges them.
+    let new = RpbBucketProps::decode(&[old.encode_to_vec(), changes.encode_to_vec()].concat());
+    let new = new.map_err(|error| error.to_string())?;
+    for (name, is_changed) in [
+        ("datatype", new.datatype != old.datatype),
+        ("consistent", new.consistent.unwrap_or(false) != old.consistent.unwrap_or(false)),
+        ("write_once", new.write_once.unwrap_or(false) != old.write_once.unwrap_or(false)),
+    ] {
+        if is_changed {
+            return Err(format!("the type exists, and its property {name} cannot be changed: choose another name"));
+        }
+    }
+    check(&new).map(|()| new)
 }
 
 /// Refuses properties that no node accepts for a new type.

@@ -9,6 +9,7 @@ use serde_json::Value as Json;
 
 use crate::json::read_bytes;
 use crate::protocol::Protocol;
+use crate::quote;
 use crate::wire::{Raw, put};
 
 impl Protocol {
@@ -31,12 +32,12 @@ impl Protocol {
     pub fn encode(&self, id: MessageId, json: &Json) -> Result<Vec<u8>, String> {
         let message = self.schema.message(id);
         let name = &message.full_name;
-        let members = json.as_object().ok_or_else(|| format!("{name} is an object, {{…}}, not {json}"))?;
+        let members = json.as_object().ok_or_else(|| format!("{name} is an object, {{…}}, not {}", quoted(json)))?;
         let mut body = Vec::new();
         for (member, value) in members.iter().filter(|(_, value)| !value.is_null()) {
             let Some(field) = message.fields.iter().find(|field| field.name == *member) else {
                 let suggestion = did_you_mean(member, message.fields.iter().map(|field| &*field.name));
-                return Err(format!("{name} has no field {member}{suggestion}"));
+                return Err(format!("{name} has no field {}{suggestion}", quote::argument(member)));
             };
             self.put_field(field, value, &mut body)?;
         }
@@ -50,7 +51,7 @@ impl Protocol {
 
     /// Writes all values of a field.
     pub(crate) fn put_field(&self, field: &Field, json: &Json, out: &mut Vec<u8>) -> Result<(), String> {
-        let mismatch = |expected: &str| Err(format!("{} is {expected}, not {json}", field.name));
+        let mismatch = |expected: &str| Err(format!("{} is {expected}, not {}", field.name, quoted(json)));
         match field.presence {
             Presence::Repeated { .. } => match json.as_array() {
                 Some(values) => values.iter().try_for_each(|value| self.put_value(field, field.number, value, out)),
@@ -75,7 +76,7 @@ impl Protocol {
     }
 
     fn put_value(&self, field: &Field, number: u32, json: &Json, out: &mut Vec<u8>) -> Result<(), String> {
-        let mismatch = |expected: &str| format!("{} is {expected}, not {json}", field.name);
+        let mismatch = |expected: &str| format!("{} is {expected}, not {}", field.name, quoted(json));
         let whole_number = |min: i128, max: i128| {
             let quoted = json.as_str().and_then(|text| text.parse().ok());
             let value = json.as_i64().map(i128::from).or(json.as_u64().map(i128::from)).or(quoted);
@@ -150,6 +151,11 @@ impl Protocol {
         put(number, value, out);
         Ok(())
     }
+}
+
+/// Returns a value as an error quotes it.
+fn quoted(json: &Json) -> String {
+    quote::argument(&json.to_string()).into_owned()
 }
 
 #[cfg(test)]

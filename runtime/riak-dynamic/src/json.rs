@@ -7,8 +7,8 @@ use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use serde_json::{Map, Value as Json, json};
 
-use crate::hex;
 use crate::message::{Message, Value};
+use crate::{hex, quote};
 
 /// How bytes that are not UTF-8 are written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -49,6 +49,7 @@ pub fn value(value: &Value<'_>, binary: Binary) -> Json {
         Value::Float(value) => json!(if *value > 0.0 { "Infinity" } else { "-Infinity" }),
         Value::Name(name) => json!(name),
         Value::Secret => json!("***"),
+        Value::Unexplained { len } => json!({ "length": len }),
         Value::Message(message) => object(message, binary),
         Value::Bytes(bytes) => self::bytes(bytes, binary),
     }
@@ -76,7 +77,24 @@ pub fn base64_object(bytes: &[u8]) -> Json {
 ///
 /// If it is not valid base64.
 pub fn from_base64(text: &str) -> Result<Vec<u8>, String> {
-    BASE64_STANDARD.decode(text).map_err(|error| format!("`{text}` is not valid base64: {error}"))
+    BASE64_STANDARD.decode(text).map_err(|error| format!("`{}` is not valid base64: {error}", quote::argument(text)))
+}
+
+/// Says why the parser has refused a text, as in `not valid JSON` or `too deep: …`.
+///
+/// ```
+/// let deep = "[".repeat(200) + &"]".repeat(200);
+/// let error = serde_json::from_str::<serde_json::Value>(&deep).unwrap_err();
+/// assert!(riak_dynamic::json::refusal(&error).starts_with("too deep"));
+/// ```
+#[must_use]
+pub fn refusal(error: &serde_json::Error) -> &'static str {
+    // `serde_json` reports its limit as an error of syntax, which only the text tells from the others.
+    if error.to_string().starts_with("recursion limit exceeded") {
+        "too deep: JSON may have at most 127 levels of objects and lists"
+    } else {
+        "not valid JSON"
+    }
 }
 
 /// Reads bytes, as [`bytes`] returns them. Returns `None` if the JSON has another form.

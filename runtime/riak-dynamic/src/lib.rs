@@ -18,13 +18,14 @@
 
 pub mod arguments;
 pub mod bucket_props;
+pub mod command_line;
 mod encode;
 pub mod hex;
 pub mod json;
 pub mod message;
 mod operation;
 pub mod protocol;
-pub mod refused_urls;
+pub mod quote;
 mod secrets;
 pub mod wire;
 

@@ -14,7 +14,7 @@ use riak_codegen::model::{Kind, MessageId, Schema};
 use riak_codegen::suggest::did_you_mean;
 
 use crate::message::DEFAULT_ERROR;
-use crate::operation;
+use crate::{operation, quote};
 
 /// Returns Riak's own protocol, from the built-in schemas.
 #[must_use]
@@ -32,6 +32,9 @@ pub struct Protocol {
     operations: BTreeMap<u8, DynamicOperation>,
     /// The frames that report errors, by their codes.
     errors: BTreeMap<u8, ErrorFrame>,
+    /// Whether bytes that the schema does not explain are hidden: unknown fields and extensions, the value of an `Any`,
+    /// and the body of a frame with an unknown code.
+    pub(crate) hides_unexplained: bool,
     /// The full names of the fields with `debug_redact`.
     redacted: BTreeSet<String>,
 }
@@ -67,11 +70,13 @@ impl Protocol {
         }
         let errors = services().filter_map(|service| operation::error_frame(&schema, service));
         let errors = errors.map(|error| (error.code, error)).collect();
-        Ok(Self { schema, operations, errors, redacted: emit.redacted })
+        Ok(Self { schema, operations, errors, hides_unexplained: false, redacted: emit.redacted })
     }
 
-    /// Makes the fields with `debug_redact` secrets, whatever their types.
-    pub(crate) fn hide_redacted(&mut self) {
+    /// Makes the fields with `debug_redact` secrets, whatever their types, and hides the bytes that the schema does not
+    /// explain, because nothing marks the secrets in them.
+    pub(crate) fn hide_possible_secrets(&mut self) {
+        self.hides_unexplained = true;
         for message in &mut self.schema.messages {
             for field in &mut message.fields {
                 if self.redacted.contains(&format!("{}.{}", message.full_name, field.name)) {
@@ -138,7 +143,7 @@ impl Protocol {
         let name = name.trim_start_matches('.');
         let names = || self.schema.messages.iter().map(|message| &*message.full_name);
         let found = names().position(|full_name| full_name == name).map(MessageId);
-        found.ok_or_else(|| format!("there is no message {name}{}", did_you_mean(name, names())))
+        found.ok_or_else(|| format!("there is no message {}{}", quote::argument(name), did_you_mean(name, names())))
     }
 
     /// Returns the message code of a request. `name` is the name of an operation, such as `list-keys`, or of a message,
@@ -153,7 +158,7 @@ impl Protocol {
             let names = self.operations.keys().filter_map(|code| self.name(*code));
             let hint = did_you_mean(name, names.chain(self.operations.values().map(|found| &*found.method)));
             let hint = if hint.is_empty() { self.example_requests() } else { hint };
-            let text = format!("there is no request {name}{}", hint.replace('_', "-"));
+            let text = format!("there is no request {}{}", quote::argument(name), hint.replace('_', "-"));
             if riak().find_request(name).is_none() {
                 return text;
             }

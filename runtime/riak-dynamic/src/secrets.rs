@@ -4,11 +4,10 @@
 //! number becomes zero. If the secret is a message, all its fields are replaced.
 //!
 //! Invariant: a message that is malformed loses its whole body if it can have a secret, because the error may be within
-//! the secret.
+//! the secret. What [`Protocol::read_frame`] hides is replaced here.
 
-use riak_client::riak::RpbAuthReq;
 use riak_codegen::model::{Kind, MessageId, Type};
-use riak_runtime::{Coded, Frame};
+use riak_runtime::Frame;
 
 use crate::message::{MAX_DEPTH, Shape};
 use crate::protocol::Protocol;
@@ -18,26 +17,23 @@ use crate::wire::{Fields, Raw, put};
 struct Unreadable;
 
 impl Protocol {
-    /// Returns a frame in which each secret is replaced. If the frame has the code of Riak's login, and the schema lacks
-    /// that code, all its fields are secrets.
+    /// Returns a frame in which each secret is replaced.
     #[must_use]
     pub fn without_secrets(&self, frame: &Frame) -> Frame {
-        let (shape, is_secret) = match self.body(frame.code) {
-            Some(id) if self.has_secrets(id, &mut Vec::new()) => (Shape::Message(id), false),
-            None if self.is_unknown_login(frame.code) => (Shape::Unknown, true),
+        let stars = || vec![b'*'; frame.body.len()];
+        let body = match self.shape_of_body(frame.code) {
+            Some(shape) if self.can_have_secrets(shape) => {
+                let mut body = Vec::with_capacity(frame.body.len());
+                self.copy(shape, &frame.body, false, 0, &mut body).map_or_else(|Unreadable| stars(), |()| body)
+            }
+            None if self.hides_body(frame.code) => stars(),
             _ => return frame.clone(),
         };
-        let mut body = Vec::with_capacity(frame.body.len());
-        if self.copy(shape, &frame.body, is_secret, 0, &mut body).is_err() {
-            body = vec![b'*'; frame.body.len()];
-        }
         Frame { code: frame.code, body: body.into() }
     }
 
-    /// Reports whether this is the code of Riak's login, and the schema lacks it. Such a frame is a secret as a whole,
-    /// because nothing marks its password.
-    pub(crate) fn is_unknown_login(&self, code: u8) -> bool {
-        code == RpbAuthReq::CODE && self.name(code).is_none()
+    fn can_have_secrets(&self, shape: Shape) -> bool {
+        self.hides_unexplained || matches!(shape, Shape::Message(id) if self.has_secrets(id, &mut Vec::new()))
     }
 
     /// Reports whether a message can have a secret, itself or in a message within it. `visited` are the messages that
@@ -61,7 +57,7 @@ impl Protocol {
         shape: Shape,
         bytes: &[u8],
         is_secret: bool,
-        depth: usize,
+        depth: u32,
         out: &mut Vec<u8>,
     ) -> Result<(), Unreadable> {
         if depth > MAX_DEPTH {
@@ -69,8 +65,8 @@ impl Protocol {
         }
         for field in (Fields { rest: bytes }) {
             let (number, raw) = field.map_err(|_| Unreadable)?;
-            let info = self.field_info(shape, number);
-            let is_secret = is_secret || info.as_ref().is_some_and(|info| info.kind == Kind::Secret);
+            let info = self.explain(shape, number, raw);
+            let is_secret = is_secret || info.as_ref().map_or(self.hides_unexplained, |info| info.kind == Kind::Secret);
             let nested = info.and_then(|info| info.nested(raw));
             let mut copy = Vec::new();
             let raw = match (raw, nested) {

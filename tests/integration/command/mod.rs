@@ -11,9 +11,9 @@ mod schema_dirs;
 #[cfg(any(feature = "tls", feature = "tls-ring"))]
 mod security;
 mod serve;
+mod unexplained_bytes;
 #[cfg(unix)]
 mod unix;
-mod unknown_login;
 mod working_dir;
 
 use std::io::{BufRead, BufReader, Read, Write};

@@ -78,8 +78,11 @@ async fn the_node_responds_like_a_real_node() {
 
 #[test]
 fn differences_are_named() {
-    // Without an address, the command starts an empty node, which lacks the bucket type.
+    // Without an address, the command starts an empty node, which has the bucket type of the recording.
     let (code, text) = outcome(&["replay", &transcript("siblings")]);
+    assert_eq!(code, 0, "{text}");
+    let node = super::ServerProcess::start_node(&["--fail", "put=overload"]);
+    let (code, text) = outcome(&["replay", &transcript("siblings"), &node.addr.to_string()]);
     assert_eq!(code, 1);
     assert!(text.contains("put-a: recorded RpbPutResp"), "{text}");
     let (code, text) = outcome(&["replay", &transcript("README")]);

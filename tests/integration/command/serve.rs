@@ -64,42 +64,68 @@ async fn data_in_a_file_survives_a_kill() {
     assert_eq!(riak.kv().get(RpbGetReq::new("b", "k")).await.unwrap().content[0].value, "v");
     let own_type = riak.buckets().get_type_props(RpbGetBucketTypeReq::new("own")).await.unwrap();
     assert_eq!(own_type.props.n_val, Some(1), "what the command line says counts");
-    assert_eq!(own_type.props.notfound_ok, Some(true), "the other properties have their defaults again");
+    assert_eq!(own_type.props.notfound_ok, Some(false), "the other properties stay");
     drop(second);
+    let (code, text) = outcome(&[&args[..], &["--port", "0", "--bucket-type", "own:datatype=map"]].concat());
+    assert!(code == 1 && text.contains("its property datatype cannot be changed"), "{text}");
     let mut third = ServerProcess::start_node(&args);
     let mut lines = BufReader::new(third.child.stdout.as_mut().unwrap()).lines().map_while(Result::ok);
     let types = lines.find(|line| line.starts_with("bucket types: ")).unwrap();
     assert!(types.ends_with(", hlls, own"), "{types}");
 }
 
+#[tokio::test]
+async fn the_built_in_types_keep_the_properties_that_no_option_names() {
+    let node = ServerProcess::start_node(&["--bucket-type", "maps:n_val=1"]);
+    let riak = Riak::connect(node.addr).await.unwrap();
+    let props = async |name| riak.buckets().get_type_props(RpbGetBucketTypeReq::new(name)).await.unwrap().props;
+    let (siblings, maps) = (props("siblings").await, props("maps").await);
+    assert_eq!((siblings.allow_mult, siblings.datatype), (Some(true), None));
+    assert_eq!((maps.n_val, maps.datatype), (Some(1), Some("map".into())));
+}
+
 #[test]
 fn refused_arguments_show_no_password() {
-    for url in ["riak://ada:Hunter2@db", "riak://ada:a=1,Hunter,b@db?tls=full", "riak://ada@db?password=Hunter2"] {
-        for (args, error) in [
-            (&["inspect", url][..], "name the port for protocol buffers"),
-            (&["replay", "file", url], "name the port for protocol buffers"),
-            (&[url], "unrecognized subcommand 'riak://ada"),
-            (&[&format!("--listen={url}")], "write an IP address"),
-            (&["--bucket-type", url], "for '--bucket-type"),
-            (&["--fail", url], "for '--fail"),
+    for (text, error) in [
+        ("riak://ada:Hunter2@db", "a riak:// URL with a password"),
+        ("riak://ada@db?password=Hunter2", "a riak:// URL with a password"),
+        ("ada:Hunter2@db", "the argument is not shown"),
+        ("ada:Hunter=1,Hunter,b@db?tls=full", "the argument is not shown"),
+    ] {
+        for args in [
+            &["inspect", text][..],
+            &["replay", "file", text],
+            &[text],
+            &[&format!("--listen={text}")],
+            &[&format!("--{text}")],
+            &["--bucket-type", text],
+            &["--fail", text],
         ] {
-            let (code, text) = outcome(args);
-            assert!(code == 2 && text.contains(error) && !text.contains("Hunter"), "{args:?}: {text}");
+            let (code, shown) = outcome(args);
+            assert!(code == 2 && shown.contains(error) && !shown.contains("Hunter"), "{args:?}: {shown}");
+        }
+        for args in [&["replay", text][..], &["decode", "--file", text], &["decode", "--proto", text, "00"]] {
+            let (code, shown) = outcome(args);
+            assert!(code != 0 && !shown.contains("Hunter"), "{args:?}: {shown}");
         }
     }
 }
 
 #[test]
-fn hiding_a_password_keeps_the_rest_of_the_error() {
-    let valid_type = r#"t:{"backend":"riak://db?password=Hunter2"}"#;
-    for (args, error) in [
-        (&["inspect", "riak://ada:Hunter2@db?tls=full"][..], "invalid value 'riak://ada:…@db?tls=full' for"),
-        (&["--bucket-type", valid_type, "--nodes", "0"], "invalid value '0' for '--nodes"),
-        (&["--grant", "riak://ada:a=Hunter2@db"], "--tls"),
-    ] {
+fn a_valid_argument_with_a_password_does_not_hide_the_error_of_another() {
+    let (code, text) = outcome(&["--tls", "--user", "ada:Hunter@2", "--nodes", "0"]);
+    assert!(code == 2 && text.contains("invalid value '0' for '--nodes") && !text.contains("Hunter"), "{text}");
+}
+
+#[test]
+fn errors_quote_only_an_excerpt_of_a_long_argument() {
+    let long = "x ".repeat(5_000);
+    for args in [&[&*long][..], &["--fail", &long], &["replay", &long], &["decode", "--message", &long, "00"]] {
         let (code, text) = outcome(args);
-        assert!(code == 2 && text.contains(error) && !text.contains("Hunter"), "{args:?}: {text}");
+        assert!(code != 0 && text.len() < 700, "{text}");
     }
+    let (_, text) = outcome(&["--bucket-type", &format!("t:{}", r#"{"a":"#.repeat(200))]);
+    assert!(text.contains("the properties are too deep"), "{text}");
 }
 
 /// A client that can connect gets responses, so the node does not listen while it waits for a data file that another

@@ -40,7 +40,7 @@ async fn ctrl_c_ends_a_node_with_an_idle_client() {
     riak.server().ping().await.unwrap();
     let (status, text) = node.stop("INT");
     assert_eq!(status.code(), Some(0));
-    assert!(text.contains("types: counters, sets, maps, gsets, hlls, default (allow_mult=true)\n"), "{text}");
+    assert!(text.contains("types: siblings, counters, sets, maps, gsets, hlls, default (allow_mult=true)\n"), "{text}");
 }
 
 /// A limit for the size of files simulates a full disk.

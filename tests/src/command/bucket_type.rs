@@ -1,7 +1,21 @@
 //! `--bucket-type users:allow_mult=true,n_val=5`: bucket types as they are written on the command line.
 
+use std::collections::BTreeMap;
+
 use riak_client::riak::RpbBucketProps;
-use riak_dynamic::bucket_props;
+use riak_dynamic::{bucket_props, json, quote};
+use riak_testkit::{Node, NodeBuilder, Store};
+
+/// The bucket types that every `riak-node` has besides `default`, each with its `datatype`. Like all new types, `siblings`
+/// has `allow_mult=true`.
+pub(crate) const BUILT_IN: [(&str, Option<&str>); 6] = [
+    ("siblings", None),
+    ("counters", Some("counter")),
+    ("sets", Some("set")),
+    ("maps", Some("map")),
+    ("gsets", Some("gset")),
+    ("hlls", Some("hll")),
+];
 
 /// A bucket type and the properties that the command line sets.
 #[derive(Clone, Debug)]
@@ -10,6 +24,42 @@ pub(crate) struct BucketType {
     pub(crate) props: RpbBucketProps,
     /// The properties as text, for the message at the start.
     pub(crate) props_text: String,
+}
+
+impl BucketType {
+    /// Returns the properties of a type after this option has changed them.
+    fn applied_to(&self, old: &RpbBucketProps) -> Result<RpbBucketProps, String> {
+        bucket_props::update(old, &self.props)
+            .map_err(|error| format!("--bucket-type {}: {error}", quote::argument(&self.name)))
+    }
+
+    /// Sets the properties of this option in a node that has read its data file. The type keeps its other properties.
+    ///
+    /// # Errors
+    ///
+    /// If Riak would refuse the change, such as one of `datatype`.
+    pub(crate) fn update(&self, store: &Store) -> Result<(), String> {
+        // A bucket without properties of its own has those of its type, and no bucket has an empty name.
+        let old = store.bucket_props(self.name.as_str(), "").expect("the node was built with the type");
+        store.create_bucket_type(self.name.as_str(), &self.applied_to(&old)?);
+        Ok(())
+    }
+}
+
+/// Returns a node with the built-in bucket types, and with those of these options. An option for an existing type changes
+/// only the properties that it names.
+///
+/// # Errors
+///
+/// As [`BucketType::update`].
+pub(crate) fn node_with(options: &[BucketType]) -> Result<NodeBuilder, String> {
+    let props = |datatype: Option<&str>| RpbBucketProps { datatype: datatype.map(Into::into), ..<_>::default() };
+    let mut types = BTreeMap::from(BUILT_IN.map(|(name, datatype)| (name, props(datatype))));
+    for option in options {
+        let old = types.get(&*option.name).unwrap_or(&option.props);
+        types.insert(&option.name, option.applied_to(old)?);
+    }
+    Ok(types.iter().fold(Node::builder(), |node, (name, props)| node.bucket_type(*name, props)))
 }
 
 /// Reads `NAME` or `NAME:PROPERTY=VALUE,…`, or the JSON that `riak-admin bucket-type create` takes.
@@ -43,7 +93,8 @@ fn from_list(props: &str) -> Result<PropertyPairs, String> {
 
 fn from_json(props: &str) -> Result<PropertyPairs, String> {
     use serde_json::Value;
-    let json: Value = serde_json::from_str(props).map_err(|error| format!("the properties are no JSON: {error}"))?;
+    let json: Value = serde_json::from_str(props)
+        .map_err(|error| format!("the properties are {} ({error})", json::refusal(&error)))?;
     let props = json.get("props").unwrap_or(&json).as_object().ok_or("the properties are no JSON object")?;
     let text = |value: &Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
     Ok(props.iter().map(|(property, value)| (property.clone(), text(value))).collect())
@@ -83,7 +134,7 @@ mod tests {
             ("visits:datatype=conter", "did you mean \"counter\"?"),
             ("users:precommit=x", "there is no property precommit that can be set"),
             ("allow_mult=true", "NAME:PROPERTY=VALUE"),
-            ("users:{", "no JSON"),
+            ("users:{", "not valid JSON"),
             ("users:n_val=0", "1 at least"),
             ("visits:datatype=counter,allow_mult=false", "allow_mult=true"),
             ("visitors:datatype=hll,hll_precision=20", "from 4 to 16"),

@@ -4,6 +4,7 @@ use std::io::BufRead;
 use std::{io, thread};
 
 use riak_codegen::suggest::did_you_mean;
+use riak_dynamic::quote::excerpt;
 use tokio::sync::mpsc;
 
 /// A command that changes the state of nodes. Nodes are numbered from 1, as in their names.
@@ -45,7 +46,7 @@ pub(crate) fn parse(line: &str, nodes: usize) -> Result<ConsoleCommand, String> 
         (command, _) if COMMANDS.contains(&command) => Err(format!("name one node: {command} {nodes}")),
         _ => {
             let suggestion = did_you_mean(command, COMMANDS);
-            Err(format!("there is no command {command}{suggestion}; there are {}", COMMANDS.join(", ")))
+            Err(format!("there is no command {}{suggestion}; there are {}", excerpt(command), COMMANDS.join(", ")))
         }
     }
 }

@@ -8,7 +8,7 @@ use std::{fs, io};
 
 use riak_dynamic::arguments::SchemaArgs;
 use riak_dynamic::json::{self, Binary};
-use riak_dynamic::{Message, Protocol};
+use riak_dynamic::{Message, Protocol, quote};
 use riak_runtime::Frame;
 use serde_json::json;
 
@@ -66,7 +66,7 @@ fn streams(args: &DecodeArgs) -> Result<Vec<Stream>, String> {
     if !args.digits.is_empty() {
         bytes = args.digits.join(" ").into_bytes();
     } else if let Some(path) = &args.file {
-        bytes = fs::read(path).map_err(|error| format!("{}: {error}", path.display()))?;
+        bytes = fs::read(path).map_err(|error| format!("{}: {error}", quote::argument(&path.to_string_lossy())))?;
     } else {
         if io::stdin().is_terminal() {
             print_message("paste the bytes, and end them with Ctrl-D");
@@ -85,7 +85,7 @@ fn streams(args: &DecodeArgs) -> Result<Vec<Stream>, String> {
             }
             pieces
         }
-        _ => vec![bytes],
+        _ => vec![bytes.clone()],
     };
     // The pasted bytes may also be captured packets.
     let streams = packet::streams(pieces.iter().map(|piece| Packet::from(&**piece)));

@@ -71,6 +71,7 @@ impl fmt::Display for Compact<'_, '_> {
             }
             Value::Bytes(bytes) => write!(f, "{}", DisplayBytes(bytes)),
             Value::Secret => f.write_str("***"),
+            Value::Unexplained { len } => write!(f, "({len} bytes)"),
             Value::Message(message) => {
                 let fields = message.fields.iter().map(|field| format!("{}={}", field.name, Compact(&field.value)));
                 write!(f, "{{{}}}", fields.collect::<Vec<_>>().join(" "))

@@ -24,14 +24,12 @@ mod text;
 mod transcript;
 mod units;
 
-use std::env;
 use std::io::{self, Write};
 use std::process::ExitCode;
 
-use clap::error::ContextKind;
 use clap::{ArgAction, CommandFactory, Parser, Subcommand};
 use riak_dynamic::arguments::completions;
-use riak_dynamic::refused_urls::hide_passwords;
+use riak_dynamic::command_line;
 
 /// A Riak node for trying and testing applications: nothing to install, nothing to configure
 #[derive(Parser)]
@@ -56,7 +54,7 @@ struct Arguments {
 const EXAMPLES: &str = "\
 Examples:
   riak-node                                        a node at 127.0.0.1:8087
-  riak-node --bucket-type users:allow_mult=true    with a bucket type that keeps siblings
+  riak-node --bucket-type users:n_val=5            with a bucket type of your own
   riak-node --latency 5ms --fail put:3=timeout     slow, and the first three puts fail
   riak-node --nodes 3 --console                    a cluster whose nodes are stopped with `stop 2`
   riak-node inspect riak.example.com               watch an application's requests";
@@ -74,10 +72,12 @@ enum Command {
 }
 
 fn main() -> ExitCode {
-    let arguments = match Arguments::try_parse() {
+    let arguments: Arguments = match command_line::parse() {
         Ok(arguments) => arguments,
-        Err(error) if error.use_stderr() => return report_usage_error(&error),
-        Err(help) => help.exit(),
+        Err(error) => {
+            print_message(error.text());
+            return ExitCode::from(2);
+        }
     };
     // Each connection takes an open file, and most systems allow 1,024 of them unless a program asks for more.
     #[cfg(unix)]
@@ -98,23 +98,6 @@ fn main() -> ExitCode {
     // Does not wait for threads that read standard input or look up a name.
     runtime.shutdown_background();
     ended.unwrap_or_else(|error| fail(&error))
-}
-
-/// Prints why the arguments are refused, without the passwords of URLs, and returns the exit code.
-fn report_usage_error(error: &clap::Error) -> ExitCode {
-    let arguments: Vec<String> = env::args_os().map(|argument| argument.to_string_lossy().into_owned()).collect();
-    let hide = |text: &String| hide_passwords(text, &arguments);
-    let refused_value = |error: &clap::Error| error.get(ContextKind::InvalidValue).map(ToString::to_string);
-    let hidden_value = refused_value(error).as_ref().map(hide);
-    // Options such as `--bucket-type` split their value, and quote pieces in which no password can be recognised. So the
-    // arguments are parsed again with their passwords hidden. That can make another argument invalid, so the second error is
-    // used only if it refuses the same value.
-    let text = match Arguments::try_parse_from(arguments.iter().map(hide)) {
-        Err(second) if hidden_value.is_some() && refused_value(&second) == hidden_value => second.to_string(),
-        _ => hide(&error.to_string()),
-    };
-    print_message(text.trim_end());
-    ExitCode::from(2)
 }
 
 fn fail(error: &str) -> ExitCode {

@@ -7,13 +7,12 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use riak_codegen::model::Kind;
-use riak_dynamic::Protocol;
 use riak_dynamic::arguments::SchemaArgs;
 use riak_dynamic::json::{self, Binary};
 use riak_dynamic::message::{Field, Message, Value};
 use riak_dynamic::wire::{Fields, Raw, put};
+use riak_dynamic::{Protocol, quote};
 use riak_runtime::Frame;
-use riak_testkit::Node;
 use serde_json::{Map, Value as Json, json};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
@@ -21,7 +20,7 @@ use tokio::time::timeout;
 
 use crate::display::shortened;
 use crate::transcript::{RecordedExchange, SentData};
-use crate::{address, print, text};
+use crate::{address, bucket_type, print, text};
 
 /// Timeout for a response. Riak's own limit is a minute.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(70);
@@ -50,10 +49,12 @@ pub(crate) struct ReplayArgs {
 
 pub(crate) async fn run(args: ReplayArgs) -> Result<ExitCode, String> {
     let protocol = args.schema.protocol_for_logs()?;
-    let path = args.file.display();
+    let path = args.file.to_string_lossy();
+    let path = quote::argument(&path);
     let bytes = fs::read(&args.file).map_err(|error| format!("{path}: {error}"))?;
-    let text = text::read(&bytes)
-        .ok_or_else(|| format!("{path}: this is no text; name a file that `riak-node inspect --record` has written"))?;
+    let text = text::read(&bytes).ok_or_else(|| {
+        format!("{path}: this is no text in UTF-8; name a file that `riak-node inspect --record` has written")
+    })?;
     let lines = text.lines().enumerate().filter(|(_, line)| !line.trim().is_empty());
     let recorded: Vec<RecordedExchange> = lines
         .map(|(at, line)| RecordedExchange::parse(line).map_err(|error| format!("{path}: line {} {error}", at + 1)))
@@ -66,7 +67,7 @@ pub(crate) async fn run(args: ReplayArgs) -> Result<ExitCode, String> {
     let address = if let Some(address) = args.node {
         address
     } else {
-        let node = Node::builder().data_types().start().await.map_err(|error| error.to_string())?;
+        let node = bucket_type::node_with(&[])?.start().await.map_err(|error| error.to_string())?;
         own_node.insert(node).addr().to_string()
     };
     let mut replay = Replay { protocol, address, socket: None, tokens: HashMap::new() };

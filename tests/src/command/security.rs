@@ -66,6 +66,7 @@ impl SecurityArgs {
         let names = || users.iter().map(|user| user.split_once(':').map_or(&**user, |(name, _)| name));
         if let Some((unknown, _)) = self.grants.iter().find(|(user, _)| names().all(|name| name != user)) {
             let suggestion = riak_codegen::suggest::did_you_mean(unknown, names());
+            let unknown = riak_dynamic::quote::argument(unknown);
             let existing = names().collect::<Vec<_>>().join(", ");
             let advice = if suggestion.is_empty() {
                 format!(": there is {existing}, and --user {unknown}:PASSWORD adds another")

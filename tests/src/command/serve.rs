@@ -5,7 +5,7 @@ use std::ops::Deref;
 use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Duration;
-use std::{fs, future, io, slice};
+use std::{fs, future, io, iter, slice};
 
 use riak_runtime::server::ServerConfig;
 use riak_testkit::{
@@ -46,8 +46,8 @@ pub(crate) struct ServeArgs {
     /// written last
     #[arg(long, value_name = "FILE")]
     data: Option<PathBuf>,
-    /// Add a bucket type, such as `users:allow_mult=true,n_val=5` or `visits:datatype=counter`; counters, sets, maps,
-    /// gsets and hlls are there already
+    /// Add a bucket type, such as `users:allow_mult=true,n_val=5` or `visits:datatype=counter`, or change properties of
+    /// an existing one; siblings, counters, sets, maps, gsets and hlls are there already
     #[arg(long = "bucket-type", value_name = "NAME[:PROPERTY=VALUE,…]", value_parser = bucket_type::parse)]
     bucket_types: Vec<BucketType>,
     /// Make the same keys and clocks in each run with this number
@@ -57,9 +57,9 @@ pub(crate) struct ServeArgs {
     /// Riak's advanced.config
     #[arg(long, value_name = "MODE", default_value = "3s", value_parser = parse_delete_mode)]
     delete_mode: DeleteMode,
-    /// The time between the check and the write of a put with a condition, such as 1ms; in this time, a real node can
-    /// lose a concurrent write
-    #[arg(long, value_name = "TIME", default_value = "0ms", value_parser = units::duration)]
+    /// The time between the check and the write of a put with a condition; as on a real node, a write in this time is
+    /// not noticed. 0ms makes both one step
+    #[arg(long, value_name = "TIME", default_value = "1ms", value_parser = units::duration)]
     put_gap: Duration,
     /// The time that each part of a listing counts towards the request's timeout, such as 1ms
     #[arg(long, value_name = "TIME", default_value = "0ms", value_parser = units::duration)]
@@ -83,8 +83,7 @@ fn parse_delete_mode(text: &str) -> Result<DeleteMode, String> {
 }
 
 pub(crate) async fn run(args: ServeArgs) -> Result<ExitCode, String> {
-    let mut node = Node::builder()
-        .data_types()
+    let mut node = bucket_type::node_with(&args.bucket_types)?
         .delete_mode(args.delete_mode)
         .conditional_put_mode(ConditionalPutMode::ApiOnly { gap: args.put_gap })
         .part_time(args.part_time)
@@ -93,9 +92,6 @@ pub(crate) async fn run(args: ServeArgs) -> Result<ExitCode, String> {
         .server_config(ServerConfig::new().max_frame(MAX_FRAME_LEN).grace(Duration::from_millis(300)));
     if let Some(seed) = args.seed {
         node = node.seed(seed);
-    }
-    for bucket_type in &args.bucket_types {
-        node = node.bucket_type(bucket_type.name.as_str(), &bucket_type.props);
     }
     if let Some(file) = &args.data {
         node = node.data_file(file);
@@ -108,7 +104,7 @@ pub(crate) async fn run(args: ServeArgs) -> Result<ExitCode, String> {
     let (addresses, nodes, _proxies) = start(node, &args).await?;
     // The data file may have these types with other properties, which the options override.
     for bucket_type in &args.bucket_types {
-        nodes[0].store().create_bucket_type(bucket_type.name.as_str(), &bucket_type.props);
+        bucket_type.update(nodes[0].store())?;
     }
     for failure in &args.faults.fail {
         for node in nodes.iter() {
@@ -300,10 +296,10 @@ fn start_proxies(
 
 /// Returns the description of the nodes that is printed at the start.
 fn description(args: &ServeArgs, store: &Store) -> String {
-    let mut types: Vec<(&str, String)> =
-        ["default", "counters", "sets", "maps", "gsets", "hlls"].map(|name| (name, name.to_owned())).into();
+    let built_in = iter::once("default").chain(bucket_type::BUILT_IN.map(|(name, _)| name));
+    let mut types: Vec<(&str, String)> = built_in.map(|name| (name, name.to_owned())).collect();
     for BucketType { name, props_text, .. } in &args.bucket_types {
-        // A later option replaces an earlier one with the same name.
+        // Each type is listed once.
         types.retain(|(other, _)| other != name);
         types.push((name, if props_text.is_empty() { name.clone() } else { format!("{name} ({props_text})") }));
     }

@@ -1,16 +1,11 @@
 //! Decodes text files, in the encodings that editors and shells use.
 
-/// Returns the text in a file, in UTF-8 or UTF-16, without its byte order mark; `None` if the file is not text.
-pub(crate) fn read(bytes: &[u8]) -> Option<String> {
-    let utf_16 = |rest: &[u8], unit: fn([u8; 2]) -> u16| {
-        let units: Vec<u16> = rest.chunks(2).map(|pair| pair.try_into().map(unit)).collect::<Result<_, _>>().ok()?;
-        String::from_utf16(&units).ok()
-    };
-    match bytes {
-        [0xff, 0xfe, rest @ ..] => utf_16(rest, u16::from_le_bytes),
-        [0xfe, 0xff, rest @ ..] => utf_16(rest, u16::from_be_bytes),
-        [0xef, 0xbb, 0xbf, rest @ ..] | rest => String::from_utf8(rest.into()).ok(),
-    }
+use std::borrow::Cow;
+
+/// Returns the text in a file: UTF-8, or the encoding that a byte order mark names. `None` if the file is not such text.
+pub(crate) fn read(bytes: &[u8]) -> Option<Cow<'_, str>> {
+    let (text, _, is_malformed) = encoding_rs::UTF_8.decode(bytes);
+    (!is_malformed).then_some(text)
 }
 
 #[cfg(test)]

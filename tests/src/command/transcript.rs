@@ -8,7 +8,7 @@
 //! | `recv` | the responses, as `code`, `name` and `hex` |
 //! | `closed` | whether the node then closed the connection |
 
-use riak_dynamic::{Protocol, hex};
+use riak_dynamic::{Protocol, hex, json};
 use riak_runtime::Frame;
 use serde_json::Value;
 
@@ -37,7 +37,8 @@ impl RecordedExchange {
     ///
     /// If the line is malformed. The caller puts the line's number in front of the text.
     pub(crate) fn parse(line: &str) -> Result<Self, String> {
-        let line: Value = serde_json::from_str(line).map_err(|error| format!("is no JSON: {error}"))?;
+        let line: Value =
+            serde_json::from_str(line).map_err(|error| format!("is {} ({error})", json::refusal(&error)))?;
         let list = |member: &str| line[member].as_array().ok_or_else(|| format!("has no list `{member}`"));
         let sent = |sent: &Value| match sent.get("raw") {
             Some(raw) => bytes(raw).map(SentData::Raw),

@@ -8,7 +8,7 @@ use std::fs::{self, File, OpenOptions, TryLockError};
 use std::io::{self, BufWriter, Read, Seek, SeekFrom, Write};
 use std::path::Path;
 
-use riak_dynamic::Protocol;
+use riak_dynamic::{Protocol, quote};
 use riak_runtime::Frame;
 
 use super::conversation::{Exchange, Side};
@@ -33,7 +33,7 @@ impl Recorder {
     /// If the file cannot be written, has other contents, or is in use by another `riak-node inspect`. The file then
     /// stays unchanged.
     pub(super) fn create(protocol: &'static Protocol, path: &Path) -> Result<Self, String> {
-        let file = open(path).map_err(|error| format!("{}: {error}", path.display()))?;
+        let file = open(path).map_err(|error| format!("{}: {error}", quote::argument(&path.to_string_lossy())))?;
         Ok(Self { protocol, file: BufWriter::new(file), count: 0, length: 0, line_ends: HashMap::new() })
     }
 

@@ -25,9 +25,6 @@ pub(crate) enum DataTypeValue {
     Hll(u64),
 }
 
-/// The context of a map that has no events yet: an empty list, in Erlang's external term format.
-const CONTEXT_OF_NEW_MAP: &[u8] = &[131, 106];
-
 /// The types of a map's fields, with the suffixes of their names in JSON.
 const FIELD_TYPES: [(MapFieldType, &str); 5] = [
     (MapFieldType::Counter, "counter"),
@@ -120,7 +117,7 @@ impl DataTypeValue {
                     context = current.context;
                 }
                 if context.is_none() && disables_flag(&map) {
-                    context = Context::from_bytes(CONTEXT_OF_NEW_MAP);
+                    context = Some(Context::initial());
                 }
                 op.map_op = Some(map);
             }

@@ -8,7 +8,6 @@ use riak_codegen::model::Schema;
 
 use crate::builtin::is_riak_schema;
 use crate::output::{self, OutputFile};
-use crate::riak_schema::RIAK_SCHEMA;
 use crate::settings::Settings;
 use crate::source::Loaded;
 use crate::{Diagnostic, Diagnostics, Error, boxes, hidden_additions, lints, missing_codes, resolve};
@@ -22,14 +21,14 @@ pub(crate) struct GeneratorOutput {
 /// Resolves the descriptors of files to the model. Also returns the options for emitting the model, and warnings.
 pub(crate) fn resolve(loaded: &Loaded, settings: &Settings) -> Result<(Schema, emit::Options, Vec<Diagnostic>), Error> {
     let Loaded { set, to_generate, shown, .. } = loaded;
-    let (options, mut emit) = (settings.resolve_options(set)?, settings.emit.clone());
+    let (options, emit) = (settings.resolve_options(set)?, settings.emit.clone());
     let with_shown_path = |mut diagnostic: Diagnostic| {
         if let Some(path) = shown.get(&diagnostic.file) {
             diagnostic.file.clone_from(path);
         }
         diagnostic
     };
-    match resolve::resolve_for(&mut emit, set, to_generate, &options) {
+    match resolve::resolve_for(&emit, set, to_generate, &options) {
         Ok((mut schema, mut warnings)) => {
             warnings.extend(empty_table_warning(settings, &options));
             if settings.emit.codes {
@@ -39,9 +38,8 @@ pub(crate) fn resolve(loaded: &Loaded, settings: &Settings) -> Result<(Schema, e
                 warnings.extend(missing_codes::methods_warning(&schema, set, to_generate));
             }
             warnings.extend(relative_path_warnings(settings));
-            warnings.extend(ineffective_setting_warnings(settings, &emit));
+            warnings.extend(ineffective_setting_warnings(settings, &schema));
             warnings.extend(renamed_schema_warnings(settings, &options, set));
-            warnings.extend(riak_code_warning(settings, &schema));
             warnings.extend(hidden_additions::warning(&schema, loaded, settings));
             warnings.extend(boxes::apply(&mut schema, &settings.boxed));
             warnings.extend(boxes::suggest(&schema));
@@ -78,14 +76,15 @@ fn relative_path_warnings(settings: &Settings) -> impl Iterator<Item = Diagnosti
 }
 
 /// Returns a warning for each setting that has no effect because another setting disables the code to which it applies.
-fn ineffective_setting_warnings(settings: &Settings, emit: &emit::Options) -> impl Iterator<Item = Diagnostic> {
+fn ineffective_setting_warnings(settings: &Settings, schema: &Schema) -> impl Iterator<Item = Diagnostic> {
+    let emit = &settings.emit;
     let message_attributes = !settings.resolve.message_attributes.is_empty();
     // Extensions have owned values, even without owned forms.
-    let has_bytes = !settings.resolve.bytes.is_empty() && emit.extensions.declared.is_empty();
+    let has_bytes = !settings.resolve.bytes.is_empty() && schema.extensions.is_empty();
     let pairs = [
         ("client_feature", emit.client_feature.is_some(), "client", emit.client),
         ("server_feature", emit.server_feature.is_some(), "server", emit.server),
-        ("json_feature", emit.json_feature.is_some(), "json", emit.json.is_some()),
+        ("json_feature", emit.json_feature.is_some(), "json", emit.json),
         ("message_attribute", message_attributes, "owned", emit.owned),
         ("setters", emit.setters, "owned", emit.owned),
         ("bytes", has_bytes, "owned", emit.owned),
@@ -116,23 +115,6 @@ fn renamed_schema_warnings(
         );
         is_not_mapped.then(|| Diagnostic::new(file.name(), 0, 0, text))
     })
-}
-
-/// Returns a warning if a message code belongs to one of Riak's requests. The client may be connected to a Riak node,
-/// which would execute that request.
-fn riak_code_warning(settings: &Settings, schema: &Schema) -> Option<Diagnostic> {
-    settings.riak_client.as_ref()?;
-    let mut operations = schema.services().flat_map(|service| &service.operations);
-    // Riak has none of the recommended codes, so a schema with only these needs no comparison, which takes longer.
-    let is_riaks = |code| !(232..=252).contains(&code) && RIAK_SCHEMA.frames.iter().any(|frame| frame.code == code);
-    let found = operations.find(|operation| is_riaks(operation.request_code))?;
-    let request = schema.message(found.request);
-    let text = format!(
-        "a Riak node that receives a {} confuses its code, {}, with that of one of Riak's own requests, and may \
-         delete an object: use codes from 232 to 252, which Riak does not use",
-        request.full_name, found.request_code
-    );
-    Some(Diagnostic::new(&schema.files[request.file.0].name, 0, 0, text))
 }
 
 /// Generates the code for files. Drops their descriptors before the code is printed, to save memory.
@@ -209,22 +191,6 @@ pub(crate) mod tests {
             ["riak_client has no effect on this file, whose types are generated again: import it as riak.proto, \
               which is built in"]
         );
-    }
-
-    #[test]
-    fn a_request_with_a_riak_code_causes_a_warning() {
-        let has_warning = |code: u8, config: &Config| {
-            let operation = format!("option (riak.operation) = {{ request: {code} response: 252 }};");
-            let service = format!("service S {{ rpc Order (A) returns (B) {{ {operation} }} }}");
-            let schema = format!("import \"riak_options.proto\"; message A {{}} message B {{}} {service}");
-            warnings(&schema, config)
-                .iter()
-                .any(|warning| warning.starts_with("a Riak node that receives a A confuses its code, "))
-        };
-        let config = Config::new().riak_client("::riak_client").unwrap();
-        assert!(has_warning(13, &config) && !has_warning(232, &config) && !has_warning(13, &Config::new()));
-        // A fork of Riak may have requests with codes that Riak does not use.
-        assert!(!has_warning(110, &config));
     }
 
     #[test]

@@ -598,10 +598,23 @@ fn other_runtime_version_is_rejected_with_advice() {
     let scratch = Scratch::new(&Setup { name: "skew", ..Setup::PLAIN });
     let mut texts = by_command(&foreign_schemas().only(&["acme/mod.proto"]), &[]);
     let root = texts.get_mut("mod.rs").unwrap();
-    *root = root.replace("GENERATED_CODE_VERSION == 1", "GENERATED_CODE_VERSION == 999");
+    *root = root.replace("GENERATED_CODE_VERSION == 2", "GENERATED_CODE_VERSION == 999");
     assert!(root.contains("999"), "{root}");
     scratch.write_generated("src/skewed", &texts);
     scratch.write("src/lib.rs", "pub mod skewed;\n");
     let error = scratch.check(&[]).unwrap_err();
     assert!(error.contains("use the same version of protoc-gen-riak and riak-runtime"), "{error}");
+}
+
+#[test]
+fn an_implicit_field_of_a_closed_enum_from_an_extern_path_is_rejected() {
+    let scratch = Scratch::new(&Setup { name: "closed", runtime_features: &["derive"], ..Setup::PLAIN });
+    scratch.write("schema/a.proto", "syntax = \"proto3\"; enum Role { MEMBER = 0; } message User { Role role = 1; }");
+    let texts = by_command(&Schemas::in_dir(scratch.path("schema")), &[("extern_path", ".Role=crate::Role")]);
+    scratch.write_generated("src/generated", &texts);
+    let role = "#[derive(Clone, Copy, Debug, Default, PartialEq, riak_runtime::RiakMessage)]
+        #[riak(enum)] pub enum Role { #[default] Member }";
+    scratch.write("src/lib.rs", &format!("pub mod generated; {role}"));
+    let error = scratch.check(&[]).unwrap_err();
+    assert!(error.contains("`Role` cannot hold a number that it does not declare"), "{error}");
 }

@@ -146,7 +146,7 @@ fn all_entry_points_use_the_types_of_another_crate() {
         message PriceReq { required RpbPair pair = 1; repeated RpbContent contents = 2; }
         message PriceResp { optional RpbContent content = 1; oneof o { RpbPair one = 2; } }
         service Shop { rpc Price(PriceReq) returns (PriceResp) {
-            option (riak.operation) = { request: 210 response: 211 };
+            option (riak.operation) = { request: 232 response: 233 };
         } }";
     let files = Files::new(&[("shop.proto", text)]);
     let settings = [("riak_client", "::riak_client")];

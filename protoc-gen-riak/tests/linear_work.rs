@@ -104,3 +104,17 @@ fn messages_that_contain_one_another_take_linear_work() {
     };
     assert_linear(30, files, emit);
 }
+
+/// Each variant has to forget the required fields that the other variants lack.
+#[test]
+fn a_oneof_of_messages_with_required_fields_takes_linear_work() {
+    let files = |count| {
+        let (mut variants, mut messages) = (String::new(), String::new());
+        for number in 1..=count {
+            writeln!(variants, "M{number} m{number} = {number};").unwrap();
+            writeln!(messages, "message M{number} {{ required int32 id = 1; }}").unwrap();
+        }
+        Files::new(&[("any.proto", format!("message Any {{ oneof one {{ {variants} }} }} {messages}"))])
+    };
+    assert_linear(50, files, emit);
+}

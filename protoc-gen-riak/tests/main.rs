@@ -17,6 +17,7 @@ mod option_modules;
 mod output_directory;
 mod protocol_page;
 mod rebuilds;
+mod refused_operations;
 mod resolve_codes;
 mod resolve_model;
 mod resolve_riak;

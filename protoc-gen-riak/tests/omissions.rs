@@ -82,7 +82,7 @@ fn an_addition_to_a_copy_of_riaks_schemas_causes_a_notice_if_riak_client_hides_i
 #[test]
 fn a_table_has_the_codes_of_a_service() {
     let text = "syntax = \"proto3\"; package shop; import \"riak_options.proto\"; message OrderReq {}
-        message Receipt { bool done = 1; } message WatchReq {} message Change { bool done = 1; }
+        message Receipt {} message WatchReq {} message Change { bool last = 1; }
         message CountReq {} message CountResp {}
         service Shop { rpc Order(OrderReq) returns (Receipt); rpc Watch(WatchReq) returns (stream Change); }
         service Closed { rpc Order(stream OrderReq) returns (Receipt); }";
@@ -98,8 +98,6 @@ fn a_table_has_the_codes_of_a_service() {
     let notices_with = |settings: &[(&str, &str)]| notices(&files, settings);
     let found = notices_with(&[("codes", &codes)]);
     let expected = [
-        "shop.Shop.Order returns a single shop.Receipt, whose field \"done\" ends a stream",
-        "the field \"done\" of shop.Change does not end the stream of shop.Shop.Watch",
         "service shop.Closed is left out: the request of Order is a stream",
         "CountReq (7) gets the response shop.CountResp (8) in one frame",
     ];
@@ -111,7 +109,7 @@ fn a_table_has_the_codes_of_a_service() {
     // An overlay replaces the service.
     let overlay = "syntax = \"proto3\"; import \"riak_options.proto\"; import \"shop.proto\"; service Shop {
         rpc Order(shop.OrderReq) returns (shop.Receipt) { option (riak.operation) = { request: 3 response: 4 }; }
-        rpc Watch(shop.WatchReq) returns (stream shop.Change) { option (riak.operation) = { done: \"done\" }; } }";
+        rpc Watch(shop.WatchReq) returns (stream shop.Change) { option (riak.operation) = { done: \"last\" }; } }";
     let path = dir.path().join("mine.proto");
     fs::write(&path, overlay).unwrap();
     let found = notices_with(&[("codes", &codes), ("overlay", path.to_str().unwrap())]);

@@ -205,9 +205,13 @@ fn describe_responses(schema: &Schema, operation: &Operation) -> String {
     let field = |message, index: usize| &schema.message(message).fields[index].name;
     match operation.mode {
         Mode::Unary => "one".to_owned(),
-        Mode::Stream { done } => format!("many to {}", field(operation.response, done)),
+        Mode::Stream { done } => format!("many to {}", field(operation.response, done.unwrap())),
         Mode::Conditional { done, stream_if } => {
-            format!("one, or with {} many to {}", field(operation.request, stream_if), field(operation.response, done))
+            format!(
+                "one, or with {} many to {}",
+                field(operation.request, stream_if),
+                field(operation.response, done.unwrap())
+            )
         }
     }
 }

@@ -353,7 +353,7 @@ message RpbListKeysResp { repeated bytes keys = 1; optional bool done = 2; }
     let methods = methods(&schema);
     let expected = ["Ping", "Put", "ListBuckets", "ListKeys"].map(|name| format!("Riakclient.{name}"));
     assert_eq!(methods, expected);
-    assert!(matches!(operation(&schema, 17).mode, Mode::Stream { done: 1 }));
+    assert!(matches!(operation(&schema, 17).mode, Mode::Stream { done: Some(1) }));
     assert_eq!(operation(&schema, 15).mode, Mode::Unary);
     assert_eq!(warnings, [""; 0]);
     // A table in the options takes precedence over comments.

@@ -51,7 +51,7 @@ fn streams_end_at_the_field_that_the_protocol_defines() {
                 (done, &mut streamed_on_request)
             }
         };
-        assert_eq!(schema.message(operation.response).fields[done].name, "done");
+        assert_eq!(schema.message(operation.response).fields[done.unwrap()].name, "done");
         list.push(operation.request_code);
     }
     always_streamed.sort_unstable();

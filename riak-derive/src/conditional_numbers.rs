@@ -1,43 +1,42 @@
-//! Warns about automatic numbers that differ between builds, because they follow an item with a condition.
+//! Refuses automatic numbers that differ between builds, because they follow an item with a condition.
 //!
 //! The compiler evaluates conditions before a derive runs, and removes what is disabled. So only the builds in which a
-//! condition is true get the warning.
+//! condition is true get the error.
 
-use proc_macro2::TokenStream;
 use quote::ToTokens;
 use syn::spanned::Spanned;
 use syn::{Attribute, Fields, Variant};
 
 use crate::attributes::Attributes;
-use crate::warning::{are_allowed, warning};
+use crate::errors::Errors;
 
-/// Warns about each variant without a number that exists in builds without the previous variant.
-pub(crate) fn variant_warnings<'v>(variants: impl Iterator<Item = &'v Variant>) -> TokenStream {
+/// Records an error for each variant without a number that exists in builds without the previous variant.
+pub(crate) fn check_variants<'v>(variants: impl Iterator<Item = &'v Variant>, errors: &mut Errors) {
     // The variant with `other` takes no number.
     let variants: Vec<&Variant> =
         variants.filter(|variant| Attributes::of("riak", &variant.attrs).get("other").is_none()).collect();
-    let warnings = variants.iter().zip(variants.iter().skip(1)).filter_map(|(previous, variant)| {
+    for (previous, variant) in variants.iter().zip(variants.iter().skip(1)) {
         let own_conditions = conditions(&variant.attrs);
         let may_lack_previous = conditions(&previous.attrs).iter().any(|other| !own_conditions.contains(other));
-        (may_lack_previous && variant.discriminant.is_none() && !are_allowed(&variant.attrs)).then(|| {
+        if may_lack_previous && variant.discriminant.is_none() {
             let (name, previous) = (&variant.ident, &previous.ident);
             let text = format!(
                 "`{name}` follows `{previous}`, which has a `#[cfg]`, so it has another number in a build without that \
                  variant: write its number, `{name} = …`"
             );
-            warning(name.span(), &text)
-        })
-    });
-    warnings.collect()
+            errors.add(name, text);
+        }
+    }
 }
 
-/// Warns about each field that `auto_tags` numbers after a member whose number, or lack of one, depends on a `cfg_attr`.
-pub(crate) fn field_warnings(type_attributes: &[Attribute], fields: &Fields) -> TokenStream {
+/// Records an error for each field that `auto_tags` numbers after a member whose number, or lack of one, depends on a
+/// `cfg_attr`.
+pub(crate) fn check_fields(type_attributes: &[Attribute], fields: &Fields, errors: &mut Errors) {
     // If `auto_tags` has a condition too, the type may be a message only in the builds in which all conditions are true.
     if type_attributes.iter().any(|attribute| is_conditional(attribute, &["auto_tags"])) {
-        return TokenStream::new();
+        return;
     }
-    let (mut warnings, mut follows_condition) = (TokenStream::new(), false);
+    let mut follows_condition = false;
     for field in fields {
         let attributes = Attributes::of("riak", &field.attrs);
         let has_any = |names: &[&str]| names.iter().any(|name| attributes.get(name).is_some());
@@ -45,14 +44,13 @@ pub(crate) fn field_warnings(type_attributes: &[Attribute], fields: &Fields) -> 
             follows_condition |= field.attrs.iter().any(numbers_conditionally);
             continue;
         }
-        if follows_condition && !has_any(&["tag", "tags"]) && !are_allowed(&field.attrs) {
+        if follows_condition && !has_any(&["tag", "tags"]) {
             let text = "a `cfg_attr` decides whether a field before this one has a number, or which, so `auto_tags` gives \
                         this field another number in other builds: write `#[riak(tag = …)]`";
-            warnings.extend(warning(field.ident.as_ref().map_or_else(|| field.ty.span(), Spanned::span), text));
+            errors.add_at_span(field.ident.as_ref().map_or_else(|| field.ty.span(), Spanned::span), text);
         }
         follows_condition = field.attrs.iter().any(numbers_conditionally);
     }
-    warnings
 }
 
 /// Returns the `#[cfg]` attributes of an item, as text.

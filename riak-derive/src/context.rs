@@ -33,10 +33,7 @@ impl Context<'_> {
     }
 
     pub(crate) fn options(&self) -> Options {
-        let mut options = Options::default();
-        self.runtime.clone_into(&mut options.runtime);
-        options.json = self.with_table.then(Default::default);
-        options
+        Options { runtime: self.runtime.to_owned(), json: self.with_table, ..Options::default() }
     }
 
     /// Returns the protobuf name: the value of `rename`, else the name of the owned form, else the name of the type.

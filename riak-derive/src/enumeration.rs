@@ -16,7 +16,6 @@ use crate::attributes::Attributes;
 use crate::context::Context;
 use crate::errors::Errors;
 use crate::targets::Target;
-use crate::warning::are_allowed;
 use crate::{conditional_numbers, description, field};
 
 /// Emits the impls of an enum.
@@ -35,6 +34,7 @@ pub(crate) fn derive(context: &Context<'_>, data: &DataEnum, errors: &mut Errors
     };
     let mut aliases = Vec::new();
     let other = add_variants(&mut item, &mut aliases, data, errors);
+    conditional_numbers::check_variants(data.variants.iter(), errors);
     // Counts variants, not values, since a variant with an error has no value.
     if data.variants.len() == usize::from(other.is_some()) {
         errors.add(&context.input.ident, "a protobuf enum must have at least one value: add a variant");
@@ -46,9 +46,7 @@ pub(crate) fn derive(context: &Context<'_>, data: &DataEnum, errors: &mut Errors
     let description = context.with_description.then(|| description::enumeration(context, &item, &aliases));
     item.values.extend(aliases);
     let impls = derive_enumeration(&item, other.as_deref(), &context.options());
-    let warnings =
-        (!are_allowed(&context.input.attrs)).then(|| conditional_numbers::variant_warnings(data.variants.iter()));
-    quote!(#impls #description #warnings)
+    quote!(#impls #description)
 }
 
 /// Adds the variants to the enum, and their aliases to `aliases`. Returns the name of the variant that holds unknown
@@ -88,6 +86,7 @@ fn add_variants(item: &mut Enum, aliases: &mut Vec<EnumValue>, data: &DataEnum, 
         let value = EnumValue {
             name: rename.unwrap_or_else(|| variant.ident.unraw().to_string()),
             rust_name: variant.ident.to_string(),
+            json_name: None,
             number,
             docs: field::docs(&variant.attrs),
             deprecated: false,
@@ -142,6 +141,8 @@ pub(crate) fn placeholder_impl(context: &Context<'_>) -> TokenStream {
         where
             for<'fault> Self: ::core::marker::Copy + ::core::default::Default,
         {
+            const DECLARED_VALUES: &'static [Self] = &[];
+
             fn number(self) -> ::core::primitive::i32 {
                 0
             }
@@ -149,6 +150,16 @@ pub(crate) fn placeholder_impl(context: &Context<'_>) -> TokenStream {
             fn from_number(_: ::core::primitive::i32) -> ::core::option::Option<Self> {
                 ::core::option::Option::None
             }
+
+            fn from_schema_name(_: &::core::primitive::str) -> ::core::option::Option<Self> {
+                ::core::option::Option::None
+            }
+        }
+
+        impl #runtime::wire::OpenEnumeration for #ident
+        where
+            for<'fault> Self: ::core::marker::Copy + ::core::default::Default,
+        {
         }
     }
 }

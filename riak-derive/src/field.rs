@@ -93,18 +93,13 @@ impl Member<'_> {
         let is_vec = matches!(types::last_name(shape.value.ty).as_deref(), Some("Vec" | "Box" | "Cow"));
         let bytes = if ty == Type::Bytes && is_vec { BytesType::Vec } else { BytesType::Blob };
         let mut field = Field {
-            name,
             rust_name: self.rust_name.clone(),
-            number,
-            ty,
-            presence,
-            default: None,
             kind,
             boxed: shape.value.boxed,
             bytes,
-            with: None,
             docs: docs(self.rust_attributes),
             deprecated: self.rust_attributes.iter().any(|attribute| attribute.path().is_ident("deprecated")),
+            ..Field::new(&name, number, ty, presence)
         };
         field.default = self.default(&mut field, &shape, requirements, errors);
         if let Some(module) = with {
@@ -112,7 +107,7 @@ impl Member<'_> {
         } else if matches!(ty, Type::Message(_) | Type::Group(_)) {
             requirements.add_message(&shape.value);
         } else if matches!(ty, Type::Enum(_)) {
-            requirements.add_enum(&shape.value);
+            requirements.add_enum(&shape.value, presence);
         }
         Some(field)
     }

@@ -1,19 +1,18 @@
-//! Warns about requests that ignore the field `done` of their response, as the generator does.
+//! Refuses requests that ignore the field `done` of their response, as the generator does.
 //!
 //! In Riak's streams, the bool field `done` is true in the last response. In other protocols, a field with this name may
-//! mean anything, for example the state of a task. So the warning is only for requests that may be sent to Riak: they have
+//! mean anything, for example the state of a task. So the error is only for requests that may be sent to Riak: they have
 //! `served_by`, the code of one of Riak's streams, or a code that Riak leaves to extensions.
 
 use std::ops::RangeInclusive;
 
-use proc_macro2::TokenStream;
-use quote::quote;
+use proc_macro2::{Span, TokenStream};
+use quote::quote_spanned;
 use riak_codegen::model::{Message, Mode, Operation};
 
 use crate::context::Context;
 use crate::names::depends_on_parameter;
 use crate::operation::flags_of;
-use crate::warning::{are_allowed, warning_unless};
 
 /// The codes of Riak's requests that get a stream. If that depends on a field of the request, its number follows.
 const RIAK_STREAMS: [(u8, Option<u32>); 7] =
@@ -22,8 +21,8 @@ const RIAK_STREAMS: [(u8, Option<u32>); 7] =
 /// The codes that Riak leaves to extensions.
 const EXTENSION_CODES: RangeInclusive<u8> = 232..=252;
 
-/// Emits a warning that applies if the response has a bool `done`, which only the compiler knows.
-pub(crate) fn warning(
+/// Emits an assertion that fails if the response has a bool `done`, which only the compiler knows.
+pub(crate) fn check(
     context: &Context<'_>,
     request: &Message,
     operation: &Operation,
@@ -33,7 +32,7 @@ pub(crate) fn warning(
     // A borrowed form has the operation of its owned form.
     let is_decided = attributes.get("done").is_some() || attributes.get("owned").is_some();
     let can_look_up = !depends_on_parameter(response, &input.generics);
-    if is_decided || !can_look_up || !may_get_riak_stream(request, operation) || are_allowed(&input.attrs) {
+    if is_decided || !can_look_up || !may_get_riak_stream(request, operation) {
         return None;
     }
     let text = if operation.mode == Mode::Unary {
@@ -46,8 +45,9 @@ pub(crate) fn warning(
     };
     let span = ["stream", "stream_if", "response"].into_iter().find_map(|name| attributes.span(name))?;
     let (runtime, flags) = (context.runtime(), flags_of(context, response));
-    let lacks_done = quote!(#runtime::operation::StreamEnd::named(#flags, "done").is_none());
-    Some(warning_unless(context, &lacks_done, span, text))
+    Some(quote_spanned! {Span::call_site().located_at(span)=>
+        const _: () = ::core::assert!(#runtime::operation::StreamEnd::named(#flags, "done").is_none(), #text);
+    })
 }
 
 /// Reports whether Riak may respond to a request with a stream.

@@ -4,7 +4,7 @@
 
 use proc_macro2::TokenStream;
 use quote::quote;
-use riak_codegen::emit::derive_oneof_with_table;
+use riak_codegen::emit::derive_oneof;
 use riak_codegen::model::{Field, Kind, Oneof, Presence, Schema};
 use syn::ext::IdentExt;
 use syn::spanned::Spanned;
@@ -65,7 +65,7 @@ pub(crate) fn derive(context: &Context<'_>, data: &DataEnum, errors: &mut Errors
     items.extend(forms::check_oneof(context, &schema, &declared.spans, &declared.pairing));
     let members = &schema.message(THIS_MESSAGE).fields;
     let table = context.with_table.then(|| table::oneof(context, &declared, members, &types));
-    let impls = derive_oneof_with_table(&schema, THIS_MESSAGE, &declared, table.as_ref(), &items, &context.options());
+    let impls = derive_oneof(&schema, THIS_MESSAGE, &declared, table.as_ref(), &items, &context.options());
     let description = context.with_description.then(|| description::oneof(context, &schema, &declared, &types));
     quote!(#impls #description)
 }

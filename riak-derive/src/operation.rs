@@ -5,7 +5,7 @@
 
 use proc_macro2::{Literal, Span, TokenStream};
 use quote::{ToTokens, quote, quote_spanned};
-use riak_codegen::emit::{Asked, derive_request_with_alternatives};
+use riak_codegen::emit::{Responses, derive_request};
 use riak_codegen::model::{Absent, Cost, Kind, Message, Mode, Operation, Retry};
 use riak_codegen::suggest::did_you_mean;
 use syn::ext::IdentExt;
@@ -65,20 +65,18 @@ pub(crate) fn derive(
     let end = stream_end(context, attributes, &response, errors);
     let alternatives = alternatives(context, &response, errors);
     let alternatives_expr = alternatives_expr(context, &operation, &response, end.as_ref(), &alternatives);
-    let depends = depends_on_parameter(&response, &context.input.generics);
-    let asked = Asked { response: response.to_token_stream(), depends, place: response.span(), end };
     let error = attributes.get("error").and_then(|entry| errors.handle(entry.path("error = ERROR")));
-    let request = derive_request_with_alternatives(
-        &derived.schema,
-        &operation,
-        &derived.declared,
-        &asked,
-        error.map(ToTokens::into_token_stream).as_ref(),
-        alternatives_expr.as_ref(),
-        &context.options(),
-    );
-    let warning = ignored_end_flag::warning(context, derived.schema.message(THIS_MESSAGE), &operation, &response);
-    (quote!(#request #warning), Some(DerivedRequest { operation, response, alternatives }))
+    let responses = Responses {
+        regular_type: response.to_token_stream(),
+        is_regular_type_generic: depends_on_parameter(&response, &context.input.generics),
+        regular_type_span: Span::call_site().located_at(response.span()),
+        stream_end: end,
+        error_frame: error.map(ToTokens::into_token_stream),
+        alternatives: alternatives_expr,
+    };
+    let request = derive_request(&derived.schema, &operation, &derived.declared, &responses, &context.options());
+    let check = ignored_end_flag::check(context, derived.schema.message(THIS_MESSAGE), &operation, &response);
+    (quote!(#request #check), Some(DerivedRequest { operation, response, alternatives }))
 }
 
 /// Returns the types of the responses that may come instead of the regular response.
@@ -152,7 +150,7 @@ const ABSENT_VALUES: [(&str, Absent); 4] = [
     ("empty_list", Absent::EmptyList),
 ];
 
-/// Returns whether the request gets a single response or a stream. The index of `done` is a placeholder, because the
+/// Returns whether the request gets a single response or a stream. The mode has no index for `done`, because the
 /// derive does not see the response's fields. [`stream_end`] emits the expression that looks up the field.
 fn mode(attributes: &Attributes, message: &Message, errors: &mut Errors) -> Mode {
     let stream_if = attributes.get("stream_if").and_then(|entry| {
@@ -173,8 +171,8 @@ fn mode(attributes: &Attributes, message: &Message, errors: &mut Errors) -> Mode
         errors.add(&attributes.get("stream"), text);
     }
     let mode = match stream_if {
-        Some(stream_if) => Mode::Conditional { done: 0, stream_if },
-        None if streams => Mode::Stream { done: 0 },
+        Some(stream_if) => Mode::Conditional { done: None, stream_if },
+        None if streams => Mode::Stream { done: None },
         None => Mode::Unary,
     };
     if let Some(done) = attributes.get("done").filter(|done| mode == Mode::Unary && !done.is_empty_string()) {

@@ -3,9 +3,7 @@
 //! Invariant: code emitted for a placeholder is correct for every type that it may stand for. A placeholder message
 //! therefore has a required field, and a placeholder enum is closed.
 
-use riak_codegen::model::{
-    BytesType, Docs, Enum, EnumId, EnumValue, Field, Kind, Message, MessageId, Presence, RustPath, Type,
-};
+use riak_codegen::model::{Enum, EnumId, EnumValue, Field, Message, MessageId, Presence, RustPath, Type};
 
 /// The derived message.
 pub(crate) const THIS_MESSAGE: MessageId = MessageId(0);
@@ -27,20 +25,7 @@ pub(crate) fn empty_message(name: &str) -> Message {
 /// Returns the placeholder for a message. It has a required field, since the actual message may have one.
 pub(crate) fn placeholder_message() -> Message {
     let mut message = empty_message("Message");
-    message.fields.push(Field {
-        name: String::new(),
-        rust_name: String::new(),
-        number: 1,
-        ty: Type::Bool,
-        presence: Presence::Required,
-        default: None,
-        kind: Kind::Plain,
-        boxed: false,
-        bytes: BytesType::Blob,
-        with: None,
-        docs: Docs::default(),
-        deprecated: false,
-    });
+    message.fields.push(Field::new("", 1, Type::Bool, Presence::Required));
     message
 }
 

@@ -7,7 +7,7 @@ use std::collections::{BTreeSet, HashSet};
 use proc_macro2::TokenStream;
 use quote::{ToTokens, format_ident, quote, quote_spanned};
 use riak_codegen::emit::Declared;
-use riak_codegen::model::{Enum, EnumId, Field};
+use riak_codegen::model::{Enum, EnumId, Field, Presence};
 use syn::punctuated::Punctuated;
 use syn::spanned::Spanned;
 use syn::{DeriveInput, GenericParam, Generics, Ident, Token, TypeParamBound, WherePredicate};
@@ -83,9 +83,13 @@ impl<'i> Requirements<'i> {
     }
 
     /// Records the type of an enum field, which may need a bound.
-    pub(crate) fn add_enum(&mut self, value: &Value<'_>) {
-        if self.is_dependent(value.ty) {
-            self.declared.enums.push(value.ty.to_token_stream());
+    pub(crate) fn add_enum(&mut self, value: &Value<'_>, presence: Presence) {
+        let (ty, runtime) = (value.ty, &self.runtime);
+        if self.is_dependent(ty) {
+            self.declared.enums.push(ty.to_token_stream());
+            if presence == Presence::Implicit {
+                self.declared.predicates.push(quote!(#ty: #runtime::wire::OpenEnumeration));
+            }
         }
     }
 

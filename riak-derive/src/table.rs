@@ -5,7 +5,6 @@
 use proc_macro2::TokenStream;
 use quote::quote;
 use riak_codegen::emit::{Declared, have_common_name, table_field};
-use riak_codegen::ident::json_name;
 use riak_codegen::model::{Field, Type};
 
 use crate::context::Context;
@@ -24,8 +23,7 @@ pub(crate) fn message(context: &Context<'_>, derived: &DerivedMessage) -> TokenS
             MemberIndex::Oneof(_) => oneofs.push(quote!(<#ty as #runtime::wire::Oneof>::FIELDS)),
         }
     }
-    let names = message.fields.iter().map(|field| [field.name.clone(), json_name(&field.name)]);
-    let ambiguous = have_common_name(names).then(|| quote!(.ambiguous()));
+    let ambiguous = have_common_name(&message.fields).then(|| quote!(.ambiguous()));
     let (fields, oneofs) = (fields(&runtime, members), quote!(&[#(#oneofs),*]));
     let [fields, oneofs] = [fields, oneofs]
         .map(|tokens| if derived.declared.of_types { tokens } else { with_static(tokens, &context.input.generics) });
@@ -60,7 +58,7 @@ fn fields(runtime: &TokenStream, mut members: Vec<(&Field, &TokenStream)>) -> To
             Type::Message(_) | Type::Group(_) => quote!(#module::table::<#ty>),
             _ => TokenStream::new(),
         };
-        table_field(&module, field, None, &table)
+        table_field(&module, field, &table)
     });
     quote!(&[#(#fields),*])
 }

@@ -11,7 +11,6 @@ use quote::{ToTokens, quote, quote_spanned};
 use syn::{Attribute, DeriveInput};
 
 use crate::attributes::{Attributes, Entry};
-use crate::context::Context;
 use crate::names::{type_names, without_lints_if_deprecated};
 
 /// Emits a warning at a span.
@@ -22,14 +21,6 @@ pub(crate) fn warning(span: Span, text: &str) -> TokenStream {
         #[expect(special_module_name, reason = #text)]
         const _: () = ();
     }
-}
-
-/// Emits a warning at a span, unless `condition` is true. `condition` is a constant expression without generic parameters.
-pub(crate) fn warning_unless(context: &Context<'_>, condition: &TokenStream, span: Span, text: &str) -> TokenStream {
-    let runtime = context.runtime();
-    let argument = quote!(&#runtime::wire::Condition::<{ #condition }>::ENUM_IF_FALSE);
-    // Not in a function, because only a constant counts as a use of the types in `condition`, for the lint `dead_code`.
-    warning_if_enum(context.input, argument, |call| quote!(_ = #call;), span, text)
 }
 
 /// Emits a warning at a span, if `argument` is a reference to an enum. `wrap_call` puts the call `discriminant(argument)` into

@@ -3,13 +3,15 @@
 use std::future::ready;
 use std::sync::mpsc;
 
-use riak_client::client::NotSent;
+use riak_client::client::{Connection, NotSent, frame};
 use riak_client::operation::Request;
 use riak_client::riak_kv::rpb_aae_fold_erase_keys_req::ChangeMethod;
 use riak_client::riak_kv::{
-    RpbAaeFoldEraseKeysReq, RpbAaeFoldKeyCountResp, RpbAaeFoldReapTombsReq, RpbAaeFoldRepairKeysReq, RpbKeysCount,
+    RpbAaeFoldEraseKeysReq, RpbAaeFoldEraseKeysReqRef, RpbAaeFoldKeyCountResp, RpbAaeFoldReapTombsReq,
+    RpbAaeFoldRepairKeysReq, RpbKeysCount,
 };
-use riak_client::{CallError, Decode, Message, Owned, Riak};
+use riak_client::riak_services::RiakAae;
+use riak_client::{CallError, Checked, Decode, Message, Owned, Riak};
 use riak_runtime::server::{Service, unary};
 use riak_testkit::Node;
 
@@ -37,15 +39,25 @@ async fn start() -> (Node, Riak, mpsc::Receiver<Vec<u8>>) {
     (node, riak, received)
 }
 
-/// Calls `erase_keys`, and `reap_tombs` with the same fields.
-async fn erase_and_reap(riak: &Riak, erase: &RpbAaeFoldEraseKeysReq) -> [Result<RpbAaeFoldKeyCountResp, CallError>; 2] {
-    let reap = RpbAaeFoldReapTombsReq::decode(&erase.encode_to_vec()).unwrap();
-    [riak.anti_entropy().erase_keys(erase).await, riak.anti_entropy().reap_tombs(reap).await]
+/// Calls `erase_keys`, and `reap_tombs` with the same fields: with the client for programs, with the generated client on a
+/// bare connection, and as an encoded body through `Checked`.
+async fn erase_and_reap(node: &Node, riak: &Riak, erase: &RpbAaeFoldEraseKeysReq) -> [Result<(), CallError>; 5] {
+    let body = erase.encode_to_vec();
+    let reap = RpbAaeFoldReapTombsReq::decode(&body).unwrap();
+    let connection = Connection::connect(node.addr()).await.unwrap();
+    let bare = RiakAae::new(&connection);
+    [
+        riak.anti_entropy().erase_keys(erase).await.map(drop),
+        riak.anti_entropy().reap_tombs(&reap).await.map(drop),
+        bare.erase_keys(RpbAaeFoldEraseKeysReqRef::decode(&body).unwrap()).await.map(drop),
+        bare.reap_tombs(&reap).await.map(drop),
+        frame(&Checked::new(&connection), RpbAaeFoldEraseKeysReq::OPERATION, &body.clone().into()).await.map(drop),
+    ]
 }
 
 #[tokio::test]
 async fn a_bound_that_riak_would_ignore_is_refused() {
-    let (_node, riak, received) = start().await;
+    let (node, riak, received) = start().await;
     for change_method in METHODS {
         let all = || RpbAaeFoldEraseKeysReq { bucket: "b".into(), change_method, ..Default::default() };
         let by_key = || RpbAaeFoldEraseKeysReq { key_range: true, ..all().with_start_key("a").with_end_key("z") };
@@ -61,7 +73,7 @@ async fn a_bound_that_riak_would_ignore_is_refused() {
             (by_time().with_last_mod_start(0), "`modified_range` needs both"),
             (by_time().with_last_mod_end(9), "`modified_range` needs both"),
         ] {
-            for result in erase_and_reap(&riak, &request).await {
+            for result in erase_and_reap(&node, &riak, &request).await {
                 let error = result.expect_err(cause);
                 assert!(matches!(error.cause(), CallError::NotSent(NotSent::Refused { .. })), "{error:?}");
                 assert!(error.to_string().contains(cause) && error.to_string().contains("would delete"), "{error}");
@@ -73,7 +85,7 @@ async fn a_bound_that_riak_would_ignore_is_refused() {
 
 #[tokio::test]
 async fn other_deletions_are_sent_unchanged() {
-    let (_node, riak, received) = start().await;
+    let (node, riak, received) = start().await;
     for change_method in METHODS {
         let all = || RpbAaeFoldEraseKeysReq { bucket: "b".into(), change_method, ..Default::default() };
         for request in [
@@ -84,7 +96,7 @@ async fn other_deletions_are_sent_unchanged() {
             RpbAaeFoldEraseKeysReq { modified_range: true, ..all().with_last_mod_start(0).with_last_mod_end(9) },
             RpbAaeFoldEraseKeysReq { modified_range: true, ..all().with_last_mod_start(0).with_last_mod_end(0) },
         ] {
-            for result in erase_and_reap(&riak, &request).await {
+            for result in erase_and_reap(&node, &riak, &request).await {
                 result.unwrap();
                 assert_eq!(received.try_recv().unwrap(), request.encode_to_vec());
             }
@@ -98,4 +110,13 @@ async fn a_fold_that_deletes_nothing_may_have_unused_bounds() {
     let request = RpbAaeFoldRepairKeysReq::default().with_start_key("a").with_last_mod_end(9);
     riak.anti_entropy().repair_keys(&request).await.unwrap();
     assert_eq!(received.try_recv().unwrap(), request.encode_to_vec());
+}
+
+#[tokio::test]
+async fn a_proxy_forwards_a_frame_whatever_its_bounds_are() {
+    let (node, _riak, received) = start().await;
+    let body = RpbAaeFoldEraseKeysReq::default().with_start_key("a").encode_to_vec();
+    let connection = Connection::connect(node.addr()).await.unwrap();
+    frame(&connection, RpbAaeFoldEraseKeysReq::OPERATION, &body.clone().into()).await.unwrap();
+    assert_eq!(received.try_recv().unwrap(), body);
 }

@@ -5,7 +5,6 @@ mod attributes;
 use std::env;
 use std::path::{Path, PathBuf};
 
-use riak_codegen::emit::Json;
 use riak_codegen::model::Schema;
 
 use crate::build_script::BuildScript;
@@ -245,7 +244,7 @@ impl Config {
     /// Default: false. Needs the runtime's feature `json`.
     #[must_use]
     pub fn json(mut self, emit: bool) -> Self {
-        self.settings.emit.json = emit.then(Json::default);
+        self.settings.emit.json = emit;
         self
     }
 

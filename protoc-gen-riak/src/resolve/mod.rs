@@ -41,7 +41,7 @@ use declarations::{
 };
 use operations::frames::{self, CodeRegistry};
 use operations::services::ServiceResolver;
-use operations::{comment_codes, error_frames, infer, method_names, omitted_services};
+use operations::{comment_codes, error_frames, field_rules, infer, method_names, omitted_services, riak_codes};
 use report::Report;
 
 /// Resolves a set of descriptors to the schema to emit. The set must contain the files to generate and all their
@@ -57,17 +57,17 @@ pub fn resolve(
     to_generate: &[String],
     options: &Options,
 ) -> Result<(Schema, Vec<Diagnostic>), Diagnostics> {
-    resolve_for(&mut emit::Options::default(), set, to_generate, options)
+    resolve_for(&emit::Options::default(), set, to_generate, options)
 }
 
-/// Like [`resolve`], but also sets the options in `emit` that depend on the schema. `emit` configures the later
-/// emission of code, while `options` configures resolving.
+/// Like [`resolve`], for a schema that will be emitted with the options `emit`. These decide which names can conflict,
+/// and which imported files the code needs.
 ///
 /// # Errors
 ///
 /// As [`resolve`].
 pub fn resolve_for(
-    emit: &mut emit::Options,
+    emit: &emit::Options,
     set: &FileDescriptorSet,
     to_generate: &[String],
     options: &Options,
@@ -103,33 +103,32 @@ pub fn resolve_for(
     }
 }
 
-/// Phase 2: returns a schema with messages and enums, but without services and codes. Sets `emit.extensions`,
-/// `emit.redacted` and `emit.json`.
+/// Phase 2: returns a schema with messages and enums, but without services and codes.
 fn resolve_types(
     decls: &Decls<'_>,
     names: &Names,
     options: &Options,
-    emit: &mut emit::Options,
+    emit: &emit::Options,
     report: &mut Report,
 ) -> Schema {
     let mut field_resolver = FieldResolver::new(decls, names, options);
-    let (mut messages, enums) = messages::resolve(&mut field_resolver, report);
+    let (mut messages, mut enums) = messages::resolve(&mut field_resolver, report);
     name_conflicts::report_fields(decls, &messages, emit, report);
-    emit.extensions = extensions::apply(&mut field_resolver, &mut messages, report);
-    let mut schema = Schema { files: schema_files(decls, names), messages, enums, ..Schema::default() };
+    let extensions = extensions::apply(&mut field_resolver, &mut messages, report);
+    json::name_enum_values(decls, &mut enums, emit.json, report);
+    if emit.json {
+        json::report_shared_names(decls, &messages, report);
+    }
+    let mut schema = Schema { files: schema_files(decls, names), messages, enums, extensions, ..Schema::default() };
     // A *kind* says what a field means, such as a quorum. A file may set it for a field of any message.
     kinds::apply(decls, &mut schema, options, report);
 
     // The resolver has now seen all fields and extensions, so what it has collected about them is complete.
-    let FieldResolver { text_in_bytes, redacted, used_bytes_rules, .. } = field_resolver;
-    emit.redacted = redacted;
-    if emit.json.is_some() {
-        emit.json = Some(json::json(decls, text_in_bytes, report));
-    }
+    let FieldResolver { used_bytes_rules, .. } = field_resolver;
     // A rule of the setting `bytes` has no effect if it matches no field, or only fields of another crate.
     let rule_target = "bytes field, and is not the full name of a string field";
     unused::report("bytes", &options.bytes, &used_bytes_rules, rule_target, report);
-    externs::check_bytes_rules(&schema, &emit.extensions.declared, options, &used_bytes_rules, report);
+    externs::check_bytes_rules(&schema, options, &used_bytes_rules, report);
     schema
 }
 
@@ -177,6 +176,8 @@ fn add_operations(
     }
     name_conflicts::report_methods(decls, schema, report);
     error_frames::report_unsent_errors(schema, &registry, report);
+    riak_codes::report_own_requests(decls, schema, &registry, report);
+    field_rules::add_riaks_rules(schema, &registry, report);
     registry.finish(schema);
 
     // Without clients and servers, the user does not miss a service that was left out.

@@ -166,7 +166,7 @@ impl Settings {
             "owned" => self.emit.owned = parse_bool(value).map_err(fail)?,
             "borrowed" => self.emit.borrowed = parse_bool(value).map_err(fail)?,
             "setters" => self.emit.setters = parse_bool(value).map_err(fail)?,
-            "json" => self.emit.json = parse_bool(value).map_err(fail)?.then(emit::Json::default),
+            "json" => self.emit.json = parse_bool(value).map_err(fail)?,
             "client" => self.emit.client = parse_bool(value).map_err(fail)?,
             "server" => self.emit.server = parse_bool(value).map_err(fail)?,
             "code_tables" => self.emit.codes = parse_bool(value).map_err(fail)?,

@@ -29,7 +29,7 @@ fn services_need_no_options_if_their_messages_have_codes() {
     let operations = service.operations.iter();
     let found: Vec<_> =
         operations.map(|found| (found.request_code, found.response_code, found.mode, found.retry)).collect();
-    let stream = Mode::Stream { done: Mode::NO_FLAG };
+    let stream = Mode::Stream { done: None };
     assert_eq!(found, [(1, 2, Mode::Unary, Retry::Never), (3, 2, stream, Retry::Never)]);
 }
 
@@ -129,38 +129,4 @@ fn a_last_frame_that_other_languages_cannot_decode_causes_a_warning() {
         services(more, "rpc Do(GetReq) returns (stream R) { option (riak.operation) = { done: \"done\" }; }");
     let [warning] = &warnings[..] else { panic!("{warnings:?}") };
     assert!(warning.contains("R.a is required, and the last frame of S.Do has only \"done\" unless"), "{warning}");
-}
-
-#[test]
-fn a_response_that_may_end_a_riak_stream_causes_a_warning() {
-    let warnings_for = |import: &str, method: &str| {
-        let text = format!(
-            "syntax = \"proto2\"; import \"riak_options.proto\"; import \"{import}\";
-             message SizesReq {{ option (riak.code) = 232; }}
-             message SizesResp {{ option (riak.code) = 233; optional bool done = 1; }}
-             service Acme {{ rpc Sizes(SizesReq) returns ({method} }}"
-        );
-        let files = Files::new(&[("acme.proto", text.as_str()), ("pairs.proto", "import \"riak.proto\";")]);
-        resolved(files.dir(), &["acme.proto"], &Options::default()).1
-    };
-    let done = |value| format!("{{ option (riak.operation) = {{ done: \"{value}\" }}; }}");
-    for (method, expected) in [
-        ("SizesResp);", "acme.proto:4:33: Acme.Sizes returns a single SizesResp, whose field \"done\" ends a stream"),
-        (
-            "stream SizesResp);",
-            "acme.proto:4:33: the field \"done\" of SizesResp does not end the stream of Acme.Sizes, as it would in Riak",
-        ),
-    ] {
-        // A file may also import Riak's messages through another file.
-        for import in ["riak.proto", "pairs.proto"] {
-            let warnings = warnings_for(import, method);
-            assert!(warnings.len() == 1 && warnings[0].starts_with(expected), "{warnings:?}");
-        }
-        // The field may have another meaning in a schema that has nothing to do with Riak.
-        assert_eq!(warnings_for("google/protobuf/empty.proto", method), [""; 0]);
-    }
-    for method in [format!("SizesResp) {}", done("")), format!("stream SizesResp) {}", done(""))] {
-        assert_eq!(warnings_for("riak.proto", &method), [""; 0]);
-    }
-    assert_eq!(warnings_for("riak.proto", &format!("stream SizesResp) {}", done("done"))), [""; 0]);
 }

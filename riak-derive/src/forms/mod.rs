@@ -17,8 +17,8 @@
 //! const _: () = assert!(OTHER_FORM.0.len() <= 2, "…");
 //! ```
 //!
-//! `MEMBERS` is the wire format, in which a difference is an error. `MARKS` are attributes such as `secret`, which do not
-//! change the wire format. Forms that differ in these can still be converted, so that is only a warning.
+//! `MEMBERS` is the wire format. `MARKS` are attributes such as `secret`, which do not change the wire format. A mark is
+//! only compared if both forms list it, because a borrowed form need not be a request, nor repeat all attributes of one.
 
 mod summary;
 
@@ -32,7 +32,6 @@ use crate::context::Context;
 use crate::message::DerivedMessage;
 use crate::names::with_span;
 use crate::operation::DerivedRequest;
-use crate::warning::{are_allowed, warning_unless};
 
 /// Emits a message's part of the check: the borrowed form publishes, and the owned form compares.
 ///
@@ -52,14 +51,14 @@ pub(crate) fn check_message(
             let span = attribute_span(context, "owned");
             let runtime = with_span(span, &runtime);
             let form_trait = quote_spanned!(span=> #runtime::forms::BorrowedForm<#owned_form>);
-            publish(context, &Summary::of_message(derived, request, span), &form_trait)
+            publish(context, &Summary::of_message(context, derived, request, span), &form_trait)
         }
         // This is the owned form, with `#[riak(borrowed = UserRef)]`.
         Pairing::Borrowed(borrowed_form) => {
             let (ident, span) = (context.ident(), attribute_span(context, "borrowed"));
             let published =
                 quote_spanned!(span=> <#borrowed_form<'static> as #runtime::forms::BorrowedForm<#ident>>::DECLARATION);
-            let comparison = compare(context, &Summary::of_message(derived, request, span), &published, span);
+            let comparison = compare(context, &Summary::of_message(context, derived, request, span), &published, span);
             quote!(impl<'a> #runtime::forms::OwnedForm<#borrowed_form<'a>> for #ident {} #comparison)
         }
     }
@@ -85,7 +84,7 @@ fn publish(context: &Context<'_>, summary: &Summary, form_trait: &TokenStream) -
     let (runtime, ident) = (context.runtime(), context.ident());
     let (generics, arguments, bounds) = context.input.generics.split_for_impl();
     let members = summary.wire_formats.iter().map(|WireFormat { name, text, .. }| quote!((#name, #text)));
-    let marks = checked_marks(context, summary).iter().map(|Mark { attribute, fields }| quote!((#attribute, #fields)));
+    let marks = summary.marks.iter().map(|Mark { attribute, value, .. }| quote!((#attribute, #value)));
     quote! {
         impl #generics #form_trait for #ident #arguments #bounds {
             const MEMBERS: #runtime::forms::Members = &[#(#members),*];
@@ -99,11 +98,10 @@ fn publish(context: &Context<'_>, summary: &Summary, form_trait: &TokenStream) -
 fn compare(context: &Context<'_>, summary: &Summary, published: &TokenStream, span: Span) -> TokenStream {
     let runtime = context.runtime();
     let other_members = |span| quote_spanned!(span=> OTHER_FORM.0);
-    let other_marks = quote!(OTHER_FORM.1);
-
-    let warnings = checked_marks(context, summary).iter().map(|mark @ Mark { attribute, fields }| {
-        let is_same = quote!(!#runtime::forms::mark_differs(#other_marks, #attribute, #fields));
-        warning_unless(context, &is_same, span, &mark.mismatch_text())
+    let has_same_marks = summary.marks.iter().map(|Mark { attribute, value, mismatch_text }| {
+        quote_spanned! {Span::call_site().located_at(span)=>
+            const _: () = ::core::assert!(!#runtime::forms::mark_differs(OTHER_FORM.1, #attribute, #value), #mismatch_text);
+        }
     });
     let has_each_member = summary.wire_formats.iter().map(|wire_format @ WireFormat { name, text, span }| {
         let (members, error) = (other_members(*span), wire_format.mismatch_text());
@@ -118,17 +116,11 @@ fn compare(context: &Context<'_>, summary: &Summary, published: &TokenStream, sp
     quote! {
         const _: () = {
             const OTHER_FORM: (#runtime::forms::Members, #runtime::forms::Members) = #published;
-            #(#warnings)*
+            #(#has_same_marks)*
             #(#has_each_member)*
             #has_no_more_members
         };
     }
-}
-
-/// Returns the marks to publish or compare: none if the type has an `#[allow]` for the derive's warnings. A mark is only
-/// compared if both forms list it, so the `#[allow]` works at either form.
-fn checked_marks<'s>(context: &Context<'_>, summary: &'s Summary) -> &'s [Mark] {
-    if are_allowed(&context.input.attrs) { &[] } else { &summary.marks }
 }
 
 fn attribute_span(context: &Context<'_>, name: &str) -> Span {

@@ -14,8 +14,10 @@
 //! Invariant: two members have the same text if, and only if, they are the same on the wire.
 
 use proc_macro2::Span;
+use quote::ToTokens;
 use riak_codegen::model::{Field, Kind, Message, Mode, Presence, Schema, Type};
 
+use crate::context::Context;
 use crate::field::default_text;
 use crate::message::{DerivedMessage, UNIQUE_KINDS};
 use crate::operation::DerivedRequest;
@@ -24,6 +26,10 @@ use crate::types::type_name;
 
 /// The [`WireFormat::name`] of the message itself. No member can have this name.
 const WHOLE_MESSAGE: &str = "";
+
+/// The attributes of a request that only take effect at its owned form.
+const OPERATION_ATTRIBUTES: [&str; 10] =
+    ["stream", "done", "retry", "cost", "absent", "error", "alternative", "served_by", "since", "handshake"];
 
 /// The properties of one form that the other form has to share.
 pub(super) struct Summary {
@@ -41,16 +47,24 @@ pub(super) struct WireFormat {
     pub(super) span: Span,
 }
 
-/// An attribute that gives fields a meaning without changing the wire format, and the fields that it applies to.
+/// An attribute that does not change the wire format.
 pub(super) struct Mark {
     pub(super) attribute: &'static str,
-    /// The Rust names of the fields, sorted and in backticks. Empty if there are none.
-    pub(super) fields: String,
+    /// For an attribute of fields, their Rust names, sorted and in backticks. For an attribute of the request, its tokens.
+    /// Empty if the form does not have the attribute.
+    pub(super) value: String,
+    /// The error for the case that the other form differs.
+    pub(super) mismatch_text: String,
 }
 
 impl Summary {
     /// Summarises a message. Differences in its oneofs or in the message as a whole are reported at `span`.
-    pub(super) fn of_message(derived: &DerivedMessage, request: Option<&DerivedRequest>, span: Span) -> Self {
+    pub(super) fn of_message(
+        context: &Context<'_>,
+        derived: &DerivedMessage,
+        request: Option<&DerivedRequest>,
+        span: Span,
+    ) -> Self {
         let (schema, message) = (&derived.schema, derived.schema.message(THIS_MESSAGE));
         let mut wire_formats = Vec::new();
         for (field, &span) in message.fields.iter().zip(&derived.declared.spans) {
@@ -61,7 +75,9 @@ impl Summary {
             wire_formats.push(WireFormat { name: oneof.rust_name.clone(), text: "oneof".to_owned(), span });
         }
         wire_formats.push(WireFormat { name: WHOLE_MESSAGE.to_owned(), text: whole_message_text(derived), span });
-        Self { wire_formats, marks: marks(message, request) }
+        let mut marks = field_marks(message, request);
+        marks.extend(request.into_iter().flat_map(|_| operation_marks(context)));
+        Self { wire_formats, marks }
     }
 
     /// Summarises a oneof, which `schema` models as a message with nothing but that oneof. `spans` has a span for each
@@ -73,7 +89,7 @@ impl Summary {
             let text = field_text(schema, &message.fields[*field_index]);
             WireFormat { name: name.clone(), text, span }
         });
-        Self { wire_formats: wire_formats.collect(), marks: marks(message, None) }
+        Self { wire_formats: wire_formats.collect(), marks: field_marks(message, None) }
     }
 }
 
@@ -92,26 +108,38 @@ impl WireFormat {
 }
 
 impl Mark {
-    fn new<'f>(attribute: &'static str, fields: impl Iterator<Item = &'f Field>) -> Self {
+    fn of_fields<'f>(attribute: &'static str, fields: impl Iterator<Item = &'f Field>) -> Self {
         let mut names: Vec<String> = fields.map(|field| format!("`{}`", field.rust_name)).collect();
         names.sort_unstable();
-        Self { attribute, fields: names.join(", ") }
-    }
-
-    /// Returns the warning for the case that the other form differs.
-    pub(super) fn mismatch_text(&self) -> String {
-        let Self { attribute, fields } = self;
-        let here = if fields.is_empty() { "no field" } else { fields };
-        format!(
-            "`{attribute}` applies to {here} here, but not so in the other form, which therefore behaves differently: \
-             write the same `{attribute}` in both forms"
-        )
+        let value = names.join(", ");
+        let here = if value.is_empty() { "no field" } else { &value };
+        let mismatch_text = format!(
+            "`{attribute}` applies to {here} here, but not so in the other form, which would behave differently: write the \
+             same `{attribute}` in both forms"
+        );
+        Self { attribute, value, mismatch_text }
     }
 }
 
-/// Returns the marks of a message or oneof. All but `secret` only have an effect on a request, so other types lack them.
-fn marks(message: &Message, request: Option<&DerivedRequest>) -> Vec<Mark> {
-    let of_kind = |attribute, kind| Mark::new(attribute, message.fields.iter().filter(|field| field.kind == kind));
+/// Returns the marks for the attributes of a request. A borrowed form lists only those that it repeats.
+fn operation_marks(context: &Context<'_>) -> impl Iterator<Item = Mark> {
+    let is_borrowed = context.attributes.get("owned").is_some();
+    OPERATION_ATTRIBUTES.into_iter().filter_map(move |attribute| {
+        let entry = context.attributes.get(attribute);
+        let value = entry.to_token_stream().to_string().replace(['"', ' '], "");
+        let mismatch_text = format!(
+            "the borrowed form has another `{attribute}`, which would be ignored, because both forms have the operation of \
+             the owned form: remove `{attribute}` from the borrowed form"
+        );
+        (entry.is_some() || !is_borrowed).then_some(Mark { attribute, value, mismatch_text })
+    })
+}
+
+/// Returns the marks for the attributes of fields. All but `secret` only have an effect on a request, so other types lack
+/// them.
+fn field_marks(message: &Message, request: Option<&DerivedRequest>) -> Vec<Mark> {
+    let of_kind =
+        |attribute, kind| Mark::of_fields(attribute, message.fields.iter().filter(|field| field.kind == kind));
     let mut marks = vec![of_kind("secret", Kind::Secret)];
     let Some(request) = request else { return marks };
     marks.extend(UNIQUE_KINDS.map(|(attribute, kind)| of_kind(attribute, kind)));
@@ -119,7 +147,7 @@ fn marks(message: &Message, request: Option<&DerivedRequest>) -> Vec<Mark> {
         Mode::Conditional { stream_if, .. } => Some(&message.fields[stream_if]),
         Mode::Unary | Mode::Stream { .. } => None,
     };
-    marks.push(Mark::new("stream_if", stream_if.into_iter()));
+    marks.push(Mark::of_fields("stream_if", stream_if.into_iter()));
     marks
 }
 

@@ -10,7 +10,7 @@ mod members;
 
 use proc_macro2::TokenStream;
 use quote::quote;
-use riak_codegen::emit::{Declared, derive_message_with_table};
+use riak_codegen::emit::{Declared, derive_message};
 use riak_codegen::model::{Kind, Message, Presence, Schema};
 use syn::{Fields, parse_quote};
 
@@ -21,7 +21,6 @@ use crate::numbers::Reservations;
 use crate::operation::{self, DerivedRequest};
 use crate::placeholders::THIS_MESSAGE;
 use crate::targets::Target;
-use crate::warning::are_allowed;
 use crate::{conditional_numbers, description, forms, raw, table};
 
 /// The kinds of field of which a message may have at most one, each with the attribute that selects it.
@@ -73,7 +72,7 @@ fn try_derive(context: &Context<'_>, fields: &Fields, errors: &mut Errors) -> Op
     // A struct with `response = …` is a request. The attributes of requests are checked while their impl is emitted.
     let code = derived.schema.message(THIS_MESSAGE).code;
     let (request_impl, request) = operation::derive(context, &derived, code, errors);
-    errors.tokens().is_none().then(|| emit_impls(context, fields, &derived, request.as_ref(), &request_impl))
+    errors.tokens().is_none().then(|| emit_impls(context, &derived, request.as_ref(), &request_impl))
 }
 
 /// Translates the struct to the model. If it records errors, the result is incomplete.
@@ -86,6 +85,9 @@ fn read_message(context: &Context<'_>, fields: &Fields, errors: &mut Errors) -> 
     let protobuf_fields = if raw_frame.is_some() { &Fields::Unit } else { fields };
     let mut derived = members::read(context, protobuf_fields, errors);
     derived.schema.frames.extend(raw_frame);
+    if attributes.get("auto_tags").is_some() {
+        conditional_numbers::check_fields(&context.input.attrs, fields, errors);
+    }
 
     let message = &mut derived.schema.messages[THIS_MESSAGE.0];
     message.code = attributes.get("code").and_then(|entry| errors.handle(entry.code()));
@@ -109,7 +111,6 @@ fn check_bodyless(attributes: &Attributes, message: &Message, errors: &mut Error
 /// Emits everything for a struct without errors. `request_impl` is its impl of `Request`, or empty if it is no request.
 fn emit_impls(
     context: &Context<'_>,
-    fields: &Fields,
     derived: &DerivedMessage,
     request: Option<&DerivedRequest>,
     request_impl: &TokenStream,
@@ -117,13 +118,9 @@ fn emit_impls(
     let mut helper_items = derived.helper_items.clone();
     // If a second struct declares the same message, one borrowing and one owning its data, the two have to agree.
     helper_items.extend(forms::check_message(context, derived, request));
-    // With `auto_tags`, a field under `#[cfg]` changes the numbers of the fields after it.
-    if context.attributes.get("auto_tags").is_some() && !are_allowed(&context.input.attrs) {
-        helper_items.extend(conditional_numbers::field_warnings(&context.input.attrs, fields));
-    }
     let json_table = context.with_table.then(|| table::message(context, derived));
     let (model, declared, options) = (&derived.schema, &derived.declared, context.options());
-    let codec = derive_message_with_table(model, THIS_MESSAGE, declared, json_table.as_ref(), &helper_items, &options);
+    let codec = derive_message(model, THIS_MESSAGE, declared, json_table.as_ref(), &helper_items, &options);
     let description = context.with_description.then(|| description::message(context, derived, request));
     quote!(#codec #request_impl #description)
 }

@@ -72,6 +72,22 @@ async fn a_deletion_whose_bounds_riak_would_ignore_is_refused() {
     }
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn an_own_request_with_the_code_of_a_delete_is_refused() {
+    let node = node().await;
+    riak(&node, &["put", "b", "k", "v"]).text();
+    let directory = tempfile::tempdir().unwrap();
+    let schema = directory.path().join("shop.proto");
+    let text = r#"import "riak.proto"; import "riak_options.proto";
+        message OrderReq { option (riak.code) = 13; optional bytes shop = 1; optional bytes item = 2; }
+        message OrderResp { option (riak.code) = 14; }
+        service Shop { rpc Order(OrderReq) returns (OrderResp); }"#;
+    std::fs::write(&schema, text).unwrap();
+    let args = ["call", "--proto", schema.to_str().unwrap(), "OrderReq", r#"{"shop":"b","item":"k"}"#];
+    riak(&node, &args).assert_fails(2, "OrderReq has the code 13");
+    assert_eq!(riak(&node, &["get", "b", "k"]).text(), "v");
+}
+
 /// Never responds to a query or an `erase_keys`, like a real node if their bucket type does not exist.
 struct Silent;
 
@@ -215,7 +231,7 @@ async fn sync_on_write_is_sent_as_a_number_with_the_built_in_schema_and_with_tha
     for args in [&["call", "RpbPutReq", put][..], &["call", "--proto", release, "RpbPutReq", put]] {
         riak(&recorder, args).text();
         let sent = received.try_recv().unwrap();
-        assert_eq!((sent.sync_on_write, sent.unknown_fields.as_bytes()), (None, &[0x90, 0x01, 2][..]));
+        assert_eq!(sent.sync_on_write, Some(riak_client::riak_kv::rpb_put_req::SyncOnWrite::All));
 
         let node = node().await;
         riak(&node, args).text();

@@ -1,8 +1,8 @@
 //! Messages by a schema that is read at run time: Riak's own, or a `.proto` file that the user of a command names.
 //!
 //! [`Protocol`] holds a schema, and decodes bytes to a [`Message`]. [`json`] converts that to JSON, and
-//! [`Protocol::encode`] encodes JSON again. The commands `riak-cli` and `riak-node` use this crate; programs use the
-//! typed messages of `riak-client`.
+//! [`Protocol::encode`] encodes JSON again. The commands `riak-cli` and `riak-node` use this crate. It is internal,
+//! and its interface can change in any release: programs use the typed messages of `riak-client`.
 //!
 //! ```
 //! use riak_dynamic::json::{self, Binary};

@@ -2,27 +2,28 @@
 //!
 //! Invariant: the result equals the constant that `protoc-gen-riak` writes into generated code for the same schema.
 
-use std::fmt::Debug;
-
-use riak_client::operation::{self, Alternative, ErrorFrame, Mode, Operation, StreamEnd};
-use riak_codegen::model::{self, Field, Literal, Schema, Service, Type};
+use riak_client::operation::{
+    self, Alternative, ErrorFlags, ErrorFrame, FieldRule, FieldTest, IntegerEncoding, Mode, Operation, StreamEnd,
+};
+use riak_codegen::model::{self, Field, Schema, Service, Type};
 
 /// Converts an operation of `service`. The result is leaked, because a schema is used until the program ends.
 pub(crate) fn convert(schema: &Schema, service: &Service, source: &model::Operation) -> &'static Operation {
     let fields = |message| schema.message(message).fields.as_slice();
     let (request, response) = (fields(source.request), fields(source.response));
+    let flag = |done: Option<usize>| done.map(|index| &response[index]);
     let mode = match source.mode {
         model::Mode::Unary => Mode::Unary,
-        model::Mode::Stream { done } => Mode::Stream(stream_end(response.get(done))),
+        model::Mode::Stream { done } => Mode::Stream(stream_end(flag(done))),
         model::Mode::Conditional { done, stream_if } => {
-            Mode::Conditional { end: stream_end(response.get(done)), stream_if: request[stream_if].number }
+            Mode::Conditional { end: stream_end(flag(done)), stream_if: request[stream_if].number }
         }
     };
     let alternatives = source.alternatives.iter().map(|&(code, message)| {
         let end = match source.mode {
             model::Mode::Unary => None,
             model::Mode::Stream { done } | model::Mode::Conditional { done, .. } => {
-                alternative_stream_end(response.get(done), fields(message))
+                alternative_stream_end(flag(done), fields(message))
             }
         };
         Alternative { code, end }
@@ -30,11 +31,12 @@ pub(crate) fn convert(schema: &Schema, service: &Service, source: &model::Operat
     let operation = Operation {
         alternatives: alternatives.collect::<Vec<_>>().leak(),
         error: error_frame(schema, service),
+        error_flags: error_flags(schema, service),
         mode,
+        streams_by_default: source.streams_by_default(schema),
         cost: match source.cost {
             model::Cost::Unary => operation::Cost::Unary,
             model::Cost::Long => operation::Cost::Long,
-            unknown => unknown_variant(unknown),
         },
         retry: match source.retry {
             model::Retry::Never => operation::Retry::Never,
@@ -43,30 +45,45 @@ pub(crate) fn convert(schema: &Schema, service: &Service, source: &model::Operat
             model::Retry::IfContext => operation::Retry::IfContext,
             model::Retry::ReadOnly => operation::Retry::ReadOnly,
             model::Retry::Once => operation::Retry::Once,
-            unknown => unknown_variant(unknown),
         },
         absent: match source.absent {
             model::Absent::Defaults => operation::Absent::Defaults,
             model::Absent::NotFound => operation::Absent::NotFound,
             model::Absent::Ok => operation::Absent::Ok,
             model::Absent::EmptyList => operation::Absent::EmptyList,
-            unknown => unknown_variant(unknown),
         },
         bodyless: source.bodyless,
         handshake: source.handshake,
         since: source.since.clone().map(leak),
         served_by: source.served_by.clone().map(leak),
         timeout: source.timeout.map(|field| request[field].number),
+        timeout_encoding: match source.timeout.map(|field| request[field].ty) {
+            Some(Type::Sint32 | Type::Sint64) => IntegerEncoding::Zigzag,
+            Some(Type::Fixed32 | Type::Sfixed32) => IntegerEncoding::Fixed32,
+            Some(Type::Fixed64 | Type::Sfixed64) => IntegerEncoding::Fixed64,
+            _ => IntegerEncoding::Varint,
+        },
+        rules: source.rules.iter().map(field_rule).collect::<Vec<_>>().leak(),
         ..Operation::new(leak(format!("{}.{}", service.name, source.name)), source.request_code, source.response_code)
     };
     Box::leak(Box::new(operation))
 }
 
-/// Panics if a variant has no counterpart. With a default, a write might be retried that must not be. The enums of
-/// `riak-codegen` are `#[non_exhaustive]`, so the compiler does not report a missing variant. Tests convert all of
-/// Riak's requests.
-fn unknown_variant(variant: impl Debug) -> ! {
-    unreachable!("`{variant:?}` is a new variant, which `riak-dynamic` has to convert")
+fn field_rule(rule: &model::FieldRule) -> FieldRule {
+    let convert = |tests: &[model::FieldTest]| {
+        let tests = tests.iter().map(|test| match *test {
+            model::FieldTest::Present(number) => FieldTest::Present(number),
+            model::FieldTest::NonZero(number) => FieldTest::NonZero(number),
+        });
+        &*tests.collect::<Vec<_>>().leak()
+    };
+    FieldRule { if_set: convert(&rule.if_set), needs: convert(&rule.needs), reason: leak(rule.reason.clone()) }
+}
+
+/// Returns the number of the error frame's field for flags, if it has one.
+fn error_flags(schema: &Schema, service: &Service) -> Option<u32> {
+    let Some(error) = service.error else { return service.has_default_error().then_some(ErrorFlags::DEFAULT_FIELD) };
+    Some(schema.message(error.message).fields[error.flags?].number)
 }
 
 /// Returns the frame with which a service responds to a failed request; `None` if errors close the connection.
@@ -87,10 +104,7 @@ fn leak(text: String) -> &'static str {
 /// Converts the field that marks the last response of a stream, if the schema declares one. Its default applies to
 /// responses without the field.
 fn stream_end(flag: Option<&Field>) -> StreamEnd {
-    flag.map_or(StreamEnd::NO_FLAG, |flag| StreamEnd {
-        field: flag.number,
-        when_absent: matches!(flag.default, Some(Literal::Bool(true))),
-    })
+    flag.map_or(StreamEnd::NO_FLAG, |flag| StreamEnd { field: flag.number, when_absent: flag.is_true_by_default() })
 }
 
 /// Returns the end of a stream for an alternative response with these fields: a bool with the name of the regular

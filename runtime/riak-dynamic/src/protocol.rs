@@ -1,15 +1,14 @@
 //! [`Protocol`]: the messages, codes and operations of Riak's schema, and of the user's own schema.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::LazyLock;
 
-use protoc_gen_riak::resolve::{Options, resolve_for};
+use protoc_gen_riak::resolve::{Options, resolve};
 use protoc_gen_riak::source::{self, Sources};
 use protoc_gen_riak::{Diagnostics, builtin};
 use riak_client::operation::{ErrorFrame, Operation};
 use riak_client::{DecodeError, Frame};
-use riak_codegen::emit;
 use riak_codegen::model::{Kind, MessageId, Schema};
 use riak_codegen::suggest::did_you_mean;
 
@@ -35,8 +34,6 @@ pub struct Protocol {
     /// Whether bytes that the schema does not explain are hidden: unknown fields and extensions, the value of an `Any`,
     /// and the body of a frame with an unknown code.
     pub(crate) hides_unexplained: bool,
-    /// The full names of the fields with `debug_redact`.
-    redacted: BTreeSet<String>,
 }
 
 struct DynamicOperation {
@@ -57,8 +54,7 @@ impl Protocol {
                 builtin: builtin::FILES,
             })?
         };
-        let mut emit = emit::Options::default();
-        let (schema, _) = resolve_for(&mut emit, &loaded.set, &loaded.to_generate, &Options::default())?;
+        let (schema, _) = resolve(&loaded.set, &loaded.to_generate, &Options::default())?;
         let services = || schema.files.iter().flat_map(|file| &file.services);
         let mut operations = BTreeMap::new();
         for service in services() {
@@ -70,7 +66,7 @@ impl Protocol {
         }
         let errors = services().filter_map(|service| operation::error_frame(&schema, service));
         let errors = errors.map(|error| (error.code, error)).collect();
-        Ok(Self { schema, operations, errors, hides_unexplained: false, redacted: emit.redacted })
+        Ok(Self { schema, operations, errors, hides_unexplained: false })
     }
 
     /// Makes the fields with `debug_redact` secrets, whatever their types, and hides the bytes that the schema does not
@@ -79,7 +75,7 @@ impl Protocol {
         self.hides_unexplained = true;
         for message in &mut self.schema.messages {
             for field in &mut message.fields {
-                if self.redacted.contains(&format!("{}.{}", message.full_name, field.name)) {
+                if field.redacted {
                     field.kind = Kind::Secret;
                 }
             }
@@ -126,7 +122,7 @@ impl Protocol {
     /// not protobuf.
     #[must_use]
     pub fn body(&self, code: u8) -> Option<MessageId> {
-        self.frame(code).filter(|frame| !frame.raw)?.body()
+        self.frame(code).filter(|frame| !frame.raw)?.message
     }
 
     fn frame(&self, code: u8) -> Option<&riak_codegen::model::Frame> {

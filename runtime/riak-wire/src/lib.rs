@@ -1,5 +1,7 @@
 //! The protobuf codec of `riak-runtime`, which re-exports all of it: use that crate instead of this one.
 //!
+//! This crate is internal. Only the items that `riak-runtime` documents are stable, under its paths.
+//!
 //! | folder | |
 //! |--|--|
 //! | [`wire`] | protobuf's wire format, with varints and the limits of decoding |
@@ -63,4 +65,4 @@ use serde_json as _;
 ///
 /// Generated code asserts this version in a constant, so code that was generated for another version does not compile,
 /// and the compiler error says what to do.
-pub const GENERATED_CODE_VERSION: u32 = 1;
+pub const GENERATED_CODE_VERSION: u32 = 2;

@@ -313,6 +313,7 @@ fn a_name_of_an_enum_that_looks_like_a_number_is_read_as_the_name() {
     struct Floor(i32);
     impl Enumeration for Floor {
         const TABLE: &'static EnumTable = &EnumTable::open("Floor", &[("1", 0)]);
+        const DECLARED_VALUES: &'static [Self] = &[Self(0)];
 
         fn number(self) -> i32 {
             self.0
@@ -320,6 +321,10 @@ fn a_name_of_an_enum_that_looks_like_a_number_is_read_as_the_name() {
 
         fn from_number(number: i32) -> Option<Self> {
             Some(Self(number))
+        }
+
+        fn from_schema_name(name: &str) -> Option<Self> {
+            (name == "1").then_some(Self(0))
         }
     }
     #[derive(Default, RiakMessage)]

@@ -16,7 +16,7 @@ use super::outbox::Outbox;
 use super::replies::Replies;
 use super::service::Service;
 use crate::operation::ErrorFrame;
-use crate::{Coded, DecodeError, Frame, Owned, Request};
+use crate::{Coded, Frame, Owned, Request};
 
 /// Responds to each request of one type with one message.
 ///
@@ -249,12 +249,12 @@ impl<R: Request + Owned, H: Handler<R>> Service for OperationService<R, H, Unary
     }
 
     fn error_flags(&self, _: Option<u8>) -> Option<u32> {
-        R::ERROR_FLAGS
+        R::OPERATION.error_flags
     }
 
     async fn call(&self, request: Frame, outbox: &mut Outbox) -> Result<(), Failure> {
         let message = outbox.decode::<R>(&request)?;
-        let is_streamed = is_streamed(&message, &request)?;
+        let is_streamed = R::OPERATION.is_streamed(&request.body)?;
         let response = self.handler.handle(message).await?;
         if !is_streamed {
             return outbox.answer(&response);
@@ -276,12 +276,12 @@ impl<R: Request + Owned, H: StreamHandler<R>> Service for OperationService<R, H,
     }
 
     fn error_flags(&self, _: Option<u8>) -> Option<u32> {
-        R::ERROR_FLAGS
+        R::OPERATION.error_flags
     }
 
     async fn call(&self, request: Frame, outbox: &mut Outbox) -> Result<(), Failure> {
         let message = outbox.decode::<R>(&request)?;
-        let mut replies = if is_streamed(&message, &request)? {
+        let mut replies = if R::OPERATION.is_streamed(&request.body)? {
             outbox.replies::<R>()
         } else {
             Replies::for_single(outbox, R::OPERATION)
@@ -289,12 +289,4 @@ impl<R: Request + Owned, H: StreamHandler<R>> Service for OperationService<R, H,
         self.handler.handle(message, &mut replies).await?;
         replies.finish().await
     }
-}
-
-/// Reports whether the response to a request is a stream.
-fn is_streamed<R: Request>(message: &R, request: &Frame) -> Result<bool, DecodeError> {
-    if R::STREAMS_BY_DEFAULT && message.asks_for_stream().is_none() {
-        return Ok(true);
-    }
-    R::OPERATION.is_streamed(&request.body)
 }

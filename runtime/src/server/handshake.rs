@@ -55,8 +55,9 @@ where
             }
             Err(Failure::Error(error)) => {
                 attempts += u32::from(is_awaited);
-                let is_reported =
-                    R::OPERATION.error_frame().is_some_and(|frame| error.push(frame, R::ERROR_FLAGS, &mut out).is_ok());
+                let is_reported = R::OPERATION
+                    .error_frame()
+                    .is_some_and(|frame| error.push(frame, R::OPERATION.error_flags, &mut out).is_ok());
                 error.close || attempts == MAX_ATTEMPTS || !is_reported
             }
             Err(Failure::Hangup) => true,

@@ -71,6 +71,10 @@ fn main() -> Result<(), Box<dyn Error>> {
         .out_dir(out.join("recipe"))
         .compile(&["shop.proto"], &[ATTRIBUTES])?;
     Config::new().out_dir(out.join("jobs")).compile(&["jobs.proto"], &["."])?;
+    Config::new()
+        .extern_path(".leases.Role", "crate::leases::Role")?
+        .out_dir(out.join("leases"))
+        .compile(&["leases.proto"], &["."])?;
     Config::new().out_dir(out.join("labels")).compile(&["labels.proto"], &["."])?;
     Config::new().out_dir(out.join("retention")).compile(&["retention.proto"], &["."])?;
     Config::new()

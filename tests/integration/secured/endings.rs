@@ -140,4 +140,4 @@ async fn a_strict_client_sees_the_end_of_the_servers_responses() {
 /// Implements no method of its service, so each request gets an error.
 struct EmptyService;
 
-impl riak_client::riak_services::RiakServerServer for EmptyService {}
+impl riak_client::riak_services::RiakServerHandler for EmptyService {}

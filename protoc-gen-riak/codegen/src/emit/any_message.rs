@@ -17,8 +17,12 @@ impl Emitter<'_> {
         let mut scope = Scope::new(&module, &self.options.runtime);
         scope.declare("AnyMessage");
         scope.declare("MessageCode");
-        let frames: Vec<_> =
-            self.schema.frames.iter().filter_map(|frame| Some((ident(&frame.variant), frame.body()?, frame))).collect();
+        let frames: Vec<_> = self
+            .schema
+            .frames
+            .iter()
+            .filter_map(|frame| Some((ident(&frame.variant), frame.message?, frame)))
+            .collect();
         let variants = frames.iter().map(|(variant, id, frame)| {
             let ty = self.message_type(&scope, *id, Form::Owned);
             let docs = line(&format!("Code {}.", frame.code));

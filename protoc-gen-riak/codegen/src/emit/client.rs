@@ -175,7 +175,9 @@ impl Emitter<'_> {
         let errors = lines(
             ["", "# Errors", "", "Returns an error if the call fails or the server responds with one."].into_iter(),
         );
-        quote!(#comment #blank #properties #errors)
+        let refusal = (!operation.rules.is_empty())
+            .then(|| line("A request is not sent if it sets a field without the fields that this field needs."));
+        quote!(#comment #blank #properties #errors #refusal)
     }
 
     /// Returns the name of a type parameter for a service's items: `letter`, or

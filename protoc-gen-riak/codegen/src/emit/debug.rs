@@ -40,7 +40,7 @@ use super::form::{Form, StructMember, member_token, struct_members};
 use super::impl_header::ImplHeader;
 use super::scope::{Scope, ident};
 use crate::ident::strip_raw;
-use crate::model::{BytesType, Field, Kind, Message, Oneof, Presence, Type};
+use crate::model::{BytesType, Field, Message, Oneof, Presence, Type};
 
 /// How `Debug` prints a field.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -81,7 +81,7 @@ impl Style {
 impl Emitter<'_> {
     /// Chooses how a field is printed.
     fn debug_style(&self, message: &Message, field: &Field, form: Form) -> Style {
-        if self.is_secret(message, field) {
+        if field.is_secret() {
             return Style::Secret;
         }
         // A derive sees only the name of a member's type, such as `Payload` in `data: Payload`. `Shown` may not accept
@@ -97,13 +97,6 @@ impl Emitter<'_> {
         // `Blob` and `bytes::Bytes` print text themselves, unlike `&[u8]` and `Vec<u8>`.
         let is_slice_or_vec = form == Form::Borrowed || field.bytes == BytesType::Vec;
         if is_slice_or_vec { Style::Text } else { Style::Derived }
-    }
-
-    /// Reports whether a field is a secret, by its kind or by protobuf's option `debug_redact`.
-    fn is_secret(&self, message: &Message, field: &Field) -> bool {
-        let redacted = &self.options.redacted;
-        field.kind == Kind::Secret
-            || !redacted.is_empty() && redacted.contains(&format!("{}.{}", message.full_name, field.name))
     }
 
     /// Reports whether the struct of a message derives `Debug`.

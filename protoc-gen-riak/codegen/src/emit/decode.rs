@@ -13,9 +13,10 @@ use super::impl_header::ImplHeader;
 use super::late_zeros::LateZeros;
 use super::number::{self, hex};
 use super::oneof::oneof_path;
-use super::read::{OneofTarget, unknown_fields};
+use super::oneof_read::{OneofReader, OneofTarget};
+use super::read::unknown_fields;
 use super::scope::{Scope, ident};
-use crate::model::{Field, Message, Oneof, Presence};
+use crate::model::{Field, Message, Presence};
 
 /// The number of required fields that one word of the bit set tracks.
 pub(super) const WORD_BITS: usize = 64;
@@ -69,11 +70,14 @@ impl Emitter<'_> {
                 }
             }
         });
+        let oneofs = oneof_targets(scope, message, form).enumerate();
+        let oneofs: Vec<_> = oneofs.map(|(index, target)| self.oneof_reader(message, index, target)).collect();
+        let constants = oneofs.iter().map(|oneof| &oneof.tags_constant);
         let mut arms: TokenStream = fields
             .iter()
             .map(|field| {
-                let bit = required.iter().position(|other| std::ptr::eq(*other, *field));
-                self.with_field_span(message, field, self.field_arms(scope, message, field, form, bit))
+                let bit = required.binary_search_by_key(&field.number, |other| other.number).ok();
+                self.with_field_span(message, field, self.field_arms(scope, message, field, form, bit, &oneofs))
             })
             .collect();
         let separate_oneofs = message.separate_oneofs.iter().map(|oneof| {
@@ -102,6 +106,7 @@ impl Emitter<'_> {
         let LateZeros { before_loop, for_each_tag, after_loop } = self.late_zeros(scope, message);
         let input = self.mut_receiver(quote!(input));
         quote! {
+            #(#constants)*
             #(#inits)*
             #before_loop
             while let #some(tag) = #input.tag(ctx)? { #for_each_tag #read }
@@ -121,16 +126,11 @@ impl Emitter<'_> {
         field: &Field,
         form: Form,
         bit: Option<usize>,
+        oneofs: &[OneofReader<'_>],
     ) -> TokenStream {
         let tag = hex(field::tag(field));
         let read = match field.presence {
-            Presence::Oneof(index) => {
-                let oneof = &message.oneofs[index];
-                let (path, member) = (oneof_path(scope, message, oneof, form), ident(&oneof.rust_name));
-                let target =
-                    OneofTarget { path: &path, place: &quote!(self.#member), unknown: &unknown_fields(scope, message) };
-                self.oneof_read(scope, message, field, oneof, target)
-            }
+            Presence::Oneof(index) => self.oneof_read(scope, message, field, &oneofs[index]),
             Presence::Map { key } => self.map_read(scope, message, field, key),
             Presence::Repeated { .. } => {
                 let unpacked_read = self.repeated_read(scope, message, field, false);
@@ -150,15 +150,17 @@ impl Emitter<'_> {
 
     /// Emits the match that reads a field of a separate oneof into `*place`. A field that the oneof does not have is
     /// not consumed.
-    pub(super) fn variants_merge(&self, scope: &Scope<'_>, message: &Message, oneof: &Oneof) -> TokenStream {
+    pub(super) fn variants_merge(&self, scope: &Scope<'_>, message: &Message) -> TokenStream {
+        let target = OneofTarget { path: quote!(Self), place: quote!(*place), unknown: quote!(unknown) };
+        let reader = self.oneof_reader(message, 0, target);
         let arms = message.fields.iter().map(|field| {
             let tag = hex(field::tag(field));
-            let target = OneofTarget { path: &quote!(Self), place: &quote!(*place), unknown: &quote!(unknown) };
-            let read = self.oneof_read(scope, message, field, oneof, target);
+            let read = self.oneof_read(scope, message, field, &reader);
             self.with_field_span(message, field, quote!(#tag => #read))
         });
-        let ok = scope.prelude("Ok");
+        let (ok, constant) = (scope.prelude("Ok"), &reader.tags_constant);
         quote! {
+            #constant
             match tag {
                 #(#arms)*
                 _ => return #ok(false),
@@ -166,6 +168,14 @@ impl Emitter<'_> {
             #ok(true)
         }
     }
+}
+
+/// Returns the members of a generated message into which its oneofs are read.
+fn oneof_targets(scope: &Scope<'_>, message: &Message, form: Form) -> impl Iterator<Item = OneofTarget> {
+    message.oneofs.iter().map(move |oneof| {
+        let (path, member) = (oneof_path(scope, message, oneof, form), ident(&oneof.rust_name));
+        OneofTarget { path, place: quote!(self.#member), unknown: unknown_fields(scope, message) }
+    })
 }
 
 /// Emits the `merge` body of a message in another encoding than protobuf, which stores all bytes. `input` is the reader.

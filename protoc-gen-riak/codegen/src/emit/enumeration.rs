@@ -48,10 +48,9 @@ fn closed_enum(emitter: &Emitter<'_>, scope: &Scope<'_>, item: &Enum) -> TokenSt
         let attributes = emitter.member_attributes(&item.full_name, &value.name, Form::Owned);
         quote!(#docs #deprecated #default #attributes #name = #number,)
     });
+    let by_number: BTreeMap<i32, &EnumValue> = values.iter().map(|value| (value.number, *value)).collect();
     let constants = aliases.iter().map(|alias| {
-        let name = ident(&alias.rust_name);
-        let target = values.iter().find(|value| value.number == alias.number);
-        let target = target.map(|value| ident(&value.rust_name));
+        let (name, target) = (ident(&alias.rust_name), ident(&by_number[&alias.number].rust_name));
         let docs = docs_or(&alias.docs, &format!("Alias of the value {}.", alias.number));
         let deprecated = deprecated(alias.deprecated);
         quote! {
@@ -113,6 +112,10 @@ fn enumeration_impl(
         let (name, value) = (&value.name, &by_number[&value.number]);
         quote!(#name => #some(#value),)
     });
+    let open_impl = (!item.closed).then(|| {
+        let open = scope.wire("OpenEnumeration");
+        quote!(impl #open for #name {})
+    });
     quote! {
         impl #enumeration for #name {
             const DECLARED_VALUES: &'static [Self] = &[#(#declared),*];
@@ -133,6 +136,8 @@ fn enumeration_impl(
                 match schema_name { #(#from_name)* _ => #none, }
             }
         }
+
+        #open_impl
     }
 }
 

@@ -1,7 +1,5 @@
 //! A constant for each extension, and the `Extensible` impls of messages.
 
-use std::collections::BTreeSet;
-
 use proc_macro2::TokenStream;
 use quote::quote;
 
@@ -12,44 +10,14 @@ use super::form::{Form, field_codec, unknown_fields_member};
 use super::number::hex;
 use super::scope::{Scope, ident};
 use super::write::write_field;
-use crate::model::{Field, Literal, Message, MessageId, Presence, RustPath, Type};
-
-/// The extensions of a schema.
-#[derive(Clone, Debug, Default)]
-#[non_exhaustive]
-pub struct Extensions {
-    /// The full names of the messages that declare extension ranges and store unknown fields.
-    pub extensible: BTreeSet<String>,
-    /// The extensions to emit.
-    pub declared: Vec<Extension>,
-}
-
-/// An extension.
-#[derive(Clone, Debug, PartialEq)]
-pub struct Extension {
-    /// The message that is extended.
-    pub message: MessageId,
-    /// The location of the extension's constant.
-    pub path: RustPath,
-    /// The field, under its full name.
-    pub field: Field,
-}
-
-/// Compares the printed form, because a default may be NaN.
-impl PartialEq for Extensions {
-    fn eq(&self, other: &Self) -> bool {
-        format!("{self:?}") == format!("{other:?}")
-    }
-}
-
-impl Eq for Extensions {}
+use crate::model::{Extension, Field, Literal, Message, Presence};
 
 impl Emitter<'_> {
     /// Returns the extensions that are declared in a module.
     pub(super) fn extensions_in(&self, module: &[String]) -> impl Iterator<Item = &Extension> {
-        self.options.extensions.declared.iter().filter(move |Extension { message, path, .. }| {
-            let extended = &self.schema.message(*message).full_name;
-            path.module == module && self.options.extensions.extensible.contains(extended)
+        let extensions = self.schema.extensions.iter();
+        extensions.filter(move |extension| {
+            extension.path.module == module && self.schema.message(extension.message).extensible
         })
     }
 
@@ -70,7 +38,7 @@ impl Emitter<'_> {
         let packed_tag = (is_repeated && packable(field.ty)).then(|| hex(field::packed_tag(field)));
         let tags = std::iter::once(hex(field::tag(field))).chain(packed_tag);
         let (read, write) = (self.extension_read(scope, field, is_repeated), write_field(scope, field, &quote!(value)));
-        let needs_no_tag = Shape::of(field.ty) == Shape::Scalar && !is_repeated && !self.is_closed_enum(field);
+        let needs_no_tag = Shape::of(field.ty) == Shape::Scalar && !is_repeated && !self.may_be_closed_enum(field);
         // The lifetimes of the call need a closure. Clippy reports the closure as redundant unless a parameter has a type.
         let tag = if needs_no_tag { quote!(_) } else { quote!(tag: u32) };
         let default = field.default.as_ref().map(|default| self.extension_default(scope, field, default));
@@ -89,12 +57,7 @@ impl Emitter<'_> {
 
     /// Emits a comment about a default, and the call that sets it.
     fn extension_default(&self, scope: &Scope<'_>, field: &Field, default: &Literal) -> (TokenStream, TokenStream) {
-        let (value, text) = self.default_value(scope, field, default);
-        let value = match field.ty {
-            Type::Bytes => quote!(#value.as_slice().into()),
-            Type::String => quote!(#value.into()),
-            _ => value,
-        };
+        let (value, text) = self.owned_default_value(scope, field, default);
         (lines(["", &format!("Its default is {text}.")].into_iter()), quote!(.default(|| Some(#value))))
     }
 
@@ -106,7 +69,7 @@ impl Emitter<'_> {
             let function = scope.wire(&format!("read_{kind}_{}", shape.name()));
             return quote!(#function(tag, value, input, ctx));
         }
-        let (unpacked_read, packed_read) = if self.is_closed_enum(field) {
+        let (unpacked_read, packed_read) = if self.may_be_closed_enum(field) {
             let [single, repeated, packed, ignore] =
                 ["read_closed", "read_repeated_closed", "read_packed_closed", "Ignore"].map(|name| scope.wire(name));
             if !is_repeated {
@@ -131,8 +94,7 @@ impl Emitter<'_> {
 
     /// Emits the `Extensible` impl of one form of a message.
     pub(super) fn extensible_impl(&self, scope: &Scope<'_>, message: &Message, form: Form) -> TokenStream {
-        let is_extensible = self.options.extensions.extensible.contains(&message.full_name);
-        let Some(unknown) = unknown_fields_member(message).filter(|_| is_extensible) else {
+        let Some(unknown) = unknown_fields_member(message).filter(|_| message.extensible) else {
             return TokenStream::new();
         };
         let (name, lifetime) = (form.name(message), form.anonymous_lifetime());

@@ -24,7 +24,6 @@ impl Emitter<'_> {
         for service in &file.services {
             scope.declare(&service.name);
             scope.declare(&service.server_name);
-            scope.declare(&self.trait_name(service));
             scope.declare(&service.dispatcher_name);
             for operation in &service.operations {
                 scope.declare(&operation.answer_name);
@@ -149,6 +148,6 @@ impl Emitter<'_> {
         let path = &message.path;
         let module = || path.module.iter().chain([&message.nested_module]).cloned().collect::<Vec<_>>();
         !(message.messages.is_empty() && message.enums.is_empty() && message.oneofs.is_empty())
-            || !self.options.extensions.declared.is_empty() && self.extensions_in(&module()).next().is_some()
+            || !self.schema.extensions.is_empty() && self.extensions_in(&module()).next().is_some()
     }
 }

@@ -10,8 +10,11 @@ use super::Emitter;
 #[cfg(feature = "files")]
 use super::Items;
 use super::accessors::{self, Accessor};
+#[cfg(feature = "files")]
 use super::attributes::REDUNDANT_MESSAGE_DERIVES;
-use super::docs::{code_span, deprecated, docs, docs_or, line, link};
+#[cfg(feature = "files")]
+use super::docs::link;
+use super::docs::{code_span, deprecated, docs, docs_or, line};
 use super::form::{
     Form, StructMember, member, phantom_member, struct_members, unknown_fields_member, unknown_fields_type,
 };
@@ -32,6 +35,7 @@ impl Emitter<'_> {
             if form == Form::Owned {
                 items.add(self.inherent_impl(scope, message));
             }
+            items.add(self.default_impl(scope, message, form));
             items.add(self.debug_impl(scope, message, form));
             items.add(self.message_impl(scope, message, form));
             items.add(self.decode_impl(scope, message, form));
@@ -61,6 +65,7 @@ impl Emitter<'_> {
         form == Form::Owned || !self.options.owned || self.options.lints
     }
 
+    #[cfg(feature = "files")]
     fn struct_item(&self, scope: &Scope<'_>, message: &Message, form: Form) -> TokenStream {
         let (name, generics) = (form.name(message), form.generics());
         let docs = if self.has_docs(form) {
@@ -73,12 +78,13 @@ impl Emitter<'_> {
         };
         let deprecated = deprecated(message.deprecated);
         let debug = self.derives_debug(message, form).then(|| quote!(Debug,));
+        let default = self.derives_default(message).then(|| quote!(Default,));
         let attributes = self.type_attributes(&message.full_name, REDUNDANT_MESSAGE_DERIVES, form);
         let members = self.members(scope, message, form);
         quote! {
             #docs
             #deprecated
-            #[derive(Clone, #debug Default, PartialEq)]
+            #[derive(Clone, #debug #default PartialEq)]
             #attributes
             pub struct #name #generics { #members }
         }
@@ -221,6 +227,22 @@ impl Emitter<'_> {
                 (quote!(#ty::#value), format!("`{}`", item.values[*index].name))
             }
         }
+    }
+
+    /// Like [`default_value`](Self::default_value), but text and bytes are converted to the type of the owned form.
+    pub(super) fn owned_default_value(
+        &self,
+        scope: &Scope<'_>,
+        field: &Field,
+        default: &Value,
+    ) -> (TokenStream, String) {
+        let (value, text) = self.default_value(scope, field, default);
+        let value = match field.ty {
+            Type::Bytes => quote!(#value.as_slice().into()),
+            Type::String => quote!(#value.into()),
+            _ => value,
+        };
+        (value, text)
     }
 
     /// Emits the `Coded` impl of one form.

@@ -23,6 +23,8 @@ mod conversion;
 mod debug;
 mod declared;
 mod decode;
+#[cfg(feature = "files")]
+mod default;
 mod derive;
 mod docs;
 mod encode;
@@ -45,6 +47,7 @@ mod message;
 mod message_code;
 mod number;
 mod oneof;
+mod oneof_read;
 mod operation;
 #[cfg(feature = "files")]
 mod part;
@@ -66,27 +69,20 @@ mod where_clause;
 mod write;
 
 pub use declared::{Declared, Pairing};
-pub use derive::{
-    Asked, derive_enumeration, derive_message, derive_message_with_table, derive_oneof, derive_oneof_with_table,
-    derive_request, derive_request_with_alternatives, derive_request_with_error,
-};
+pub use derive::{Responses, derive_enumeration, derive_message, derive_oneof, derive_request};
 #[cfg(feature = "files")]
-pub use extension::{Extension, Extensions};
-#[cfg(feature = "files")]
-pub use part::{Items, Module, Modules, Part};
-pub use table::{Json, have_common_name, table_field};
-#[doc(hidden)]
+pub use part::{Items, Modules, Part};
+pub use table::{have_common_name, table_field};
 pub use where_clause::disambiguate_where;
 
-use std::collections::{BTreeSet, HashSet};
+use std::collections::HashSet;
 
 use proc_macro2::TokenStream;
 
 use crate::model::{MessageId, Schema};
 
-/// The options of the emitter.
+/// The settings that choose which code is emitted. All facts about the schema are in the model.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 #[expect(clippy::struct_excessive_bools, reason = "switches that do not depend on one another")]
 pub struct Options {
     /// The path of the runtime crate, `::riak_runtime` by default.
@@ -112,14 +108,8 @@ pub struct Options {
     pub lints: bool,
     /// The crate feature that gates tables for JSON, if any.
     pub json_feature: Option<String>,
-    /// The data for JSON tables that the model does not have. If `None`, no tables are emitted.
-    pub json: Option<Json>,
-    /// The full names of the fields that logs must not contain, in addition to those whose kind is
-    /// [`Secret`](crate::model::Kind::Secret). Fields of any type and kind can be among them.
-    pub redacted: BTreeSet<String>,
-    /// The extensions.
-    #[cfg(feature = "files")]
-    pub extensions: Extensions,
+    /// Whether to emit the tables for JSON and the text format.
+    pub json: bool,
 }
 
 impl Default for Options {
@@ -136,10 +126,7 @@ impl Default for Options {
             server_feature: None,
             lints: false,
             json_feature: None,
-            json: None,
-            redacted: BTreeSet::new(),
-            #[cfg(feature = "files")]
-            extensions: Extensions::default(),
+            json: false,
         }
     }
 }
@@ -166,6 +153,6 @@ impl Emitter<'_> {
     /// Reports whether to emit the enum of all messages, which must have at least one variant.
     #[cfg(feature = "files")]
     fn has_any_message(&self) -> bool {
-        self.has_frames() && self.schema.frames.iter().any(|frame| frame.body().is_some())
+        self.has_frames() && self.schema.frames.iter().any(|frame| frame.message.is_some())
     }
 }

@@ -8,7 +8,9 @@ use quote::{ToTokens, quote};
 use super::Emitter;
 use super::form::{Form, member};
 use super::scope::{Scope, ident};
-use crate::model::{Field, Kind, Message, MessageId, Mode, Operation, Presence, Retry, Service, Type};
+use crate::model::{
+    Field, FieldRule, FieldTest, Kind, Message, MessageId, Mode, Operation, Presence, Retry, Service, Type,
+};
 
 /// The properties of an operation's responses, as expressions. `None` means the default of the runtime's type
 /// `Operation`.
@@ -17,6 +19,8 @@ pub(super) struct ResponseExprs {
     pub(super) response: TokenStream,
     pub(super) alternatives: Option<TokenStream>,
     pub(super) error: Option<TokenStream>,
+    /// The number of the error frame's field for flags.
+    pub(super) error_flags: Option<TokenStream>,
     pub(super) mode: Option<TokenStream>,
 }
 
@@ -33,8 +37,6 @@ impl Emitter<'_> {
         let constant = self.operation_constant(scope, service, operation);
         let operation_type = scope.runtime("Operation");
         let (as_owned, methods) = (as_owned(scope), self.request_methods(scope, operation, Form::Owned));
-        let constants = self.request_constants(scope, operation);
-        let error_flags = self.error_flags(scope, service).map(|field| error_flags_constant(scope, &field));
         let borrowed = self.options.borrowed.then(|| {
             let message = self.schema.message(operation.request);
             let view = scope.sibling_path(&message.path, &message.ref_name);
@@ -44,8 +46,6 @@ impl Emitter<'_> {
                     type Owned = #owned;
                     type Response = #response;
                     const OPERATION: &'static #operation_type = <#owned as #request>::OPERATION;
-                    #error_flags
-                    #constants
                     #methods
                 }
             }
@@ -58,8 +58,6 @@ impl Emitter<'_> {
                 type Owned = Self;
                 type Response = #response;
                 const OPERATION: &'static #operation_type = &#constant;
-                #error_flags
-                #constants
                 #as_owned
                 #methods
             }
@@ -84,33 +82,6 @@ impl Emitter<'_> {
         Some(quote!(
             const _: () = ::core::assert!(<#ty as #coded>::CODE == #code, #text);
         ))
-    }
-
-    /// Emits the constants of `Request` that depend on the request's fields, unless they have their defaults.
-    pub(super) fn request_constants(&self, scope: &Scope<'_>, operation: &Operation) -> TokenStream {
-        let fields = &self.schema.message(operation.request).fields;
-        let encoding = operation.timeout.and_then(|index| match fields[index].ty {
-            Type::Sint32 | Type::Sint64 => Some(quote!(Zigzag)),
-            Type::Fixed32 | Type::Sfixed32 => Some(quote!(Fixed32)),
-            Type::Fixed64 | Type::Sfixed64 => Some(quote!(Fixed64)),
-            _ => None,
-        });
-        let encoding = encoding.map(|variant| {
-            let ty = scope.item("operation", "IntegerEncoding");
-            quote!(const TIMEOUT_ENCODING: #ty = #ty::#variant;)
-        });
-        let streams = self.streams_by_default(operation).then(|| {
-            quote!(
-                const STREAMS_BY_DEFAULT: bool = true;
-            )
-        });
-        quote!(#encoding #streams)
-    }
-
-    /// Reports whether a request asks for a stream if its field for that is absent.
-    pub(super) fn streams_by_default(&self, operation: &Operation) -> bool {
-        let Mode::Conditional { stream_if, .. } = operation.mode else { return false };
-        is_true_by_default(&self.schema.message(operation.request).fields[stream_if])
     }
 
     /// Emits the methods of `Request` that depend on the request's fields.
@@ -139,6 +110,7 @@ impl Emitter<'_> {
             response: quote!(#response),
             alternatives: (!operation.alternatives.is_empty()).then(|| quote!(&[#(#alternatives),*])),
             error: self.error_frame(scope, service),
+            error_flags: self.error_flags(scope, service),
             mode: self.mode(scope, operation),
         };
         self.operation(scope, &name, operation, &responses)
@@ -152,7 +124,7 @@ impl Emitter<'_> {
         operation: &Operation,
         responses: &ResponseExprs,
     ) -> TokenStream {
-        let ResponseExprs { response, alternatives, error, mode } = responses;
+        let ResponseExprs { response, alternatives, error, error_flags, mode } = responses;
         let operation_type = scope.runtime("Operation");
         let request = Literal::u8_unsuffixed(operation.request_code);
         let some = scope.prelude("Some");
@@ -165,11 +137,12 @@ impl Emitter<'_> {
         properties.extend(operation.handshake.then(|| quote!(handshake: true,)));
         properties.extend(operation.since.as_ref().map(|since| quote!(since: #some(#since),)));
         properties.extend(operation.served_by.as_ref().map(|part| quote!(served_by: #some(#part),)));
-        properties.extend(operation.timeout.map(|index| {
-            let number = self.schema.message(operation.request).fields[index].number;
-            let number = Literal::u32_unsuffixed(number);
-            quote!(timeout: #some(#number),)
-        }));
+        let fields = &self.schema.message(operation.request).fields;
+        properties.extend(operation.timeout.map(|index| timeout_properties(scope, &fields[index])));
+        properties.extend(operation.streams_by_default(self.schema).then(|| quote!(streams_by_default: true,)));
+        properties.extend(error_flags.as_ref().map(|number| quote!(error_flags: #some(#number),)));
+        let rules = operation.rules.iter().map(|rule| field_rule(scope, rule));
+        properties.extend((!operation.rules.is_empty()).then(|| quote!(rules: &[#(#rules),*],)));
         let (alternatives, error, mode) = (
             alternatives.as_ref().map(|alternatives| quote!(alternatives: #alternatives,)),
             error.as_ref().map(|error| quote!(error: #some(#error),)),
@@ -209,8 +182,7 @@ impl Emitter<'_> {
         let Some(error) = service.error else {
             return service.has_default_error().then(|| default_error_flags(scope));
         };
-        let mut fields = self.schema.message(error.message).fields.iter();
-        let number = fields.find(|field| field.kind == Kind::ErrorFlags)?.number;
+        let number = self.schema.message(error.message).fields[error.flags?].number;
         Some(Literal::u32_unsuffixed(number).to_token_stream())
     }
 
@@ -221,14 +193,12 @@ impl Emitter<'_> {
         let code = Literal::u8_unsuffixed(code);
         let end = match operation.mode {
             Mode::Unary => None,
-            Mode::Stream { done } | Mode::Conditional { done, .. } => {
-                if let Some(regular) = self.schema.message(operation.response).fields.get(done) {
-                    let mut fields = self.schema.message(message).fields.iter();
-                    let flag = fields.find(|field| field.name == regular.name && field.ty == Type::Bool);
-                    flag.map(|flag| stream_end(scope, Some(flag)))
-                } else {
-                    Some(stream_end(scope, None))
-                }
+            Mode::Stream { done: None } | Mode::Conditional { done: None, .. } => Some(stream_end(scope, None)),
+            Mode::Stream { done: Some(done) } | Mode::Conditional { done: Some(done), .. } => {
+                let regular = &self.schema.message(operation.response).fields[done];
+                let mut fields = self.schema.message(message).fields.iter();
+                let flag = fields.find(|field| field.name == regular.name && field.ty == Type::Bool);
+                flag.map(|flag| stream_end(scope, Some(flag)))
             }
         };
         let end = option_expr(scope, end);
@@ -236,7 +206,8 @@ impl Emitter<'_> {
     }
 
     fn mode(&self, scope: &Scope<'_>, operation: &Operation) -> Option<TokenStream> {
-        let end = |done: usize| stream_end(scope, self.schema.message(operation.response).fields.get(done));
+        let fields = &self.schema.message(operation.response).fields;
+        let end = |done: Option<usize>| stream_end(scope, done.map(|index| &fields[index]));
         self.mode_with(scope, operation, end)
     }
 
@@ -246,7 +217,7 @@ impl Emitter<'_> {
         &self,
         scope: &Scope<'_>,
         operation: &Operation,
-        end: impl Fn(usize) -> TokenStream,
+        end: impl Fn(Option<usize>) -> TokenStream,
     ) -> Option<TokenStream> {
         let mode = || scope.item("operation", "Mode");
         match operation.mode {
@@ -285,10 +256,35 @@ pub(super) fn default_error_flags(scope: &Scope<'_>) -> TokenStream {
     quote!(#flags::DEFAULT_FIELD)
 }
 
-/// Emits `Request::ERROR_FLAGS`.
-pub(super) fn error_flags_constant(scope: &Scope<'_>, field: &TokenStream) -> TokenStream {
-    let (option, some) = (scope.prelude("Option"), scope.prelude("Some"));
-    quote!(const ERROR_FLAGS: #option<u32> = #some(#field);)
+/// Emits the number of the request's field for the server's timeout, and its encoding unless that is a plain varint.
+fn timeout_properties(scope: &Scope<'_>, field: &Field) -> TokenStream {
+    let encoding = match field.ty {
+        Type::Sint32 | Type::Sint64 => Some(quote!(Zigzag)),
+        Type::Fixed32 | Type::Sfixed32 => Some(quote!(Fixed32)),
+        Type::Fixed64 | Type::Sfixed64 => Some(quote!(Fixed64)),
+        _ => None,
+    };
+    let encoding = encoding.map(|variant| {
+        let ty = scope.item("operation", "IntegerEncoding");
+        quote!(timeout_encoding: #ty::#variant,)
+    });
+    let (some, number) = (scope.prelude("Some"), Literal::u32_unsuffixed(field.number));
+    quote!(timeout: #some(#number), #encoding)
+}
+
+/// Emits an expression of type `FieldRule`.
+fn field_rule(scope: &Scope<'_>, FieldRule { if_set, needs, reason }: &FieldRule) -> TokenStream {
+    let [rule_type, test_type] = ["FieldRule", "FieldTest"].map(|name| scope.item("operation", name));
+    let test = |test: &FieldTest| {
+        let (variant, number) = match *test {
+            FieldTest::Present(number) => (quote!(Present), number),
+            FieldTest::NonZero(number) => (quote!(NonZero), number),
+        };
+        let number = Literal::u32_unsuffixed(number);
+        quote!(#test_type::#variant(#number))
+    };
+    let (if_set, needs) = (if_set.iter().map(test), needs.iter().map(test));
+    quote!(#rule_type { if_set: &[#(#if_set),*], needs: &[#(#needs),*], reason: #reason })
 }
 
 /// Emits an expression of type `Option`.
@@ -303,12 +299,8 @@ pub(super) fn stream_end(scope: &Scope<'_>, flag: Option<&Field>) -> TokenStream
     let end = scope.item("operation", "StreamEnd");
     let Some(field) = flag else { return quote!(#end::NO_FLAG) };
     let number = Literal::u32_unsuffixed(field.number);
-    let when_absent = is_true_by_default(field);
+    let when_absent = field.is_true_by_default();
     quote!(#end { field: #number, when_absent: #when_absent })
-}
-
-fn is_true_by_default(field: &Field) -> bool {
-    matches!(field.default, Some(crate::model::Literal::Bool(true)))
 }
 
 /// Emits `Request::as_owned` of an owned form.

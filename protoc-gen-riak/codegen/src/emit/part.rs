@@ -11,18 +11,6 @@ use super::root::ModuleTree;
 use super::{Emitter, Options};
 use crate::model::{MessageId, Schema};
 
-/// One module of the output.
-#[derive(Clone, Debug)]
-pub struct Module {
-    /// The path of the module: `["google", "protobuf", "any"]` is
-    /// `google/protobuf/any.rs`. Empty for the root, `mod.rs`.
-    pub path: Vec<String>,
-    /// The schema file that the module was made from, if any.
-    pub source: Option<String>,
-    /// The contents of the module.
-    pub tokens: TokenStream,
-}
-
 /// Identifies a module of the output.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Part {
@@ -67,7 +55,8 @@ impl Part {
         }
     }
 
-    /// Returns the path of the module, as in [`Module::path`].
+    /// Returns the path of the module: `["google", "protobuf", "any"]` is `google/protobuf/any.rs`. Empty for the root,
+    /// `mod.rs`.
     #[must_use]
     pub fn path(self, schema: &Schema) -> Vec<String> {
         match self {
@@ -85,14 +74,6 @@ impl Part {
             Self::File(index) => Some(&schema.files[index].name),
             Self::MessageCode | Self::AnyMessage | Self::Root => None,
         }
-    }
-
-    /// Emits the module as a whole. [`Modules`] emits many modules in less time and memory.
-    #[must_use]
-    pub fn emit(self, schema: &Schema, options: &Options) -> Module {
-        let mut tokens = TokenStream::new();
-        Modules::new(schema, options).emit(self, &mut tokens);
-        Module { path: self.path(schema), source: self.source(schema).map(str::to_owned), tokens }
     }
 }
 

@@ -14,18 +14,7 @@ use super::field::{self, Shape};
 use super::form::{Form, codec, field_codec, member, unknown_fields_member};
 use super::number::hex;
 use super::scope::{Scope, ident};
-use crate::model::{Field, Message, MessageId, Oneof, Presence, Schema, Type};
-
-/// The destination of a decoded oneof.
-#[derive(Clone, Copy)]
-pub(super) struct OneofTarget<'s> {
-    /// The path of the oneof's enum.
-    pub(super) path: &'s TokenStream,
-    /// The place expression of the `Option` that holds the oneof.
-    pub(super) place: &'s TokenStream,
-    /// The expression for the collection of unknown fields.
-    pub(super) unknown: &'s TokenStream,
-}
+use crate::model::{Field, Message, MessageId, Presence, Schema, Type};
 
 impl Emitter<'_> {
     /// Emits the match arm of a field with at most one value, outside a oneof.
@@ -45,7 +34,7 @@ impl Emitter<'_> {
         let mark_found = missing.as_ref().map(|(word, bit)| quote!(#word &= !#bit;));
         let wrap = |value: TokenStream| if is_optional { quote!(#some(#value)) } else { value };
         match Shape::of(field.ty) {
-            Shape::Scalar if self.is_closed_enum(field) => {
+            Shape::Scalar if self.may_be_closed_enum(field) => {
                 let read = closed_read(scope, message, field, &unknown_fields(scope, message));
                 let set = wrap(quote!(value));
                 quote! {
@@ -86,7 +75,7 @@ impl Emitter<'_> {
         let tag = hex(if packed { field::packed_tag(field) } else { field::tag(field) });
         let member = member(field);
         match Shape::of(field.ty) {
-            Shape::Scalar if self.is_closed_enum(field) => {
+            Shape::Scalar if self.may_be_closed_enum(field) => {
                 let function = if packed { "read_packed_closed" } else { "read_repeated_closed" };
                 let unknown = unknown_fields(scope, message);
                 let function = scope.wire(function);
@@ -113,7 +102,7 @@ impl Emitter<'_> {
         let member = member(field);
         let [key_tag, value_tag] = field::entry_tags(key, field.ty).map(hex);
         let key_codec = codec(scope, key);
-        if self.is_closed_enum(field) {
+        if self.may_be_closed_enum(field) {
             let function = scope.wire("read_map_closed");
             let unknown = unknown_fields(scope, message);
             let read = quote! {
@@ -133,69 +122,16 @@ impl Emitter<'_> {
         quote!(#read?,)
     }
 
-    /// Emits the expression that reads a member of a oneof. If the input has several members, the last one wins. A
-    /// message that occurs again is merged.
-    pub(super) fn oneof_read(
-        &self,
-        scope: &Scope<'_>,
-        message: &Message,
-        field: &Field,
-        oneof: &Oneof,
-        OneofTarget { path, place, unknown }: OneofTarget<'_>,
-    ) -> TokenStream {
-        let tag = hex(field::tag(field));
-        let variant = oneof
-            .variants
-            .iter()
-            .find(|(index, _)| std::ptr::eq(&raw const message.fields[*index], field))
-            .map(|(_, variant)| ident(variant));
-        let some = scope.prelude("Some");
-        let forget = self.forget_missing(message, oneof, field);
-        match Shape::of(field.ty) {
-            Shape::Scalar if self.is_closed_enum(field) => {
-                let read = closed_read(scope, message, field, unknown);
-                quote!(if let #some(value) = #read? { #place = #some(#path::#variant(value)); #forget },)
-            }
-            Shape::Scalar => {
-                let codec = scope.as_trait(field_codec(scope, field), "Reads");
-                let read = value_read(&codec, message, field);
-                let set = quote!(#place = #some(#path::#variant(#read?)));
-                if forget.is_some() { quote!({ #set; #forget },) } else { quote!(#set,) }
-            }
-            shape => {
-                let function = scope.wire(&format!("read_{}", shape.name()));
-                let replace = scope.wire(&format!("read_member_{}", shape.name()));
-                quote! {
-                    if let #some(#path::#variant(value)) = &mut #place {
-                        #function(#tag, value, true, &mut input, ctx)?;
-                    } else {
-                        #replace(#tag, &mut #place, #path::#variant, &mut input, ctx)?;
-                        #forget
-                    },
-                }
-            }
-        }
-    }
-
-    /// Emits the statement that discards the recorded missing fields of the oneof's other members, because `field`
-    /// replaces them. Returns `None` if the other members have no required fields.
-    fn forget_missing(&self, message: &Message, oneof: &Oneof, field: &Field) -> Option<TokenStream> {
-        let others = oneof.variants.iter().map(|(index, _)| &message.fields[*index]);
-        let tags: Vec<Literal> = others
-            .filter(|other| !std::ptr::eq(*other, field) && self.has_required(other.ty))
-            .map(|other| hex(field::tag(other)))
-            .collect();
-        (!tags.is_empty()).then(|| quote!(ctx.forget(&[#(#tags),*]);))
-    }
-
-    /// Reports whether a message or any message nested in it has required fields.
-    fn has_required(&self, ty: Type) -> bool {
-        matches!(ty, Type::Message(id) | Type::Group(id) if self.with_required_fields.contains(&id))
-    }
-
-    /// Reports whether a field's type is a closed enum.
-    pub(super) fn is_closed_enum(&self, field: &Field) -> bool {
-        matches!(field.ty, Type::Enum(id) if self.schema.enumeration(id).closed)
+    /// Reports whether the Rust type of a field may be a closed enum, so that an unknown number is kept among the unknown
+    /// fields. The code that does so also reads open enums.
+    ///
+    /// An enum of another crate may be derived, and closed although the schema declares it open. If its field is
+    /// implicit, a missing value would look like the default. So that field is read as an open enum, which does not
+    /// compile for a closed one.
+    pub(super) fn may_be_closed_enum(&self, field: &Field) -> bool {
+        let Type::Enum(id) = field.ty else { return false };
+        let item = self.schema.enumeration(id);
+        item.closed || item.path.root.is_some() && field.presence != Presence::Implicit
     }
 }
 
@@ -226,7 +162,7 @@ pub(super) fn messages_with_required_fields(schema: &Schema) -> HashSet<MessageI
 }
 
 /// Emits the expression that reads a single value. An error about text names the field.
-fn value_read(codec: &TokenStream, message: &Message, field: &Field) -> TokenStream {
+pub(super) fn value_read(codec: &TokenStream, message: &Message, field: &Field) -> TokenStream {
     if field.ty != Type::String {
         return quote!(#codec::read(&mut input, ctx));
     }
@@ -249,7 +185,7 @@ fn match_arm(tag: &Literal, action: &TokenStream, mark_found: Option<&TokenStrea
 }
 
 /// Emits the expression that reads the number of a closed enum. An unknown number is stored in the unknown fields.
-fn closed_read(scope: &Scope<'_>, message: &Message, field: &Field, unknown: &TokenStream) -> TokenStream {
+pub(super) fn closed_read(scope: &Scope<'_>, message: &Message, field: &Field, unknown: &TokenStream) -> TokenStream {
     let tag = hex(field::tag(field));
     if field.presence == Presence::Required {
         let (function, name) = (scope.wire("read_required_closed"), format!("{}.{}", message.full_name, field.name));

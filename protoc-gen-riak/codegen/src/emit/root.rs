@@ -15,7 +15,7 @@ use crate::model::{Docs, Schema};
 
 /// The version of the runtime's interface that the emitted code uses. The emitted code compares it with the runtime's
 /// `GENERATED_CODE_VERSION`.
-const GENERATED_CODE_VERSION: u32 = 1;
+const GENERATED_CODE_VERSION: u32 = 2;
 
 /// A module and its submodules: the module of a schema file, or a directory of modules.
 #[derive(Default)]

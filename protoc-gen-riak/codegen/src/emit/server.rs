@@ -25,7 +25,7 @@ impl Emitter<'_> {
         let gate = gate(feature);
         scope.gated_by_feature(feature, || {
             let [send, sync] = ["Send", "Sync"].map(|name| scope.prelude(name));
-            let name = ident(&self.trait_name(service));
+            let name = ident(&service.server_name);
             let docs = docs_or(&service.docs, &format!("The service `{}`.", service.name));
             let blank = line("");
             let default_docs = line("By default, each method responds with the error \"Unknown message code\".");
@@ -38,12 +38,6 @@ impl Emitter<'_> {
             let methods = service.operations.iter().map(|operation| self.server_methods(scope, &name, operation));
             let dispatcher = self.dispatcher(scope, service);
             let replies = self.reply_impls(scope, service);
-            let alias = ident(&service.server_name);
-            let alias = (alias != name).then(|| {
-                let docs = line(&format!("An alias of [`{name}`]."));
-                let allow = (!self.options.lints).then(|| quote!(#[allow(unused_imports)]));
-                quote!(#docs #[doc(hidden)] #gate #allow pub use self::#name as #alias;)
-            });
             quote! {
                 #docs
                 #blank
@@ -53,25 +47,10 @@ impl Emitter<'_> {
                 #deprecated
                 pub trait #name: #send + #sync + 'static { #(#methods)* }
 
-                #alias
                 #dispatcher
                 #replies
             }
         })
-    }
-
-    /// Returns the name of a service's trait: its [`Service::server_name`], but `RiakServerHandler` in place of
-    /// `RiakServerServer`.
-    pub(super) fn trait_name(&self, service: &Service) -> String {
-        let without_suffix = service.server_name.strip_suffix("Server").filter(|name| name.ends_with("Server"));
-        let Some(name) = without_suffix.map(|name| format!("{name}Handler")) else {
-            return service.server_name.clone();
-        };
-        let schema = self.schema;
-        let is_taken = schema.messages.iter().any(|message| [&message.path.name, &message.ref_name].contains(&&name))
-            || schema.enums.iter().any(|item| item.path.name == name)
-            || schema.services().any(|other| [&other.name, &other.dispatcher_name].contains(&&name));
-        if is_taken { service.server_name.clone() } else { name }
     }
 
     fn server_methods(&self, scope: &Scope<'_>, server: &Ident, operation: &Operation) -> TokenStream {
@@ -168,7 +147,7 @@ impl Emitter<'_> {
 
     fn dispatcher(&self, scope: &Scope<'_>, service: &Service) -> TokenStream {
         let gate = gate(self.options.server_feature.as_deref());
-        let (server, name) = (ident(&self.trait_name(service)), ident(&service.dispatcher_name));
+        let (server, name) = (ident(&service.server_name), ident(&service.dispatcher_name));
         let handler = self.parameter(service, "S");
         let item = |name| scope.item("server", name);
         let [service_trait, outbox, failure, unserved] = ["Service", "Outbox", "Failure", "unserved"].map(item);
@@ -190,10 +169,8 @@ impl Emitter<'_> {
         } else {
             quote!(match request.code { #(#arms)* code => #unserved(code).await, })
         };
-        let docs = line(&format!(
-            "Serves a [`{}`]: passes each request to its method by message code.",
-            self.trait_name(service)
-        ));
+        let docs =
+            line(&format!("Serves a [`{}`]: passes each request to its method by message code.", service.server_name));
         quote! {
             #docs
             #gate
@@ -243,8 +220,11 @@ impl Emitter<'_> {
                 let stream = stream(&with_suffix(&operation.rust_name, "_stream"));
                 let some = scope.prelude("Some");
                 let request_trait = scope.runtime("Request");
-                let is_stream =
-                    if self.streams_by_default(operation) { quote!(!= #some(false)) } else { quote!(== #some(true)) };
+                let is_stream = if operation.streams_by_default(self.schema) {
+                    quote!(!= #some(false))
+                } else {
+                    quote!(== #some(true))
+                };
                 quote! {
                     if #request_trait::asks_for_stream(&request) #is_stream { #stream } else { #unary }
                 }

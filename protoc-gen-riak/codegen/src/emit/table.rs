@@ -3,8 +3,7 @@
 //! Invariant: the fields of a table are in ascending order of their numbers, and the fields of a oneof are in a
 //! separate list.
 
-use std::borrow::Cow;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use proc_macro2::{Literal, TokenStream};
 use quote::{ToTokens as _, quote};
@@ -13,17 +12,16 @@ use super::field::by_number;
 use super::form::Form;
 use super::scope::{Scope, gate, ident};
 use super::{Emitter, Options, number};
-use crate::ident::json_name;
-use crate::model::{Enum, Field, Kind, Message, MessageId, Presence, Type};
+use crate::model::{Enum, Field, Message, MessageId, Presence, Type};
 
 /// Emits a field's entry in a table. `module` is the runtime's module `table`, and `target` an expression for the table
 /// of the field's message or enum, if it has one.
 #[must_use]
-pub fn table_field(module: &TokenStream, field: &Field, json: Option<&str>, target: &TokenStream) -> TokenStream {
+pub fn table_field(module: &TokenStream, field: &Field, target: &TokenStream) -> TokenStream {
     let (number, name) = (Literal::u32_unsuffixed(field.number), &field.name);
-    let ty = table_type(module, field.ty, target);
-    let json = json.map_or_else(|| json_name(name), str::to_owned);
-    let json = (json != *name).then(|| quote!(.json(#json)));
+    let ty = table_type(module, if field.is_text_in_bytes { Type::String } else { field.ty }, target);
+    let json_name = &field.json_name;
+    let json = (json_name != name).then(|| quote!(.json(#json_name)));
     let count = match field.presence {
         Presence::Required | Presence::Explicit | Presence::Oneof(_) => TokenStream::new(),
         Presence::Implicit => quote!(.implicit()),
@@ -34,16 +32,17 @@ pub fn table_field(module: &TokenStream, field: &Field, json: Option<&str>, targ
             quote!(.map(&#key))
         }
     };
-    let secret = (field.kind == Kind::Secret).then(|| quote!(.secret()));
+    let secret = field.is_secret().then(|| quote!(.secret()));
     quote!(#module::Field::new(#number, #name, #ty) #json #count #secret)
 }
 
-/// Reports whether two fields have a name in common, so that their table needs `.ambiguous()`. Each field is given by its
-/// name in the schema and its name in JSON.
+/// Reports whether two fields have a name in common, in the schema or in JSON, so that their table needs `.ambiguous()`.
 #[must_use]
-pub fn have_common_name(fields: impl IntoIterator<Item = [String; 2]>) -> bool {
+pub fn have_common_name(fields: &[Field]) -> bool {
     let mut names = BTreeSet::new();
-    fields.into_iter().any(|[name, json]| json != name && !names.insert(json) || !names.insert(name))
+    fields
+        .iter()
+        .any(|Field { name, json_name, .. }| json_name != name && !names.insert(json_name) || !names.insert(name))
 }
 
 fn table_type(module: &TokenStream, ty: Type, target: &TokenStream) -> TokenStream {
@@ -59,7 +58,7 @@ fn table_type(module: &TokenStream, ty: Type, target: &TokenStream) -> TokenStre
 
 /// Emits the constant with the table of an enum, if the options ask for it.
 pub(super) fn enum_table(options: &Options, scope: &Scope<'_>, item: &Enum) -> TokenStream {
-    gated_by_json_feature(options, scope, |json, module| {
+    gated_by_json_feature(options, scope, |module| {
         let kind = if item.closed { quote!(closed) } else { quote!(open) };
         let mut names = BTreeSet::new();
         let values = item.values.iter().map(|value| {
@@ -69,10 +68,10 @@ pub(super) fn enum_table(options: &Options, scope: &Scope<'_>, item: &Enum) -> T
             quote!((#name, #number))
         });
         let name = &item.full_name;
-        let json_names = json.enum_names.get(name).map(|values| {
-            let (names, numbers): (Vec<_>, Vec<_>) = values.iter().map(|(name, n)| (name, number::int(*n))).unzip();
-            quote!(.json(&[#((#names, #numbers)),*]))
-        });
+        let json_names =
+            item.values.iter().filter_map(|value| Some((value.json_name.as_ref()?, number::int(value.number))));
+        let (json_names, numbers): (Vec<_>, Vec<_>) = json_names.unzip();
+        let json_names = (!json_names.is_empty()).then(|| quote!(.json(&[#((#json_names, #numbers)),*])));
         quote! {
             const TABLE: &'static #module::EnumTable = &#module::EnumTable::#kind(#name, &[#(#values),*]) #json_names;
         }
@@ -84,42 +83,15 @@ pub(super) fn enum_table(options: &Options, scope: &Scope<'_>, item: &Enum) -> T
 fn gated_by_json_feature(
     options: &Options,
     scope: &Scope<'_>,
-    emit: impl FnOnce(&Json, &TokenStream) -> TokenStream,
+    emit: impl FnOnce(&TokenStream) -> TokenStream,
 ) -> TokenStream {
-    let Some(json) = &options.json else { return TokenStream::new() };
+    if !options.json {
+        return TokenStream::new();
+    }
     let feature = options.json_feature.as_deref();
     let gate = gate(feature);
-    let item = scope.gated_by_feature(feature, || emit(json, &scope.runtime("table")));
+    let item = scope.gated_by_feature(feature, || emit(&scope.runtime("table")));
     quote!(#gate #item)
-}
-
-/// The data for JSON tables that the model does not have.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct Json {
-    /// The JSON names that a schema sets with `json_name`, by the full names of the fields.
-    pub names: BTreeMap<String, String>,
-    /// The JSON names that a schema sets with `(pb.enumvalue.json).string`, each with the number of its value, by the full
-    /// names of the enums.
-    pub enum_names: BTreeMap<String, Vec<(String, i32)>>,
-    /// The reserved names of messages, by their full names.
-    pub reserved: BTreeMap<String, Vec<String>>,
-    /// The full names of the `string` fields that are stored as bytes, and are [`Type::Bytes`] in the model.
-    pub text_in_bytes: BTreeSet<String>,
-}
-
-impl Json {
-    /// Returns a field with the type that it has in the schema. If logs must not contain it, its kind is a secret.
-    fn declared<'f>(&self, options: &Options, full_name: &str, field: &'f Field) -> Cow<'f, Field> {
-        let mut field = Cow::Borrowed(field);
-        if self.text_in_bytes.contains(full_name) {
-            field.to_mut().ty = Type::String;
-        }
-        if options.redacted.contains(full_name) {
-            field.to_mut().kind = Kind::Secret;
-        }
-        field
-    }
 }
 
 impl Emitter<'_> {
@@ -129,40 +101,31 @@ impl Emitter<'_> {
         if self.declared.is_some() {
             return self.json_table.cloned().unwrap_or_default();
         }
-        gated_by_json_feature(self.options, scope, |json, module| {
+        gated_by_json_feature(self.options, scope, |module| {
             let table = if form == Form::Borrowed && self.options.owned {
                 // The table is returned by a function, because the compiler evaluates constants that other constants
                 // name, even if they are unused.
                 let owned = Form::Owned.name(message);
                 quote!(#module::table::<#owned>())
             } else {
-                self.fields(scope, message, json)
+                self.fields(scope, message)
             };
             quote!(const TABLE: &'static #module::Table = #table;)
         })
     }
 
-    fn fields(&self, scope: &Scope<'_>, message: &Message, json: &Json) -> TokenStream {
+    fn fields(&self, scope: &Scope<'_>, message: &Message) -> TokenStream {
         let module = scope.runtime("table");
-        let full_name = |field: &Field| format!("{}.{}", message.full_name, field.name);
-        let names = message.fields.iter().map(|field| {
-            let json = json.names.get(&full_name(field)).cloned();
-            [field.name.clone(), json.unwrap_or_else(|| json_name(&field.name))]
-        });
-        let ambiguous = have_common_name(names).then(|| quote!(.ambiguous()));
-        let entries = |is_wanted: &dyn Fn(&Field) -> bool| {
-            let fields = by_number(&message.fields).into_iter().filter(|field| is_wanted(field));
-            let entries = fields.map(|field| {
-                let full_name = full_name(field);
-                let (name, field) = (json.names.get(&full_name), json.declared(self.options, &full_name, field));
-                table_field(&module, &field, name.map(String::as_str), &self.target_table(scope, &field))
-            });
-            quote!(&[#(#entries),*])
-        };
-        let fields = entries(&|field| !matches!(field.presence, Presence::Oneof(_)));
-        let oneofs = (0..message.oneofs.len()).map(|index| entries(&|field| field.presence == Presence::Oneof(index)));
-        let oneofs = (!message.oneofs.is_empty()).then(|| quote!(.oneofs(&[#(#oneofs),*])));
-        let reserved = json.reserved.get(&message.full_name).map(|names| quote!(.reserved(&[#(#names),*])));
+        let (mut plain, mut oneofs) = (Vec::new(), vec![Vec::new(); message.oneofs.len()]);
+        for field in by_number(&message.fields) {
+            let list = if let Presence::Oneof(index) = field.presence { &mut oneofs[index] } else { &mut plain };
+            list.push(table_field(&module, field, &self.target_table(scope, field)));
+        }
+        let fields = quote!(&[#(#plain),*]);
+        let oneofs = (!oneofs.is_empty()).then(|| quote!(.oneofs(&[#(&[#(#oneofs),*]),*])));
+        let reserved_names = &message.reserved_names;
+        let reserved = (!reserved_names.is_empty()).then(|| quote!(.reserved(&[#(#reserved_names),*])));
+        let ambiguous = have_common_name(&message.fields).then(|| quote!(.ambiguous()));
         let (root, message_trait) = (scope.relative(&[]), scope.runtime("Message"));
         quote!(&#module::Table::new(<Self as #message_trait>::NAME, &#root TYPES, #fields) #oneofs #reserved #ambiguous)
     }
@@ -189,16 +152,15 @@ impl Emitter<'_> {
     pub(super) fn types<'m>(&self, modules: impl Iterator<Item = &'m String>) -> TokenStream {
         let mut scope = Scope::new(&[], &self.options.runtime);
         modules.for_each(|name| scope.declare(name));
-        let types = gated_by_json_feature(self.options, &scope, |json, module| {
+        let types = gated_by_json_feature(self.options, &scope, |module| {
             let messages = self.schema.messages.iter().enumerate();
             let emitted =
                 messages.filter(|(_, message)| message.path.root.is_none() && self.schema.files[message.file.0].emit);
             let lookups = emitted.map(|(id, _)| self.message_table(&scope, MessageId(id)));
-            let declared = &self.options.extensions.declared;
-            let extensions = declared.iter().map(|super::Extension { message, field, .. }| {
+            let declared = &self.schema.extensions;
+            let extensions = declared.iter().map(|crate::model::Extension { message, field, .. }| {
                 let extended = &self.schema.message(*message).full_name;
-                let field = json.declared(self.options, &field.name, field);
-                let field = table_field(module, &field, Some(&field.name), &self.target_table(&scope, &field));
+                let field = table_field(module, field, &self.target_table(&scope, field));
                 quote!((#extended, #field))
             });
             let extensions = (!declared.is_empty()).then(|| quote!(.extensions(&[#(#extensions),*])));

@@ -3,6 +3,7 @@
 //! The invariants of [`Schema`](super::Schema) hold here as well.
 
 use super::{Docs, EnumId, FileId, MessageId, RustPath};
+use crate::ident::json_name;
 
 /// One message.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -41,15 +42,22 @@ pub struct Message {
     /// The numbers of the `string` extensions that must be UTF-8, in ascending order. Extensions are stored as unknown
     /// fields.
     pub text_extensions: Vec<u32>,
+    /// Whether the message declares extension ranges, and keeps the unknown fields in which extensions are stored.
+    pub extensible: bool,
+    /// The names that no field may have.
+    pub reserved_names: Vec<String>,
 }
 
 /// One field.
 #[derive(Clone, Debug, PartialEq)]
+#[expect(clippy::struct_excessive_bools, reason = "facts of the schema that do not depend on one another")]
 pub struct Field {
     /// The protobuf name, such as `return_body`.
     pub name: String,
     /// The Rust name, such as `return_body` or `r#type`.
     pub rust_name: String,
+    /// The name in JSON, such as `returnBody`.
+    pub json_name: String,
     /// The field number.
     pub number: u32,
     /// The type of a single value.
@@ -60,10 +68,14 @@ pub struct Field {
     pub default: Option<Literal>,
     /// The semantic kind of the field, such as a timeout.
     pub kind: Kind,
+    /// Whether protobuf's option `debug_redact` keeps the value out of logs. Such a field can have any kind.
+    pub redacted: bool,
     /// Whether the value needs a `Box`, because the message contains itself through this field.
     pub boxed: bool,
     /// The owned Rust type of a `bytes` field.
     pub bytes: BytesType,
+    /// Whether the schema declares a `string`, which a setting has turned into [`Type::Bytes`]. JSON still has text.
+    pub is_text_in_bytes: bool,
     /// The path of a type that reads and writes the values instead of the runtime's type for [`Field::ty`]. Used for
     /// Rust types that the runtime does not support.
     pub with: Option<String>,
@@ -74,6 +86,40 @@ pub struct Field {
 }
 
 impl Field {
+    /// Creates a field with these properties, the usual name in JSON, and no options.
+    #[must_use]
+    pub fn new(name: &str, number: u32, ty: Type, presence: Presence) -> Self {
+        Self {
+            name: name.to_owned(),
+            rust_name: name.to_owned(),
+            json_name: json_name(name),
+            number,
+            ty,
+            presence,
+            default: None,
+            kind: Kind::Plain,
+            redacted: false,
+            boxed: false,
+            bytes: BytesType::Blob,
+            is_text_in_bytes: false,
+            with: None,
+            docs: Docs::default(),
+            deprecated: false,
+        }
+    }
+
+    /// Reports whether logs must not contain the value, because of the field's kind or of `debug_redact`.
+    #[must_use]
+    pub fn is_secret(&self) -> bool {
+        self.kind == Kind::Secret || self.redacted
+    }
+
+    /// Reports whether the field is a bool that is true if it is absent.
+    #[must_use]
+    pub fn is_true_by_default(&self) -> bool {
+        self.default == Some(Literal::Bool(true))
+    }
+
     /// Reports whether the field is a singular bool outside of oneofs. Only such a field can ask for a stream, or mark
     /// the last response of a stream.
     #[must_use]
@@ -91,6 +137,17 @@ impl Field {
             _ => None,
         }
     }
+}
+
+/// A field that an `extend` block adds to a message.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Extension {
+    /// The message that is extended.
+    pub message: MessageId,
+    /// The location of the extension's constant.
+    pub path: RustPath,
+    /// The field, under its full name.
+    pub field: Field,
 }
 
 /// The type of a single value.
@@ -192,7 +249,6 @@ pub enum Literal {
 
 /// The semantic kind of a field, such as a timeout.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 #[expect(missing_docs, reason = "documented at riak.Kind in riak_options.proto")]
 pub enum Kind {
     #[default]
@@ -210,8 +266,6 @@ pub enum Kind {
     UnixSeconds,
     NodeConfirms,
     CoverContext,
-    /// The flags of an error. Set by the option `riak.error` of a service, which names the field.
-    ErrorFlags,
 }
 
 /// The owned Rust type of a `bytes` field.
@@ -280,6 +334,8 @@ pub struct EnumValue {
     pub name: String,
     /// The Rust name: of a variant (`Xxsmall`) if the enum is closed, of a constant (`XXSMALL`) if it is open.
     pub rust_name: String,
+    /// The name in JSON, if the schema sets one with `(pb.enumvalue.json).string`.
+    pub json_name: Option<String>,
     /// The number.
     pub number: i32,
     /// The comments above and after the declaration.

@@ -13,8 +13,13 @@ mod message;
 mod service;
 
 pub use attribute::{Attribute, Attributes};
-pub use message::{BytesType, Enum, EnumValue, Field, Kind, Literal, Message, Oneof, Presence, SeparateOneof, Type};
-pub use service::{Absent, Cost, DEFAULT_ERROR_CODE, Direction, ErrorFrame, Frame, Mode, Operation, Retry, Service};
+pub use message::{
+    BytesType, Enum, EnumValue, Extension, Field, Kind, Literal, Message, Oneof, Presence, SeparateOneof, Type,
+};
+pub use service::{
+    Absent, Cost, DEFAULT_ERROR_CODE, Direction, ErrorFrame, FieldRule, FieldTest, Frame, Mode, Operation, Retry,
+    Service,
+};
 
 /// Index of a file in [`Schema::files`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord)]
@@ -37,6 +42,8 @@ pub struct Schema {
     pub messages: Vec<Message>,
     /// The enums of all files.
     pub enums: Vec<Enum>,
+    /// The extensions that the files to emit declare.
+    pub extensions: Vec<Extension>,
     /// The message-code table, in ascending order of code.
     pub frames: Vec<Frame>,
     /// The attributes that the generator's settings add to declarations.

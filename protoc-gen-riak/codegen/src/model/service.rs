@@ -2,14 +2,14 @@
 //!
 //! The invariants of [`Schema`](super::Schema) hold here as well.
 
-use super::{Docs, MessageId};
+use super::{Docs, MessageId, Schema};
 
 /// One service.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Service {
     /// The protobuf name without package, which is also the name of the client struct.
     pub name: String,
-    /// The name of the server trait, such as `RiakKvServer`.
+    /// The name of the server trait, such as `RiakKvServer` or `RiakServerHandler`.
     pub server_name: String,
     /// The name of the struct that dispatches requests to a server trait by message code, such as `RiakKvService`.
     pub dispatcher_name: String,
@@ -60,6 +60,8 @@ pub struct ErrorFrame {
     pub text: usize,
     /// The index of the message's field with the error number (`uint32`).
     pub number: Option<usize>,
+    /// The index of the message's field with the flags of the error (`uint32`).
+    pub flags: Option<usize>,
 }
 
 /// One operation: a request and its possible responses.
@@ -102,10 +104,50 @@ pub struct Operation {
     pub bodyless: bool,
     /// The index of the request's field with the server-side timeout in milliseconds.
     pub timeout: Option<usize>,
+    /// The rules for the fields of the request. Clients refuse a request that breaks a rule.
+    pub rules: Vec<FieldRule>,
     /// The comments above and after the declaration.
     pub docs: Docs,
     /// Whether the schema marks the method deprecated.
     pub deprecated: bool,
+}
+
+impl Operation {
+    /// Reports whether a request asks for a stream if its field for that is absent.
+    #[must_use]
+    pub fn streams_by_default(&self, schema: &Schema) -> bool {
+        let Mode::Conditional { stream_if, .. } = self.mode else { return false };
+        schema.message(self.request).fields[stream_if].is_true_by_default()
+    }
+}
+
+/// Says that some fields of a request need others, such as the bound of a range and the flag that enables the range.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct FieldRule {
+    /// The rule applies to a request that passes any of these tests.
+    pub if_set: Vec<FieldTest>,
+    /// Such a request has to pass all of these tests.
+    pub needs: Vec<FieldTest>,
+    /// The text of the error for a request that breaks the rule.
+    pub reason: String,
+}
+
+/// A test of the field with this number in an encoded request.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum FieldTest {
+    /// The field occurs, with any value.
+    Present(u32),
+    /// The field has a value other than zero, false or empty.
+    NonZero(u32),
+}
+
+impl FieldTest {
+    /// Returns the number of the field.
+    #[must_use]
+    pub fn number(self) -> u32 {
+        let (Self::Present(number) | Self::NonZero(number)) = self;
+        number
+    }
 }
 
 /// Whether a request gets a single response or a stream, and how the last response is marked.
@@ -116,27 +158,21 @@ pub enum Mode {
     Unary,
     /// A stream of responses. The last response has its `done` flag set.
     Stream {
-        /// The index of the flag among the response's fields, or [`Mode::NO_FLAG`].
-        done: usize,
+        /// The index of the flag among the response's fields. Without a flag, a frame that carries no response ends
+        /// the stream.
+        done: Option<usize>,
     },
     /// A stream if a flag of the request asks for it, and otherwise a single response.
     Conditional {
-        /// The index of the `done` flag among the response's fields, or [`Mode::NO_FLAG`].
-        done: usize,
+        /// As in [`Mode::Stream`].
+        done: Option<usize>,
         /// The index, among the request's fields, of the flag that asks for a stream.
         stream_if: usize,
     },
 }
 
-impl Mode {
-    /// The index of a `done` flag for a response that has no such flag. In this case, a frame that carries no response
-    /// ends the stream.
-    pub const NO_FLAG: usize = usize::MAX;
-}
-
 /// The meaning of a response without a body.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Absent {
     /// A message with no field set.
     #[default]
@@ -151,7 +187,6 @@ pub enum Absent {
 
 /// How long an operation takes on the server.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Cost {
     /// The response is sent immediately.
     #[default]
@@ -163,7 +198,6 @@ pub enum Cost {
 /// Whether a call whose outcome is unknown may be sent again. A call that cannot have been applied may be sent again in
 /// each class.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Retry {
     /// Never.
     #[default]
@@ -197,18 +231,8 @@ pub struct Frame {
     pub raw: bool,
 }
 
-impl Frame {
-    /// Returns the message that is the frame's body, if any. A code table may have a code for a message that also
-    /// occurs in other messages, so its direction may be [`Direction::Nested`].
-    #[must_use]
-    pub fn body(&self) -> Option<MessageId> {
-        self.message
-    }
-}
-
 /// The side that sends a frame.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Direction {
     /// The client.
     Request,

@@ -10,13 +10,12 @@
 //! message Gift { extend Order { bool wrapped = 101; } }  // the constant shop::gift::WRAPPED
 //! ```
 
-use std::collections::{BTreeSet, HashSet};
+use std::collections::HashSet;
 
 use protobuf::descriptor::FieldDescriptorProto;
 use protobuf::descriptor::field_descriptor_proto::Type;
-use riak_codegen::emit::{Extension, Extensions};
 use riak_codegen::ident::{self, screaming_snake_case};
-use riak_codegen::model::{EnumId, FileId, Message, MessageId, Presence, RustPath};
+use riak_codegen::model::{EnumId, Extension, FileId, Message, MessageId, Presence, RustPath};
 
 use super::fields::{FieldDecl, FieldResolver};
 use super::names::Names;
@@ -43,21 +42,21 @@ struct ExtensionDecl<'a> {
     field: FieldDecl<'a>,
 }
 
-/// Returns the extensions to emit, and sets [`Message::text_extensions`] of each of the `messages`.
-pub(crate) fn apply(resolver: &mut FieldResolver<'_>, messages: &mut [Message], report: &mut Report) -> Extensions {
+/// Returns the extensions to emit, and sets [`Message::text_extensions`] and [`Message::extensible`] of each of the `messages`.
+pub(crate) fn apply(resolver: &mut FieldResolver<'_>, messages: &mut [Message], report: &mut Report) -> Vec<Extension> {
     let decls = resolver.decls;
     let scopes = scopes(decls, resolver.names);
     record_utf8_extensions(&scopes, resolver, messages);
     warn_about_unreadable_options(&scopes, resolver, report);
 
-    let mut extensions = Extensions::default();
+    let mut extensions = Vec::new();
     for mut scope in scopes.into_iter().filter(|scope| decls.files[scope.decl.file.0].emit) {
         // Custom options and features are extensions too, of messages such as `FieldOptions`. They get no constants.
         scope.extensions.retain(|extension| !is_options_or_feature_set(&messages[extension.extendee.0].full_name));
         warn_about_dropped_values(&scope.extensions, messages, report);
-        extensions.declared.extend(constants(&scope, resolver, report));
+        extensions.extend(constants(&scope, resolver, report));
     }
-    extensions.extensible = extensible_messages(decls, messages);
+    mark_extensible_messages(decls, messages);
     extensions
 }
 
@@ -158,6 +157,7 @@ fn constants(scope: &ExtensionScope<'_>, resolver: &mut FieldResolver<'_>, repor
         }
         let name = unique_names.take(&screaming_snake_case(&field.name));
         field.name.clone_from(&extension.field.full_name);
+        field.json_name.clone_from(&field.name);
         // A singular extension is either set or absent, even in proto3.
         if field.presence.is_singular() {
             field.presence = Presence::Explicit;
@@ -168,12 +168,11 @@ fn constants(scope: &ExtensionScope<'_>, resolver: &mut FieldResolver<'_>, repor
     constants
 }
 
-/// Returns the full names of the messages that allow extensions, and have unknown fields in which to store them.
-fn extensible_messages(decls: &Decls<'_>, messages: &[Message]) -> BTreeSet<String> {
-    let extensible = decls.messages.iter().zip(messages).filter(|(decl, message)| {
+/// Marks the messages that allow extensions, and have unknown fields in which to store them.
+fn mark_extensible_messages(decls: &Decls<'_>, messages: &mut [Message]) {
+    for (decl, message) in decls.messages.iter().zip(messages) {
         // A message set encodes its extensions in a legacy format, and not as fields with their numbers.
         let is_message_set = decl.proto.options.message_set_wire_format();
-        !decl.proto.extension_range.is_empty() && !is_message_set && message.unknown.is_some()
-    });
-    extensible.map(|(decl, _)| decl.full_name.clone()).collect()
+        message.extensible = !decl.proto.extension_range.is_empty() && !is_message_set && message.unknown.is_some();
+    }
 }

@@ -2,7 +2,6 @@
 
 use std::collections::HashSet;
 
-use riak_codegen::emit::Extension;
 use riak_codegen::model::{Message, Schema, Type};
 
 use super::Decls;
@@ -52,17 +51,11 @@ pub(crate) fn is_generated(schema: &Schema, message: &Message) -> bool {
 
 /// Warns about each rule of the setting `bytes` that names a message of another crate, or one of its fields. `matched`
 /// has the indexes of the rules that match a field in any crate. The other rules already have a warning.
-pub(crate) fn check_bytes_rules(
-    schema: &Schema,
-    extensions: &[Extension],
-    options: &Options,
-    matched: &HashSet<usize>,
-    report: &mut Report,
-) {
+pub(crate) fn check_bytes_rules(schema: &Schema, options: &Options, matched: &HashSet<usize>, report: &mut Report) {
     let (generated, foreign): (Vec<_>, Vec<_>) = schema.messages.iter().partition(|it| is_generated(schema, it));
     let fields = generated.iter().flat_map(|message| message.fields.iter().map(|field| (&*message.full_name, field)));
     // The name of an extension is a full name already.
-    let fields = fields.chain(extensions.iter().map(|extension| ("", &extension.field)));
+    let fields = fields.chain(schema.extensions.iter().map(|extension| ("", &extension.field)));
     let names = fields.filter(|(_, field)| field.ty == Type::Bytes).map(|(scope, field)| join(scope, &field.name));
     let effective: HashSet<usize> = names.filter_map(|name| Some(best_match(&options.bytes, &name)?.0)).collect();
     for (index, (path, _)) in options.bytes.iter().enumerate() {

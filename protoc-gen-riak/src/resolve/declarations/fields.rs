@@ -12,10 +12,10 @@
 //! Each error is reported, and resolving continues. A field with an invalid type or number is left out. A field with an
 //! invalid default or `riak.kind` is kept without that option.
 
-use std::collections::{BTreeSet, HashSet};
+use std::collections::HashSet;
 
 use protobuf::descriptor::{EnumValueDescriptorProto, FieldDescriptorProto as Descriptor};
-use riak_codegen::model::{BytesType, Field, FileId, Kind, Literal, Message, Presence, Type};
+use riak_codegen::model::{Field, FileId, Kind, Literal, Message, Presence, Type};
 use riak_codegen::suggest::did_you_mean;
 
 use super::locations::Locations;
@@ -68,16 +68,12 @@ impl<'a> FieldDecl<'a> {
     }
 }
 
-/// Resolves fields one by one, and collects facts about them for which a [`Field`] has no place.
+/// Resolves fields one by one, and records which rules and warnings have applied.
 pub(crate) struct FieldResolver<'r> {
     pub(crate) decls: &'r Decls<'r>,
     pub(crate) names: &'r Names,
     pub(crate) options: &'r Options,
     pub(super) redaction: Redaction<'r>,
-    /// The full names of the `string` fields that are stored as bytes, because a `bytes` rule names the field itself.
-    pub(crate) text_in_bytes: BTreeSet<String>,
-    /// The full names of the fields that the option `debug_redact` makes secrets.
-    pub(crate) redacted: BTreeSet<String>,
     /// The indexes of the `bytes` rules that apply to at least one field.
     pub(crate) used_bytes_rules: HashSet<usize>,
     files_with_utf8_warning: HashSet<FileId>,
@@ -85,9 +81,8 @@ pub(crate) struct FieldResolver<'r> {
 
 impl<'r> FieldResolver<'r> {
     pub(crate) fn new(decls: &'r Decls<'r>, names: &'r Names, options: &'r Options) -> Self {
-        let (text_in_bytes, redacted, used_bytes_rules) = (BTreeSet::new(), BTreeSet::new(), HashSet::new());
-        let (redaction, files_with_utf8_warning) = (Redaction::new(decls), HashSet::new());
-        Self { decls, names, options, redaction, text_in_bytes, redacted, used_bytes_rules, files_with_utf8_warning }
+        let (used_bytes_rules, files_with_utf8_warning) = (HashSet::new(), HashSet::new());
+        Self { decls, names, options, redaction: Redaction::new(decls), used_bytes_rules, files_with_utf8_warning }
     }
 
     /// Resolves a field, except for its `rust_name`, which depends on the fields beside it. `oneof` is the index of the
@@ -101,9 +96,7 @@ impl<'r> FieldResolver<'r> {
         field.default = self.default(decl, field.ty, report);
         self.apply_bytes_rules(&decl.full_name, &mut field);
         self.warn_about_utf8_validation(decl, &field, report);
-        if self.redaction.applies_to(decl.proto, foreign_options) {
-            self.redacted.insert(decl.full_name.clone());
-        }
+        field.redacted = self.redaction.applies_to(decl.proto, foreign_options);
         Some(field)
     }
 
@@ -113,20 +106,11 @@ impl<'r> FieldResolver<'r> {
         let Ok(number) = u32::try_from(decl.proto.number()) else {
             return Err(format!("the number of {} is negative", decl.full_name));
         };
-        Ok(Field {
-            name: decl.proto.name().to_owned(),
-            rust_name: String::new(),
-            number,
-            ty,
-            presence,
-            default: None,
-            kind: Kind::default(),
-            boxed: false,
-            bytes: BytesType::default(),
-            with: None,
-            docs: decl.locations.docs(&decl.path),
-            deprecated: decl.proto.options.deprecated(),
-        })
+        let mut field = Field::new(decl.proto.name(), number, ty, presence);
+        if let Some(json_name) = &decl.proto.json_name {
+            field.json_name.clone_from(json_name);
+        }
+        Ok(Field { docs: decl.locations.docs(&decl.path), deprecated: decl.proto.options.deprecated(), ..field })
     }
 
     /// Reads the option `riak.kind`, which says what the field means, such as a key or a quorum.
@@ -162,7 +146,7 @@ impl<'r> FieldResolver<'r> {
             if let Some(Literal::Text(text)) = &field.default {
                 field.default = Some(Literal::Bytes(text.as_bytes().to_vec()));
             }
-            self.text_in_bytes.insert(full_name.to_owned());
+            field.is_text_in_bytes = true;
         }
         if field.ty == Type::Bytes
             && let Some((rule_index, &rust_type)) = options::best_match(&self.options.bytes, full_name)

@@ -15,6 +15,8 @@
 //!
 //! In proto3, the descriptor puts an `optional` field such as `limit` into a *synthetic* oneof, which is ignored here.
 
+use std::collections::BTreeSet;
+
 use protobuf::descriptor::{DescriptorProto, FieldDescriptorProto};
 use riak_codegen::ident::{Scope, snake_case, upper_camel_case};
 use riak_codegen::model::{Field, MessageId, Oneof, Presence};
@@ -38,11 +40,17 @@ pub(super) fn of(resolver: &mut FieldResolver<'_>, id: MessageId, report: &mut R
         fields.extend(field.map(|field| Field { rust_name, ..field }));
     }
 
+    let mut fields_by_oneof = vec![Vec::new(); real_oneofs.len()];
+    for (index, field) in fields.iter().enumerate() {
+        if let Presence::Oneof(oneof) = field.presence {
+            fields_by_oneof[oneof].push(index);
+        }
+    }
     let mut oneofs = Vec::new();
-    for (index, rust_name) in real_oneofs.into_iter().zip(oneof_names) {
+    for ((index, rust_name), field_indexes) in real_oneofs.into_iter().zip(oneof_names).zip(fields_by_oneof) {
         let name = decl.proto.oneof_decl[index].name().to_owned();
         let (enum_name, enum_ref_name) = names.message(id).oneofs[index].clone();
-        let variants = variants(&fields, oneofs.len());
+        let variants = variants(&fields, field_indexes);
         let docs = decls.files[decl.file.0].locations.docs(&child(&decl.path, &[path::message::ONEOF, step(index)]));
         oneofs.push(Oneof { name, rust_name, enum_name, enum_ref_name, variants, docs });
     }
@@ -51,9 +59,10 @@ pub(super) fn of(resolver: &mut FieldResolver<'_>, id: MessageId, report: &mut R
 
 /// Returns the indexes in the descriptor of the oneofs that are not synthetic, in ascending order.
 fn real_oneofs(message: &DescriptorProto) -> Vec<usize> {
-    let fields_of = |oneof: usize| message.field.iter().filter(move |field| field.oneof_index == Some(step(oneof)));
-    let is_synthetic = |oneof| fields_of(oneof).all(FieldDescriptorProto::proto3_optional);
-    (0..message.oneof_decl.len()).filter(|&oneof| !is_synthetic(oneof)).collect()
+    let declared_in_oneofs = message.field.iter().filter(|field| !field.proto3_optional());
+    let indexes = declared_in_oneofs.filter_map(|field| usize::try_from(field.oneof_index?).ok());
+    let indexes: BTreeSet<usize> = indexes.filter(|&index| index < message.oneof_decl.len()).collect();
+    indexes.into_iter().collect()
 }
 
 /// Returns the position in `real_oneofs` of the oneof that contains a field. `Presence::Oneof` holds this position.
@@ -83,9 +92,8 @@ fn rust_names(message: &DescriptorProto, real_oneofs: &[usize]) -> (Vec<String>,
     (field_names, oneof_names)
 }
 
-/// Returns the variants of the oneof at this position. Each is an index into `fields`, and a Rust name.
-fn variants(fields: &[Field], oneof: usize) -> Vec<(usize, String)> {
-    let in_oneof = fields.iter().enumerate().filter(|(_, field)| field.presence == Presence::Oneof(oneof));
-    let (indexes, names): (Vec<usize>, Vec<&str>) = in_oneof.map(|(index, field)| (index, field.name.as_str())).unzip();
+/// Returns the variants of a oneof, whose fields have these `indexes` in `fields`. Each is an index and a Rust name.
+fn variants(fields: &[Field], indexes: Vec<usize>) -> Vec<(usize, String)> {
+    let names: Vec<&str> = indexes.iter().map(|&index| fields[index].name.as_str()).collect();
     indexes.into_iter().zip(Scope::new().take_all(&names, upper_camel_case)).collect()
 }

@@ -64,6 +64,7 @@ fn message(decls: &Decls<'_>, names: &Names, id: MessageId) -> Message {
     let docs = decls.files[decl.file.0].locations.docs(&decl.path);
     Message {
         deprecated: decl.proto.options.deprecated(),
+        reserved_names: decl.proto.reserved_name.clone(),
         messages: emitted_messages(&decl.messages, names),
         enums: emitted_enums(&decl.enums, names),
         ..empty_message(decl.full_name.clone(), names.message(id), decl.file, docs)
@@ -121,6 +122,7 @@ fn values(decl: &EnumDecl<'_>, locations: &Locations<'_>) -> Vec<EnumValue> {
             EnumValue {
                 name: proto.name().to_owned(),
                 rust_name,
+                json_name: None,
                 number: proto.number(),
                 docs: locations.docs(&path),
                 deprecated: proto.options.deprecated(),

@@ -13,7 +13,7 @@
 use std::collections::BTreeSet;
 
 use riak_codegen::emit;
-use riak_codegen::model::{Frame, Message, Schema, Type};
+use riak_codegen::model::{Message, Schema, Type};
 
 use super::Decls;
 use super::externs::is_generated;
@@ -33,17 +33,16 @@ pub(crate) fn find<'a>(decls: &Decls<'a>, schema: &Schema, settings: &emit::Opti
 /// Returns the types that the generated code refers to for extensions, responses and frames.
 fn referenced_types(schema: &Schema, settings: &emit::Options) -> Vec<Type> {
     let mut types = Vec::new();
-    for extension in &settings.extensions.declared {
+    for extension in &schema.extensions {
         let (extendee, value_type) = (extension.message, extension.field.ty);
-        let has_constant = settings.extensions.extensible.contains(&schema.message(extendee).full_name)
-            && is_generated_module(schema, &extension.path.module);
+        let has_constant = schema.message(extendee).extensible && is_generated_module(schema, &extension.path.module);
         if has_constant {
             types.push(Type::Message(extendee));
         }
         // With `owned=false`, a message value stays encoded, so the constant does not refer to the message's type.
         let constant_has_value_type = has_constant && (settings.owned || matches!(value_type, Type::Enum(_)));
         // The table for JSON refers to the value types of all extensions.
-        if constant_has_value_type || settings.json.is_some() {
+        if constant_has_value_type || settings.json {
             types.push(value_type);
         }
     }
@@ -56,7 +55,7 @@ fn referenced_types(schema: &Schema, settings: &emit::Options) -> Vec<Type> {
     }
     // The generated enum `AnyMessage` has a variant for each frame. Nothing else refers to the type of an error frame.
     if settings.codes {
-        types.extend(schema.frames.iter().filter_map(Frame::body).map(Type::Message));
+        types.extend(schema.frames.iter().filter_map(|frame| frame.message).map(Type::Message));
     }
     types
 }

@@ -10,10 +10,10 @@ use riak_codegen::emit::{self, accessors};
 use riak_codegen::ident::{snake_case, upper_camel_case};
 use riak_codegen::model::{EnumId, Field, Message, MessageId, Presence, Schema};
 
-use super::names::{Names, derived};
+use super::names::{Names, derived, server_trait};
 use super::{Decls, FileDecl, MessageDecl};
 use crate::lookup::join;
-use crate::path::{file, step};
+use crate::path::{self, child, file, step};
 use crate::resolve::report::{Report, SourceLocation};
 
 /// A name in a Rust module.
@@ -57,11 +57,13 @@ pub(crate) fn report(decls: &Decls<'_>, names: &Names, emit: &emit::Options, rep
 pub(crate) fn report_fields(decls: &Decls<'_>, messages: &[Message], emit: &emit::Options, report: &mut Report) {
     let messages = decls.messages.iter().zip(messages);
     for (decl, message) in messages.filter(|(decl, _)| decls.files[decl.file.0].emit) {
+        let indexes: HashMap<&str, usize> = decl.proto.field.iter().map(FieldDescriptorProto::name).zip(0..).collect();
+        let path = |field: &Field| child(&decl.path, &[path::message::FIELD, step(indexes[field.name.as_str()])]);
         let item = |part: &str, field: &Field, name: &str, usual_name: String| Item {
             name: name.to_owned(),
             usual_name,
             declaration: format!("{part} {}.{}", decl.full_name, field.name),
-            location: decls.files[decl.file.0].locations.name_location(&decl.field_path(&field.name)),
+            location: decls.files[decl.file.0].locations.name_location(&path(field)),
         };
         let is_member = |field: &&Field| !matches!(field.presence, Presence::Oneof(_));
         let members = message.fields.iter().filter(is_member);
@@ -175,7 +177,7 @@ impl ConflictFinder<'_> {
             };
             add("the service", &names.name, upper_camel_case(proto.name()));
             if self.emit.server {
-                add("the server trait of", &names.server, derived(&names.name, "Server"));
+                add("the server trait of", &names.server, server_trait(&names.name));
             }
         }
         items
@@ -194,8 +196,10 @@ fn has_module(decl: &MessageDecl<'_>) -> bool {
 /// Reports the items of a module that do not have their usual names, because other items have these names.
 fn report_in_module(module: &[String], items: &[Item], report: &mut Report) {
     let path = |name: &str| module.iter().map(String::as_str).chain([name]).collect::<Vec<_>>().join("::");
+    // In reverse, so that the first item with a name stays in the map.
+    let by_name: HashMap<&str, &Item> = items.iter().rev().map(|item| (item.name.as_str(), item)).collect();
     for item in items.iter().filter(|item| item.name != item.usual_name) {
-        let Some(other) = items.iter().find(|other| other.name == item.usual_name) else { continue };
+        let Some(other) = by_name.get(item.usual_name.as_str()) else { continue };
         let text = format!(
             "{} is `{}` in Rust, because {} is `{}`: if one of them is new, check the programs that use this name",
             item.declaration,

@@ -104,7 +104,7 @@ impl Names {
     pub(crate) fn add_service(&mut self, file: FileId, name: &str) -> ServiceNames {
         let scope = &mut self.scopes[file.0];
         let name = scope.take(&upper_camel_case(name));
-        let server = scope.take(&derived(&name, "Server"));
+        let server = scope.take(&server_trait(&name));
         ServiceNames { name, server }
     }
 
@@ -152,8 +152,8 @@ impl Namer<'_> {
         let taken = scope.take_all(&declared, upper_camel_case);
         let (message_names, rest) = taken.split_at(messages.len());
         let (enum_names, service_names) = rest.split_at(enums.len());
-        let refs = take_derived(scope, message_names, "Ref");
-        let servers = take_derived(scope, service_names, "Server");
+        let refs = take_derived(scope, message_names, |name| derived(name, "Ref"));
+        let servers = take_derived(scope, service_names, server_trait);
         let services = service_names.iter().cloned().zip(servers);
         let services = services.map(|(name, server)| ServiceNames { name, server }).collect();
         let modules = scope.take_all(&declared[..messages.len()], snake_case);
@@ -211,13 +211,18 @@ pub(crate) fn derived(name: &str, suffix: &str) -> String {
     format!("{}{suffix}", name.trim_end_matches('_'))
 }
 
+/// Returns the usual name of a service's trait: `RiakKvServer` for `RiakKv`, but `RiakServerHandler` for `RiakServer`.
+pub(crate) fn server_trait(service: &str) -> String {
+    derived(service, if service.trim_end_matches('_').ends_with("Server") { "Handler" } else { "Server" })
+}
+
 /// Takes a derived name for each of `names`. Names that end with an underscore come last.
-fn take_derived(scope: &mut Scope, names: &[String], suffix: &str) -> Vec<String> {
+fn take_derived(scope: &mut Scope, names: &[String], derive: fn(&str) -> String) -> Vec<String> {
     let mut taken = vec![String::new(); names.len()];
     for ends_with_underscore in [false, true] {
         for (name, slot) in names.iter().zip(&mut taken) {
             if name.ends_with('_') == ends_with_underscore {
-                *slot = scope.take(&derived(name, suffix));
+                *slot = scope.take(&derive(name));
             }
         }
     }

@@ -13,7 +13,7 @@
 //! `flags` for bits such as "a retry may succeed". Only `type` and `text` are required.
 //! Constants such as `key::TEXT` identify these keys of the option, so that an error can point at the key.
 
-use riak_codegen::model::{DEFAULT_ERROR_CODE, ErrorFrame, Kind, MessageId, Presence, Schema, Type};
+use riak_codegen::model::{DEFAULT_ERROR_CODE, ErrorFrame, MessageId, Presence, Schema, Type};
 
 use super::frames::{Claim, CodeRegistry, Role};
 use super::services::{DeclSite, Resolved, ServiceResolver};
@@ -28,8 +28,7 @@ struct NamedFields {
 }
 
 impl ServiceResolver<'_, '_> {
-    /// Resolves the `option` of the service at `site`. Registers the code of the message, and marks its field for the
-    /// flags.
+    /// Resolves the `option` of the service at `site`. Registers the code of the message.
     pub(super) fn error_frame(&mut self, site: &DeclSite<'_>, option: &ErrorOption) -> Resolved<ErrorFrame> {
         let type_name = option.type_name.as_deref().unwrap_or_default();
         let message = self.decls.message_named(&site.full_name, type_name);
@@ -42,12 +41,8 @@ impl ServiceResolver<'_, '_> {
         self.claim(&Claim { code, message, role: Role::Response, raw: false, emit: site.file.emit, location })?;
         let fields = fields?;
 
-        // `ErrorFrame` has no place for this field. The emitter finds it by its kind.
-        if let Some(flags) = fields.flags {
-            self.schema.messages[message.0].fields[flags].kind = Kind::ErrorFlags;
-        }
         self.warn_about_required_fields(site, message, &fields);
-        Ok(ErrorFrame { code, message, text: fields.text, number: fields.number })
+        Ok(ErrorFrame { code, message, text: fields.text, number: fields.number, flags: fields.flags })
     }
 
     /// Finds the fields of the message `id` that the option names, and checks their types.

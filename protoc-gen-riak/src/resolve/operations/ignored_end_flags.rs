@@ -1,18 +1,15 @@
-//! Warns about methods that ignore the field `done` of their response.
+//! Refuses methods that ignore the field `done` of their response.
 //!
 //! In Riak's streams, the bool field `done` is true in the last response. In other protocols, a field with this name may
-//! mean anything, for example the state of a task. So the warning is only for schemas that import Riak's messages, and
+//! mean anything, for example the state of a task. So the error is only for schemas that import Riak's messages, and
 //! for messages whose codes are in a table, as Riak's are. The option `done` says what the field means.
-
-use std::collections::HashSet;
 
 use riak_codegen::model::{Message, MessageId};
 
 use super::message_codes::CodeSource;
 use super::method::DeclaredMethod;
+use super::riak_codes::imports_riak_messages;
 use super::services::ServiceResolver;
-use crate::builtin::is_riak_schema;
-use crate::resolve::declarations::{Decls, FileDecl};
 use crate::resolve::options::annotations::EndFlag;
 
 /// How a method ignores the field `done` of its response.
@@ -24,7 +21,7 @@ enum IgnoredEndFlag {
 }
 
 impl ServiceResolver<'_, '_> {
-    /// Adds a warning if a method ignores the field `done` of its response.
+    /// Reports an error if a method ignores the field `done` of its response.
     pub(super) fn report_ignored_end_flag(&mut self, method: &DeclaredMethod<'_>, response: MessageId) {
         let Some(ignored) = self.ignored_end_flag(method, response) else { return };
         let (name, response) = (&method.site.full_name, &self.schema.message(response).full_name);
@@ -40,7 +37,7 @@ impl ServiceResolver<'_, '_> {
                  {{ done: \"\" }} if the server sends this frame"
             ),
         };
-        method.site.warn(self.report, &method.site.name_location(), text);
+        self.report.error(&method.site.name_location(), text);
     }
 
     fn ignored_end_flag(&self, method: &DeclaredMethod<'_>, response: MessageId) -> Option<IgnoredEndFlag> {
@@ -58,19 +55,4 @@ impl ServiceResolver<'_, '_> {
 /// Returns the index of the field with this name, if the field can ask for a stream or mark its last response.
 pub(super) fn flag_named(message: &Message, name: &str) -> Option<usize> {
     message.fields.iter().position(|field| field.name == name && field.is_flag())
-}
-
-/// Reports whether a file is one of Riak's schemas, or imports one, directly or through other files.
-fn imports_riak_messages(decls: &Decls<'_>, file: &FileDecl<'_>) -> bool {
-    let (mut seen, mut queue) = (HashSet::new(), vec![file.proto.name()]);
-    while let Some(name) = queue.pop() {
-        if is_riak_schema(name) {
-            return true;
-        }
-        if seen.insert(name) {
-            let file = decls.files.iter().find(|file| file.proto.name() == name);
-            queue.extend(file.into_iter().flat_map(|file| &file.proto.dependency).map(String::as_str));
-        }
-    }
-    false
 }

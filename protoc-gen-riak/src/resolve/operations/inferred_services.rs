@@ -103,6 +103,6 @@ impl Inference<'_> {
         }
         let claim = Claim { code: 0, message: id, role: Role::Response, raw: false, emit: true, location };
         let is_accepted = self.registry.claim(&claim, &self.schema.messages, self.report);
-        is_accepted.then_some(ErrorFrame { code: 0, message: id, text, number: Some(number) })
+        is_accepted.then_some(ErrorFrame { code: 0, message: id, text, number: Some(number), flags: None })
     }
 }

@@ -37,13 +37,14 @@ impl ServiceResolver<'_, '_> {
         let timeout = (request, options.timeout.as_deref());
         let timeout = self.operation_field(site, operation::TIMEOUT, timeout, "a singular integer", Type::is_integer);
         let retry = self.retry(&method, request);
+        let rules = self.field_rules(&method, request);
         let bodyless_check = self.check_bodyless(&method, request);
         let alternatives = self.alternatives(&method, response);
         let alternative_messages = alternatives.iter().map(|&(_, message)| message);
         let raw_check = self.check_raw_bodies(&method, [request, response].into_iter().chain(alternative_messages));
         // All errors have been reported, so the function can return at the first of them.
         let (request_code, response_code) = (request_code?, response_code?);
-        let (mode, timeout, retry) = (mode?, timeout?, retry?);
+        let (mode, timeout, retry, rules) = (mode?, timeout?, retry?, rules?);
         raw_check?;
         bodyless_check?;
         self.record_request(site, request)?;
@@ -80,6 +81,7 @@ impl ServiceResolver<'_, '_> {
             raw: options.raw,
             bodyless: options.bodyless,
             timeout,
+            rules,
             docs: site.file.locations.docs(&site.path),
             deprecated: proto.options.deprecated(),
         })
@@ -116,7 +118,6 @@ impl ServiceResolver<'_, '_> {
         if let Some(done) = done {
             self.report_required_fields(site, response, done);
         }
-        let done = done.unwrap_or(Mode::NO_FLAG);
         Ok(match stream_if? {
             Some(stream_if) => Mode::Conditional { done, stream_if },
             None => Mode::Stream { done },

@@ -2,7 +2,8 @@
 //!
 //! `services` reads the declared services, `method` creates an operation from each of their methods, and
 //! `omitted_services` warns about services without options that cannot be resolved. `message_codes` has the codes in
-//! options and in the code table. `error_frames` reads the option `riak.error` of a service.
+//! options and in the code table. `error_frames` reads the option `riak.error` of a service, and `field_rules` the rules for
+//! the fields of a request. `riak_codes` keeps the user's requests off the codes of Riak.
 //!
 //! For messages that are in no service, `infer` and `pairs` infer the operations from the names in the table, or in the
 //! comments of the schema, which `comment_codes` reads. `inferred_names` and `inferred_services` give each of these
@@ -13,6 +14,7 @@
 
 pub(crate) mod comment_codes;
 pub(crate) mod error_frames;
+pub(crate) mod field_rules;
 pub(crate) mod frames;
 mod ignored_end_flags;
 pub(crate) mod infer;
@@ -23,5 +25,6 @@ mod method;
 pub(crate) mod method_names;
 pub(crate) mod omitted_services;
 mod pairs;
+pub(crate) mod riak_codes;
 pub(crate) mod services;
 mod table_rows;

@@ -170,8 +170,8 @@ impl Inference<'_> {
     fn mode(&self, request: MessageId, response: MessageId) -> Mode {
         let Some(done) = flag_named(self.schema.message(response), "done") else { return Mode::Unary };
         match flag_named(self.schema.message(request), "stream") {
-            Some(stream_if) => Mode::Conditional { done, stream_if },
-            None => Mode::Stream { done },
+            Some(stream_if) => Mode::Conditional { done: Some(done), stream_if },
+            None => Mode::Stream { done: Some(done) },
         }
     }
 

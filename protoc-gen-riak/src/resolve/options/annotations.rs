@@ -36,12 +36,20 @@ pub(crate) mod operation {
     pub(crate) const RAW: u32 = 12;
     pub(crate) const BODYLESS: u32 = 13;
     pub(crate) const TIMEOUT: u32 = 14;
+    pub(crate) const RULE: u32 = 15;
 }
 
 /// Field numbers of `riak.Alternative`.
 pub(crate) mod alternative {
     pub(crate) const CODE: u32 = 1;
     pub(crate) const TYPE: u32 = 2;
+}
+
+/// Field numbers of `riak.FieldRule`.
+pub(crate) mod rule {
+    pub(crate) const IF_SET: u32 = 1;
+    pub(crate) const NEEDS: u32 = 2;
+    pub(crate) const REASON: u32 = 3;
 }
 
 /// Field numbers of `riak.ErrorFrame`.
@@ -76,6 +84,7 @@ pub(crate) struct Operation {
     pub(crate) raw: bool,
     pub(crate) bodyless: bool,
     pub(crate) timeout: Option<String>,
+    pub(crate) rules: Vec<FieldRule>,
 }
 
 /// The value of `done`: the field that is true in the last response of a stream.
@@ -94,6 +103,14 @@ pub(crate) enum EndFlag {
 pub(crate) struct Alternative {
     pub(crate) code: Option<u64>,
     pub(crate) type_name: Option<String>,
+}
+
+/// `riak.FieldRule`.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct FieldRule {
+    pub(crate) if_set: Vec<String>,
+    pub(crate) needs: Vec<String>,
+    pub(crate) reason: String,
 }
 
 /// `riak.ErrorFrame`.
@@ -136,6 +153,7 @@ pub(crate) fn read_operation(options: &UnknownFields, foreign: &ForeignOptions<'
             operation::RAW => read.raw = flag(),
             operation::BODYLESS => read.bodyless = flag(),
             operation::TIMEOUT => read.timeout = entry.text(),
+            operation::RULE => read.rules.push(read_rule(&entry)),
             _ => {}
         }
     }
@@ -216,6 +234,21 @@ fn read_alternative(entry: &Entry) -> Alternative {
         match entry.number {
             alternative::CODE => read.code = entry.integer(),
             alternative::TYPE => read.type_name = entry.text(),
+            _ => {}
+        }
+    }
+    read
+}
+
+fn read_rule(entry: &Entry) -> FieldRule {
+    let mut read = FieldRule::default();
+    for entry in wire::entries(entry.bytes().unwrap_or_default()) {
+        // A name that is not text becomes empty, and is reported because no field has it.
+        let text = entry.text().unwrap_or_default();
+        match entry.number {
+            rule::IF_SET => read.if_set.push(text),
+            rule::NEEDS => read.needs.push(text),
+            rule::REASON => read.reason = text,
             _ => {}
         }
     }

@@ -14,12 +14,11 @@ use crate::riak_kv::RpbPutReq;
 /// - A condition that is false is removed. `OpenRiak` 3.4 crashes on it.
 /// - `deleted` is removed if it is false. Releases with Riak's first object format only check whether the field is
 ///   present.
-/// - The text in `sync_on_write` becomes a number. Riak would skip the field.
 ///
 /// # Errors
 ///
-/// [`NotSent::Refused`] if the key is longer than Riak stores, if `sync_on_write` has an unknown text, and if the put
-/// has a condition and no key: the node would look for an object without a key, which stops a partition.
+/// [`NotSent::Refused`] if the key is longer than Riak stores, and if the put has a condition and no key: the
+/// node would look for an object without a key, which stops a partition.
 pub(super) fn check(request: &Outgoing<'_>) -> Result<Option<Blob>, NotSent> {
     if request.message().is_some_and(is_correct) {
         return Ok(None);
@@ -44,26 +43,7 @@ pub(super) fn check(request: &Outgoing<'_>) -> Result<Option<Blob>, NotSent> {
     for pair in &mut put.content.usermeta {
         pair.value.get_or_insert_default();
     }
-    if let Some(text) = put.sync_on_write.take() {
-        // A number that the put already has is an unknown field. It stays last, so that it takes precedence.
-        let other_fields = std::mem::take(&mut put.unknown_fields);
-        put.unknown_fields.push(&sync_on_write_field(&text)?);
-        put.unknown_fields.push(other_fields.as_bytes());
-    }
     Ok(Some(put.encode_to_vec().into()))
-}
-
-/// Encodes `sync_on_write` as the enum that `OpenRiak` 3.4.1 declares. The built-in schema keeps `bytes` for
-/// compatibility.
-fn sync_on_write_field(text: &[u8]) -> Result<[u8; 3], NotSent> {
-    let number = match &text.to_ascii_lowercase()[..] {
-        b"backend" => 0,
-        b"one" => 1,
-        b"all" => 2,
-        _ => return Err(NotSent::Refused { reason: "sync_on_write has to be `backend`, `one` or `all`" }),
-    };
-    // The first two bytes are the tag of a varint in field 18.
-    Ok([0x90, 0x01, number])
 }
 
 /// Reports whether a put needs no correction.
@@ -72,7 +52,6 @@ fn is_correct(put: &RpbPutReq) -> bool {
     key_fault(put.key.as_deref()).is_none()
         && is_condition_correct(put.if_not_modified)
         && is_condition_correct(put.if_none_match)
-        && put.sync_on_write.is_none()
         && put.content.deleted != Some(false)
         && put.content.usermeta.iter().all(|pair| pair.value.is_some())
 }
@@ -83,6 +62,7 @@ mod tests {
 
     use super::*;
     use crate::riak::RpbPair;
+    use crate::riak_kv::rpb_put_req::SyncOnWrite;
     use crate::riak_kv::{RpbContent, RpbPutReqRef};
 
     fn put() -> RpbPutReq {
@@ -155,35 +135,12 @@ mod tests {
         assert_eq!(corrected(&incomplete), Some(put_with(vec![pair(Some("1")), pair(Some(""))])));
     }
 
-    /// Returns a put with `sync_on_write` as a node expects it.
-    fn put_with_sync_number(number: u8) -> RpbPutReq {
-        RpbPutReq::decode(&[&put().encode_to_vec()[..], &[0x90, 0x01, number]].concat()).unwrap()
-    }
-
     #[test]
-    fn sync_on_write_is_sent_as_a_number() {
-        for (text, number) in [("backend", 0), ("one", 1), ("all", 2), ("ALL", 2), ("One", 1)] {
-            let (owned, expected) = (put().with_sync_on_write(text), put_with_sync_number(number).encode_to_vec());
-            let body = owned.encode_to_vec();
-            for request in [Outgoing::unary(&owned), Outgoing::unary(&RpbPutReqRef::decode(&body).unwrap())] {
-                assert_eq!(check(&request).unwrap().unwrap(), expected, "{text}");
-            }
+    fn sync_on_write_is_a_number_without_any_correction() {
+        for (value, number) in [(SyncOnWrite::Backend, 0), (SyncOnWrite::One, 1), (SyncOnWrite::All, 2)] {
+            let put = put().with_sync_on_write(value);
+            assert!(put.encode_to_vec().ends_with(&[0x90, 0x01, number]), "{value:?}");
+            assert_eq!(corrected(&put), None);
         }
-    }
-
-    #[test]
-    fn another_text_in_sync_on_write_is_refused() {
-        for text in ["", "2", "all ", "true"] {
-            let error = check(&Outgoing::unary(&put().with_sync_on_write(text))).unwrap_err();
-            assert!(error.to_string().contains("`backend`, `one` or `all`"), "{error}");
-        }
-    }
-
-    #[test]
-    fn a_number_in_sync_on_write_is_kept() {
-        let put = put_with_sync_number(2);
-        assert_eq!(corrected(&put), None);
-        assert_eq!(corrected(&put.clone().with_if_none_match(false)).as_ref(), Some(&put));
-        assert!(corrected(&put.with_sync_on_write("one")).unwrap().encode_to_vec().ends_with(&[0x90, 0x01, 2]));
     }
 }

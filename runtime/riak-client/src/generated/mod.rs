@@ -260,7 +260,7 @@ _allow_lints! {
 }
 
 const _: () = ::core::assert!(
-    ::riak_runtime::GENERATED_CODE_VERSION == 1,
+    ::riak_runtime::GENERATED_CODE_VERSION == 2,
     "this code was generated for another version of riak-runtime: use the same version of protoc-gen-riak and riak-runtime, and generate it again"
 );
 

@@ -1513,15 +1513,10 @@ pub struct RpbPutReq {
     /// it, and report success with fewer nodes.
     pub node_confirms: Option<u32>,
     /// Which replicas write the object to disk before they confirm it: the text
-    /// `backend`, `one` or `all`, as the bucket's property of this name.
-    /// OpenRiak 3.4.1 declares the field; 3.2.3 and the builds of 3.4 from
-    /// October 2024 ignore it.
-    ///
-    /// Riak expects an enum here, and skips a text without an error. The client
-    /// of `riak-client` converts the text. Generated code on a bare connection
-    /// does not, so there the field has no effect: generate that code from the
-    /// files of your release, or set the bucket's property.
-    pub sync_on_write: Option<Blob>,
+    /// Which replicas write the object to disk before they confirm it; absent
+    /// means the bucket's property of this name. OpenRiak 3.4.1 declares the
+    /// field; 3.2.3 and the builds of 3.4 from October 2024 ignore it.
+    pub sync_on_write: Option<rpb_put_req::SyncOnWrite>,
     /// Fields that the schema does not declare, kept byte for byte.
     pub unknown_fields: wire::UnknownFields,
 }
@@ -1660,8 +1655,8 @@ impl RpbPutReq {
     /// Sets [`sync_on_write`](field@Self::sync_on_write).
     #[inline]
     #[must_use]
-    pub fn with_sync_on_write(mut self, value: impl Into<Blob>) -> Self {
-        self.sync_on_write = Some(value.into());
+    pub fn with_sync_on_write(mut self, value: rpb_put_req::SyncOnWrite) -> Self {
+        self.sync_on_write = Some(value);
         self
     }
 }
@@ -1698,7 +1693,13 @@ impl Message for RpbPutReq {
             table::Field::new(16, "type", table::Type::Bytes),
             table::Field::new(17, "node_confirms", table::Type::Uint32)
                 .json("nodeConfirms"),
-            table::Field::new(18, "sync_on_write", table::Type::Bytes)
+            table::Field::new(
+                    18,
+                    "sync_on_write",
+                    table::Type::Enum(
+                        <rpb_put_req::SyncOnWrite as wire::Enumeration>::TABLE,
+                    ),
+                )
                 .json("syncOnWrite"),
         ],
     );
@@ -1722,7 +1723,7 @@ impl Message for RpbPutReq {
         let out = wire::Uint32::put_optional(0x78, &self.n_val, out);
         let out = wire::Bytes::put_optional(0x82, &self.r#type, out);
         let out = wire::Uint32::put_optional(0x88, &self.node_confirms, out);
-        let out = wire::Bytes::put_optional(0x92, &self.sync_on_write, out);
+        let out = wire::Enum::put_optional(0x90, &self.sync_on_write, out);
         self.unknown_fields.put(out)
     }
 }
@@ -1766,8 +1767,15 @@ impl<'a> Decode<'a> for RpbPutReq {
                 0x78 => self.n_val = Some(wire::Uint32::read(&mut input, ctx)?),
                 0x82 => wire::Bytes::set_optional(&mut self.r#type, &mut input, ctx)?,
                 0x88 => self.node_confirms = Some(wire::Uint32::read(&mut input, ctx)?),
-                0x92 => {
-                    wire::Bytes::set_optional(&mut self.sync_on_write, &mut input, ctx)?
+                0x90 => {
+                    if let Some(value) = wire::read_closed(
+                        0x90,
+                        &mut self.unknown_fields,
+                        &mut input,
+                        ctx,
+                    )? {
+                        self.sync_on_write = Some(value);
+                    }
                 }
                 _ => wire::read_unknown(tag, &mut self.unknown_fields, &mut input, ctx)?,
             }
@@ -1811,7 +1819,7 @@ pub struct RpbPutReqRef<'a> {
     pub n_val: Option<u32>,
     pub r#type: Option<&'a [u8]>,
     pub node_confirms: Option<u32>,
-    pub sync_on_write: Option<&'a [u8]>,
+    pub sync_on_write: Option<rpb_put_req::SyncOnWrite>,
     pub unknown_fields: wire::UnknownFieldsRef<'a>,
 }
 
@@ -1835,7 +1843,7 @@ impl fmt::Debug for RpbPutReqRef<'_> {
             .field("n_val", &self.n_val)
             .field("type", &Shown(&self.r#type))
             .field("node_confirms", &self.node_confirms)
-            .field("sync_on_write", &Shown(&self.sync_on_write))
+            .field("sync_on_write", &self.sync_on_write)
             .field("unknown_fields", &self.unknown_fields)
             .finish()
     }
@@ -1865,7 +1873,7 @@ impl Message for RpbPutReqRef<'_> {
         let out = wire::Uint32::put_optional(0x78, &self.n_val, out);
         let out = wire::Bytes::put_optional(0x82, &self.r#type, out);
         let out = wire::Uint32::put_optional(0x88, &self.node_confirms, out);
-        let out = wire::Bytes::put_optional(0x92, &self.sync_on_write, out);
+        let out = wire::Enum::put_optional(0x90, &self.sync_on_write, out);
         self.unknown_fields.put(out)
     }
 }
@@ -1909,7 +1917,16 @@ impl<'a> Decode<'a> for RpbPutReqRef<'a> {
                 0x78 => self.n_val = Some(wire::Uint32::read(&mut input, ctx)?),
                 0x82 => self.r#type = Some(wire::Bytes::read(&mut input, ctx)?),
                 0x88 => self.node_confirms = Some(wire::Uint32::read(&mut input, ctx)?),
-                0x92 => self.sync_on_write = Some(wire::Bytes::read(&mut input, ctx)?),
+                0x90 => {
+                    if let Some(value) = wire::read_closed(
+                        0x90,
+                        &mut self.unknown_fields,
+                        &mut input,
+                        ctx,
+                    )? {
+                        self.sync_on_write = Some(value);
+                    }
+                }
                 _ => wire::read_unknown(tag, &mut self.unknown_fields, &mut input, ctx)?,
             }
         }
@@ -1942,7 +1959,7 @@ impl View for RpbPutReqRef<'_> {
             n_val: self.n_val,
             r#type: self.r#type.map(Into::into),
             node_confirms: self.node_confirms,
-            sync_on_write: self.sync_on_write.map(Into::into),
+            sync_on_write: self.sync_on_write,
             unknown_fields: self.unknown_fields.owned(),
         }
     }
@@ -14042,6 +14059,73 @@ impl View for RpbAaeFoldBucketRef<'_> {
             r#type: self.r#type.map(Into::into),
             bucket: self.bucket.into(),
             unknown_fields: self.unknown_fields.owned(),
+        }
+    }
+}
+
+/// Types declared inside the message `RpbPutReq`.
+pub mod rpb_put_req {
+    use ::riak_runtime::wire;
+    #[cfg(feature = "json")]
+    use ::riak_runtime::table;
+
+    /// Which replicas write an object to disk before they confirm it.
+    #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord)]
+    #[cfg_attr(feature = "serde-messages", derive(serde::Deserialize, serde::Serialize))]
+    #[repr(i32)]
+    pub enum SyncOnWrite {
+        /// Those whose storage backend is configured so.
+        #[default]
+        Backend = 0,
+        /// The one that coordinates the write, and those that `backend` names.
+        One = 1,
+        /// All.
+        All = 2,
+    }
+
+    impl SyncOnWrite {
+        /// The value's name in the schema.
+        #[must_use]
+        pub const fn name(self) -> &'static str {
+            match self {
+                Self::Backend => "backend",
+                Self::One => "one",
+                Self::All => "all",
+            }
+        }
+    }
+
+    impl wire::Enumeration for SyncOnWrite {
+        const DECLARED_VALUES: &'static [Self] = &[Self::Backend, Self::One, Self::All];
+        #[cfg(feature = "json")]
+        const TABLE: &'static table::EnumTable = &table::EnumTable::closed(
+            "RpbPutReq.SyncOnWrite",
+            &[("backend", 0), ("one", 1), ("all", 2)],
+        );
+
+        #[inline]
+        fn number(self) -> i32 {
+            self as i32
+        }
+
+        #[inline]
+        fn from_number(number: i32) -> Option<Self> {
+            match number {
+                0 => Some(Self::Backend),
+                1 => Some(Self::One),
+                2 => Some(Self::All),
+                _ => None,
+            }
+        }
+
+        #[inline]
+        fn from_schema_name(schema_name: &str) -> Option<Self> {
+            match schema_name {
+                "backend" => Some(Self::Backend),
+                "one" => Some(Self::One),
+                "all" => Some(Self::All),
+                _ => None,
+            }
         }
     }
 }

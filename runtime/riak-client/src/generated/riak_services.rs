@@ -8,7 +8,7 @@ use ::riak_runtime::{
 };
 use ::riak_runtime::debug::Shown;
 use ::riak_runtime::operation::{
-    Absent, Alternative, Cost, ErrorFrame, Mode, Retry, StreamEnd,
+    Absent, Alternative, Cost, ErrorFrame, FieldRule, FieldTest, Mode, Retry, StreamEnd,
 };
 use super::riak::{
     RpbAuthReq, RpbAuthReqRef, RpbGetBucketReq, RpbGetBucketReqRef, RpbGetBucketResp,
@@ -1478,12 +1478,6 @@ pub trait RiakServerHandler: Send + Sync + 'static {
         unserved(5)
     }
 }
-
-/// An alias of [`RiakServerHandler`].
-#[doc(hidden)]
-#[cfg(feature = "server")]
-#[allow(unused_imports)]
-pub use self::RiakServerHandler as RiakServerServer;
 
 /// Serves a [`RiakServerHandler`]: passes each request to its method by message code.
 #[cfg(feature = "server")]
@@ -5285,6 +5279,28 @@ impl Request for RpbAaeFoldReapTombsReq {
         retry: Retry::IfUnsent,
         since: Some("2.9.1"),
         served_by: Some("kv"),
+        rules: &[
+            FieldRule {
+                if_set: &[FieldTest::NonZero(11), FieldTest::NonZero(12)],
+                needs: &[FieldTest::NonZero(10)],
+                reason: "`key_range` is false, so Riak would delete keys outside of the range, too: set `key_range` to true, with both `start_key` and `end_key`",
+            },
+            FieldRule {
+                if_set: &[FieldTest::Present(31)],
+                needs: &[FieldTest::NonZero(30)],
+                reason: "`segment_filter` is false, so Riak would delete keys in all segments: set `segment_filter` to true, with both `id_filter` and `filter_tree_size`",
+            },
+            FieldRule {
+                if_set: &[FieldTest::NonZero(41), FieldTest::NonZero(42)],
+                needs: &[FieldTest::NonZero(40)],
+                reason: "`modified_range` is false, so Riak would delete keys of any age: set `modified_range` to true, with both `last_mod_start` and `last_mod_end`",
+            },
+            FieldRule {
+                if_set: &[FieldTest::NonZero(40)],
+                needs: &[FieldTest::Present(41), FieldTest::Present(42)],
+                reason: "`modified_range` needs both times, or Riak 2.9.1 to 3.0.1 would delete keys of any age, and later releases would fail: set `last_mod_start` and `last_mod_end`",
+            },
+        ],
         ..Operation::new("RiakAae.ReapTombs", 230, 222)
     };
 
@@ -5316,6 +5332,28 @@ impl Request for RpbAaeFoldEraseKeysReq {
         retry: Retry::IfUnsent,
         since: Some("2.9.1"),
         served_by: Some("kv"),
+        rules: &[
+            FieldRule {
+                if_set: &[FieldTest::NonZero(11), FieldTest::NonZero(12)],
+                needs: &[FieldTest::NonZero(10)],
+                reason: "`key_range` is false, so Riak would delete keys outside of the range, too: set `key_range` to true, with both `start_key` and `end_key`",
+            },
+            FieldRule {
+                if_set: &[FieldTest::Present(31)],
+                needs: &[FieldTest::NonZero(30)],
+                reason: "`segment_filter` is false, so Riak would delete keys in all segments: set `segment_filter` to true, with both `id_filter` and `filter_tree_size`",
+            },
+            FieldRule {
+                if_set: &[FieldTest::NonZero(41), FieldTest::NonZero(42)],
+                needs: &[FieldTest::NonZero(40)],
+                reason: "`modified_range` is false, so Riak would delete keys of any age: set `modified_range` to true, with both `last_mod_start` and `last_mod_end`",
+            },
+            FieldRule {
+                if_set: &[FieldTest::NonZero(40)],
+                needs: &[FieldTest::Present(41), FieldTest::Present(42)],
+                reason: "`modified_range` needs both times, or Riak 2.9.1 to 3.0.1 would delete keys of any age, and later releases would fail: set `last_mod_start` and `last_mod_end`",
+            },
+        ],
         ..Operation::new("RiakAae.EraseKeys", 231, 222)
     };
 
@@ -5570,8 +5608,8 @@ impl<C: Call + Clone> RiakAae<C> {
 
     /// Reaps tombstones, or counts them.
     ///
-    /// The whole bucket is affected unless `key_range`, `segment_filter` or
-    /// `modified_range` is true: Riak ignores each bound whose flag is false.
+    /// Without bounds, the whole bucket is affected. Each bound needs its flag:
+    /// `key_range`, `segment_filter` or `modified_range`.
     /// First run the request with the change method `Count`, and check the count.
     ///
     /// On bitcask, set `tictacaae_storeheads = enabled` in `riak.conf` before the
@@ -5589,6 +5627,7 @@ impl<C: Call + Clone> RiakAae<C> {
     /// # Errors
     ///
     /// Returns an error if the call fails or the server responds with one.
+    /// A request is not sent if it sets a field without the fields that this field needs.
     pub fn reap_tombs<R: Request<Owned = RpbAaeFoldReapTombsReq>>(
         &self,
         request: R,
@@ -5598,8 +5637,8 @@ impl<C: Call + Clone> RiakAae<C> {
 
     /// Deletes objects of a bucket, or counts them.
     ///
-    /// The whole bucket is affected unless `key_range`, `segment_filter` or
-    /// `modified_range` is true: Riak ignores each bound whose flag is false.
+    /// Without bounds, the whole bucket is affected. Each bound needs its flag:
+    /// `key_range`, `segment_filter` or `modified_range`.
     /// First run the request with the change method `Count`, and check the count.
     ///
     /// Use this only for objects that nobody writes any more. Riak responds first
@@ -5620,6 +5659,7 @@ impl<C: Call + Clone> RiakAae<C> {
     /// # Errors
     ///
     /// Returns an error if the call fails or the server responds with one.
+    /// A request is not sent if it sets a field without the fields that this field needs.
     pub fn erase_keys<R: Request<Owned = RpbAaeFoldEraseKeysReq>>(
         &self,
         request: R,
@@ -5772,8 +5812,8 @@ pub trait RiakAaeServer: Send + Sync + 'static {
 
     /// Reaps tombstones, or counts them.
     ///
-    /// The whole bucket is affected unless `key_range`, `segment_filter` or
-    /// `modified_range` is true: Riak ignores each bound whose flag is false.
+    /// Without bounds, the whole bucket is affected. Each bound needs its flag:
+    /// `key_range`, `segment_filter` or `modified_range`.
     /// First run the request with the change method `Count`, and check the count.
     ///
     /// On bitcask, set `tictacaae_storeheads = enabled` in `riak.conf` before the
@@ -5792,8 +5832,8 @@ pub trait RiakAaeServer: Send + Sync + 'static {
 
     /// Deletes objects of a bucket, or counts them.
     ///
-    /// The whole bucket is affected unless `key_range`, `segment_filter` or
-    /// `modified_range` is true: Riak ignores each bound whose flag is false.
+    /// Without bounds, the whole bucket is affected. Each bound needs its flag:
+    /// `key_range`, `segment_filter` or `modified_range`.
     /// First run the request with the change method `Count`, and check the count.
     ///
     /// Use this only for objects that nobody writes any more. Riak responds first

@@ -20,7 +20,7 @@ pub trait BorrowedForm<Owned: OwnedForm<Self>>: Sized {
     /// The members and their wire format.
     const MEMBERS: Members;
     /// The attributes that do not change the wire format, such as `secret`, each with the fields that have it.
-    const MARKS: Members = &[];
+    const MARKS: Members;
     /// Both lists. Derived code names the trait only once, so that a missing impl is a single error.
     const DECLARATION: (Members, Members) = (Self::MEMBERS, Self::MARKS);
 }
@@ -44,7 +44,7 @@ pub trait OwnedOneof {
     /// The members and their wire format.
     const MEMBERS: Members;
     /// The attributes that do not change the wire format, such as `secret`, each with the fields that have it.
-    const MARKS: Members = &[];
+    const MARKS: Members;
     /// Both lists. Derived code names the trait only once, so that a missing impl is a single error.
     const DECLARATION: (Members, Members) = (Self::MEMBERS, Self::MARKS);
 }

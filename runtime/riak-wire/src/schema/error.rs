@@ -66,13 +66,6 @@ pub enum SchemaError {
         /// The type that has this name, or that has a value with this name.
         of: &'static str,
     },
-    /// The type of an `implicit` field is a closed enum.
-    ImplicitClosed {
-        /// The field.
-        field: String,
-        /// The enum.
-        name: &'static str,
-    },
     /// The values of a map are of a closed enum whose first value is not zero.
     MapEnum {
         /// The field.
@@ -164,11 +157,6 @@ impl fmt::Display for SchemaError {
             Self::Service { name, of } => {
                 write!(f, "the service cannot be called {name}, a name that {of} defines: give `service` another name")
             }
-            Self::ImplicitClosed { field, name } => write!(
-                f,
-                "{field} is `implicit`, which fields of closed enums cannot be in a schema: make {name} open by a variant \
-                 with `#[riak(other)]`, or make the field an `Option`"
-            ),
             Self::MapEnum { field, name } => {
                 write!(
                     f,

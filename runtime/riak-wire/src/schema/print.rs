@@ -187,15 +187,10 @@ fn syntax(items: &[Item]) -> Result<Syntax, SchemaError> {
             has_group |= matches!(field.ty, Type::Group(_));
             if let Type::Enum(ty) = field.ty
                 && let Some(Description::Enum(EnumDescription { open: false, name, values, .. })) = ty().description
+                && matches!(field.label, Label::Map(_))
+                && values.first().is_some_and(|value| value.number != 0)
             {
-                let path = format!("{}.{}", message.name, field.name);
-                match field.label {
-                    Label::Implicit => return Err(SchemaError::ImplicitClosed { field: path, name }),
-                    Label::Map(_) if values.first().is_some_and(|value| value.number != 0) => {
-                        return Err(SchemaError::MapEnum { field: path, name });
-                    }
-                    _ => {}
-                }
+                return Err(SchemaError::MapEnum { field: format!("{}.{}", message.name, field.name), name });
             }
         }
     }

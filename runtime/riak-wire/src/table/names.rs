@@ -153,6 +153,7 @@ impl EnumTable {
 mod tests {
     use riak_codegen::emit::have_common_name;
     use riak_codegen::ident::json_name;
+    use riak_codegen::model;
 
     use super::*;
     use crate::table::{TypeRegistry, Types};
@@ -185,7 +186,11 @@ mod tests {
         let oneofs = keep(vec![first, second]);
         let table = Table::new("shop.Parcel", &Types::NONE, fields);
         let names = |fields: &[Field]| {
-            have_common_name(fields.iter().map(|field| [field.name.to_owned(), field.json.to_owned()]))
+            let in_model = |field: &Field| model::Field {
+                json_name: field.json.to_owned(),
+                ..model::Field::new(field.name, field.number, model::Type::Int32, model::Presence::Explicit)
+            };
+            have_common_name(&fields.iter().map(in_model).collect::<Vec<_>>())
         };
         let (table, is_ambiguous) = if is_derived {
             // The derive sees the fields of the struct alone.

@@ -35,8 +35,8 @@ use crate::varint;
             `enum` in its field's `#[riak(…)]`"
 )]
 pub trait Enumeration: Copy + Default + 'static {
-    /// The values that the enum declares, in their order and without aliases. Empty by default, in a hand-written impl.
-    const DECLARED_VALUES: &'static [Self] = &[];
+    /// The values that the enum declares, in their order and without aliases.
+    const DECLARED_VALUES: &'static [Self];
 
     /// The names of the values, for formats other than the binary format. Numbers without a name stay numbers.
     #[cfg(feature = "json")]
@@ -49,17 +49,23 @@ pub trait Enumeration: Copy + Default + 'static {
     fn from_number(number: i32) -> Option<Self>;
 
     /// Returns the value that has this name or alias in the schema, such as `LEVEL_LOW`. Case matters. In a derived
-    /// enum, the name is that of the variant, unless `rename` changes it. Always `None` by default, in a hand-written
-    /// impl.
+    /// enum, the name is that of the variant, unless `rename` changes it.
     #[must_use]
-    fn from_schema_name(schema_name: &str) -> Option<Self> {
-        let _ = schema_name;
-        None
-    }
+    fn from_schema_name(schema_name: &str) -> Option<Self>;
 }
 
-/// `enum`: written like `int32`. Use [`read_closed`] for closed enums: this type reads their unknown numbers as the
-/// default.
+/// An enum that can hold any number, so that [`Enumeration::from_number`] never returns `None`.
+///
+/// An `implicit` field needs such an enum. It has no way to say that its value is missing, so an unknown number would be
+/// read as the default. Generated enums of proto3 are open, and so are derived enums with a variant `#[riak(other)]`.
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` cannot hold a number that it does not declare, so this field would read it as the default",
+    note = "add the variant `#[riak(other)] Other(i32)` to a derived enum, with `#[repr(i32)]` if its variants have \
+            numbers, or make the field optional"
+)]
+pub trait OpenEnumeration: Enumeration {}
+
+/// `enum`: written like `int32`. Reads only open enums: see [`read_closed`] for the others.
 #[doc(hidden)]
 #[derive(Debug)]
 pub enum Enum {}
@@ -86,7 +92,10 @@ impl<E: Enumeration> Writes<E> for Enum {
     }
 }
 
-impl<'a, E: Enumeration> Reads<'a, E> for Enum {
+/// Reads any enum, if the caller has checked that the enum can hold the number.
+pub(super) enum KnownEnum {}
+
+impl<'a, E: Enumeration> Reads<'a, E> for KnownEnum {
     #[inline]
     fn read(input: &mut Reader<'a>, ctx: &mut Context<'a>) -> Result<E, DecodeError> {
         read_number(input, ctx).map(|number| E::from_number(number).unwrap_or_default())
@@ -95,6 +104,18 @@ impl<'a, E: Enumeration> Reads<'a, E> for Enum {
     #[inline]
     fn zero() -> Option<E> {
         if has_zero::<E>() { E::from_number(0) } else { None }
+    }
+}
+
+impl<'a, E: OpenEnumeration> Reads<'a, E> for Enum {
+    #[inline]
+    fn read(input: &mut Reader<'a>, ctx: &mut Context<'a>) -> Result<E, DecodeError> {
+        KnownEnum::read(input, ctx)
+    }
+
+    #[inline]
+    fn zero() -> Option<E> {
+        KnownEnum::zero()
     }
 
     #[inline]
@@ -111,9 +132,7 @@ impl<'a, E: Enumeration> Reads<'a, E> for Enum {
 /// `Other(0)`. So `Other(0)` is written like any other unknown number.
 #[inline]
 fn has_zero<E: Enumeration>() -> bool {
-    // A hand-written impl may not list its values.
-    let values = E::DECLARED_VALUES;
-    E::default().number() == 0 || values.is_empty() || values.iter().any(|value| value.number() == 0)
+    E::default().number() == 0 || E::DECLARED_VALUES.iter().any(|value| value.number() == 0)
 }
 
 #[inline]

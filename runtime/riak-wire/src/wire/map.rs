@@ -6,10 +6,11 @@
 use std::collections::{BTreeMap, HashMap};
 use std::hash::{BuildHasher, Hash};
 
+use super::enumeration::KnownEnum;
 use super::missing_fields::ELEMENT_TAG;
 use super::nested::{charge_heap, merge, put_message, read_message, read_optional_message};
 use super::unknown::keep;
-use super::{Context, Enum, Enumeration, KeepUnknown, Nested, Reader, Reads, Writer, Writes};
+use super::{Context, Enumeration, KeepUnknown, Nested, Reader, Reads, Writer, Writes};
 use crate::error::DecodeError;
 use crate::message::{Decode, Message};
 
@@ -215,7 +216,7 @@ pub fn read_map_closed<'a, KeyType: Reads<'a, K> + Writes<K>, K: Default, E: Enu
         }
     }
     if is_known {
-        read_map::<KeyType, Enum, K, E>(tag, [key_tag, value_tag], map, input, ctx)
+        read_map::<KeyType, KnownEnum, K, E>(tag, [key_tag, value_tag], map, input, ctx)
     } else {
         input.by_value(|input| keep(tag, unknown, input, ctx))
     }

@@ -35,7 +35,6 @@
 
 mod codec;
 mod cold_path;
-mod condition;
 mod context;
 mod cursor;
 mod delimited;
@@ -61,7 +60,7 @@ pub use codec::{Reads, Writes};
 pub use context::Context;
 pub(crate) use context::PassOutcome;
 pub(crate) use encode_buffer::{EncodeBuffer, LargeValue, MIN_BORROWED_LEN};
-pub use enumeration::Enumeration;
+pub use enumeration::{Enumeration, OpenEnumeration};
 pub use reader::Reader;
 pub(crate) use reader::{decode, decode_part};
 pub use unknown::{UnknownFields, UnknownFieldsRef};
@@ -71,7 +70,6 @@ pub(crate) use writer::too_long;
 // For generated and derived code. Each item is hidden where it is defined, because rustdoc ignores an attribute here when
 // it copies this module into `riak-runtime`.
 pub use {
-    condition::Condition,
     delimited::{Bytes, Text, text_field},
     enumeration::{Enum, read_closed, read_packed_closed, read_repeated_closed, read_required_closed},
     map::{Map, put_map, put_message_map, read_map, read_map_closed},

@@ -50,7 +50,7 @@ where
     };
     match operation.error {
         Some(error) if error.code == response.code => {
-            Err(match ServerError::read(operation, error, R::ERROR_FLAGS, &response) {
+            Err(match ServerError::read(operation, error, operation.error_flags, &response) {
                 Ok(error) => ConnectionError::Refused(error),
                 Err(error) => ConnectionError::Malformed(error),
             })

@@ -11,7 +11,7 @@ use crate::{Blob, FrameError, Request, WriteBuffer};
 pub(super) trait AnyRequest: Sync {
     fn as_any(&self) -> Option<&dyn Any>;
     /// Reports whether the encoded request asks for a stream; `None` if that depends on whether its reader knows the default
-    /// of an absent field, which a proxy does not.
+    /// of an absent field, which a proxy may not.
     fn asks_for_stream(&self) -> Option<bool>;
     fn timeout_field(&self) -> TimeoutField;
     fn has_context(&self) -> bool;
@@ -27,7 +27,7 @@ impl<R: Request> AnyRequest for R {
     }
 
     fn asks_for_stream(&self) -> Option<bool> {
-        R::asks_for_stream(self).or((!R::STREAMS_BY_DEFAULT).then_some(false))
+        R::asks_for_stream(self).or((!R::OPERATION.streams_by_default).then_some(false))
     }
 
     fn timeout_field(&self) -> TimeoutField {

@@ -23,7 +23,7 @@ impl Outgoing<'_> {
         {
             // At least 1 ms, because 0 stands for the default of the server: a minute, or no timeout.
             let millis = u32::try_from(timeout.as_millis()).unwrap_or(u32::MAX).clamp(1, MAX_SERVER_TIMEOUT_MS);
-            fields.push(field, self.timeout_encoding, millis);
+            fields.push(field, self.operation.timeout_encoding, millis);
         }
     }
 

@@ -15,10 +15,13 @@ use crate::assert_round_trips;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, RiakMessage)]
 #[riak(enum)]
+#[repr(i32)]
 enum Priority {
     Low = 0,
     #[default]
     Normal = 1,
+    #[riak(other)]
+    Other(i32),
 }
 
 #[derive(Clone, Debug, PartialEq, RiakMessage)]
@@ -185,10 +188,13 @@ impl<'a> Reads<'a, Floor> for Uint32 {
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, RiakMessage)]
 #[riak(enum)]
+#[repr(i32)]
 enum Color {
     #[default]
     Red = 1,
     Green = 2,
+    #[riak(other)]
+    Other(i32),
 }
 
 #[derive(Debug, PartialEq, RiakMessage)]

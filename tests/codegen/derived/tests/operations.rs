@@ -44,7 +44,8 @@ struct StartTls;
 #[test]
 fn derived_operations_equal_generated_ones() {
     fn compare<D: Request, G: Request>() {
-        assert_eq!(Operation { name: G::OPERATION.name, ..D::OPERATION.clone() }, *G::OPERATION);
+        // A derived request expects the flags that this project's servers send. Riak's schema has no field for them.
+        assert_eq!(Operation { name: G::OPERATION.name, error_flags: None, ..D::OPERATION.clone() }, *G::OPERATION);
     }
     compare::<GetReq, RpbGetReq>();
     compare::<IndexReq, RpbIndexReq>();
@@ -189,6 +190,53 @@ fn a_borrowed_form_has_the_error_frame_of_its_owned_form() {
     struct NameRef<'a>(#[riak(tag = 1)] &'a str);
 
     // The number in field 3 would otherwise be read as flags, which say that nothing was applied.
-    assert_eq!((NameRef::OPERATION.error, NameRef::ERROR_FLAGS), (Some(ERROR), None));
+    assert_eq!((NameRef::OPERATION.error, NameRef::OPERATION.error_flags), (Some(ERROR), None));
     assert_eq!(NameRef("a").encode_to_vec(), Name("a".into()).encode_to_vec());
+}
+
+#[test]
+fn a_hand_written_request_reports_the_fields_that_it_encodes() {
+    use riak_runtime::wire::Writer;
+
+    struct Wrapper(IndexReq);
+
+    impl riak_runtime::Message for Wrapper {
+        const NAME: &'static str = "Wrapper";
+
+        fn encode<'w>(&self, out: Writer<'w>) -> Writer<'w> {
+            self.0.encode(out)
+        }
+    }
+
+    impl riak_runtime::Coded for Wrapper {
+        const CODE: u8 = 25;
+    }
+
+    impl Request for Wrapper {
+        type Owned = IndexReq;
+        type Response = RpbIndexResp;
+        const OPERATION: &'static Operation = IndexReq::OPERATION;
+    }
+
+    let set = Wrapper(IndexReq { stream: Some(true), timeout: Some(70) });
+    assert_eq!((set.asks_for_stream(), set.server_timeout()), (Some(true), Some(Duration::from_millis(70))));
+    let unset = Wrapper(IndexReq::default());
+    assert_eq!((unset.asks_for_stream(), unset.server_timeout()), (None, None));
+}
+
+#[test]
+fn an_implicit_field_can_be_of_a_generic_open_enum() {
+    #[derive(Clone, Copy, Debug, Default, PartialEq, RiakMessage)]
+    #[riak(enum)]
+    enum Role {
+        #[default]
+        Member,
+        #[riak(other)]
+        Other(i32),
+    }
+
+    #[derive(Debug, Default, PartialEq, RiakMessage)]
+    struct User<E: Default>(#[riak(tag = 1, enum, implicit)] E);
+
+    assert_eq!(<User<Role> as riak_runtime::Decode>::decode(&[0x08, 7]), Ok(User(Role::Other(7))));
 }

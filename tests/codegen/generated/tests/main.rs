@@ -9,6 +9,7 @@ mod errors;
 mod extensions;
 mod forms;
 mod json;
+mod leases;
 mod openriak;
 mod own_constants;
 mod presence;

@@ -4,7 +4,6 @@
 #[forbid(deprecated)]
 mod deprecated_members {
     use riak_client::{RiakMap, RiakObject};
-    use riak_runtime::RiakMessage;
     use serde::{Deserialize, Serialize};
 
     #[derive(Serialize, Deserialize, RiakObject)]
@@ -44,65 +43,6 @@ mod deprecated_members {
         #[deprecated]
         pub fax: String,
     }
-
-    #[derive(Clone, Copy, Default, RiakMessage)]
-    #[riak(enum)]
-    pub enum Level {
-        #[default]
-        Low,
-        #[cfg(all())]
-        #[deprecated]
-        Medium,
-        High,
-        //~^ ERROR: lint expectation
-        //~| NOTE: `High` follows `Medium`, which has a `#[cfg]`
-    }
-
-    #[derive(Default, RiakMessage)]
-    #[riak(auto_tags)]
-    pub struct Point {
-        #[cfg_attr(all(), riak(skip))]
-        pub label: u32,
-        #[deprecated]
-        pub x: u32,
-        //~^ ERROR: lint expectation
-        //~| NOTE: a `cfg_attr` decides whether a field before this one has a number
-    }
-
-    #[derive(Clone, Default, RiakMessage)]
-    #[riak(code = 233)]
-    pub struct Keys {
-        #[riak(tag = 2)]
-        pub done: Option<bool>,
-    }
-
-    #[derive(Default, RiakMessage)]
-    #[riak(code = 232, response = Keys, stream)]
-    //~^ ERROR: lint expectation
-    //~| NOTE: the field `done` of the response does not end this stream
-    pub struct ListKeys {
-        #[deprecated]
-        #[riak(tag = 1, default = 1)]
-        pub discriminant: Option<u32>,
-    }
-
-    #[derive(Clone, Default, RiakMessage)]
-    #[riak(borrowed = LoginRef)]
-    //~^ ERROR: lint expectation
-    //~| NOTE: `secret` applies to `password` here, but not so in the other form
-    pub struct Login {
-        #[deprecated]
-        #[riak(tag = 1, secret)]
-        pub password: String,
-    }
-
-    #[derive(Default, RiakMessage)]
-    #[riak(owned = Login)]
-    pub struct LoginRef<'a> {
-        #[deprecated]
-        #[riak(tag = 1)]
-        pub password: &'a str,
-    }
 }
 
 // These declarations have an `#[allow(deprecated)]`, or `serde` emits one.
@@ -132,20 +72,6 @@ mod other_uses_of_the_word {
         //~^ ERROR: lint expectation
         pub owner: String,
     }
-
-    #[derive(Clone, Default, RiakMessage)]
-    #[deprecated]
-    #[riak(code = 233)]
-    pub struct OldKeys {
-        #[riak(tag = 2)]
-        pub done: Option<bool>,
-    }
-
-    #[derive(Default, RiakMessage)]
-    #[allow(deprecated)]
-    #[riak(code = 232, response = OldKeys)]
-    //~^ ERROR: lint expectation
-    pub struct ListOldKeys;
 
     #[derive(Clone, Default, RiakMessage)]
     #[deprecated]

@@ -122,7 +122,6 @@ fn operations_are_printed() {
         // The generated operation has the name of its method.
         let name = one.name;
         assert_eq!(riak_runtime::Operation { name, ..one.clone() }, riak_runtime::Operation { name, ..other.clone() });
-        assert_eq!((D::TIMEOUT_ENCODING, D::STREAMS_BY_DEFAULT), (G::TIMEOUT_ENCODING, G::STREAMS_BY_DEFAULT));
     }
     use generated::classic as again;
     compare::<classic::OrderReq, again::OrderReq>();
@@ -225,12 +224,6 @@ fn types_that_no_schema_can_express_are_refused_with_a_remedy() {
     }
 
     #[derive(Clone, Debug, Default, PartialEq, RiakMessage)]
-    struct Implicit {
-        #[riak(tag = 1, enum, implicit)]
-        closed: Closed,
-    }
-
-    #[derive(Clone, Debug, Default, PartialEq, RiakMessage)]
     struct Map {
         #[allow(clippy::zero_sized_map_values, reason = "an enum of one value is a value, too")]
         #[riak(tag = 1, enum)]
@@ -270,7 +263,6 @@ fn types_that_no_schema_can_express_are_refused_with_a_remedy() {
     use riak_runtime::schema::Schema;
     let error = |schema: Schema| schema.print().unwrap_err().to_string();
     let checks = [
-        (error(Schema::new().with::<Implicit>()), "Implicit.closed is `implicit`, which fields of closed enums"),
         (error(Schema::new().with::<Map>()), "Map.map is a map to Closed, and the first value"),
         (error(Schema::new().with::<Foreign>()), "one.Foreign.pair refers to riak_client::"),
         (error(Schema::new().with::<Umlaut>()), "\"Größe\" of two.Größe is not a valid name"),

@@ -11,7 +11,7 @@ use crate::emit::declared::{Declared, Pairing};
 use crate::emit::form::{Form, owned_impl};
 use crate::emit::impl_header::ImplHeader;
 use crate::emit::scope::Scope;
-use crate::model::{Kind, Message};
+use crate::model::{Field, Message};
 
 impl Emitter<'_> {
     /// Emits all impls of a hand-written message, except for `Request`.
@@ -24,7 +24,7 @@ impl Emitter<'_> {
         let form = declared.form();
         let mut items = TokenStream::new();
         // The user derives `Debug`, unless it would print a secret.
-        if message.fields.iter().any(|field| field.kind == Kind::Secret) {
+        if message.fields.iter().any(Field::is_secret) {
             items.extend(declared.with_secret_span(self.debug_impl(scope, message, form)));
         }
         items.extend(self.derived_getters(scope, message, form));

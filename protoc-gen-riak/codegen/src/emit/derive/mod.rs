@@ -19,40 +19,23 @@
 //! ```
 //!
 //! The block keeps the imports out of the user's module.
-//!
-//! The functions are public, so their signatures cannot change. That is why some have a second version with a further
-//! parameter, such as [`derive_message_with_table`].
 
 mod message;
 mod oneof;
 mod operation_literal;
-mod request;
 mod request_impl;
 mod view;
 
 use proc_macro2::TokenStream;
 use quote::quote;
 
-// For a type with `#[riak(response = …)]`. `Asked` is the response that this attribute names.
-pub use request::{Asked, derive_request, derive_request_with_alternatives, derive_request_with_error};
+pub use operation_literal::Responses;
 
 use super::declared::Declared;
 use super::read::messages_with_required_fields;
 use super::scope::Scope;
 use super::{Emitter, Options, enumeration};
-use crate::model::{Enum, MessageId, Schema};
-
-/// Like [`derive_message_with_table`], for a build without JSON.
-#[must_use]
-pub fn derive_message(
-    schema: &Schema,
-    id: MessageId,
-    declared: &Declared,
-    helper_items: &TokenStream,
-    options: &Options,
-) -> TokenStream {
-    derive_message_with_table(schema, id, declared, None, helper_items, options)
-}
+use crate::model::{Enum, MessageId, Operation, Schema};
 
 /// Emits the impls of a hand-written struct, which is the message `id` in `schema`.
 ///
@@ -60,7 +43,7 @@ pub fn derive_message(
 /// types of the fields. `helper_items` are items that the impls refer to, such as the codec of a field that a module
 /// converts. They are emitted in the same block.
 #[must_use]
-pub fn derive_message_with_table(
+pub fn derive_message(
     schema: &Schema,
     id: MessageId,
     declared: &Declared,
@@ -74,24 +57,12 @@ pub fn derive_message_with_table(
     })
 }
 
-/// Like [`derive_oneof_with_table`], for a build without JSON.
-#[must_use]
-pub fn derive_oneof(
-    schema: &Schema,
-    id: MessageId,
-    declared: &Declared,
-    helper_items: &TokenStream,
-    options: &Options,
-) -> TokenStream {
-    derive_oneof_with_table(schema, id, declared, None, helper_items, options)
-}
-
 /// Emits the impls of a hand-written oneof: an enum with one field in each variant.
 ///
 /// A schema has no oneofs outside of messages, so `id` is a message that contains nothing but this oneof. `json_table` is
-/// the declaration of the constant `Oneof::FIELDS`. The other parameters are those of [`derive_message_with_table`].
+/// the declaration of the constant `Oneof::FIELDS`. The other parameters are those of [`derive_message`].
 #[must_use]
-pub fn derive_oneof_with_table(
+pub fn derive_oneof(
     schema: &Schema,
     id: MessageId,
     declared: &Declared,
@@ -102,6 +73,20 @@ pub fn derive_oneof_with_table(
     emit_block(schema, declared, json_table, options, |emitter, scope| {
         let impls = emitter.derived_oneof_impls(scope, schema.message(id), declared);
         quote!(#helper_items #impls)
+    })
+}
+
+/// Emits the `Request` impl of a hand-written message with the attribute `response`.
+#[must_use]
+pub fn derive_request(
+    schema: &Schema,
+    operation: &Operation,
+    declared: &Declared,
+    responses: &Responses,
+    options: &Options,
+) -> TokenStream {
+    emit_block(schema, declared, None, options, |emitter, scope| {
+        emitter.derived_request_impl(scope, operation, declared, responses)
     })
 }
 

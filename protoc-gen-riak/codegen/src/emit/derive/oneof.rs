@@ -17,7 +17,7 @@ use crate::emit::form::Form;
 use crate::emit::impl_header::ImplHeader;
 use crate::emit::scope::{Scope, ident};
 use crate::emit::write::write_own_variant;
-use crate::model::{Kind, Message, Type};
+use crate::model::{Field, Message, Type};
 
 impl Emitter<'_> {
     /// Emits all impls of a hand-written oneof.
@@ -32,7 +32,7 @@ impl Emitter<'_> {
             (_, Form::Borrowed) => TokenStream::new(),
         };
         // The user derives `Debug`, unless it would print a secret.
-        let has_secrets = message.fields.iter().any(|field| field.kind == Kind::Secret);
+        let has_secrets = message.fields.iter().any(Field::is_secret);
         let debug = has_secrets.then(|| {
             let header = self.encoding_header(message, form, &quote!(::core::fmt::Debug));
             declared.with_secret_span(self.oneof_debug_impl(scope, message, &message.oneofs[0], form, &header))
@@ -66,7 +66,7 @@ impl Emitter<'_> {
         let [option, result] = ["Option", "Result"].map(|name| scope.prelude(name));
         let [decode, error] = ["Decode", "DecodeError"].map(|name| scope.runtime(name));
         let (ImplHeader { generics, name, bounds }, lifetime) = self.decoding_header(message, form, &decode);
-        let body = self.variants_merge(scope, message, &message.oneofs[0]);
+        let body = self.variants_merge(scope, message);
         // Only an enum field uses the parameter: a number that its enum lacks is kept among the unknown fields.
         let has_enums = message.fields.iter().any(|field| matches!(field.ty, Type::Enum(_)));
         let unknown = ident(if has_enums { "unknown" } else { "_unknown" });

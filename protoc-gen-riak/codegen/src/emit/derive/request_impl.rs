@@ -23,7 +23,7 @@ use crate::emit::Emitter;
 use crate::emit::declared::{Declared, Pairing};
 use crate::emit::form::Form;
 use crate::emit::impl_header::ImplHeader;
-use crate::emit::operation::{as_owned, default_error_flags, error_flags_constant};
+use crate::emit::operation::as_owned;
 use crate::emit::scope::Scope;
 use crate::emit::spans::respan;
 use crate::model::Operation;
@@ -35,7 +35,7 @@ impl Emitter<'_> {
         scope: &Scope<'_>,
         operation: &Operation,
         declared: &Declared,
-        responses: &Responses<'_>,
+        responses: &Responses,
     ) -> TokenStream {
         let request_trait = scope.runtime("Request");
         let ImplHeader { generics, name, bounds } = self.request_header(scope, operation, declared, responses);
@@ -63,7 +63,7 @@ impl Emitter<'_> {
         scope: &Scope<'_>,
         operation: &Operation,
         declared: &Declared,
-        responses: &Responses<'_>,
+        responses: &Responses,
     ) -> ImplHeader {
         let [owned_trait, coded_trait] = ["Owned", "Coded"].map(|name| scope.runtime(name));
         let mut header = self.encoding_header(self.schema.message(operation.request), declared.form(), &owned_trait);
@@ -72,7 +72,7 @@ impl Emitter<'_> {
             // arguments.
             let mut bounds = vec![quote!(Self: #owned_trait)];
             if responses.is_regular_type_generic {
-                let response_type = responses.regular_type;
+                let response_type = &responses.regular_type;
                 bounds.push(quote!(#response_type: #owned_trait + #coded_trait));
             }
             header.bounds = declared.where_clause_with(&scope.runtime("Message"), &bounds);
@@ -81,22 +81,14 @@ impl Emitter<'_> {
     }
 
     /// Emits the items that describe the operation, for a request that owns its data.
-    fn describe_operation(&self, scope: &Scope<'_>, operation: &Operation, responses: &Responses<'_>) -> TokenStream {
+    fn describe_operation(&self, scope: &Scope<'_>, operation: &Operation, responses: &Responses) -> TokenStream {
         let operation_type = scope.runtime("Operation");
         let operation_value = self.operation_literal(scope, operation, responses);
-        // In Riak's error frame, this project's servers use a further field to say whether a request may have been applied.
-        // The user's own error frame has no such field.
-        let has_riaks_error_frame = responses.error_frame.is_none();
-        let error_flags = has_riaks_error_frame.then(|| error_flags_constant(scope, &default_error_flags(scope)));
-        // Constants such as `TIMEOUT_ENCODING`, if they differ from their defaults.
-        let constants = self.request_constants(scope, operation);
         // The method `as_owned`, which returns `Some(self)`.
         let as_owned_method = as_owned(scope);
         quote! {
             type Owned = Self;
             const OPERATION: &'static #operation_type = &#operation_value;
-            #error_flags
-            #constants
             #as_owned_method
         }
     }
@@ -106,13 +98,8 @@ impl Emitter<'_> {
 /// `owning_struct`, so that the two structs cannot disagree.
 fn refer_to_operation_of(scope: &Scope<'_>, owning_struct: &TokenStream) -> TokenStream {
     let [request_trait, operation_type] = ["Request", "Operation"].map(|name| scope.runtime(name));
-    let (option, integer_encoding) = (scope.prelude("Option"), scope.item("operation", "IntegerEncoding"));
-    let owned = quote!(<#owning_struct as #request_trait>);
     quote! {
         type Owned = #owning_struct;
-        const OPERATION: &'static #operation_type = #owned::OPERATION;
-        const ERROR_FLAGS: #option<u32> = #owned::ERROR_FLAGS;
-        const TIMEOUT_ENCODING: #integer_encoding = #owned::TIMEOUT_ENCODING;
-        const STREAMS_BY_DEFAULT: bool = #owned::STREAMS_BY_DEFAULT;
+        const OPERATION: &'static #operation_type = <#owning_struct as #request_trait>::OPERATION;
     }
 }

@@ -69,7 +69,7 @@ fn too_long(body_len: u64) -> FrameError {
 /// Encodes the body of a frame. Unlike [`Message::encode_to_vec`], it returns an error if the body is longer than a
 /// frame may be.
 #[doc(hidden)]
-pub fn encode_body(message: &impl Message) -> Result<Vec<u8>, FrameError> {
+pub fn encode_body(message: &(impl Message + ?Sized)) -> Result<Vec<u8>, FrameError> {
     let mut body = Vec::new();
     Writer::extend(&mut body, MAX_BODY_LEN, |out| message.encode(out)).map_err(too_long)?;
     Ok(body)

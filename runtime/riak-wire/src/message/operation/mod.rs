@@ -5,17 +5,20 @@
 //! it. Message codes are plain `u8`s here, since the runtime knows no schema. Invariant: everything here is plain data.
 
 mod error_flags;
+mod field_rule;
 mod integer_encoding;
 mod stream_end;
 
 use std::time::Duration;
 
 use crate::error::{DecodeError, DecodeErrorKind};
+use crate::frame::encode_body;
 use crate::message::{Coded, Message, Owned};
 use crate::wire::{Context, DELIMITED, Reader, VARINT};
 use crate::{DecodeLimits, Frame};
 
 pub use error_flags::ErrorFlags;
+pub use field_rule::{FieldRule, FieldTest};
 pub use integer_encoding::IntegerEncoding;
 pub use stream_end::{Flags, FlagsOf, NoFlags, StreamEnd};
 
@@ -39,18 +42,6 @@ pub trait Request: Message + Coded + Send + Sync {
     /// How the request is sent, and how the server responds.
     const OPERATION: &'static Operation;
 
-    /// The number of the field that holds the [`ErrorFlags`] of an error response; `None` if the schema has none.
-    const ERROR_FLAGS: Option<u32> = None;
-
-    /// How the field for the server's [timeout](Operation::timeout) is encoded.
-    #[doc(hidden)]
-    const TIMEOUT_ENCODING: IntegerEncoding = IntegerEncoding::Varint;
-
-    /// Whether the field that asks for a stream has the default `true`, which applies if
-    /// [`asks_for_stream`](Request::asks_for_stream) returns `None`.
-    #[doc(hidden)]
-    const STREAMS_BY_DEFAULT: bool = false;
-
     /// Returns the request if it is in its owned form, so that code that does not know its type can access its fields.
     /// `None` if it has another form.
     fn as_owned(&self) -> Option<&Self::Owned> {
@@ -58,14 +49,18 @@ pub trait Request: Message + Coded + Send + Sync {
     }
 
     /// Reports whether this request asks for a stream of responses. `None` if the request has no field for that, or the
-    /// field is not set.
+    /// field is not set. The default implementation encodes the request to find the field.
     fn asks_for_stream(&self) -> Option<bool> {
-        None
+        let Mode::Conditional { stream_if, .. } = Self::OPERATION.mode else { return None };
+        let value = varint_field(&encode_body(self).ok()?, stream_if).ok()??;
+        Some(value != 0)
     }
 
-    /// Returns how long the server may take. `None` if the request has no field for that, or the field is not set.
+    /// Returns how long the server may take. `None` if the request has no field for that, or the field is not set. The
+    /// default implementation encodes the request to find the field.
     fn server_timeout(&self) -> Option<Duration> {
-        None
+        Self::OPERATION.timeout?;
+        Self::OPERATION.timeout_in(&encode_body(self).ok()?).map(Duration::from_millis)
     }
 
     /// Reports whether the request carries the causal context of a read, by which the server recognises a retry.
@@ -85,9 +80,6 @@ impl<R: Request> Request for &R {
     type Owned = R::Owned;
     type Response = R::Response;
     const OPERATION: &'static Operation = R::OPERATION;
-    const ERROR_FLAGS: Option<u32> = R::ERROR_FLAGS;
-    const TIMEOUT_ENCODING: IntegerEncoding = R::TIMEOUT_ENCODING;
-    const STREAMS_BY_DEFAULT: bool = R::STREAMS_BY_DEFAULT;
 
     fn as_owned(&self) -> Option<&R::Owned> {
         R::as_owned(self)
@@ -154,8 +146,12 @@ pub struct Operation {
     pub alternatives: &'static [Alternative],
     /// The frame that reports errors; `None` if the schema has none.
     pub error: Option<ErrorFrame>,
+    /// The number of the field that holds the [`ErrorFlags`] of an error response; `None` if the schema has none.
+    pub error_flags: Option<u32>,
     /// How many responses the request gets, and how the last response is recognised.
     pub mode: Mode,
+    /// Whether a request with [`Mode::Conditional`] asks for a stream if its field for that is absent.
+    pub streams_by_default: bool,
     /// The cost of the operation for the server.
     pub cost: Cost,
     /// Whether the request may be sent again.
@@ -174,6 +170,11 @@ pub struct Operation {
     pub served_by: Option<&'static str>,
     /// The number of the request's field for the server-side timeout in milliseconds, if it has one.
     pub timeout: Option<u32>,
+    /// How the field for the [`timeout`](Self::timeout) is encoded.
+    pub timeout_encoding: IntegerEncoding,
+    /// The rules for the request's fields. Calls refuse a message that breaks a rule. They do not check a body that is
+    /// already encoded, so that a proxy forwards every frame.
+    pub rules: &'static [FieldRule],
 }
 
 impl Operation {
@@ -187,7 +188,9 @@ impl Operation {
             response,
             alternatives: &[],
             error: None,
+            error_flags: None,
             mode: Mode::Unary,
+            streams_by_default: false,
             cost: Cost::Unary,
             retry: Retry::Never,
             absent: Absent::Defaults,
@@ -196,6 +199,8 @@ impl Operation {
             since: None,
             served_by: None,
             timeout: None,
+            timeout_encoding: IntegerEncoding::Varint,
+            rules: &[],
         }
     }
 
@@ -222,9 +227,6 @@ impl Operation {
     /// Reports whether the response to a request with this body is a stream. For proxies: a client may send its next
     /// request before it has received this response, unless the response is a stream.
     ///
-    /// An absent field does not ask for a stream, whatever its default is. The clients of this crate always send a field
-    /// whose default is true.
-    ///
     /// # Errors
     ///
     /// If that depends on the body, and the body is malformed.
@@ -232,16 +234,22 @@ impl Operation {
         match self.mode {
             Mode::Unary => Ok(false),
             Mode::Stream(_) => Ok(true),
-            Mode::Conditional { stream_if, .. } => flag(body, stream_if, false),
+            Mode::Conditional { stream_if, .. } => flag(body, stream_if, self.streams_by_default),
         }
     }
 
-    /// Returns the timeout in milliseconds that an encoded request sets; `None` if it sets none, or is malformed. An
-    /// operation does not know the type of the field, so the result is twice as long if that is `sint32` or `sint64`.
-    #[doc(hidden)]
+    /// Returns the timeout in milliseconds that an encoded request sets; `None` if it sets none, or is malformed. A
+    /// negative timeout counts as zero.
     #[must_use]
     pub fn timeout_in(&self, body: &[u8]) -> Option<u64> {
-        integer_encoding::integer_field(body, self.timeout?).ok()?
+        self.timeout_encoding.read_field(body, self.timeout?).ok()?
+    }
+
+    /// Returns the first of the [`rules`](Self::rules) that an encoded request breaks. `None` if it keeps all rules, or is
+    /// malformed, which the server reports.
+    #[must_use]
+    pub fn broken_rule(&self, body: &[u8]) -> Option<&'static FieldRule> {
+        self.rules.iter().find(|rule| rule.is_broken_by(body).unwrap_or(false))
     }
 }
 

@@ -21,8 +21,6 @@
 //! | `lacks` | fails | stores the bits in [`MissingFields`] |
 //!
 //! The second pass fails if any bits are left at the end of the input.
-//!
-//! Code that is already generated calls `missing`, `lacks` and `forget`, so these names cannot change.
 
 use std::mem::ManuallyDrop;
 
@@ -84,8 +82,8 @@ impl Context<'_> {
         missing_fields.record(MissingWord { index: word, missing, message, fields }, &mut self.budget.bytes)
     }
 
-    /// Reports that the messages with these tags were replaced by another member of their oneof, so that their missing
-    /// fields no longer matter.
+    /// Reports that the messages with these tags belong to a oneof whose value is replaced, so that their missing fields
+    /// no longer matter.
     #[inline]
     pub fn forget(&mut self, tags: &[u32]) {
         if !self.is_first_pass() {

@@ -39,7 +39,7 @@ impl FrameKind {
             return Self::response(frame, end_flag);
         }
         if let Some(format) = operation.error.filter(|format| format.code == code) {
-            let error = ServerError::read(operation, format, request.and_then(|request| request.error_flags), frame);
+            let error = ServerError::read(operation, format, operation.error_flags, frame);
             return Self::Error(error.map_or_else(CallError::Decode, CallError::Server));
         }
         let call_error = match operation.alternative(code) {

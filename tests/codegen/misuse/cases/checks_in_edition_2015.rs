@@ -1,6 +1,5 @@
 //@edition: 2015
-// The tokens of a warning have the user's span, in whose edition `::core` does not exist.
-#![deny(unfulfilled_lint_expectations)]
+// A check is reported at the user's span, in whose edition `::core` does not exist.
 
 extern crate riak_runtime;
 
@@ -15,7 +14,7 @@ pub struct Keys {
 
 #[derive(Default, RiakMessage)]
 #[riak(code = 232, response = Keys)]
-//~^ ERROR: lint expectation
+//~^ ERROR: this request gets a single response
 pub struct ListKeys {
     #[deprecated]
     #[riak(tag = 1)]

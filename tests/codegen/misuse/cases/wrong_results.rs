@@ -1,6 +1,5 @@
-// Denied, so that each warning needs a comment, and a false alarm fails the test.
-#![deny(unfulfilled_lint_expectations)]
-#![forbid(deprecated)]
+// Declarations that are valid on their own, but would give wrong results. No `#[allow]` makes them compile.
+#![allow(warnings)]
 
 use riak_runtime::RiakMessage;
 
@@ -25,19 +24,17 @@ mod streams {
 
     #[derive(Default, RiakMessage)]
     #[riak(code = 17, response = Keys)]
-    //~^ ERROR: lint expectation
-    //~| NOTE: this request gets a single response, whose field `done` ends a stream in Riak's protocol
+    //~^ ERROR: this request gets a single response, whose field `done` ends a stream in Riak's protocol
     struct WithoutStream;
 
     #[derive(Default, RiakMessage)]
     #[riak(code = 232, response = Keys, stream)]
-    //~^ ERROR: lint expectation
-    //~| NOTE: the field `done` of the response does not end this stream
+    //~^ ERROR: the field `done` of the response does not end this stream
     struct WithoutDone;
 
     #[derive(Default, RiakMessage)]
     #[riak(code = 25, response = RpbIndexResp)]
-    //~^ ERROR: lint expectation
+    //~^ ERROR: this request gets a single response
     struct MayAskForStream(#[riak(tag = 8)] Option<bool>);
 
     #[derive(Default, RiakMessage)]
@@ -63,6 +60,7 @@ mod streams {
     #[derive(Default, RiakMessage)]
     #[allow(unfulfilled_lint_expectations)]
     #[riak(code = 17, response = Keys)]
+    //~^ ERROR: this request gets a single response
     struct Allowed;
 }
 
@@ -71,12 +69,9 @@ mod forms {
 
     #[derive(Clone, Default, RiakMessage)]
     #[riak(code = 1, response = Count, stream_if = "parts", borrowed = LoginRef)]
-    //~^ ERROR: lint expectation
-    //~| NOTE: `secret` applies to `password` here, but not so in the other form
-    //~| ERROR: lint expectation
-    //~| NOTE: `timeout` applies to `timeout` here
-    //~| ERROR: lint expectation
-    //~| NOTE: `stream_if` applies to `parts` here
+    //~^ ERROR: `secret` applies to `password` here, but not so in the other form
+    //~| ERROR: `timeout` applies to `timeout` here
+    //~| ERROR: `stream_if` applies to `parts` here
     struct Login {
         #[riak(tag = 1, secret)]
         password: String,
@@ -105,6 +100,15 @@ mod forms {
     #[riak(code = 1, owned = OnlyDecoded)]
     struct OnlyDecodedRef<'a>(#[riak(tag = 1)] &'a str, #[riak(tag = 2)] u32);
 
+    #[derive(Clone, Default, RiakMessage)]
+    #[riak(code = 1, response = Count, retry = "never", cost = "long", borrowed = OrderRef)]
+    //~^ ERROR: the borrowed form has another `retry`, which would be ignored
+    struct Order(#[riak(tag = 1)] String);
+
+    #[derive(Default, RiakMessage)]
+    #[riak(code = 1, response = Count, retry = "safe", cost = "long", owned = Order)]
+    struct OrderRef<'a>(#[riak(tag = 1)] &'a str);
+
     #[derive(Clone, RiakMessage)]
     #[riak(oneof)]
     enum Proof {
@@ -114,8 +118,7 @@ mod forms {
 
     #[derive(Debug, RiakMessage)]
     #[riak(oneof, owned = Proof)]
-    //~^ ERROR: lint expectation
-    //~| NOTE: `secret` applies to no field here
+    //~^ ERROR: `secret` applies to no field here
     enum ProofRef<'a> {
         #[riak(tag = 1)]
         Token(&'a str),
@@ -133,8 +136,7 @@ mod numbers {
         #[cfg(all())]
         Medium,
         High,
-        //~^ ERROR: lint expectation
-        //~| NOTE: `High` follows `Medium`, which has a `#[cfg]`
+        //~^ ERROR: `High` follows `Medium`, which has a `#[cfg]`
         #[cfg(all())]
         Higher,
         Highest = 9,
@@ -150,8 +152,7 @@ mod numbers {
         #[cfg_attr(all(), riak(skip))]
         label: u32,
         x: u32,
-        //~^ ERROR: lint expectation
-        //~| NOTE: a `cfg_attr` decides whether a field before this one has a number
+        //~^ ERROR: a `cfg_attr` decides whether a field before this one has a number
         #[riak(skip)]
         hits: u32,
         #[cfg_attr(all(), riak(implicit))]
@@ -164,13 +165,24 @@ mod numbers {
     }
 }
 
-// A check that finds nothing must not conflict with `forbid`.
-#[forbid(warnings)]
-#[deny(forbidden_lint_groups)]
-pub mod strict {
-    #[derive(Clone, Default, riak_runtime::RiakMessage)]
-    #[riak(code = 232, response = Echo)]
-    pub struct Echo;
+mod enums {
+    use super::*;
+
+    #[derive(Clone, Copy, Default, RiakMessage)]
+    #[riak(enum)]
+    enum Role {
+        #[default]
+        Member,
+    }
+
+    #[derive(Default, RiakMessage)]
+    struct User {
+        #[riak(tag = 1, enum, implicit)]
+        role: Role,
+        //~^ ERROR: cannot hold a number that it does not declare
+        #[riak(tag = 2, enum)]
+        earlier: Option<Role>,
+    }
 }
 
 fn main() {}

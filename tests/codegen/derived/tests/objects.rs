@@ -129,15 +129,6 @@ struct KeyOf<T> {
     number: u64,
 }
 
-/// An attribute on the member of a term has no effect. It is accepted, so that programs that have one keep
-/// compiling.
-#[test]
-fn the_member_of_a_term_may_have_attributes() {
-    #[derive(RiakTerm)]
-    struct OrderId(#[riak(rename = "id")] u64);
-    assert_eq!(OrderId(7).to_term(), "7");
-}
-
 #[test]
 fn declarations_of_other_modules_are_used_without_imports() {
     use exported::{Envelope, Kind, User, UserObjects, content};

@@ -33,7 +33,8 @@ pub(crate) struct ClusterArgs {
 
 impl ClusterArgs {
     fn url(&self) -> String {
-        let url = self.url.clone().or_else(|| env::var("RIAK_URL").ok());
+        // A variable that is not UTF-8 must not count as unset, because the command would then call another cluster.
+        let url = self.url.clone().or_else(|| Some(env::var_os("RIAK_URL")?.to_string_lossy().into_owned()));
         url.unwrap_or_else(|| "riak://127.0.0.1:8087".to_owned())
     }
 

@@ -6,7 +6,7 @@ use std::process::ExitCode;
 
 use riak_client::{CallError, ConnectError, InvalidConfig, Location, ServerError, ServerErrorKind};
 use riak_dynamic::command_line::arguments_without_url;
-use riak_dynamic::quote::has_url_with_password;
+use riak_dynamic::quote::{excerpt, has_url_with_password};
 
 use crate::escape;
 use crate::location::object_name;
@@ -114,9 +114,10 @@ impl From<InvalidConfig> for Failure {
     fn from(error: InvalidConfig) -> Self {
         Self::Usage(match error {
             InvalidConfig::UnknownParameter { name, suggestion: None } => {
+                let name = excerpt(&name);
                 format!("the URL has no option `{name}`: `riak-cli --help` shows some, and options.md all")
             }
-            error => error.to_string(),
+            error => excerpt(&error.to_string()).into_owned(),
         })
     }
 }

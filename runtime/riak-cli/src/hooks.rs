@@ -5,6 +5,7 @@
 
 use riak_client::Riak;
 use riak_client::riak::{RpbBucketProps, RpbCommitHook, RpbGetBucketReq, RpbModFun};
+use riak_dynamic::quote::excerpt;
 use serde_json::json;
 
 use crate::cluster::ClusterArgs;
@@ -26,7 +27,7 @@ pub(crate) async fn check_hooks_are_kept(
             format!(
                 "leave it out, or remove the hooks with `{} call RpbSetBucketReq {}`",
                 cluster.command_prefix(),
-                shell_word(&removal_request(get, list))
+                excerpt(&shell_word(&removal_request(get, list)))
             )
         };
         let old = riak.buckets().get_props(get).await.map_err(|error| {

@@ -103,8 +103,7 @@ fn n_val_harm(old: Option<&RpbBucketProps>, new: &RpbBucketProps) -> Option<Stri
         Some(old) if old == new => return None,
         Some(old) if old < new => format!("if n_val is raised from {old} to {new}, {MISSED}"),
         Some(old) => format!(
-            "if n_val is lowered from {old} to {new}, the former replicas keep their copies, so listings can repeat keys, \
-             and deleted objects can return"
+            "if n_val is lowered from {old} to {new}, the former replicas keep their copies, so listings can repeat keys"
         ),
         None => format!("the present n_val cannot be read, and if it is raised, {MISSED}"),
     })

@@ -5,8 +5,8 @@ use std::io::{self, IsTerminal, Read};
 
 use riak_client::object::ConcurrentWrites;
 use riak_client::riak::RpbPair;
-use riak_client::riak_kv::{RpbContent, RpbPutReq};
-use riak_client::{Blob, CallError, Location, Newest, NotSent, Riak, ServerErrorKind, VClock};
+use riak_client::riak_kv::{RpbContent, RpbGetReq, RpbPutReq};
+use riak_client::{Blob, CallError, Location, Newest, Riak, ServerErrorKind, VClock};
 use riak_dynamic::quote::excerpt;
 
 use crate::bucket_type::is_for_data_types;
@@ -66,23 +66,6 @@ fn parse_index(text: &str) -> Result<(Blob, Option<Blob>), String> {
     Ok((stored_name(name.as_bytes()), (!argument.is_empty()).then_some(term)))
 }
 
-/// Why a value was not stored.
-enum PutError {
-    Call(CallError),
-    /// The object is a data type, or would become one.
-    DataType,
-    Other(Failure),
-}
-
-impl From<CallError> for PutError {
-    fn from(error: CallError) -> Self {
-        match error {
-            CallError::NotSent(NotSent::Refused { .. }) => Self::DataType,
-            error => Self::Call(error),
-        }
-    }
-}
-
 pub(crate) async fn run(cluster: &ClusterArgs, args: PutArgs) -> Result<(), Failure> {
     let value = match &args.value {
         Some(value) if value != "-" => Blob::from(value.clone()),
@@ -90,31 +73,37 @@ pub(crate) async fn run(cluster: &ClusterArgs, args: PutArgs) -> Result<(), Fail
     };
     let location = args.object.location();
     let riak = cluster.connect().await?;
+    if is_data_type(&riak, &location).await? {
+        return Err(Failure::Failed(format!(
+            "{} is a data type, which has operations in place of values: `riak-cli call --help` shows one",
+            object_name(&location)
+        )));
+    }
     let notices = Cell::new(Vec::new());
     let change = |old: Option<RpbContent>| {
         let new = args.new_content(old.as_ref(), &value);
         let old = old.unwrap_or_default();
         if let Some(reason) = args.refusal(&old, &new) {
-            return Err(PutError::Other(Failure::Usage(format!("{}: {reason}", object_name(&location)))));
+            return Err(Failure::Usage(format!("{}: {reason}", object_name(&location))));
         }
         notices.set(args.notices(&old, &new));
         Ok(new)
     };
-    let stored = match &args.clock.vclock {
-        _ if is_for_data_types(&riak, &location).await? => Err(PutError::DataType),
-        Some(clock) => put_if_unchanged(&riak, &location, clock, change).await,
-        None => riak.objects().try_update(&location, &Newest, |old| change(old).map(Some)).await.map(drop),
-    };
-    stored.map_err(|error| match error {
-        PutError::Call(error) => error.into(),
-        PutError::DataType => Failure::Failed(format!(
-            "{} is a data type, which has operations in place of values: `riak-cli call --help` shows one",
-            object_name(&location)
-        )),
-        PutError::Other(failure) => failure,
-    })?;
+    match &args.clock.vclock {
+        Some(clock) => put_if_unchanged(&riak, &location, clock, change).await?,
+        None => drop(riak.objects().try_update(&location, &Newest, |old| change(old).map(Some)).await?),
+    }
     notices.take().iter().for_each(|notice| print_message(&format!("riak-cli: {notice}")));
     Ok(())
+}
+
+/// Reports whether a key is for a data type. Counters of Riak 1.4 are in a bucket type for plain values.
+async fn is_data_type(riak: &Riak, location: &Location) -> Result<bool, CallError> {
+    if is_for_data_types(riak, location).await? {
+        return Ok(true);
+    }
+    let found = riak.objects().fetch_or_fail(RpbGetReq { head: Some(true), ..location.get() }).await?;
+    Ok(object::siblings(found).iter().any(Sibling::is_data_type))
 }
 
 /// Replaces the values that the read with this clock has found, unless the object has changed since.
@@ -122,14 +111,11 @@ async fn put_if_unchanged(
     riak: &Riak,
     location: &Location,
     clock: &VClock,
-    change: impl Fn(Option<RpbContent>) -> Result<RpbContent, PutError>,
-) -> Result<(), PutError> {
-    let writes = clock::check_unchanged(riak, location, clock).await.map_err(PutError::Other)?;
+    change: impl Fn(Option<RpbContent>) -> Result<RpbContent, Failure>,
+) -> Result<(), Failure> {
+    let writes = clock::check_unchanged(riak, location, clock).await?;
     let found = riak.objects().fetch_or_fail(location.get()).await?;
-    let content = change(found.clone().resolve(&Newest).0)?;
-    if object::siblings(found).iter().chain([&content.clone().into()]).any(Sibling::is_data_type) {
-        return Err(PutError::DataType);
-    }
+    let content = change(found.resolve(&Newest).0)?;
     // Riak compares the clock of a strongly consistent object in any case, and `OpenRiak` 3.4 crashes if such a put has
     // the condition as well.
     let put = RpbPutReq {
@@ -143,10 +129,8 @@ async fn put_if_unchanged(
         |error: &CallError| error.is(ServerErrorKind::ConditionFailed) || error.is(ServerErrorKind::NotFound);
     match riak.kv().put(put).await {
         Ok(_) => Ok(()),
-        Err(error) if is_conflict(&error) && !error.may_have_been_applied() => {
-            Err(PutError::Other(Failure::changed(location)))
-        }
-        Err(error) => Err(PutError::Call(error)),
+        Err(error) if is_conflict(&error) && !error.may_have_been_applied() => Err(Failure::changed(location)),
+        Err(error) => Err(error.into()),
     }
 }
 
@@ -183,6 +167,9 @@ impl PutArgs {
             return Some(format!(
                 "{option} has a line break, which would add headers to Riak's HTTP responses for this object: remove it"
             ));
+        }
+        if Sibling::from(new.clone()).is_data_type() {
+            return Some("Riak reserves this content type for its data types: choose another one".to_owned());
         }
         let is_type_kept = self.content_type.is_none() && old.content_type.is_some();
         contradiction(new).filter(|_| is_type_kept && new.value != old.value)

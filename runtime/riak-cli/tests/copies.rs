@@ -389,6 +389,19 @@ async fn the_newest_sibling_stays_the_newest() {
     assert_eq!(order, [(false, &b"b"[..]), (false, b"a"), (true, b"")]);
 }
 
+/// The first exports record fewer properties, and have `""` for each absent part of a link.
+#[tokio::test(flavor = "multi_thread")]
+async fn an_export_in_the_first_format_is_imported_whole() {
+    let export = r#"{"export":{"bucket":"users","type":"accounts","props":{"allow_mult":true,"n_val":3}}}
+{"type":"accounts","bucket":"users","key":{"base64":"/wA="},"values":[{"value":"a","links":[["b","k",""]],"last_modified":"2026-12-22T16:12:50.782387Z"},{"value":"","deleted":true}],"vclock":"text"}
+{"type":"accounts","bucket":"users","key":"ada","values":[{"value":"{}","content_type":"application/json","charset":"utf-8","indexes":[["age_int","37"]],"metadata":[["of","web"]]}],"vclock":{"base64":"a85hYA=="}}
+{"end":{"objects":2}}
+"#;
+    let node = node().await;
+    riak_with_input(&node, &["import"], export.as_bytes()).text();
+    assert_eq!(objects_by_key(riak(&node, &EXPORT_ARGS).text()), objects_by_key(export));
+}
+
 /// Imports files that were converted by shells and editors, or cut off by a broken connection.
 #[tokio::test(flavor = "multi_thread")]
 async fn files_in_other_encodings_are_read() {

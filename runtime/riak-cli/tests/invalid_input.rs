@@ -108,6 +108,7 @@ async fn errors_quote_only_an_excerpt_of_long_input() {
         &["ls", "b", "--index", &long],
         &["put", "b", "k", "v", "--index", &format!("age_int={long}")],
         &["props", "b", &format!("n_val={long}")],
+        &["--url", &format!("{}?{long}=1", node.url()), "ping"],
         &["call", &long],
         &["call", "get", "--proto", &long],
         &["call", "get", &json_with(&long, json!(1))],

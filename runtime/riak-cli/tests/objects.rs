@@ -205,5 +205,10 @@ async fn a_value_is_not_stored_in_a_bucket_type_with_a_data_type() {
     let node = node().await;
     riak(&node, &["put", "-t", "counters", "pages", "new", "6"]).assert_fails(1, "is a data type");
     riak(&node, &["get", "-t", "counters", "pages", "new"]).assert_fails(3, "no such object");
+    riak(&node, &["put", "b", "k", "6", "--content-type", "application/riak_counter"]).assert_fails(2, "reserves");
+    riak(&node, &["props", "old", "allow_mult=true"]).text();
+    let client = Riak::connect(node.addr()).await.unwrap();
+    client.convergent().update(&Location::new("old", "k"), Update::increment(5)).await.unwrap();
+    riak(&node, &["put", "old", "k", "6"]).assert_fails(1, "is a data type, which has operations");
     riak(&node, &["put", "-t", "nowhere", "pages", "new", "6"]).assert_fails(1, "riak admin bucket-type");
 }

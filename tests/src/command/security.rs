@@ -76,7 +76,8 @@ impl SecurityArgs {
             return Err(format!("--grant is for {unknown}, who is no user{advice}"));
         }
         let address = listener.local_addr().map_err(|error| error.to_string())?.ip();
-        let certificates = crate::certificates::Certificates::load_or_create(&self.dir(), address)?;
+        let certificates = crate::certificates::Certificates::load_or_create(&self.dir(), address)
+            .map_err(|error| riak_dynamic::quote::excerpt(&error).into_owned())?;
         let mut security = riak_testkit::Security::new(certificates.node, certificates.node_key)
             .client_authority(certificates.authority);
         for user in &users {

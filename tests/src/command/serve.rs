@@ -7,6 +7,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 use std::{fs, future, io, iter, slice};
 
+use riak_dynamic::quote::excerpt;
 use riak_runtime::server::ServerConfig;
 use riak_testkit::{
     Cluster, ConditionalPutMode, DataFileError, DeleteMode, Faults, Network, Node, NodeBuilder, Proxy, Store,
@@ -220,7 +221,7 @@ type Proxies = (Option<Proxy>, Option<SecurityProxy>);
 async fn start(node: NodeBuilder, args: &ServeArgs) -> Result<(Vec<SocketAddr>, Nodes, Vec<Proxies>), String> {
     let first_address = SocketAddr::new(args.listen, args.port);
     let failed = |error: io::Error| match error.get_ref() {
-        Some(inner) if inner.is::<DataFileError>() => inner.to_string(),
+        Some(inner) if inner.is::<DataFileError>() => excerpt(&inner.to_string()).into_owned(),
         _ => address::listen_error(first_address, args.nodes, &error),
     };
     let faults = args.faults.network_faults();

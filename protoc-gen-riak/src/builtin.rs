@@ -4,10 +4,9 @@
 //! Riak's schemas are in the crate `riak-proto`, and the standard files in `standard/`. Each file can be imported, or
 //! passed to the generator, by its name. A file of that name in an include directory takes precedence.
 
+use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::{env, fs, io};
-
-use crate::replace::replace;
 
 /// The name and text of each of Riak's schemas, and of `riak_options.proto`.
 pub const FILES: &[(&str, &str)] = riak_proto::FILES;
@@ -86,13 +85,16 @@ pub fn include_dir() -> io::Result<PathBuf> {
 
 /// Writes the built-in schemas into a directory.
 fn write_into(dir: &Path) -> io::Result<()> {
+    fs::create_dir_all(dir)?;
     for (name, text) in FILES {
         let path = dir.join(name);
         if fs::read_to_string(&path).is_ok_and(|present| present == *text) {
             continue;
         }
-        // The file is replaced in one step, so that no reader sees an incomplete file.
-        replace(&path, text.as_bytes())?;
+        // Not truncated first, because a concurrent run may just have written the same text, which its `protoc` reads.
+        let mut file = fs::File::options().write(true).create(true).truncate(false).open(path)?;
+        file.write_all(text.as_bytes())?;
+        file.set_len(text.len() as u64)?;
     }
     Ok(())
 }

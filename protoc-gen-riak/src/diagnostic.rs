@@ -7,7 +7,7 @@ use std::collections::HashMap;
 use std::error::Error;
 use std::fmt;
 
-use crate::printable::printable;
+use crate::printable::{printable, shortened};
 
 /// An error or warning at a position in a source file.
 ///
@@ -32,17 +32,24 @@ pub struct Diagnostic {
 }
 
 impl Diagnostic {
-    /// Creates an error or warning.
+    /// Creates an error or warning. A message of more than about 500 bytes is shortened, because it quotes a long input.
     #[must_use]
     pub fn new(file: impl Into<String>, line: u32, column: u32, message: impl Into<String>) -> Self {
-        Self { file: file.into(), line, column, message: message.into() }
+        Self { file: file.into(), line, column, message: shortened(&message.into()) }
+    }
+
+    /// Creates a warning about a whole file that lists names from Riak's schemas, and is therefore not shortened.
+    pub(crate) fn with_list(file: &str, message: String) -> Self {
+        Self { file: file.to_owned(), line: 0, column: 0, message }
     }
 }
 
 impl fmt::Display for Diagnostic {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if !self.file.is_empty() {
-            write!(f, "{}:", printable(&self.file))?;
+            // A file without a line may not exist, so its name can be any long argument.
+            let file = if self.line == 0 { &shortened(&self.file) } else { &self.file };
+            write!(f, "{}:", printable(file))?;
             if self.line != 0 {
                 write!(f, "{}:", self.line)?;
                 if self.column != 0 {

@@ -5,7 +5,7 @@
 use std::path::PathBuf;
 use std::{fmt, io};
 
-use crate::printable::printable;
+use crate::printable::{printable, shortened};
 use crate::{Diagnostics, snippet};
 
 /// The error of a run of the generator.
@@ -106,7 +106,7 @@ impl fmt::Display for Error {
                 format!("{file}: the generated text is not valid Rust ({message}): please report this")
             }
         };
-        f.write_str(&printable(&text))
+        f.write_str(&printable(&shortened(&text)))
     }
 }
 

@@ -30,11 +30,11 @@ pub(crate) fn resolve(loaded: &Loaded, settings: &Settings) -> Result<(Schema, e
     };
     match resolve::resolve_for(&emit, set, to_generate, &options) {
         Ok((mut schema, mut warnings)) => {
-            warnings.extend(empty_table_warning(settings, &options));
+            warnings.extend(empty_table_warnings(settings, &options));
             if settings.emit.codes {
                 warnings.extend(missing_codes::warning(&schema, to_generate));
             }
-            if settings.codes.is_some() && (emit.client || emit.server) {
+            if !settings.codes.is_empty() && (emit.client || emit.server) {
                 warnings.extend(missing_codes::methods_warning(&schema, set, to_generate));
             }
             warnings.extend(relative_path_warnings(settings));
@@ -52,12 +52,13 @@ pub(crate) fn resolve(loaded: &Loaded, settings: &Settings) -> Result<(Schema, e
     }
 }
 
-/// Returns a warning if the table of message codes has no rows.
-fn empty_table_warning(settings: &Settings, options: &resolve::Options) -> Option<Diagnostic> {
-    let path = settings.codes.as_ref().filter(|_| options.codes.as_ref().is_some_and(|table| table.rows.is_empty()))?;
+/// Returns a warning for each table of message codes that has no rows.
+fn empty_table_warnings(settings: &Settings, options: &resolve::Options) -> impl Iterator<Item = Diagnostic> {
     let text = "this table of message codes has no rows, so no message gets a code from it: a row is code,name,file, \
                 such as 9,RpbGetReq,riak_kv";
-    Some(Diagnostic::new(path.display().to_string(), 0, 0, text))
+    let has_rows = |file: &str| options.codes.iter().flat_map(|table| &table.rows).any(|row| row.location.file == file);
+    let files = settings.codes.iter().map(|path| path.display().to_string());
+    files.filter(move |file| !has_rows(file)).map(move |file| Diagnostic::new(file, 0, 0, text))
 }
 
 /// Returns a warning for each relative Rust path, because it would refer to a different item in each generated module.

@@ -72,10 +72,8 @@ mod output;
 mod path;
 pub mod plugin;
 mod printable;
-mod replace;
-// `resolve` and `source` are hidden, but stay available for existing programs. Their interface contains types of the
-// crate `protobuf`, so a major release of `protobuf` would force a major release of this crate. New programs use
-// `Config::generate`.
+// `resolve` and `source` are public only for `riak-dynamic` and for tests. They can change in any release, because their
+// interface contains types of the crate `protobuf`.
 #[doc(hidden)]
 pub mod resolve;
 mod riak_schema;

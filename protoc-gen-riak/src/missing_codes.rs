@@ -62,7 +62,7 @@ pub(crate) fn methods_warning(schema: &Schema, set: &FileDescriptorSet, inputs: 
         names.join(", "),
         advice(file)
     );
-    (!names.is_empty()).then(|| Diagnostic::new(&file.name, 0, 0, text))
+    (!names.is_empty()).then(|| Diagnostic::with_list(&file.name, text))
 }
 
 /// Returns the first of the `inputs` that is one of Riak's schemas, and for which code is generated.

@@ -54,8 +54,10 @@ pub fn respond(request: &[u8], mut notice: impl FnMut(&Diagnostic)) -> Result<Ve
     }
     let bytes = request;
     let mut request = encoding::parse(bytes).map_err(request_error)?;
+    let mut errors = Vec::new();
     for file in encoding::non_utf8_files(bytes, &request) {
-        notice(&Diagnostic::new(file, 0, 0, encoding::NOT_UTF_8_WARNING));
+        notice(&Diagnostic::new(file.name(), 0, 0, encoding::NOT_UTF_8_WARNING));
+        errors.extend(encoding::damaged_fields(file));
     }
     if foreign::has_number_conflict(&request.proto_file) {
         restore_options(&mut request).map_err(request_error)?;
@@ -65,7 +67,8 @@ pub fn respond(request: &[u8], mut notice: impl FnMut(&Diagnostic)) -> Result<Ve
     for (field, edition) in SUPPORTED_EDITIONS {
         response.special_fields.mut_unknown_fields().add_value(field, UnknownValue::Varint(edition));
     }
-    match generate(request) {
+    let result = if errors.is_empty() { generate(request) } else { Err(Diagnostics::sorted(errors, []).into()) };
+    match result {
         Ok(generated) => {
             generated.warnings.iter().for_each(&mut notice);
             response.file.extend(generated.files.into_iter().map(|file| code_generator_response::File {

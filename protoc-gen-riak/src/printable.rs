@@ -19,9 +19,39 @@ pub(crate) fn printable(text: &str) -> String {
     line
 }
 
+/// Shortens an error message that quotes a long input. Keeps the start and the end, which say what is wrong and what
+/// to do.
+pub(crate) fn shortened(message: &str) -> String {
+    const MAX_WORD_LEN: usize = 200;
+    const MAX_MESSAGE_LEN: usize = 560;
+    // Long names are cut first, so that the sentence around them stays complete.
+    let words: Vec<String> = message.split(' ').map(|word| without_middle(word, MAX_WORD_LEN)).collect();
+    without_middle(&words.join(" "), MAX_MESSAGE_LEN)
+}
+
+/// Replaces the middle of a text by `…` if the text has more than `max_len` bytes.
+fn without_middle(text: &str, max_len: usize) -> String {
+    if text.len() <= max_len {
+        return text.to_owned();
+    }
+    let kept = (max_len - '…'.len_utf8()) / 2;
+    let head_end = (0..=kept).rfind(|&at| text.is_char_boundary(at)).unwrap_or(0);
+    let tail_start = (text.len() - kept..).find(|&at| text.is_char_boundary(at)).unwrap_or(text.len());
+    format!("{}…{}", &text[..head_end], &text[tail_start..])
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn long_names_and_long_messages_lose_their_middle() {
+        let message = shortened(&format!("`{}` is taken: rename it", "ä".repeat(5000)));
+        assert_eq!(message, format!("`{0}…{0}` is taken: rename it", "ä".repeat(48)));
+        assert_eq!(shortened(&message), message);
+        let message = shortened(&format!("the text {}is wrong", "ä ".repeat(5000)));
+        assert!(message.len() <= 560 && message.starts_with("the text ä") && message.ends_with("ä is wrong"));
+    }
 
     #[test]
     fn only_control_characters_are_escaped() {

@@ -32,14 +32,6 @@ pub(crate) fn is_in_riaks_table(code: u8, name: &str) -> bool {
 mod tests {
     use super::*;
 
-    /// Comments can declare message codes, but those of the built-in schemas must not.
-    #[test]
-    fn comments_add_no_codes() {
-        let loaded = riaks_overlay::parse_built_in_schemas().unwrap();
-        let (with_comments, _) = resolve::resolve(&loaded.set, &loaded.to_generate, &Options::default()).unwrap();
-        assert_eq!(with_comments.frames, RIAK_SCHEMA.frames);
-    }
-
     #[test]
     fn riaks_table_has_only_its_own_rows() {
         assert!(is_in_riaks_table(9, "RpbGetReq") && is_in_riaks_table(0, "RpbErrorResp"));

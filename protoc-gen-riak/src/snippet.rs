@@ -27,7 +27,7 @@ pub(crate) fn with_snippets(errors: &Diagnostics) -> String {
 
 /// Returns the lines of a file, or no lines if it cannot be read.
 fn read_lines(path: &str) -> Vec<String> {
-    decode_file(&fs::read(path).unwrap_or_default()).0.lines().map(str::to_owned).collect()
+    decode_file(&fs::read(path).unwrap_or_default()).text.lines().map(str::to_owned).collect()
 }
 
 fn snippet(error: &Diagnostic, lines: &[String]) -> Option<String> {

@@ -67,7 +67,7 @@ fn a_value_of_a_renamed_option_can_have_debug_redact() {
 #[test]
 fn an_overlay_with_a_renamed_option_is_pruned() {
     let overlay = "import 'riak_options.proto'; import 'a.proto';
-        option (riak.field) = { path: 'A.missing' kind: SECRET };
+        option (riak.field) = { path: 'A.missing' kind: KEY };
         service S {
             option (riak.error) = { code: 242 type: 'Missing' text: 'text' };
             rpc Get(A) returns (B) { option (riak.operation) = { request: 240 response: 241 timeout: 'missing' }; }
@@ -86,25 +86,53 @@ fn an_overlay_with_a_renamed_option_is_pruned() {
     }
 }
 
+/// Returns the errors of the command and of the plugin.
+fn errors(schema: &str, copy: &str) -> [String; 2] {
+    let files = Files::new(&[("a.proto", schema), ("riak_options.proto", copy)]);
+    [command, protoc].map(|program| {
+        let output = program(&files.schemas().only(&["a.proto"]), &[], tempfile::tempdir().unwrap().path());
+        assert!(!output.status.success(), "{copy}");
+        String::from_utf8(output.stderr).unwrap()
+    })
+}
+
+#[track_caller]
+fn assert_renumbered(schema: &str, copy: &str, name: &str, number: u32) {
+    for errors in errors(schema, copy) {
+        let parts = [format!("changes the number of `{name}`"), format!("restore the number {number}")];
+        assert!(parts.iter().all(|part| errors.contains(part)), "{errors}");
+    }
+}
+
 #[test]
-fn a_renumbered_option_is_ignored_with_a_warning() {
-    for program in [command, protoc] {
-        let (with_all_options, _) = generate(program, SCHEMA, &original());
-        for (name, number) in OPTIONS {
-            let mut cases = vec![(name, SCHEMA.to_owned(), original())];
-            // Without its name and number, `code` looks like any other `uint32`.
-            if name != "code" {
-                cases.push(("renamed", rename(SCHEMA, name), rename(&original(), name)));
-            }
-            for (name, schema, copy) in cases {
-                let (code, warnings) = generate(program, &schema, &renumber(&copy, number));
-                assert_ne!(code, with_all_options, "{name}");
-                let [warning] = &warnings[..] else { panic!("{name}: {warnings:?}") };
-                let parts = ["riak_options.proto", &format!("`{name}` is ignored"), &format!("the number {number}")];
-                assert!(parts.iter().all(|part| warning.contains(part)), "{warning}");
-            }
+fn a_renumbered_option_is_an_error() {
+    for (name, number) in OPTIONS {
+        assert_renumbered(SCHEMA, &renumber(&original(), number), name, number);
+        // Without its name and number, `code` looks like any other `uint32`.
+        if name != "code" {
+            assert_renumbered(&rename(SCHEMA, name), &renumber(&rename(&original(), name), number), "renamed", number);
         }
     }
+}
+
+#[test]
+fn a_renumbered_value_or_field_is_an_error() {
+    let swapped = original().replace("SECRET = 8;", "SECRET = 6;").replace("TEXT = 6;", "TEXT = 8;");
+    assert_renumbered(SCHEMA, &swapped, "SECRET", 8);
+    assert_renumbered(SCHEMA, &swapped.replace("Kind", "Meaning"), "SECRET", 8);
+    assert_renumbered(SCHEMA, &original().replace("  SAFE = 1;", "  SAFE = 9;"), "SAFE", 1);
+    assert_renumbered(SCHEMA, &original().replace("string done = 3;", "string done = 99;"), "Operation.done", 3);
+}
+
+#[test]
+fn a_renumbered_excerpt_is_an_error() {
+    let schema = "import 'riak_options.proto'; message A { optional string pin = 1 [(riak.kind) = SECRET]; }";
+    let excerpt = |kind, secret| {
+        let option = field_option(&format!("Kind kind = {kind}"));
+        format!("package riak; import 'google/protobuf/descriptor.proto'; {option} enum Kind {{ SECRET = {secret}; }}")
+    };
+    assert_renumbered(schema, &excerpt(50000, 8), "kind", 50104);
+    assert_renumbered(schema, &excerpt(50104, 0), "SECRET", 8);
 }
 
 #[test]
@@ -122,27 +150,9 @@ fn an_added_option_gets_no_warning() {
 }
 
 #[test]
-fn an_added_option_with_the_number_of_a_renumbered_option_is_not_riaks() {
+fn an_added_option_does_not_hide_that_another_is_renumbered() {
     let copy = renumber(&original(), 50104) + &field_option("bool own = 50104");
-    let schema = format!("{SCHEMA} message A {{ uint32 count = 1 [(riak.own) = true]; }}");
-    for program in [command, protoc] {
-        let (code, warnings) = generate(program, &schema, &copy);
-        assert!(code["a.rs"].contains("pub count: u32"), "{}", code["a.rs"]);
-        assert!(warnings.concat().contains("`kind` is ignored"), "{warnings:?}");
-    }
-}
-
-#[test]
-fn an_added_option_with_the_number_of_a_renumbered_code_is_no_message_code() {
-    for (ty, value) in [("uint32", "7"), ("uint32", "2024"), ("bool", "true"), ("string", "'rows'")] {
-        let own = format!("extend google.protobuf.MessageOptions {{ optional {ty} own = 50103; }}");
-        let schema = format!("{SCHEMA} message Row {{ option (riak.own) = {value}; }}");
-        for program in [command, protoc] {
-            let (code, warnings) = generate(program, &schema, &(renumber(&original(), 50103) + &own));
-            assert!(code["a.rs"].contains("Coded for Req") && !code["a.rs"].contains("Coded for Row"), "{ty}");
-            assert!(warnings.concat().contains("`code` is ignored"), "{warnings:?}");
-        }
-    }
+    assert_renumbered(SCHEMA, &copy, "kind", 50104);
 }
 
 /// Returns the command's errors for each order in which a schema can import `own.proto` and `riak_options.proto`.

@@ -54,12 +54,26 @@ fn all_entry_points_agree_on_editions() {
 }
 
 #[test]
-fn all_entry_points_agree_on_texts_that_are_not_utf_8() {
-    let text = b"syntax = \"proto2\";\noption java_package = \"caf\xe9\\xff\";\n\
-        // Caf\xe9 \xa9.\nmessage A { /* \xe9 */ optional string a = 1 [json_name = \"\xe9\", default = \"caf\xe9\"]; //
-        // \xe9\n}\n";
+fn all_entry_points_agree_on_comments_that_are_not_utf_8() {
+    let text = b"syntax = \"proto2\";\noption java_package = \"caf\\xff\";\n\
+        // Caf\xe9 \xa9.\nmessage A { /* \xe9 */ optional string a = 1 [default = \"caf\xc3\xa9\"]; // \xe9\n}\n";
     let texts = generate_in_all_ways(&Files::new(&[("a.proto", text)]).schemas(), &[], &Config::new());
-    assert!(texts["a.rs"].contains("/// Café ©.\n") && texts["a.rs"].contains("\"café\""), "{}", texts["a.rs"]);
+    let code = &texts["a.rs"];
+    assert!(code.contains("/// Caf\u{fffd} \u{fffd}.\n") && code.contains("\"café\""), "{code}");
+}
+
+#[test]
+fn a_default_or_json_name_that_is_not_utf_8_is_an_error() {
+    for option in [&b"default = 'caf\xe9'"[..], br"default = 'caf\xe9'", b"json_name = '\xe9'", br"json_name = '\xe9'"]
+    {
+        let text = [b"syntax = 'proto2'; message A { optional string a = 1 [", option, b"]; }"].concat();
+        let files = Files::new(&[("a.proto", text)]);
+        for program in [crate::generating::command, crate::generating::protoc] {
+            let output = program(&files.schemas(), &[], tempfile::tempdir().unwrap().path());
+            let errors = String::from_utf8_lossy(&output.stderr);
+            assert!(!output.status.success() && errors.contains("is not UTF-8 text"), "{errors}");
+        }
+    }
 }
 
 #[test]

@@ -118,3 +118,10 @@ fn a_oneof_of_messages_with_required_fields_takes_linear_work() {
     };
     assert_linear(50, files, emit);
 }
+
+#[test]
+fn many_messages_with_one_name_take_linear_work() {
+    let files = |count| schema(count, |_| "message A {}".to_owned());
+    let generate = |files: &Files| protoc_gen_riak::Config::new().generate(&files.paths(), &[files.dir()]);
+    assert_linear(200, files, |files| assert!(generate(files).is_err()));
+}

@@ -1,4 +1,4 @@
-//! Tests message codes that do not come from options, but from a code table or from the comments of the oldest schema.
+//! Tests message codes that do not come from options, but from a code table.
 
 use crate::resolving::{codes_path, descriptors, operation, proto_dir, resolved, resolved_one};
 use crate::source::Files;
@@ -74,8 +74,8 @@ fn rows_that_riaks_table_lacks_cause_warnings() {
     let expected = [
         "AcmeSizesReq (240) gets the response AcmeSizesResp (241) in several frames, the last with \"done\"",
         "the schema has no message AcmePingReq (242): it is treated as a frame without a body",
-        "no code belongs to a message AcmePingResp: AcmePingReq (242) gets a type and a code, but no method",
-        "no code belongs to a message AcmeWipeResp: AcmeWipeReq (243) gets a type and a code, but no method",
+        "no code belongs to a message AcmePingResp of the request's package: AcmePingReq (242) gets a type and a code, but no method",
+        "no code belongs to a message AcmeWipeResp of the request's package: AcmeWipeReq (243) gets a type and a code, but no method",
         "other.proto is not among the schemas: 1 of its codes have a name, but no message (AcmeReadReq)",
     ];
     assert_eq!(warnings.len(), expected.len(), "{warnings:?}");
@@ -214,7 +214,7 @@ fn nested_requests_are_paired_and_named_after_their_parents() {
              the method is `get`",
             "codes.csv:3:3: Put.Req (3) gets the response Put.Resp (4) in one frame, according to their names; \
              the method is `put`",
-            "codes.csv:5:3: no code belongs to a message Ping.Resp: Ping.Req (5) gets a type and a code, but no \
+            "codes.csv:5:3: no code belongs to a message Ping.Resp of the request's package: Ping.Req (5) gets a type and a code, but no \
              method; declare an rpc to give it one",
         ]
     );
@@ -318,52 +318,8 @@ fn messages_nested_in_requests_can_have_codes() {
 }
 
 #[test]
-fn codes_are_read_from_the_comments_of_the_oldest_schema() {
-    let text = r"
-/* -------------------------------------------------------------------
-**
-** Licensed under some license
-**
-** Messages are framed by length and code:
-**
-** 0 - RpbErrorResp
-** 1 - RpbPingReq - 0 length
-** 2 - RpbPingResp (pong) - 0 length
-** 11 - RpbPutReq
-** 12 - RpbPutResp - 0 length
-** 15 - RpbListBucketsReq - 0 length
-** 16 - RpbListBucketsResp{1,}
-** 17 - RpbListKeysReq
-** 18 - RpbListKeysResp{1,}
-**
-** -----------------------------------------------------------------*/
-
-message RpbErrorResp {
-    required bytes errmsg = 1;
-    required uint32 errcode = 2;
-}
-message RpbPutReq { required bytes bucket = 1; }
-message RpbListBucketsResp { repeated bytes buckets = 1; }
-message RpbListKeysReq { required bytes bucket = 1; }
-message RpbListKeysResp { repeated bytes keys = 1; optional bool done = 2; }
-";
-    let (schema, warnings) = resolved_one("riakclient.proto", text, &Options::default());
-    let codes: Vec<u8> = schema.frames.iter().map(|frame| frame.code).collect();
-    assert_eq!(codes, [0, 1, 2, 11, 12, 15, 16, 17, 18]);
-    let methods = methods(&schema);
-    let expected = ["Ping", "Put", "ListBuckets", "ListKeys"].map(|name| format!("Riakclient.{name}"));
-    assert_eq!(methods, expected);
-    assert!(matches!(operation(&schema, 17).mode, Mode::Stream { done: Some(1) }));
-    assert_eq!(operation(&schema, 15).mode, Mode::Unary);
-    assert_eq!(warnings, [""; 0]);
-    // A table in the options takes precedence over comments.
-    let (schema, _) = resolved_one("riakclient.proto", text, &with_codes("17,RpbListKeysReq\n"));
-    assert_eq!(schema.frames.len(), 1);
-}
-
-#[test]
-fn numbers_in_comments_are_not_always_codes() {
-    let text = "// Levels:\n// 0 - none\n// 1 - GetReq of others\n// 2 - FooReq\nmessage A {}";
+fn numbers_in_comments_are_no_codes() {
+    let text = "// 1 - GetReq\n// 2 - GetResp\nmessage GetReq {} message GetResp {}";
     let (schema, warnings) = resolved_one("a.proto", text, &Options::default());
     assert!(schema.frames.is_empty() && warnings.is_empty());
 }
@@ -386,7 +342,11 @@ fn a_nested_request_does_not_get_the_response_in_another_message() {
     for other in ["message Other { message Resp {} }", ""] {
         let (pairs, warnings) = pairs(&["message Get { message Req {} }", other], "1,Get.Req 2,Other.Resp").unwrap();
         assert_eq!(pairs, []);
-        assert!(warnings.contains("no code belongs to a message Get.Resp: Get.Req (1) gets a type"), "{warnings}");
+        assert!(
+            warnings
+                .contains("no code belongs to a message Get.Resp of the request's package: Get.Req (1) gets a type"),
+            "{warnings}"
+        );
     }
 }
 
@@ -403,39 +363,40 @@ fn responses_without_a_message_are_paired_by_their_names_in_the_table() {
 
 #[test]
 fn none_of_several_possible_responses_is_chosen() {
-    let schemas = [
-        "package v1.req; message GetReq {}",
-        "package v1.resp; message GetResp {}",
-        "package v2.req; message GetReq {}",
-        "package v2.resp; message GetResp {}",
-    ];
-    let rows = "1,v1.req.GetReq 2,v1.resp.GetResp 3,v2.req.GetReq 4,v2.resp.GetResp";
-    let (pairs, warnings) = pairs(&schemas, rows).unwrap();
+    let schema = "message GetReq {} message A { message GetResp {} } message B { message GetResp {} }";
+    let (pairs, warnings) = pairs(&[schema], "1,GetReq 2,A.GetResp 3,B.GetResp").unwrap();
     assert_eq!(pairs, []);
-    assert!(warnings.contains("could be v1.resp.GetResp (2) or v2.resp.GetResp (4)"), "{warnings}");
+    assert!(warnings.contains("could be A.GetResp (2) or B.GetResp (3)"), "{warnings}");
 }
 
 #[test]
-fn two_requests_share_a_response_unless_it_is_closer_to_one_of_them() {
-    for (package, expected) in [("shared", &[(1, 2), (3, 2)][..]), ("v1.resp", &[(1, 2)])] {
-        let response = format!("package {package}; message GetResp {{}}");
-        let schemas = ["package v1.req; message GetReq {}", "package v2.req; message GetReq {}", &response];
-        assert_eq!(pairs(&schemas, "1,v1.req.GetReq 2,GetResp 3,v2.req.GetReq").unwrap().0, expected);
+fn messages_of_two_packages_are_never_paired() {
+    let (request, response) = ("package users; message GetReq {}", "package orders; message GetResp {}");
+    for (schemas, rows) in [
+        ([request, response], "1,users.GetReq 2,orders.GetResp"),
+        ([request, response], "1,GetReq 2,GetResp"),
+        ([request, response], "1,GetReq,f0 2,GetResp,f1"),
+        ([request, "message GetResp {}"], "1,GetReq 2,GetResp"),
+        ([request, "package users.v2; message GetResp {}"], "1,GetReq 2,GetResp"),
+        // In these cases, one of the messages or both are not declared.
+        ([request, ""], "1,users.GetReq 2,orders.GetResp"),
+        ([request, "package orders;"], "1,GetReq,f0 2,GetResp,f1"),
+        (["", response], "1,users.GetReq 2,orders.GetResp"),
+        (["package users;", response], "1,GetReq,f0 2,GetResp,f1"),
+        (["", ""], "1,users.GetReq 2,orders.GetResp"),
+    ] {
+        let (pairs, warnings) = pairs(&schemas, rows).unwrap();
+        assert_eq!(pairs, [], "{schemas:?} {rows}");
+        assert!(warnings.contains("but no method; declare an rpc"), "{warnings}");
     }
-    let admin = "package app.admin; message GetReq {} message GetResp {}";
-    let schemas = ["package client; message GetReq {}", "package app.resp; message GetResp {}", admin];
-    let rows = "1,client.GetReq 2,resp.GetResp 3,admin.GetReq 4,admin.GetResp";
-    assert_eq!(pairs(&schemas, rows).unwrap().0, [(1, 2), (3, 4)]);
 }
 
 #[test]
 fn the_only_possible_response_is_chosen_and_named_in_full() {
     for (request, response, rows, full_name) in [
-        ("package req; message GetReq {}", "package resp; message GetResp {}", "1,GetReq 2,GetResp", "resp.GetResp"),
-        ("package a; message GetReq {}", "package b; message GetResp {}", "1,a.GetReq 2,b.GetResp", "b.GetResp"),
-        ("package req; message Req {}", "package resp; message Resp {}", "1,req.Req 2,resp.Resp", "resp.Resp"),
+        ("package a; message GetReq {}", "package a; message GetResp {}", "1,a.GetReq 2,GetResp", "a.GetResp"),
+        ("", "package a; message GetResp {}", "1,GetReq 2,a.GetResp", "a.GetResp"),
         ("message In { message GetReq {} }", "message Out { message GetResp {} }", "1,GetReq 2,GetResp", "Out.GetResp"),
-        ("message Get { message Req {} }", "package b; message Get { message Resp {} }", "1,Req 2,Resp", "b.Get.Resp"),
         ("message In { message Req {} }", "message Out { message Resp {} }", "1,Req 2,Resp", "Out.Resp"),
         ("message Get { message Req {} }", "", "1,Req 2,Resp", "Resp"),
         ("package a; message GetReq {}", "", "1,GetReq 2,GetResp 3,b.GetResp", "GetResp"),

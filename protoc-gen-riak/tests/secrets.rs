@@ -60,8 +60,11 @@ fn an_overlay_names_messages_that_it_imports_indirectly() {
     assert_eq!(code, run(command, &files.schemas(), &[]).0, "the file has another effect as an input");
 
     fs::write(files.dir().join("over.proto"), marking("b.proto", "a.Login.pin")).unwrap();
-    let (_, warnings) = run(command, &files.schemas().only(&["b.proto"]), &[("overlay", "over.proto")]);
-    assert!(matches!(&warnings[..], [it] if it.contains("`a.Login` has no field `pin`")), "{warnings:?}");
+    let error = crate::generating::by_library(
+        &files.schemas().only(&["b.proto"]),
+        &protoc_gen_riak::Config::new().overlay("over.proto"),
+    );
+    assert!(error.unwrap_err().to_string().contains("a.Login has no field \"pin\""));
 }
 
 /// Returns the warnings about `own.proto`, beside `types.proto`, whose message `Login` belongs to another crate.

@@ -91,7 +91,10 @@ impl Files {
         let dir = self.dir().display().to_string();
         let text = text.replace(&format!("{dir}{MAIN_SEPARATOR}"), "").replace(&dir, "DIR");
         // On Windows, paths have backslashes.
-        self.names.iter().fold(text, |text, name| text.replace(&name.replace('/', MAIN_SEPARATOR_STR), name))
+        self.names
+            .iter()
+            .filter(|name| name.contains('/'))
+            .fold(text, |text, name| text.replace(&name.replace('/', MAIN_SEPARATOR_STR), name))
     }
 
     pub(crate) fn shown(&self, diagnostic: &Diagnostic) -> String {

@@ -99,13 +99,10 @@ fn files_that_cannot_be_named_or_read_are_errors() {
         "none.proto: the file does not exist, nor is it in an include directory (searched: `one`, `oen`, which does not exist): correct the name, or add the directory that holds it"
     );
     assert_eq!(error(&["one"], "one"), "one: the file is not a file: name a `.proto` file");
-    assert_eq!(
-        error(&["bad"], "bad/b.proto"),
-        "bad/b.proto:2:8: this string is not UTF-8 text: save the file as UTF-8"
-    );
+    assert_eq!(error(&["bad"], "bad/b.proto"), "bad/b.proto: the file is not UTF-8 text in line 2: save it as UTF-8");
     std::fs::write(files.dir().join("bad/b.proto"), b"syntax = \"proto3\";\nmessage Caf\xe9 {}").unwrap();
     assert_eq!(error(&["bad"], "bad/b.proto"), "bad/b.proto: the file is not UTF-8 text in line 2: save it as UTF-8");
-    let utf_16: Vec<u8> = "syntax = \"é\";".encode_utf16().flat_map(u16::to_le_bytes).collect();
+    let utf_16: Vec<u8> = "\u{feff}syntax = \"é\";".encode_utf16().flat_map(u16::to_le_bytes).collect();
     std::fs::write(files.dir().join("bad/b.proto"), utf_16).unwrap();
     assert!(error(&["bad"], "bad/b.proto").starts_with("bad/b.proto:1:10: "));
 }
@@ -137,21 +134,24 @@ fn a_file_that_is_not_utf_8_causes_a_warning() {
         let files = Files::new(&[("a.proto", text)]);
         files.load().unwrap().notices.iter().map(|warning| files.shown(warning)).collect::<Vec<_>>()
     };
-    // "名称" in GBK, and "名" in Shift-JIS.
-    for (bytes, read) in [(&b"\xc3\xfb\xb3\xc6"[..], "Ãû³Æ"), (b"\x96\xbc", "–¼")] {
-        let comment = [b"syntax = \"proto3\";\n// ", bytes, b".\nmessage A {}\n"].concat();
-        let default = [b"message A { optional string a = 1 [default = \"", bytes, b"\"]; }"].concat();
-        for (text, place) in [(comment, "2:4"), (default, "1:47")] {
-            let expected = format!(
-                "a.proto:{place}: this file is not UTF-8, and is read as Windows-1252: unless its texts are right, save it as \
-                 UTF-8. Here, that gives `{read}`"
-            );
-            assert_eq!(warnings(&text), [expected]);
-        }
+    // "é" in Latin-1, "名称" in GBK, and "名" in Shift-JIS.
+    for bytes in [&b"\xe9"[..], b"\xc3\xfb\xb3\xc6", b"\x96\xbc"] {
+        assert_eq!(
+            warnings(&[b"syntax = \"proto3\";\n// ", bytes, b".\nmessage A {}\n"].concat()),
+            ["a.proto:2:4: this file is not UTF-8, so some characters of its comments are lost in the documentation: \
+              save it as UTF-8"]
+        );
     }
     assert_eq!(warnings("syntax = \"proto3\"; // 名称, é".as_bytes()), [""; 0]);
-    let utf_16: Vec<u8> = "syntax = \"proto3\"; // 名称".encode_utf16().flat_map(u16::to_le_bytes).collect();
-    assert_eq!(warnings(&utf_16), [""; 0]);
+    for to_bytes in [u16::to_le_bytes, u16::to_be_bytes] {
+        let utf_16: Vec<u8> = "\u{feff}syntax = \"proto3\"; // 名称".encode_utf16().flat_map(to_bytes).collect();
+        assert_eq!(warnings(&utf_16), [""; 0]);
+        let without_mark = Files::new(&[("a.proto", &utf_16[2..40])]).errors();
+        assert_eq!(
+            without_mark,
+            ["a.proto: the file is not UTF-8 text, and has no byte order mark of UTF-16: save it as UTF-8"]
+        );
+    }
 }
 
 #[test]

@@ -8,7 +8,7 @@ use std::path::PathBuf;
 
 use protobuf::descriptor::FileDescriptorProto;
 use protoc_gen_riak::source::{Loaded, Sources, load};
-use protoc_gen_riak::{Diagnostic, Diagnostics, builtin};
+use protoc_gen_riak::{Config, Diagnostic, Diagnostics, builtin};
 
 use crate::source::{Files, fixtures, split_expected_errors};
 
@@ -175,4 +175,38 @@ fn an_overlay_of_the_user_may_have_the_name_of_a_built_in_overlay() {
     assert_eq!(read_own_overlay(&files, vec![schema], "riak_services.proto".into()), ["Own 1"]);
     // The pattern `*.proto` also matches the overlay.
     assert_eq!(read_own_overlay(&files, files.paths(), own), ["Own 1"]);
+}
+
+/// Generates code for `login.proto` with overlays, which are in directories of their own.
+fn generate_login(overlays: &[&str]) -> Result<(), String> {
+    let mut texts = vec![("in/login.proto".to_owned(), "message Login { optional string password = 1; }".to_owned())];
+    for (index, fact) in overlays.iter().enumerate() {
+        let text = format!("import 'riak_options.proto'; import 'login.proto'; option (riak.field) = {{ {fact} }};");
+        texts.push((format!("{index}/mine.proto"), text));
+    }
+    let files = Files::new(&texts);
+    let config = files.paths().into_iter().skip(1).fold(Config::new(), Config::overlay);
+    config.generate(&["login.proto"], &[files.dir().join("in")]).map(drop).map_err(|error| error.to_string())
+}
+
+#[test]
+fn a_secret_for_a_missing_field_is_an_error() {
+    for (fact, expected) in [
+        ("path: 'Login.pasword' kind: SECRET", "did you mean \"password\"?"),
+        ("kind: 8 path: 'Login.pasword'", "did you mean \"password\"?"),
+        ("path: 'Logn.password' kind: SECRET", "Logn"),
+        ("path: 'Login.pasword' kind: SECRT", "SECRT"),
+    ] {
+        let error = generate_login(&[fact]).expect_err(fact);
+        assert!(error.contains("mine.proto:1:") && error.contains(expected), "{error}");
+    }
+    assert_eq!(generate_login(&["path: 'Login.pasword' kind: TEXT"]), Ok(()));
+    // An edited copy of Riak's overlay has this option, and is also used with releases before 2.0.
+    assert_eq!(generate_login(&["path: 'RpbAuthReq.password' kind: SECRET"]), Ok(()));
+}
+
+#[test]
+fn two_overlays_with_one_name_are_an_error() {
+    let error = generate_login(&["path: 'Login.user' kind: TEXT", "path: 'Login.password' kind: SECRET"]).unwrap_err();
+    assert!(error.contains("has the same name as"), "{error}");
 }

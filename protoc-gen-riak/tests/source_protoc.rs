@@ -111,13 +111,13 @@ fn fixtures_have_the_descriptors_of_protoc() {
     }
 }
 
-/// `protoc` does not change the bytes of a string, whether the file contains the bytes themselves or escapes.
+/// `protoc` does not change the bytes that the escapes of a string stand for.
 #[test]
 fn strings_that_are_not_utf_8_keep_their_bytes() {
-    let text = b"syntax = \"proto2\";\nimport \"google/protobuf/descriptor.proto\";\n\
-        extend google.protobuf.FileOptions { optional string text = 50000; repeated bytes more = 50001; }\n\
-        option (text) = \"caf\xe9 \\xff\" '\xe9\\n';\noption (more) = \"\xe9\xc3\xa9\";\n\
-        message A { optional bytes b = 1 [default = \"\xe9\xfe\"]; }\n";
+    let text = r#"syntax = "proto2"; import "google/protobuf/descriptor.proto";
+        extend google.protobuf.FileOptions { optional string text = 50000; repeated bytes more = 50001; }
+        option (text) = "caf \xff" '\xe9\n'; option (more) = "\xe9é";
+        message A { optional bytes b = 1 [default = "\xe9\xfe"]; }"#;
     let files = Files::new(&[("a.proto", text)]);
     compare_with_protoc(files.dir(), &files.paths());
 }

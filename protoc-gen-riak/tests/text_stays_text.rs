@@ -294,7 +294,7 @@ fn run_in_build_script(files: &Files, args: &[&str]) -> [String; 2] {
 #[test]
 fn a_warning_is_a_single_instruction_for_cargo() {
     let overlay = r#"syntax = "proto3"; import "riak_options.proto"; import "a.proto";
-        option (riak.field) = { path: "X\ncargo:rustc-env=A=b\n.field" kind: SECRET };"#;
+        option (riak.field) = { path: "X\ncargo:rustc-env=A=b\n.field" kind: KEY };"#;
     let files = Files::new(&[("a.proto", "syntax = \"proto3\";"), ("overlay.proto", overlay)]);
     let [stdout, stderr] = run_in_build_script(&files, &["--overlay", "overlay.proto", "a.proto"]);
     let quoting: Vec<&str> = stdout.lines().filter(|line| line.contains("rustc-env")).collect();

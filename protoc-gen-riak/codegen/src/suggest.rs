@@ -1,7 +1,10 @@
 //! Finds the name that was probably meant by a misspelt name.
 
+/// The length of the longest name that is compared, because a comparison takes quadratic time.
+const MAX_CHARS: usize = 100;
+
 /// Returns the candidate that is most similar to `written`, if at most a third of the characters, and at most three
-/// characters, differ. Returns nothing for a name of one character.
+/// characters, differ. Returns nothing for a name of one character, or of more than 100.
 ///
 /// ```
 /// use riak_codegen::suggest::nearest;
@@ -11,12 +14,13 @@
 /// ```
 pub fn nearest<'a>(written: &str, candidates: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
     let written: Vec<char> = written.chars().collect();
-    if written.len() < 2 {
+    if !(2..=MAX_CHARS).contains(&written.len()) {
         return None;
     }
     let max_distance = (written.len() / 3).clamp(1, 3);
     candidates
         .into_iter()
+        .filter(|candidate| candidate.chars().count() <= MAX_CHARS)
         .map(|candidate| (distance(&written, &candidate.chars().collect::<Vec<_>>()), candidate))
         .filter(|&(distance, _)| distance <= 2 * max_distance)
         .min()
@@ -79,6 +83,7 @@ mod tests {
         assert_eq!(nearest("Other", ["RpbGetReq", "Pair"]), None);
         assert_eq!(nearest("x", ["y"]), None);
         assert_eq!(nearest("", ["abc"]), None);
+        assert_eq!(nearest(&"a".repeat(101), [&*"a".repeat(100)]), None);
     }
 
     #[test]

@@ -57,6 +57,12 @@ impl Flags {
         self.error_format.print_warnings(&files::built_in_input_warnings(&sources).collect::<Vec<_>>());
     }
 
+    /// Records the value of a flag that cannot have several values, and returns it.
+    fn single_value(&mut self, name: &str, value: OsString) -> OsString {
+        self.config.settings.single_values.record(name, &value.to_string_lossy());
+        value
+    }
+
     fn set(&mut self, name: &str, value: Option<OsString>) -> Result<(), Failure> {
         let required_value = || {
             let value = value.clone().filter(|value| !value.is_empty());
@@ -64,10 +70,11 @@ impl Flags {
         };
         match name {
             "-I" | "--include" | "--proto_path" => self.include.push(required_value()?.into()),
-            "-o" | "--out" => self.out = Some(required_value()?.into()),
-            "--format" => self.format = Some(required_value()?.to_string_lossy().into_owned()),
+            "-o" | "--out" => self.out = Some(self.single_value("out", required_value()?).into()),
+            "--format" => self.format = Some(self.single_value("format", required_value()?).to_string_lossy().into()),
             "--error-format" | "--error_format" => {
-                self.error_format = ErrorFormat::parse(&required_value()?.to_string_lossy())?;
+                let format = self.single_value("error_format", required_value()?);
+                self.error_format = ErrorFormat::parse(&format.to_string_lossy())?;
             }
             _ => {
                 let key = name.trim_start_matches('-').replace('-', "_");

@@ -9,7 +9,7 @@ use std::io::{self, IsTerminal, Write as _};
 use riak_codegen::text::is_unprintable;
 
 use super::Failure;
-use crate::printable::printable;
+use crate::printable::{printable, shortened};
 use crate::{Diagnostic, Error, snippet};
 
 /// Prints a line to standard error. Write errors are ignored, because standard error may be closed.
@@ -88,7 +88,7 @@ impl ErrorFormat {
         match self {
             Self::Json => print_stderr(to_json("error", &Diagnostic::new("", 0, 0, message))),
             Self::Text | Self::Short => {
-                let message = printable(message);
+                let message = printable(&shortened(message));
                 print_stderr(format_args!("protoc-gen-riak: {message}\nrun `protoc-gen-riak --help` for all commands"));
             }
         }

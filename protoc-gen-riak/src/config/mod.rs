@@ -14,6 +14,9 @@ use crate::settings::Settings;
 use crate::source::{self, FailedLoad, Loaded, Sources, files, riaks_overlay};
 use crate::{BytesType, Diagnostic, Diagnostics, Error, OutputFile, build_script, builtin, output};
 
+/// The number of errors in files above which a run does not look for errors in their options.
+const MANY_ERRORS: usize = 100;
+
 /// A builder for the generator's settings, which runs the generator on `.proto` files without `protoc`.
 ///
 /// ```
@@ -44,6 +47,10 @@ use crate::{BytesType, Diagnostic, Diagnostics, Error, OutputFile, build_script,
 /// A path in a setting is a protobuf name with a leading dot: `.` for all declarations, `.pkg`, `.pkg.Message` or
 /// `.pkg.Message.field`. If several paths match, the longest applies. Attributes are an exception: those of all
 /// matching paths are added.
+///
+/// A method that takes a `bool`, and [`Config::out_dir`], replace the value of an earlier call. Two other values of
+/// which only one can apply, such as two names for [`Config::client_feature`] or two types for one path, fail the run with
+/// [`Error::Parameter`].
 #[derive(Clone, Debug, Default)]
 pub struct Config {
     pub(crate) settings: Settings,
@@ -81,15 +88,18 @@ impl Config {
     /// Reads message codes from a table of `code,name,file` lines, such as Riak's `riak_pb_messages.csv`. With a header
     /// that has these titles, the columns may be in any order. For requests that are in no service, the response and
     /// whether it is a stream are inferred from names. Each inference causes a warning, except for Riak's own requests.
+    ///
+    /// Call this method once for each table. No code or name may be in two of them.
     #[must_use]
     pub fn codes(mut self, file: impl Into<PathBuf>) -> Self {
-        self.settings.codes = Some(file.into());
+        self.settings.codes.push(file.into());
         self
     }
 
     /// Adds an overlay: a file that imports published schemas, and adds options to them. Options for declarations that
-    /// an older schema does not have are removed, each with a warning. `riak_services.proto`, the overlay for Riak's
-    /// schemas, is built in. A single warning lists the methods that it loses with an older release.
+    /// an older schema does not have are removed, each with a warning. `SECRET` for a missing field is an error.
+    /// `riak_services.proto`, the overlay for Riak's schemas, is built in.
+    /// A single warning lists the methods that it loses with an older release.
     #[must_use]
     pub fn overlay(mut self, file: impl Into<PathBuf>) -> Self {
         self.settings.overlays.push(file.into());
@@ -150,6 +160,7 @@ impl Config {
     /// UTF-8 can be read.
     #[must_use]
     pub fn bytes(mut self, path: &str, ty: BytesType) -> Self {
+        self.settings.single_values.record("bytes", &format!("{path}={}", format!("{ty:?}").to_lowercase()));
         self.settings.resolve.bytes.push((path.to_owned(), ty));
         self
     }
@@ -236,6 +247,7 @@ impl Config {
     /// Needs the feature `protoc`. Without it, the run fails with [`Error::Parameter`].
     #[must_use]
     pub fn protoc(mut self, program: impl AsRef<Path>) -> Self {
+        self.settings.single_values.record("protoc", &program.as_ref().to_string_lossy());
         self.settings.protoc = Some(program.as_ref().to_owned());
         self
     }
@@ -279,6 +291,7 @@ impl Config {
     /// would not accept the name.
     #[must_use]
     pub fn client_feature(mut self, name: &str) -> Self {
+        self.settings.single_values.record("client_feature", name);
         self.settings.emit.client_feature = Some(name.to_owned());
         self
     }
@@ -287,6 +300,7 @@ impl Config {
     /// The run fails if cargo would not accept the name.
     #[must_use]
     pub fn json_feature(mut self, name: &str) -> Self {
+        self.settings.single_values.record("json_feature", name);
         self.settings.emit.json_feature = Some(name.to_owned());
         self
     }
@@ -295,6 +309,7 @@ impl Config {
     /// cargo would not accept the name.
     #[must_use]
     pub fn server_feature(mut self, name: &str) -> Self {
+        self.settings.single_values.record("server_feature", name);
         self.settings.emit.server_feature = Some(name.to_owned());
         self
     }
@@ -324,8 +339,9 @@ impl Config {
     /// If an include directory has the schemas of a release of Riak, such as `src` of `riak_pb`, the code is generated
     /// from those, and `riak_services.proto` is their [overlay](Config::overlay).
     ///
-    /// Schemas can be UTF-8 or UTF-16. Unlike `protoc`, the generator does not check the rules of editions 2024 and
-    /// 2026 for the style of names, and for the number of fields, values and oneofs.
+    /// Schemas can be UTF-8, or UTF-16 with a byte order mark. Comments in another encoding cause a warning. Unlike
+    /// `protoc`, the generator does not check the rules of editions 2024 and 2026
+    /// for the style of names, and for the number of fields, values and oneofs.
     ///
     /// In a build script, this method prints warnings. It tells cargo to run the script again if a file that was read
     /// changes, or if a schema is added to a directory that holds nothing but schemas, hidden files and directories,
@@ -449,7 +465,10 @@ impl Config {
     fn add_resolve_errors(&self, failed: FailedLoad) -> Diagnostics {
         let FailedLoad { errors, loaded, valid_files, order } = failed;
         let mut errors: Vec<Diagnostic> = errors.into_iter().collect();
-        if let Err(Error::Schema(resolve_errors)) = generate::resolve(&loaded, &self.settings) {
+        // Resolving is slow if thousands of declarations have one name, and nobody reads that many errors anyway.
+        if errors.len() <= MANY_ERRORS
+            && let Err(Error::Schema(resolve_errors)) = generate::resolve(&loaded, &self.settings)
+        {
             errors.extend(resolve_errors.into_iter().filter(|error| valid_files.contains(&error.file)));
         }
         Diagnostics::sorted(errors, order.iter().map(String::as_str))

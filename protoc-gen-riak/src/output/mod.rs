@@ -1,7 +1,7 @@
 //! Turns tokens into files: formats them, adds headers and writes the files.
 //!
-//! Invariant: no file is written before all files are formatted, and [`check_replaceable`] allows all of them. Each
-//! file is replaced in one step, and a file whose text has not changed is not written again.
+//! Invariant: no file is written before all files are formatted, and [`check_replaceable`] allows all of them. A file
+//! whose text has not changed is not written again.
 
 mod existing;
 mod printer;
@@ -22,7 +22,6 @@ use printer::Printer;
 pub(crate) use written_files::WRITTEN_FILES;
 
 use crate::Error;
-use crate::replace::StagedFile;
 
 /// One generated file.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -91,44 +90,29 @@ fn header(source: Option<&str>) -> String {
 
 /// Writes the files whose text has changed, and returns the paths of all files.
 ///
-/// The new text of all files is first written to temporary files. Then each file is replaced in one step, the root
-/// module last. After an interruption, each file is complete, but some files may be old and some new.
+/// The root module is written last. If a run is interrupted, the next run can replace the incomplete file, because that
+/// file is empty or begins with the header.
 ///
 /// # Errors
 ///
 /// Returns an error if a directory or file cannot be written.
 pub(crate) fn write(dir: &Path, files: &[OutputFile]) -> Result<Vec<PathBuf>, Error> {
     let paths: Vec<PathBuf> = files.iter().map(|file| dir.join(&file.name)).collect();
-    let mut changed = Vec::new();
     for (file, path) in files.iter().zip(&paths) {
         if !fs::read(path).is_ok_and(|present| present == file.text.as_bytes()) {
-            let staged = StagedFile::write(path, file.text.as_bytes());
-            changed.push((path, staged.map_err(|error| Error::Write { path: path.clone(), error })?));
+            let written = fs::create_dir_all(path.parent().unwrap_or(dir)).and_then(|()| fs::write(path, &file.text));
+            written.map_err(|error| Error::Write { path: path.clone(), error })?;
         }
-    }
-    for (path, staged) in changed {
-        staged.commit().map_err(|error| Error::Write { path: path.clone(), error })?;
     }
     Ok(paths)
 }
 
 #[cfg(test)]
 mod tests {
-    use std::io::Read;
-
     use super::*;
 
     fn file(name: &str, text: &str) -> OutputFile {
         OutputFile { name: name.to_owned(), text: text.to_owned() }
-    }
-
-    /// Returns the names of all entries of a directory.
-    fn names(dir: &Path) -> Vec<String> {
-        let entries = fs::read_dir(dir).unwrap();
-        let mut names: Vec<_> =
-            entries.map(|entry| entry.unwrap().file_name().to_string_lossy().into_owned()).collect();
-        names.sort_unstable();
-        names
     }
 
     #[test]
@@ -138,41 +122,23 @@ mod tests {
     }
 
     #[test]
-    fn a_failure_leaves_all_files_as_they_were() {
+    fn a_failure_names_the_file() {
         let dir = tempfile::tempdir().unwrap();
-        fs::write(dir.path().join("a.rs"), "old").unwrap();
         // This creates a file where a directory is needed.
         fs::write(dir.path().join("b"), "").unwrap();
         let error = write(dir.path(), &[file("a.rs", "new"), file("b/c.rs", "new")]).unwrap_err();
         assert!(matches!(&error, Error::Write { path, .. } if path.ends_with("b/c.rs")), "{error}");
-        assert_eq!(fs::read_to_string(dir.path().join("a.rs")).unwrap(), "old");
-        assert_eq!(names(dir.path()), ["a.rs", "b"]);
     }
 
     #[test]
-    fn a_file_is_replaced_in_one_step() {
+    fn an_incomplete_file_is_replaced() {
         let dir = tempfile::tempdir().unwrap();
-        let path = dir.path().join("a.rs");
-        fs::write(&path, "old").unwrap();
-        // An interrupted write in place would have truncated the file that is open here.
-        let mut open = fs::File::open(&path).unwrap();
-        write(dir.path(), &[file("a.rs", "new")]).unwrap();
-        let mut text = String::new();
-        open.read_to_string(&mut text).unwrap();
-        assert_eq!((text.as_str(), fs::read_to_string(&path).unwrap().as_str()), ("old", "new"));
-        assert_eq!(names(dir.path()), ["a.rs"]);
-    }
-
-    #[cfg(unix)]
-    #[test]
-    fn new_files_have_default_permissions() {
-        use std::os::unix::fs::PermissionsExt;
-
-        let dir = tempfile::tempdir().unwrap();
-        fs::write(dir.path().join("plain"), "").unwrap();
-        write(dir.path(), &[file("a.rs", "new")]).unwrap();
-        let [plain, written] =
-            ["plain", "a.rs"].map(|name| fs::metadata(dir.path().join(name)).unwrap().permissions().mode());
-        assert_eq!(plain, written);
+        let files = [file("a.rs", &(header(Some("a.proto")) + "pub struct A {}"))];
+        for length in [0, files[0].text.len() - 1] {
+            fs::write(dir.path().join("a.rs"), &files[0].text[..length]).unwrap();
+            check_replaceable(dir.path(), &files).unwrap();
+            write(dir.path(), &files).unwrap();
+            assert_eq!(fs::read_to_string(dir.path().join("a.rs")).unwrap(), files[0].text);
+        }
     }
 }

@@ -36,12 +36,11 @@ use crate::diagnostic::{Diagnostic, Diagnostics};
 use declarations::fields::FieldResolver;
 use declarations::names::Names;
 use declarations::{
-    Decls, FileDecl, attributes, extensions, externs, files, json, kinds, messages, missing_files, name_conflicts,
-    unused,
+    Decls, attributes, extensions, externs, files, json, kinds, messages, missing_files, name_conflicts, unused,
 };
 use operations::frames::{self, CodeRegistry};
 use operations::services::ServiceResolver;
-use operations::{comment_codes, error_frames, field_rules, infer, method_names, omitted_services, riak_codes};
+use operations::{error_frames, field_rules, infer, method_names, omitted_services, riak_codes};
 use report::Report;
 
 /// Resolves a set of descriptors to the schema to emit. The set must contain the files to generate and all their
@@ -164,10 +163,8 @@ fn add_operations(
     frames::claim_declared(decls, schema, &mut registry, report);
     let omitted = ServiceResolver::resolve(decls, names, options.codes.as_ref(), schema, &mut registry, report);
     // Requests that no declared service sends get their operations from the names in a table.
-    let mut pair_warnings = Vec::new();
-    for table in code_tables(decls, options, &registry) {
-        pair_warnings.extend(infer::Inference::new(&table, names, schema, &mut registry, report).apply());
-    }
+    let infer = |table| infer::Inference::new(table, decls, names, schema, &mut registry, report).apply();
+    let pair_warnings = options.codes.as_ref().map(infer).unwrap_or_default();
 
     // The remaining steps need all operations, both declared and inferred.
     method_names::apply(schema, names);
@@ -184,15 +181,4 @@ fn add_operations(
     if emit.client || emit.server {
         omitted_services::report(&omitted, report);
     }
-}
-
-/// Returns the tables that map codes to messages. This is the table in `options`, if there is one. Otherwise, each file
-/// to emit in which no message has a code yet may have a table in its comments, with lines such as `9 - RpbGetReq`.
-fn code_tables(decls: &Decls<'_>, options: &Options, registry: &CodeRegistry) -> Vec<CodeTable> {
-    if let Some(table) = &options.codes {
-        return vec![table.clone()];
-    }
-    let has_codes = |file: &FileDecl<'_>| file.messages.iter().any(|id| registry.code_of(*id).is_some());
-    let files = decls.files.iter().filter(|file| file.emit && !has_codes(file));
-    files.map(|file| comment_codes::code_table(decls, file)).filter(|table| !table.rows.is_empty()).collect()
 }

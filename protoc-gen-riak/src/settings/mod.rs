@@ -3,6 +3,8 @@
 //!
 //! Invariant: a setting has the same name, values and effect in all three places.
 
+mod single_values;
+
 use std::ffi::OsStr;
 use std::fs;
 use std::path::PathBuf;
@@ -12,8 +14,9 @@ use riak_codegen::emit;
 use riak_codegen::model::{Attribute, BytesType};
 use riak_codegen::suggest::nearest;
 
+use self::single_values::SingleValues;
 use crate::builtin::is_riak_schema;
-use crate::resolve::{self, CodeTable, is_rust_path, parse_attributes};
+use crate::resolve::{self, is_rust_path, parse_attributes};
 use crate::{Error, encoding};
 
 /// All settings, with their defaults.
@@ -24,12 +27,13 @@ pub(crate) struct Settings {
     pub(crate) overlays: Vec<PathBuf>,
     /// The paths of the fields with messages in a `Box`.
     pub(crate) boxed: Vec<String>,
-    /// The path of the message-code table. The file is read in [`Settings::resolve_options`].
-    pub(crate) codes: Option<PathBuf>,
+    /// The paths of the message-code tables. The files are read in [`Settings::resolve_options`].
+    pub(crate) codes: Vec<PathBuf>,
     /// The `protoc` that reads the schemas, instead of the built-in parser.
     pub(crate) protoc: Option<PathBuf>,
     /// The crate whose types are used for all of Riak's own schemas.
     pub(crate) riak_client: Option<String>,
+    pub(crate) single_values: SingleValues,
 }
 
 /// A setting, as shown in the help text.
@@ -133,7 +137,7 @@ impl Settings {
             return Err(fail("has no value".to_owned()));
         }
         match name {
-            "codes" => self.codes = Some(path.into()),
+            "codes" => self.codes.push(path.into()),
             "overlay" => self.overlays.push(path.into()),
             "protoc" => self.protoc = Some(path.into()),
             "extern_path" => {
@@ -177,6 +181,7 @@ impl Settings {
             "runtime" => self.emit.runtime = check_rust_path(value, "::riak_runtime").map_err(fail)?,
             _ => return Err(fail(format!("there is no such setting{}", suggestion(name)))),
         }
+        self.single_values.record(name, value);
         Ok(())
     }
 
@@ -209,12 +214,13 @@ impl Settings {
         Ok(())
     }
 
-    /// Returns the options with which to resolve `set`, after reading the message-code table.
+    /// Returns the options with which to resolve `set`, after reading the message-code tables.
     ///
     /// # Errors
     ///
     /// Returns an error if the table cannot be read or is malformed, or if a setting has an invalid value.
     pub(crate) fn resolve_options(&self, set: &FileDescriptorSet) -> Result<resolve::Options, Error> {
+        self.single_values.check()?;
         self.check_forms()?;
         self.check_features()?;
         let mut options = self.resolve.clone();
@@ -225,9 +231,12 @@ impl Settings {
             let mapped = used.map(|name| (name.to_owned(), rust.clone()));
             options.extern_paths = mapped.chain(options.extern_paths).collect();
         }
-        if let Some(path) = &self.codes {
-            let bytes = fs::read(path).map_err(|error| Error::Read { path: path.clone(), error })?;
-            options.codes = Some(CodeTable::parse(&path.display().to_string(), &encoding::decode_file(&bytes).0)?);
+        for (index, path) in self.codes.iter().enumerate() {
+            if !self.codes[..index].contains(path) {
+                let bytes = fs::read(path).map_err(|error| Error::Read { path: path.clone(), error })?;
+                let table = options.codes.take().unwrap_or_default();
+                options.codes = Some(table.extended(&path.display().to_string(), &encoding::decode_file(&bytes).text)?);
+            }
         }
         Ok(options)
     }
@@ -268,14 +277,8 @@ fn check_feature_name(name: &str) -> Result<(), String> {
 
 /// Returns a suffix for an error message: a setting with a similar name, or otherwise the list of all settings.
 fn suggestion(name: &str) -> String {
-    let normalize = |name: &str| name.replace(['-', '_'], "").to_lowercase();
-    let normalized_name = normalize(name);
     let names = || SETTINGS.iter().map(|setting| setting.name);
-    let has_same_start = |name: &&str| {
-        let known = normalize(name);
-        known.starts_with(&normalized_name) || normalized_name.starts_with(&known)
-    };
-    if let Some(similar) = names().find(has_same_start).or_else(|| nearest(name, names())) {
+    if let Some(similar) = nearest(name, names()) {
         return format!("; did you mean {similar}?");
     }
     format!(": there are {}", names().collect::<Vec<_>>().join(", "))

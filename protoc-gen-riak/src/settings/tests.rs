@@ -1,6 +1,7 @@
 //! Tests which values settings accept, and the errors for all other values.
 
 use super::*;
+use crate::resolve::CodeTable;
 
 #[test]
 fn every_setting_in_the_list_can_be_set() {
@@ -43,10 +44,9 @@ fn a_binary_file_is_rejected_as_a_code_table() {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("codes.csv");
     fs::write(&path, b"\x00\xffab\n\xfe").unwrap();
-    let settings = Settings { codes: Some(path), ..Settings::default() };
+    let settings = Settings { codes: vec![path], ..Settings::default() };
     let error = settings.resolve_options(&FileDescriptorSet::new()).unwrap_err().to_string();
-    assert!(error.contains("codes.csv:1:1: this file is not a table of message codes"), "{error}");
-    assert!(error.ends_with("first other line is \"\u{fffd}ÿab\""), "{error}");
+    assert!(error.contains("codes.csv:1:1: ") && error.contains("save the table as CSV in UTF-8"), "{error}");
 }
 
 #[test]
@@ -56,7 +56,7 @@ fn a_code_table_is_read_in_the_encodings_of_spreadsheets() {
     let clean = CodeTable::parse(&path.display().to_string(), "1,A\n").unwrap();
     for bytes in [&b"\xff\xfe1\0,\0A\0"[..], b"\xfe\xff\x001\0,\0A", b"1,A,,Gr\xf6\xdfe"] {
         fs::write(&path, bytes).unwrap();
-        let settings = Settings { codes: Some(path.clone()), ..Settings::default() };
+        let settings = Settings { codes: vec![path.clone()], ..Settings::default() };
         assert_eq!(settings.resolve_options(&FileDescriptorSet::new()).unwrap().codes, Some(clean.clone()));
     }
 }

@@ -10,10 +10,11 @@ use std::path::{self, Component, Path, PathBuf};
 use riak_codegen::suggest::nearest;
 
 use super::Sources;
-use super::lexer::{self, TokenKind};
+use super::lexer;
 use super::text::SourceText;
+use crate::Diagnostic;
 use crate::builtin::{SERVICES_FILE, STANDARD_FILES, is_riak_schema};
-use crate::{Diagnostic, encoding};
+use crate::encoding::{Decoded, decode_file};
 
 /// Returns the built-in text with this name.
 pub(crate) fn built_in_text<'a>(texts: &[(&str, &'a str)], name: &str) -> Option<&'a str> {
@@ -74,23 +75,23 @@ fn join_include(dir: &Path, name: &str) -> PathBuf {
     if dir == Path::new(".") { PathBuf::from(name) } else { dir.join(name) }
 }
 
-/// Reads a file as UTF-8 or UTF-16 text. `name` is the name in import statements. As in `protoc`, comments and strings
-/// may have another encoding.
+/// Reads a file. `name` is the name in import statements. Only comments may have bytes that are not valid text.
 pub(crate) fn read(name: &str, path: &Path) -> Result<SourceText, String> {
     let bytes = fs::read(path).map_err(|error| unreadable_reason(&error))?;
-    let (text, replaced) = encoding::decode_file(&bytes);
-    if !replaced.is_empty() {
-        let tokens = lexer::lex(&text).tokens;
-        let in_token = |at: usize| {
-            let next = tokens.partition_point(|token| token.span.end <= at);
-            tokens.get(next).is_some_and(|token| token.span.start <= at && token.kind != TokenKind::Str)
-        };
-        if let Some(&(at, _)) = replaced.iter().find(|(at, _)| in_token(*at)) {
-            let line = text[..at].split('\n').count();
-            return Err(format!("is not UTF-8 text in line {line}: save it as UTF-8"));
-        }
+    // The parser would report each letter of UTF-16 without a byte order mark, because it has a zero beside it.
+    if bytes.iter().take(2).any(|byte| *byte == 0) {
+        return Err("is not UTF-8 text, and has no byte order mark of UTF-16: save it as UTF-8".to_owned());
     }
-    Ok(SourceText::of_file(name, path, text, replaced))
+    let Decoded { text, is_lossy } = decode_file(&bytes);
+    let source = SourceText::of_file(name, path, text, is_lossy);
+    let tokens = if is_lossy { lexer::lex(source.text()).tokens } else { Vec::new() };
+    match tokens.iter().find(|token| source.slice(token.span).contains(char::REPLACEMENT_CHARACTER)) {
+        Some(token) => {
+            let (line, _) = source.line_and_column(token.span.start);
+            Err(format!("is not UTF-8 text in line {line}: save it as UTF-8"))
+        }
+        None => Ok(source),
+    }
 }
 
 fn unreadable_reason(error: &io::Error) -> String {

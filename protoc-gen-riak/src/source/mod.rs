@@ -33,9 +33,14 @@ use std::path::PathBuf;
 
 use protobuf::descriptor::FileDescriptorSet;
 
+use crate::lookup::join;
 use crate::{Diagnostic, Diagnostics, builtin};
 use graph::{Graph, Unit};
 use types::Types;
+
+/// The maximum length of a name in bytes, including its dots. It limits the work for each name, and is far above the
+/// length of real names.
+pub(crate) const MAX_NAME_LEN: usize = 1024;
 
 /// The files to read, and the directories to search.
 #[derive(Debug, Clone, Default)]
@@ -84,6 +89,17 @@ impl Loaded {
 /// is read with `import option`.
 pub fn load(sources: &Sources<'_>) -> Result<Loaded, Diagnostics> {
     read(sources).map_err(|failed| failed.errors)
+}
+
+/// Returns the numbers in the built-in `riak_options.proto`: of each field as `Message.field`, and of each enum value.
+pub(crate) fn numbers_in_riaks_options() -> BTreeMap<String, i64> {
+    let text = files::built_in_text(builtin::FILES, builtin::OPTIONS_FILE).expect("the options are built in");
+    let file = parser::parse(&text::SourceText::new("", "", text)).0.expect("the built-in schemas are valid").file;
+    let fields = file.messages.iter().flat_map(|message| {
+        message.fields.iter().map(|field| (join(&message.name.text, &field.name.text), field.number.value))
+    });
+    let values = file.enums.iter().flat_map(|declared| &declared.values);
+    fields.chain(values.map(|value| (value.name.text.clone(), value.number.value))).collect()
 }
 
 /// Reads `files` and their imports from the directories `include`, together with Riak's schemas and

@@ -10,7 +10,8 @@
 //! - in other methods, an alternative response with a missing message, and a time limit with a missing field;
 //! - an error frame whose message or text field is missing. If only the field for the error number is missing, only the
 //!   field `number` of the option is removed;
-//! - an option for a missing field.
+//! - an option for a missing field, unless it says that the field is a secret. A misspelt name would expose the secret,
+//!   so this option stays, and causes an error later.
 //!
 //! Each removal causes a warning. The built-in overlay is an exception, because users can change neither it nor Riak's
 //! releases: a single warning lists the methods that it loses.
@@ -27,6 +28,12 @@ use crate::Diagnostic;
 use crate::lookup::join;
 use crate::resolve::options::annotations::{alternative, error, fact, number, operation};
 use crate::resolve::options::foreign::is_riak_option;
+
+/// The number of `SECRET` in `riak.Kind`.
+const SECRET_KIND: i64 = 8;
+
+/// The only secret in Riak's schemas. Old releases lack it, and it is hidden even without an option.
+const RIAKS_PASSWORD: &str = "RpbAuthReq.password";
 
 /// Removes the parts of overlays that refer to missing declarations. Returns the warnings about them.
 pub(crate) fn prune(graph: &mut Graph) -> Vec<Diagnostic> {
@@ -86,7 +93,7 @@ fn lost_methods_warning(unit: &Unit, lost_methods: &[String]) -> Option<Diagnost
          older release do: {}",
         lost_methods.join(", ")
     );
-    (!lost_methods.is_empty()).then(|| Diagnostic::new(&unit.source.display_name, 0, 0, text))
+    (!lost_methods.is_empty()).then(|| Diagnostic::with_list(&unit.source.display_name, text))
 }
 
 /// Replaces spans of a text by spaces, except for line ends.
@@ -251,6 +258,7 @@ impl<'a> Pruner<'a> {
     fn prune_field_option(&mut self, scope: &str, option: &'a OptionAssignment) {
         let fields = self.option_fields(scope, option, number::FIELD).unwrap_or_default();
         if let Some((path, span)) = field_text(&fields, fact::PATH)
+            && (!self.has_secret_kind(&fields) || path == RIAKS_PASSWORD)
             && let Some((message, field)) = path.rsplit_once('.')
             && let Some(reason) = self.missing_field(scope, message, Some(field))
         {
@@ -258,6 +266,18 @@ impl<'a> Pruner<'a> {
             self.warn(span, message);
             self.blank_statement(option.span);
         }
+    }
+
+    /// Reports whether the option `riak.field` with these fields has the kind `SECRET`, by its name or its number.
+    fn has_secret_kind(&self, fields: &[OptionField<'_>]) -> bool {
+        fields.iter().filter(|field| field.has_number(fact::KIND)).any(|kind| {
+            let number = match (&kind.value.kind, kind.field.ty) {
+                (ValueKind::Ident { text, .. }, ValueType::Enum(id)) => self.types.enums[id].number(text),
+                _ => kind.value.integer().and_then(|number| number.try_into().ok()),
+            };
+            // A misspelt kind may have been meant as `SECRET`.
+            number.is_none_or(|number| number == SECRET_KIND)
+        })
     }
 
     fn prune_error_frame(&mut self, package: &str, scope: &str, option: &'a OptionAssignment) {

@@ -40,8 +40,8 @@ pub(crate) struct SourceText {
     lines: Vec<usize>,
     /// The offset of each tab. Searching for tabs at each lookup would be slow for long lines.
     tabs: Vec<usize>,
-    /// The bytes that were not UTF-8, with the offsets of the characters that replace them.
-    replaced_bytes: Vec<(usize, u8)>,
+    /// Whether the file has invalid bytes, which are U+FFFD in the text.
+    pub(crate) is_lossy: bool,
 }
 
 impl SourceText {
@@ -50,13 +50,12 @@ impl SourceText {
         let lines = std::iter::once(0).chain(text.match_indices('\n').map(|(at, _)| at + 1)).collect();
         let tabs = text.match_indices('\t').map(|(at, _)| at).collect();
         let (name, display_name) = (name.into(), display_name.into());
-        Self { name, display_name, path: None, text, lines, tabs, replaced_bytes: Vec::new() }
+        Self { name, display_name, path: None, text, lines, tabs, is_lossy: false }
     }
 
-    /// Creates the text of the file at `path`. `replaced_bytes` has the bytes that were not UTF-8, with the offsets of
-    /// the characters that replace them.
-    pub(crate) fn of_file(name: &str, path: &Path, text: String, replaced_bytes: Vec<(usize, u8)>) -> Self {
-        Self { path: Some(path.to_owned()), replaced_bytes, ..Self::new(name, path.display().to_string(), text) }
+    /// Creates the text of the file at `path`.
+    pub(crate) fn of_file(name: &str, path: &Path, text: String, is_lossy: bool) -> Self {
+        Self { path: Some(path.to_owned()), is_lossy, ..Self::new(name, path.display().to_string(), text) }
     }
 
     pub(crate) fn text(&self) -> &str {
@@ -73,12 +72,6 @@ impl SourceText {
         self.text = text;
     }
 
-    /// Returns the bytes in a span that were not UTF-8, with the offsets of the characters that replace them.
-    pub(crate) fn replaced_bytes(&self, span: Span) -> &[(usize, u8)] {
-        let [start, end] = [span.start, span.end].map(|end| self.replaced_bytes.partition_point(|&(at, _)| at < end));
-        &self.replaced_bytes[start..end]
-    }
-
     /// Returns the line of an offset, counted from 0, and the offset of the start of the line.
     fn line_of(&self, offset: usize) -> (usize, usize) {
         let line = self.lines.partition_point(|&start| start <= offset) - 1;
@@ -93,24 +86,18 @@ impl SourceText {
         (u32::try_from(line + 1).unwrap_or(u32::MAX), u32::try_from(column).unwrap_or(u32::MAX))
     }
 
-    /// Returns the number of bytes that a span has in the file on disk.
-    fn byte_count(&self, span: Span) -> usize {
-        let extra_bytes = |&(at, _): &(usize, u8)| self.text[at..].chars().next().map_or(0, char::len_utf8) - 1;
-        span.end - span.start - self.replaced_bytes(span).iter().map(extra_bytes).sum::<usize>()
-    }
-
     /// Returns the line and column for `SourceCodeInfo`: from 0, in bytes, with tabs expanded.
     pub(super) fn descriptor_position(&self, offset: usize) -> (i32, i32) {
         let (line, start) = self.line_of(offset);
         let [first, last] = [start, offset].map(|end| self.tabs.partition_point(|&tab| tab < end));
         let (mut column, mut from) = (0, start);
         for &tab in &self.tabs[first..last] {
-            column += self.byte_count(Span { start: from, end: tab });
+            column += tab - from;
             column += TAB_WIDTH - column % TAB_WIDTH;
             from = tab + 1;
         }
         let number = |count: usize| i32::try_from(count).unwrap_or(i32::MAX);
-        (number(line), number(column + self.byte_count(Span { start: from, end: offset })))
+        (number(line), number(column + offset - from))
     }
 
     /// Returns a span for `SourceCodeInfo`. The end line is omitted if it is the start line.

@@ -15,7 +15,7 @@ use super::locations::Locations;
 use crate::builtin::{DESCRIPTOR_FILE, is_options_or_feature_set};
 use crate::lookup::{with_enclosing_names, without_dot};
 use crate::resolve::options::Options;
-use crate::resolve::options::foreign::{ForeignOptions, OptionDecl, warn_about_renumbered_options};
+use crate::resolve::options::foreign::{ForeignOptions, OptionDecl, check_copy_of_options};
 use crate::resolve::report::{Report, SourceLocation};
 
 /// Returns the files of a set in alphabetical order, except that each file comes after its imports. The lists of their
@@ -45,7 +45,7 @@ pub(crate) fn resolve<'a>(
         }
     }
     for file in by_name.values() {
-        warn_about_renumbered_options(file, report);
+        check_copy_of_options(file, report);
     }
     let option_decls: Vec<_> = by_name.values().flat_map(|file| OptionDecl::all_in(file)).collect();
     let files = imports_first(&by_name).into_iter().map(|proto| FileDecl {

@@ -92,19 +92,6 @@ impl<'a> Locations<'a> {
             .map(|comment| docs::from_comment(comment))
             .unwrap_or_default()
     }
-
-    /// Returns all comments in source order, with the positions of their declarations.
-    pub(crate) fn comments(&self) -> impl Iterator<Item = (SourceLocation, &'a str)> {
-        self.in_source_order.iter().flat_map(|location| {
-            let position = self.start(location).unwrap_or_else(|| self.whole_file());
-            location
-                .leading_detached_comments
-                .iter()
-                .chain(&location.leading_comments)
-                .chain(&location.trailing_comments)
-                .map(move |comment| (position.clone(), comment.as_str()))
-        })
-    }
 }
 
 fn is_license(comment: &str) -> bool {

@@ -14,6 +14,7 @@ use super::inferred_services::{ServiceId, ServiceKey};
 use super::pairs::PairWarning;
 use super::table_rows::{can_refer_to, files_named, is_named, messages_named};
 use crate::lookup::last_part;
+use crate::resolve::declarations::Decls;
 use crate::resolve::declarations::messages::empty_message;
 use crate::resolve::declarations::names::Names;
 use crate::resolve::options::codes::{CodeRow, CodeTable};
@@ -23,12 +24,11 @@ use crate::riak_schema::is_in_riaks_table;
 /// The state of applying a table to a schema.
 pub(crate) struct Inference<'r> {
     pub(super) table: &'r CodeTable,
+    pub(super) decls: &'r Decls<'r>,
     pub(super) names: &'r mut Names,
     pub(super) schema: &'r mut Schema,
     pub(super) registry: &'r mut CodeRegistry,
     pub(super) report: &'r mut Report,
-    /// How many messages the schema had before this table. The empty messages of its rows follow them.
-    pub(super) declared_messages: usize,
     /// The additional file for messages that belong to no file, or `None` if it has not been created yet.
     extra_file: Option<FileId>,
     /// The services to which operations were added.
@@ -38,13 +38,13 @@ pub(crate) struct Inference<'r> {
 impl<'r> Inference<'r> {
     pub(crate) fn new(
         table: &'r CodeTable,
+        decls: &'r Decls<'r>,
         names: &'r mut Names,
         schema: &'r mut Schema,
         registry: &'r mut CodeRegistry,
         report: &'r mut Report,
     ) -> Self {
-        let declared_messages = schema.messages.len();
-        Self { table, names, schema, registry, report, declared_messages, extra_file: None, services: HashMap::new() }
+        Self { table, decls, names, schema, registry, report, extra_file: None, services: HashMap::new() }
     }
 
     /// Applies the table. Returns the warnings that the caller has to report after it has named the methods.

@@ -5,14 +5,12 @@
 //! options and in the code table. `error_frames` reads the option `riak.error` of a service, and `field_rules` the rules for
 //! the fields of a request. `riak_codes` keeps the user's requests off the codes of Riak.
 //!
-//! For messages that are in no service, `infer` and `pairs` infer the operations from the names in the table, or in the
-//! comments of the schema, which `comment_codes` reads. `inferred_names` and `inferred_services` give each of these
-//! operations a name and a service.
+//! For messages that are in no service, `infer` and `pairs` infer the operations from the names in the table.
+//! `inferred_names` and `inferred_services` give each of these operations a name and a service.
 //!
 //! Declared and inferred operations add their codes to the registry in `frames`. `method_names` comes last, because the
 //! names of all operations must differ.
 
-pub(crate) mod comment_codes;
 pub(crate) mod error_frames;
 pub(crate) mod field_rules;
 pub(crate) mod frames;

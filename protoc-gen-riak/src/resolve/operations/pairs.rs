@@ -26,8 +26,7 @@ use super::ignored_end_flags::flag_named;
 use super::infer::Inference;
 use super::inferred_names::operation_name;
 use super::method_names::hidden_clone_warning;
-use super::table_rows::{is_named, is_top_level, short_name};
-use crate::lookup::{is_within, last_part, scopes};
+use super::table_rows::{is_named, short_name};
 use crate::resolve::declarations::externs::is_generated;
 use crate::resolve::options::codes::CodeRow;
 use crate::resolve::report::{Report, SourceLocation};
@@ -63,7 +62,7 @@ impl Inference<'_> {
         let shown_responses = responses.iter().map(show).collect::<Vec<_>>().join(" or ");
         let [(response_code, response)] = responses[..] else {
             let reason = if responses.is_empty() {
-                format!("no code belongs to a message {}", response_name(&row.name))
+                format!("no code belongs to a message {} of the request's package", response_name(&row.name))
             } else {
                 format!("the response could be {shown_responses}, and no rpc says which")
             };
@@ -74,7 +73,7 @@ impl Inference<'_> {
         let mode = self.mode(request, response);
         self.add_operation(row, Operation { response, response_code, mode, ..self.request_half(row, request) });
         (!is_in_riaks_table(row.code, &row.name)).then(|| {
-            let frames = self.describe_frames(mode, response_code);
+            let frames = describe_frames(mode);
             let text = format!("{shown_row} gets the response {shown_responses} in {frames}, according to their names");
             PairWarning { request_code: row.code, location: row.location.clone(), text }
         })
@@ -98,72 +97,67 @@ impl Inference<'_> {
 
     /// Returns the code and the id of each message that could be the response to `request`, the message of `row`.
     ///
-    /// The response to `a.GetReq` is `a.GetResp`. If no such message has a code, it is a `GetResp` in another package
-    /// or message, such as `b.GetResp`, unless that one answers a `b.GetReq`. A message whose row differs from `row` only
-    /// in its suffix takes precedence. Otherwise, a single candidate is rejected if `has_closer_request` is true.
+    /// The response to `a.GetReq` is `a.GetResp`. If no such message has a code, it is another `GetResp` of the package
+    /// `a`, such as `a.Responses.GetResp`, unless that one has a request of its own. A message whose row differs from
+    /// `row` only in its suffix takes precedence. A message of another package is never the response.
     fn possible_responses(&self, row: &CodeRow, request: MessageId) -> Vec<(u8, MessageId)> {
         let expected_name = response_name(&self.schema.message(request).full_name);
-        if let Some(response) = self.message_with_code(&expected_name) {
+        let in_package = || self.messages_with_codes().filter(|&(_, id)| self.may_share_package(request, id));
+        if let Some(response) = in_package().find(|&(_, id)| self.schema.message(id).full_name == expected_name) {
             return vec![response];
         }
-        let has_matching_row = |code| self.name_in_table(code) == Some(&response_name(&row.name));
-        let mut responses: Vec<_> = self
-            .messages_with_codes()
-            .filter(|&(code, id)| has_matching_row(code) || self.is_named_like(id, &expected_name))
+        let has_matching_row = |code| self.row_with_code(code).is_some_and(|it| it.name == response_name(&row.name));
+        let is_named_like_request = |id: MessageId| {
+            let response = self.schema.message(id);
+            // The name of an empty message is the one in its row, which may lack the package and the outer messages.
+            match (self.is_declared(request), self.is_declared(id)) {
+                (true, true) => short_name(&response.full_name) == short_name(&expected_name),
+                (false, true) => is_named(response, &expected_name),
+                (_, false) => is_named(self.schema.message(request), &request_name(&response.full_name)),
+            }
+        };
+        let mut responses: Vec<_> = in_package()
+            .filter(|&(code, id)| has_matching_row(code) || is_named_like_request(id))
             .filter(|&(code, id)| !self.has_other_request(code, id, request))
             .collect();
         if responses.iter().any(|&(code, _)| has_matching_row(code)) {
             responses.retain(|&(code, _)| has_matching_row(code));
-        } else if matches!(responses[..], [(_, only)] if self.has_closer_request(only, request)) {
-            responses.clear();
         }
         responses
     }
 
-    /// Reports whether a message has this name, apart from its package. For example, `b.Get.Resp` is named like
-    /// `a.Get.Resp`, and so is a plain `Resp`. `Put.Resp` is not.
-    fn is_named_like(&self, id: MessageId, name: &str) -> bool {
-        let full_name = &self.schema.message(id).full_name;
-        // The empty message of a row such as `Put.Resp` is at the top level too, although `Put` is no package.
-        let is_directly_in_package = id.0 < self.declared_messages && is_top_level(self.schema, id);
-        let own_name = if is_directly_in_package { last_part(full_name) } else { short_name(full_name) };
-        own_name == short_name(name) || own_name == last_part(name)
+    /// Reports whether a schema declares a message. Otherwise, it is the empty message of a row.
+    fn is_declared(&self, id: MessageId) -> bool {
+        id.0 < self.decls.messages.len()
+    }
+
+    /// Reports whether two messages are in the same package, or the package of one of them is unknown.
+    fn may_share_package(&self, one: MessageId, other: MessageId) -> bool {
+        self.package(one).zip(self.package(other)).is_none_or(|(one, other)| one == other)
+    }
+
+    /// Returns the package of a message with a code. It is unknown for the empty message of a row that names no file.
+    fn package(&self, id: MessageId) -> Option<&str> {
+        let has_file = self.is_declared(id) || self.row_with_code(self.registry.code_of(id)?)?.file.is_some();
+        has_file.then(|| self.decls.files[self.schema.message(id).file.0].proto.package())
     }
 
     /// Reports whether a response belongs to another request than `request`, by its name in the schema or in the table.
     fn has_other_request(&self, code: u8, response: MessageId, request: MessageId) -> bool {
+        let name_in_schema = request_name(&self.schema.message(response).full_name);
         let is_other_row = |name: String| {
             !is_named(self.schema.message(request), &name) && self.table.rows.iter().any(|row| row.name == name)
         };
-        self.message_with_code(&request_name(&self.schema.message(response).full_name)).is_some()
-            || self.name_in_table(code).map(request_name).is_some_and(is_other_row)
-    }
-
-    /// Reports whether a request with the same name as `request` shares a longer package prefix with the response.
-    /// For example, `v1.resp.GetResp` is closer to `v1.req.GetReq` than to `v2.req.GetReq`. A request with a response
-    /// in its own package does not count.
-    fn has_closer_request(&self, response: MessageId, request: MessageId) -> bool {
-        let name = |id| self.schema.message(id).full_name.as_str();
-        let common_scopes = |id| scopes(name(id)).filter(|scope| is_within(name(response), scope)).count();
-        self.messages_with_codes().any(|(_, other)| {
-            short_name(name(other)) == short_name(name(request))
-                && common_scopes(other) > common_scopes(request)
-                && self.message_with_code(&response_name(name(other))).is_none()
-        })
+        self.messages_with_codes().any(|(_, id)| self.schema.message(id).full_name == name_in_schema)
+            || self.row_with_code(code).is_some_and(|row| is_other_row(request_name(&row.name)))
     }
 
     fn messages_with_codes(&self) -> impl Iterator<Item = (u8, MessageId)> {
         (0..=u8::MAX).filter_map(|code| Some((code, self.registry.entry(code)?.message?)))
     }
 
-    fn name_in_table(&self, code: u8) -> Option<&str> {
-        self.table.rows.iter().find(|row| row.code == code).map(|row| row.name.as_str())
-    }
-
-    /// Returns the code and the id of the message with this name, if it exists and has a code.
-    fn message_with_code(&self, full_name: &str) -> Option<(u8, MessageId)> {
-        let id = MessageId(self.schema.messages.iter().position(|message| message.full_name == full_name)?);
-        Some((self.registry.code_of(id)?, id))
+    fn row_with_code(&self, code: u8) -> Option<&CodeRow> {
+        self.table.rows.iter().find(|row| row.code == code)
     }
 
     /// Decides whether the response is a stream. In the result, `done` and `stream_if` are the indexes of the fields.
@@ -172,18 +166,6 @@ impl Inference<'_> {
         match flag_named(self.schema.message(request), "stream") {
             Some(stream_if) => Mode::Conditional { done: Some(done), stream_if },
             None => Mode::Stream { done: Some(done) },
-        }
-    }
-
-    /// Describes the frames of a response, for the warning.
-    fn describe_frames(&self, mode: Mode, response_code: u8) -> &'static str {
-        // A table in the comments of a schema can mark a stream, as in `18 - RpbListKeysResp{1,}`.
-        let is_stream_in_table = self.table.rows.iter().any(|row| row.code == response_code && row.may_stream);
-        match mode {
-            Mode::Conditional { .. } => "one frame, or several with \"stream\", the last with \"done\"",
-            Mode::Stream { .. } => "several frames, the last with \"done\"",
-            Mode::Unary if is_stream_in_table => "one frame (several in the table, but no field marks the last)",
-            Mode::Unary => "one frame",
         }
     }
 
@@ -217,6 +199,15 @@ impl Inference<'_> {
             self.warn(row, text);
         }
         self.add_to_service(row, operation);
+    }
+}
+
+/// Describes the frames of a response, for the warning.
+fn describe_frames(mode: Mode) -> &'static str {
+    match mode {
+        Mode::Conditional { .. } => "one frame, or several with \"stream\", the last with \"done\"",
+        Mode::Stream { .. } => "several frames, the last with \"done\"",
+        Mode::Unary => "one frame",
     }
 }
 

@@ -37,7 +37,7 @@ pub(super) fn can_refer_to(schema: &Schema, row: &CodeRow, id: MessageId) -> boo
 }
 
 /// Reports whether a message is not nested in another one.
-pub(super) fn is_top_level(schema: &Schema, id: MessageId) -> bool {
+fn is_top_level(schema: &Schema, id: MessageId) -> bool {
     schema.files[schema.message(id).file.0].messages.contains(&id)
 }
 

@@ -3,7 +3,7 @@
 //! Protobuf leaves the numbers 50000 to 99999 to each organisation, and a descriptor stores the value of an option under
 //! its number, without its name. An option is *foreign* if it has the number and the extendee of one of Riak's options,
 //! but another short name. A copy of `riak_options.proto` may rename Riak's options, and have any path and package:
-//! [`RiakOption::declaration_in_copy`] decides which options of a copy are Riak's.
+//! [`RiakOption::best_match_in`] decides which options of a copy are Riak's.
 //!
 //! The built-in parser refuses two declarations of a number, but `protoc` only warns. So a number can mean different
 //! options in different files: a file can set only the options that it declares or imports.
@@ -11,6 +11,7 @@
 //! Foreign options stay in the descriptors, because their values can make a field a secret: see `redaction`.
 
 use std::collections::{BTreeMap, HashSet};
+use std::path::Path;
 use std::ptr;
 
 use protobuf::descriptor::field_descriptor_proto::{Label, Type};
@@ -18,9 +19,11 @@ use protobuf::descriptor::{DescriptorProto, FieldDescriptorProto, FileDescriptor
 use protobuf::{Message, UnknownFields};
 
 use super::annotations::number;
+use crate::builtin::OPTIONS_FILE;
 use crate::imports::visible_files;
-use crate::lookup::last_part;
+use crate::lookup::{join, last_part};
 use crate::resolve::report::{Report, SourceLocation};
+use crate::source::numbers_in_riaks_options;
 
 /// An option that `riak_options.proto` declares.
 #[derive(Debug)]
@@ -71,20 +74,41 @@ pub(crate) fn is_options_file<'a>(message_names: impl Iterator<Item = &'a str>) 
     message_names.filter(|name| matches!(*name, "ErrorFrame" | "FieldFact")).count() == 2
 }
 
-/// Warns about each of Riak's options that has another number in `file`, because options are read by number.
-pub(crate) fn warn_about_renumbered_options(file: &FileDescriptorProto, report: &mut Report) {
-    for option in &RIAK_OPTIONS {
-        let Some(declared) = option.declaration_in_copy(file) else { continue };
-        let (name, number) = (declared.name(), declared.number().cast_unsigned());
-        if number != option.number {
+/// Reports each option, field and enum value to which a copy of `riak_options.proto` gives another number. They are
+/// read by number, so that a field with a renumbered `SECRET` would be printed.
+pub(crate) fn check_copy_of_options(file: &FileDescriptorProto, report: &mut Report) {
+    // A copy may have only the options that its user needs.
+    let declares_riak_option = file.extension.iter().any(|it| is_riak_option_name(&join(file.package(), it.name())));
+    if !(declares_riak_option || Path::new(file.name()).ends_with(OPTIONS_FILE) || is_complete_copy(file)) {
+        return;
+    }
+    let options = RIAK_OPTIONS.iter().filter_map(|option| {
+        let declared = option.best_match_in(file)?;
+        Some((declared.name().to_owned(), declared.number(), i64::from(option.number)))
+    });
+    let fields = file
+        .message_type
+        .iter()
+        .flat_map(|message| message.field.iter().map(|field| (join(message.name(), field.name()), field.number())));
+    let values = file.enum_type.iter().flat_map(|it| &it.value).map(|value| (value.name().to_owned(), value.number()));
+    let originals = numbers_in_riaks_options();
+    let members = fields.chain(values).filter_map(|(name, number)| {
+        let original = *originals.get(&name)?;
+        Some((name, number, original))
+    });
+    for (name, number, original) in options.chain(members) {
+        if i64::from(number) != original {
             let text = format!(
-                "the option `{name}` is ignored, because this copy of riak_options.proto changes its number to \
-                 {number}: restore the number {}",
-                option.number
+                "this copy of {OPTIONS_FILE} changes the number of `{name}` to {number}, but the generator reads \
+                 options by number: restore the number {original}"
             );
-            report.warn(&SourceLocation::whole_file(file.name()), text);
+            report.error(&SourceLocation::whole_file(file.name()), text);
         }
     }
+}
+
+fn is_complete_copy(file: &FileDescriptorProto) -> bool {
+    is_options_file(file.message_type.iter().map(DescriptorProto::name))
 }
 
 /// Reports whether the built-in `riak_options.proto` declares an option with this full name, such as `riak.code`.
@@ -108,12 +132,9 @@ impl RiakOption {
         RIAK_OPTIONS.iter().find(|option| option.number == number && option.extendee == extension.extendee())
     }
 
-    /// Returns the declaration of this option, if `file` is `riak_options.proto` or a copy of it. The user may have
-    /// edited the option and added others, so this is the extension that matches best in type, name and number.
-    fn declaration_in_copy<'a>(&self, file: &'a FileDescriptorProto) -> Option<&'a FieldDescriptorProto> {
-        if !is_options_file(file.message_type.iter().map(DescriptorProto::name)) {
-            return None;
-        }
+    /// Returns the declaration of this option in a copy of `riak_options.proto`. The user may have edited the option and
+    /// added others, so this is the extension that matches best in type, name and number.
+    fn best_match_in<'a>(&self, file: &'a FileDescriptorProto) -> Option<&'a FieldDescriptorProto> {
         let candidates = extensions(file).filter(|it| it.extendee() == self.extendee).filter_map(|extension| {
             let has_type = self.type_name == Some(last_part(extension.type_name()));
             let has_number = extension.number().cast_unsigned() == self.number;
@@ -152,10 +173,7 @@ impl RiakOption {
             number::ERROR => services.any(|it| is_set(it.options.unknown_fields())),
             number::FIELD => is_set(file.options.unknown_fields()),
             number::CODE => messages(file).any(|it| is_set(it.options.unknown_fields())),
-            _ => {
-                let mut fields = messages(file).flat_map(|it| &it.field).chain(extensions(file));
-                fields.any(|it| is_set(it.options.unknown_fields()))
-            }
+            _ => fields(file).any(|it| is_set(it.options.unknown_fields())),
         }
     }
 }
@@ -176,7 +194,7 @@ impl<'a> OptionDecl<'a> {
         let file_name = file.name();
         extensions(file).filter_map(move |proto| {
             let riak_option = RiakOption::with_number_and_extendee_of(proto)?;
-            let may_be_renamed = riak_option.declaration_in_copy(file) == Some(proto);
+            let may_be_renamed = is_complete_copy(file) && riak_option.best_match_in(file) == Some(proto);
             let is_foreign = !is_riak_option(proto.name(), riak_option.number, may_be_renamed);
             Some(Self { file_name, proto, riak_option, is_foreign })
         })
@@ -251,6 +269,11 @@ impl<'a> ForeignOptions<'a> {
 fn messages(file: &FileDescriptorProto) -> impl Iterator<Item = &DescriptorProto> {
     let mut pending: Vec<_> = file.message_type.iter().collect();
     std::iter::from_fn(move || pending.pop().inspect(|message| pending.extend(&message.nested_type)))
+}
+
+/// Returns the fields and extensions of a file, including those of nested messages.
+pub(crate) fn fields(file: &FileDescriptorProto) -> impl Iterator<Item = &FieldDescriptorProto> {
+    messages(file).flat_map(|message| &message.field).chain(extensions(file))
 }
 
 fn extensions(file: &FileDescriptorProto) -> impl Iterator<Item = &FieldDescriptorProto> {

@@ -4,7 +4,6 @@ use protobuf::descriptor::field_descriptor_proto::Type;
 use riak_codegen::suggest::nearest;
 
 use super::Describer;
-use crate::encoding::decode_text;
 use crate::escapes::escape_bytes;
 use crate::features::FieldPresence;
 use crate::source::ast::{Field, Label, Syntax, Value, ValueKind, scalar_name};
@@ -35,6 +34,10 @@ impl Describer<'_> {
                 format!("`{name}` is a message and has no default: leave it out")
             }
             ValueType::Enum(id) => return self.check_enum_default(name, id, value),
+            ValueType::Scalar(Type::TYPE_STRING) if matches!(&value.kind, ValueKind::Text(bytes) if str::from_utf8(bytes).is_err()) =>
+            {
+                format!("the default of `{name}` is not UTF-8 text, as a string has to be: correct it, or use `bytes`")
+            }
             ValueType::Scalar(scalar) => {
                 if let Some(requirement) = expected_values(scalar, value) {
                     let ty = scalar_name(scalar);
@@ -115,7 +118,7 @@ pub(super) fn expected_values(scalar: Type, value: &Value) -> Option<&'static st
 pub(super) fn default_text(ty: ValueType, value: &Value) -> String {
     match (&value.kind, ty) {
         (ValueKind::Text(bytes), ValueType::Scalar(Type::TYPE_BYTES)) => escape_bytes(bytes),
-        (ValueKind::Text(bytes), _) => decode_text(bytes).0,
+        (ValueKind::Text(bytes), _) => String::from_utf8_lossy(bytes).into_owned(),
         (_, ValueType::Scalar(Type::TYPE_DOUBLE)) => {
             let value = value.as_f64();
             format_shortest(value, [15, 17], |text| text.parse() == Ok(value))

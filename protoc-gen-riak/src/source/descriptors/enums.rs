@@ -5,6 +5,7 @@ use std::collections::HashMap;
 use protobuf::descriptor::enum_descriptor_proto::EnumReservedRange;
 use protobuf::descriptor::{EnumDescriptorProto, EnumValueDescriptorProto};
 
+use super::ranges::{NumberRange, Purpose};
 use super::{Describer, names, set_visibility, to_i32};
 use crate::new_fields;
 use crate::source::ast::{Enum, Syntax, built_in_option, is_true};
@@ -16,10 +17,10 @@ const MAX_ENUM_NUMBER: i64 = i32::MAX as i64;
 impl Describer<'_> {
     pub(super) fn enumeration(&mut self, scope: &str, from: &Enum) -> EnumDescriptorProto {
         self.check_values(from);
-        let declared = from.values.iter().map(|value| (&value.name, value.number));
-        self.check_reserved(&from.reserved, MAX_ENUM_NUMBER, declared);
-        let reserved = from.reserved.ranges.iter().map(|range| (range, MAX_ENUM_NUMBER));
-        self.check_ranges(reserved.collect(), i64::from(i32::MIN), "enum values");
+        let reserved =
+            from.reserved.ranges.iter().map(|range| NumberRange::new(range, MAX_ENUM_NUMBER, Purpose::Reserved));
+        let ranges = self.check_ranges(reserved.collect(), i64::from(i32::MIN), "enum values");
+        self.check_reserved(&ranges, &from.reserved.names, from.values.iter().map(|value| (&value.name, value.number)));
         let mut to = EnumDescriptorProto::new();
         to.set_name(from.name.text.clone());
         set_visibility(&mut to, new_fields::ENUM_VISIBILITY, from.visibility);

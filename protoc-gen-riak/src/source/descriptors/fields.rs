@@ -117,7 +117,7 @@ impl Describer<'_> {
     }
 
     /// Reports an error at one of two extensions with the same number. Prefers the user's extension, because Riak's
-    /// options are ignored if they are renumbered.
+    /// options must keep their numbers.
     fn report_duplicate_number(&mut self, first: &ExtensionInfo<'_>, second: &ExtensionInfo<'_>) {
         let number = first.field.number;
         // If one copy of `riak_options.proto` declares both, only the name tells which is Riak's.

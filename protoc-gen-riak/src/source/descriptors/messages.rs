@@ -6,10 +6,11 @@ use protobuf::descriptor::descriptor_proto::{ExtensionRange, ReservedRange};
 use protobuf::descriptor::{DescriptorProto, FieldDescriptorProto, OneofDescriptorProto};
 use protobuf::{Message as _, UnknownValueRef};
 
+use super::ranges::{NumberRange, Purpose};
 use super::{Describer, MAX_FIELD_NUMBER, names, set_visibility, to_i32};
 use crate::new_fields;
 use crate::path::step;
-use crate::source::ast::{Field, FieldType, Message, Name, Number, Range, Reservations, Syntax, is_true, json_name};
+use crate::source::ast::{Field, FieldType, Message, Name, Syntax, is_true, json_name};
 use crate::source::types::{MessageInfo, SymbolKind};
 
 impl Describer<'_> {
@@ -92,6 +93,12 @@ impl Describer<'_> {
 
     /// Reports fields whose number or name is already in use.
     fn check_numbers(&mut self, message: &Message, info: &MessageInfo<'_>) {
+        let highest = info.highest_extension();
+        let extensions =
+            message.extension_ranges.iter().map(|range| NumberRange::new(range, highest, Purpose::Extensions));
+        let reserved =
+            message.reserved.ranges.iter().map(|range| NumberRange::new(range, MAX_FIELD_NUMBER, Purpose::Reserved));
+        let ranges = self.check_ranges(extensions.chain(reserved).collect(), 1, "fields");
         let mut seen: HashMap<i64, &Name> = HashMap::new();
         for field in &message.fields {
             let (name, number) = (&field.name, field.number.value);
@@ -107,76 +114,13 @@ impl Describer<'_> {
                 self.error(field.number.span, message);
             }
             seen.entry(number).or_insert(name);
-            if let Some((start, end)) = info.extension_range(number) {
-                let message = format!(
-                    "the number {number} of `{}` is reserved for extensions ({start} to {end}): choose another",
-                    name.text
-                );
-                self.error(field.number.span, message);
-            }
         }
         let declared = message.fields.iter().map(|field| (&field.name, field.number));
-        self.check_reserved(&message.reserved, MAX_FIELD_NUMBER, declared);
+        self.check_reserved(&ranges, &message.reserved.names, declared);
         if let Some(first) = message.extension_ranges.first()
             && self.syntax == Syntax::Proto3
         {
             self.error(first.span, "proto3 has no extension ranges: leave `extensions` out");
-        }
-        let highest = info.highest_extension();
-        let extensions = message.extension_ranges.iter().map(|range| (range, highest));
-        let reserved = message.reserved.ranges.iter().map(|range| (range, MAX_FIELD_NUMBER));
-        self.check_ranges(extensions.chain(reserved).collect(), 1, "fields");
-    }
-
-    /// Reports fields or enum values that have a reserved number or name, and names that are reserved twice.
-    pub(super) fn check_reserved<'a>(
-        &mut self,
-        reserved: &Reservations,
-        highest: i64,
-        declared: impl Iterator<Item = (&'a Name, Number)>,
-    ) {
-        for (name, Number { value, span }) in declared {
-            let mut ranges = reserved.ranges.iter();
-            if let Some(range) = ranges.find(|range| (range.start.value..=range.last(highest)).contains(&value)) {
-                let line = self.line(range.span);
-                let message =
-                    format!("the number {value} of `{}` is reserved in line {line}: choose another", name.text);
-                self.error(span, message);
-            }
-            if let Some(known) = reserved.names.iter().find(|known| known.text == name.text) {
-                let line = self.line(known.span);
-                self.error(name.span, format!("the name `{}` is reserved in line {line}: choose another", name.text));
-            }
-        }
-        let mut seen = HashSet::new();
-        for name in reserved.names.iter().filter(|name| !seen.insert(&name.text)) {
-            self.error(name.span, format!("the name `{}` is reserved twice: once is enough", name.text));
-        }
-    }
-
-    /// Reports ranges that are out of bounds, empty or overlapping. `ranges` has the highest number allowed for each
-    /// range.
-    pub(super) fn check_ranges(&mut self, mut ranges: Vec<(&Range, i64)>, lowest: i64, noun: &str) {
-        ranges.sort_by_key(|(range, _)| range.span.start);
-        let bounds = |&(range, highest): &(&Range, i64)| (range.start.value, range.last(highest));
-        for (index, &(range, highest)) in ranges.iter().enumerate() {
-            let (start, end) = bounds(&(range, highest));
-            let overlaps = |other: &&(&Range, i64)| {
-                let (from, to) = bounds(other);
-                from <= to && from <= end && start <= to
-            };
-            let message = if start < lowest {
-                format!("numbers of {noun} start at {lowest}")
-            } else if end < start {
-                "the range ends before it starts: swap its ends".to_owned()
-            } else if end > highest {
-                format!("numbers of {noun} go up to {highest}")
-            } else if let Some((other, _)) = ranges[..index].iter().find(overlaps) {
-                format!("the range overlaps with that of line {}: give a number to one", self.line(other.span))
-            } else {
-                continue;
-            };
-            self.error(range.span, message);
         }
     }
 

@@ -13,6 +13,7 @@ mod fields;
 mod message_values;
 mod messages;
 mod options;
+mod ranges;
 mod restrictions;
 mod wire;
 

@@ -118,6 +118,11 @@ impl Graph {
     fn add_root(&mut self, source: Result<SourceText, String>, path: &Path, role: UnitRole) {
         match source {
             Ok(source) => match self.by_name.get(&source.name) {
+                Some(&known) if self.units[known].source.text() != source.text() => {
+                    let other = &self.units[known].source.display_name;
+                    let reason = format!("has the same name as `{other}`, which is read as well: rename one");
+                    self.report_unreadable(source.display_name, &reason);
+                }
                 // An overlay may be among the inputs too, as with the pattern `*.proto`. The later role applies.
                 Some(&known) => self.units[known].role = role,
                 None => _ = self.parse_and_add(source, role),

@@ -3,7 +3,7 @@
 use crate::builtin::{self, SERVICES_FILE};
 use crate::source::ast::{File, ImportKind};
 use crate::source::parser::ParsedFile;
-use crate::source::text::{SourceText, Span};
+use crate::source::text::SourceText;
 use crate::{Diagnostic, encoding};
 
 /// The reason why a file is read.
@@ -65,13 +65,10 @@ impl Unit {
         (self.role != UnitRole::Standard).then(|| self.source.diagnose(offset, message))
     }
 
-    /// Returns a warning if the file is not UTF-8, because its texts may have been decoded wrongly.
+    /// Returns a warning if the comments of the file are not UTF-8.
     pub(crate) fn encoding_warning(&self) -> Option<Diagnostic> {
-        let text = self.source.text();
-        let &(offset, _) = self.source.replaced_bytes(Span { start: 0, end: text.len() }).first()?;
-        let shown: String = text[offset..].chars().take_while(|char| !char.is_ascii()).take(20).collect();
-        let message = format!("{} Here, that gives `{shown}`", encoding::NOT_UTF_8_WARNING);
-        Some(self.source.diagnose(offset, message))
+        let offset = self.source.is_lossy.then(|| self.source.text().find(char::REPLACEMENT_CHARACTER))??;
+        Some(self.source.diagnose(offset, encoding::NOT_UTF_8_WARNING))
     }
 
     /// Returns a warning if a comment hides the rest of the file. This happens with `//` if lines end with only a

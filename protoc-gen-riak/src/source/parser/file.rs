@@ -9,6 +9,9 @@ use crate::source::lexer::{SyntaxError, TokenKind};
 /// The statements allowed at the top level, for error messages.
 const TOP_LEVEL_STATEMENTS: &str = "`message`, `enum`, `service`, `extend`, `import`, `package`, `option` or `;`";
 
+/// The maximum number of parts of a package, as in `protoc`.
+const MAX_PACKAGE_PARTS: usize = 101;
+
 impl Parser<'_> {
     pub(super) fn file(&mut self) -> Parsed<File> {
         self.read_comments();
@@ -143,6 +146,10 @@ impl Parser<'_> {
         self.advance();
         let expected = "the name of the package";
         let package = if self.next_is(".") { Err(self.unexpected_token(expected)) } else { self.type_name(expected) }?;
+        if package.text.split('.').count() > MAX_PACKAGE_PARTS {
+            let message = format!("this package has more than {MAX_PACKAGE_PARTS} parts: shorten it");
+            return Err(SyntaxError::new(package.span.start, message));
+        }
         self.finish(";", location, "`;` after the package")?;
         Ok(package)
     }

@@ -14,6 +14,7 @@ mod ranges;
 mod recovery;
 mod service;
 
+use super::MAX_NAME_LEN;
 use super::ast::{File, Name, Number, Syntax, Visibility};
 use super::comments::{self, Comment, Comments};
 use super::lexer::{self, SyntaxError, Token, TokenKind};
@@ -22,7 +23,7 @@ use crate::escapes::unescape;
 use crate::path::{NAME, child};
 pub(crate) use recovery::SkippedStatements;
 
-/// The maximum depth of nested messages, groups and values.
+/// The maximum depth of nested messages, groups and values, and the maximum number of parts of an option's name.
 pub(crate) const MAX_DEPTH: usize = 64;
 
 /// The position of an element.
@@ -182,8 +183,7 @@ impl Parser<'_> {
             return Err(self.unexpected_token(expected));
         }
         let text = self.text().to_owned();
-        let span = self.advance();
-        Ok(Name { text, span })
+        limited(Name { text, span: self.advance() })
     }
 
     /// Parses the name of an element with the given path, and adds its location.
@@ -203,8 +203,7 @@ impl Parser<'_> {
             text.push('.');
             text.push_str(&self.name("a name after the `.`")?.text);
         }
-        let span = start.to(self.previous_span());
-        Ok(Name { text, span })
+        limited(Name { text, span: start.to(self.previous_span()) })
     }
 
     /// Parses an integer, with a leading `-` if `signed` allows it.
@@ -234,20 +233,11 @@ impl Parser<'_> {
         let mut bytes = Vec::new();
         while self.kind() == TokenKind::Str {
             let span = self.advance();
-            let mut rest = Span { start: span.start + 1, end: span.end - 1 };
-            for &(at, byte) in self.source.replaced_bytes(rest) {
-                bytes.extend(self.unescaped(Span { end: at, ..rest })?);
-                bytes.push(byte);
-                rest.start = at + self.source.text()[at..].chars().next().map_or(0, char::len_utf8);
-            }
-            bytes.extend(self.unescaped(rest)?);
+            let inner = Span { start: span.start + 1, end: span.end - 1 };
+            let unescaped = unescape(self.source.slice(inner));
+            bytes.extend(unescaped.map_err(|(at, reason)| SyntaxError::new(inner.start + at, reason))?);
         }
         Ok((bytes, start.to(self.previous_span())))
-    }
-
-    /// Returns the bytes of a part of a string, with escapes decoded.
-    fn unescaped(&self, span: Span) -> Parsed<Vec<u8>> {
-        unescape(self.source.slice(span)).map_err(|(at, reason)| SyntaxError::new(span.start + at, reason))
     }
 
     /// Parses a string that must be UTF-8.
@@ -411,6 +401,15 @@ impl Parser<'_> {
         }
         Ok(())
     }
+}
+
+/// Returns a name, or an error if it is too long.
+fn limited(name: Name) -> Parsed<Name> {
+    if name.text.len() <= MAX_NAME_LEN {
+        return Ok(name);
+    }
+    let message = format!("the name `{}` is longer than {MAX_NAME_LEN} bytes: shorten it", truncate_token(&name.text));
+    Err(SyntaxError::new(name.span.start, message))
 }
 
 /// Truncates a token's text for an error message.

@@ -1,7 +1,6 @@
 //! Parses options and their values.
 
-use super::{Parsed, Parser};
-use crate::encoding::decode_text;
+use super::{MAX_DEPTH, Parsed, Parser};
 use crate::path::{child, field, step};
 use crate::source::ast::{Field, Name, NamePart, OptionAssignment, Value, ValueField, ValueKind};
 use crate::source::lexer::{SyntaxError, TokenKind, int_value};
@@ -89,9 +88,9 @@ impl Parser<'_> {
         }
         let start = self.advance();
         self.take("=", "`=` and the name")?;
-        let (bytes, span) = self.located(&path, |parser| parser.string("the name in quotes"))?;
+        let name = self.located(&path, |parser| parser.text_string("the name in quotes"))?;
         self.close_location(location);
-        *to = Some((Name { text: decode_text(&bytes).0, span }, start.to(self.previous_span())));
+        *to = Some((name, start.to(self.previous_span())));
         Ok(())
     }
 
@@ -100,6 +99,10 @@ impl Parser<'_> {
         let start = self.span();
         let mut name = vec![self.name_part()?];
         while self.take_if(".") {
+            if name.len() == MAX_DEPTH {
+                let message = format!("the name of this option has more than {MAX_DEPTH} parts: flatten its messages");
+                return Err(SyntaxError::new(start.start, message));
+            }
             name.push(self.name_part()?);
         }
         self.take("=", "`=` and the value of the option")?;

@@ -1,16 +1,13 @@
 //! The message-code table that accompanies a schema: a CSV file of `code,name,file`.
 //!
-//! `records` splits the text into cells, `sections` finds the header, `columns` finds the cells with the code and the
-//! name, and `rows` reads them. `reading` takes these steps for one separator, and this module chooses the separator.
+//! `records` splits the text into cells, `columns` reads the header, and `reading` reads the rows with one separator.
+//! This module chooses the separator.
 //!
 //! Invariant: a table has no duplicate codes or names. A line that can mean two different rows is an error.
 
 mod columns;
-mod name_column;
 mod reading;
 mod records;
-mod rows;
-mod sections;
 #[cfg(test)]
 mod tests;
 
@@ -39,44 +36,36 @@ pub(crate) struct CodeRow {
     /// The name of the schema file without `.proto`, if the row has one.
     pub(crate) file: Option<String>,
     pub(crate) location: SourceLocation,
-    /// Whether a response may consist of several of these frames.
-    pub(crate) may_stream: bool,
 }
 
 impl CodeTable {
     /// Parses a CSV file with rows `code,name,file`. The third column may be missing, and further columns are ignored.
     /// A header with these titles, or ones such as `Message Code`, may put the columns in another order. The separator
-    /// is a comma, a semicolon or a tab. Titles above the header, empty rows, lines that start with `#`, white space
+    /// is a comma, a semicolon or a tab, and the same in all rows. Titles, empty rows, lines that start with `#`, white space
     /// around values, and line ends of any kind are allowed.
     ///
     /// `file` is the file name in error messages.
     ///
     /// # Errors
     ///
-    /// Returns an error for each line that is not a row or is ambiguous, and for each duplicate code or name. If there
-    /// is no header, and most lines do not begin with a number, the file is not a table, and only the first such line
-    /// is reported.
+    /// Returns an error for each line that is not a row or is ambiguous, and for each duplicate code or name. If the file
+    /// has neither a header nor a row, only its first line is reported.
     pub fn parse(file: &str, text: &str) -> Result<Self, Diagnostics> {
-        let text = text.strip_prefix('\u{feff}').unwrap_or(text);
-        // Some spreadsheets still end lines with only a carriage return.
-        let text = text.replace("\r\n", "\n").replace('\r', "\n");
-        let Reading { rows, mut errors, .. } = best_reading(file, &text);
-        errors.extend(duplicates(&rows));
-        if errors.is_empty() { Ok(Self { rows }) } else { Err(Diagnostics::sorted(errors, [file])) }
+        Self::default().extended(file, text)
     }
-}
 
-/// Reads a table with the separator that gives the most rows.
-fn best_reading(file: &str, text: &str) -> Reading {
-    let readings = SEPARATORS.map(|separator| Reading::new(file, text, separator));
-    let best = readings.into_iter().min_by_key(|reading| (Reverse(reading.rows.len()), reading.lines_without_code));
-    let best = best.expect("there are separators");
-    if best.errors.is_empty() || best.has_multiline_cell {
-        return best;
+    /// Returns this table with the rows of a further file.
+    pub(crate) fn extended(mut self, file: &str, text: &str) -> Result<Self, Diagnostics> {
+        // Some spreadsheets still end lines with only a carriage return.
+        let text = text.trim_start_matches('\u{feff}').replace("\r\n", "\n").replace('\r', "\n");
+        // A file does not say which separator it has, so the one that gives the most rows applies.
+        let readings = SEPARATORS.into_iter().map(|separator| Reading::new(file, &text, separator));
+        let best = readings.min_by_key(|reading| Reverse((reading.rows.len(), reading.split_records)));
+        let Reading { rows, mut errors, .. } = best.expect("there are separators");
+        self.rows.extend(rows);
+        errors.extend(duplicates(&self.rows));
+        if errors.is_empty() { Ok(self) } else { Err(Diagnostics::sorted(errors, [file])) }
     }
-    // The file may not be CSV at all, but lines with different separators that were pasted together.
-    let mixed = Reading::new(file, &text.replace(SEPARATORS.map(char::from), ",").replace('"', " "), b',');
-    if mixed.errors.is_empty() && !mixed.may_have_split_values { mixed } else { best }
 }
 
 /// Returns an error for each row whose code or name already occurs in an earlier row.

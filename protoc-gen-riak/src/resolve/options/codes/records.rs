@@ -1,4 +1,4 @@
-//! Splits a CSV file into records and cells, and knows their positions for error messages.
+//! Splits a CSV file into records and cells, with their positions for error messages.
 
 use csv_core::{ReadFieldResult, ReaderBuilder};
 
@@ -8,14 +8,10 @@ pub(super) struct Record<'t> {
     pub(super) source: &'t str,
     /// The number of the first line.
     pub(super) line: u32,
-    cells: Vec<Cell>,
-}
-
-struct Cell {
-    /// The value, without surrounding white space and quotes.
-    text: String,
-    /// Where the value begins in the source of the record.
-    offset: usize,
+    /// The values, without surrounding white space and quotes.
+    pub(super) cells: Vec<String>,
+    /// Where each cell begins in `source`.
+    offsets: Vec<usize>,
 }
 
 /// Returns the records that are not empty. Lines end with `\n`.
@@ -31,60 +27,47 @@ pub(super) fn split(text: &str, separator: u8) -> Vec<Record<'_>> {
             (rest, line) = (next, line + 1);
             continue;
         }
-        let (mut cells, mut end) = (Vec::new(), 0);
+        let (mut cells, mut offsets, mut end) = (Vec::new(), Vec::new(), 0);
         loop {
             let (result, read, written) = reader.read_field(&rest.as_bytes()[end..], &mut value);
-            cells.push(Cell::new(&value[..written], &rest[end..end + read], end));
+            cells.push(String::from_utf8_lossy(&value[..written]).trim_matches(is_padding).to_owned());
+            offsets.push(end);
             end += read;
             if result != (ReadFieldResult::Field { record_end: false }) {
                 break;
             }
         }
         let source = rest[..end].trim_end_matches('\n');
-        records.push(Record { source, line, cells });
+        records.push(Record { source, line, cells, offsets });
         (rest, line) = (&rest[source.len()..], line + count(source.matches('\n')));
     }
     records.retain(|record| record.values().next().is_some());
     records
 }
 
-impl Cell {
-    /// Creates a cell whose `source` is at `offset` in its record.
-    fn new(value: &[u8], source: &str, offset: usize) -> Self {
-        // In CSV, a quote after a space is a part of the value, but people write `1, "A"`.
-        let is_padding = |char: char| char.is_whitespace() || char == '"';
-        let text = String::from_utf8_lossy(value).trim_matches(is_padding).to_owned();
-        let padding = source.find(|char| !is_padding(char)).filter(|_| !text.is_empty());
-        Self { text, offset: offset + padding.unwrap_or(0) }
-    }
-}
-
 impl Record<'_> {
-    /// Reports whether a cell has a line break.
-    pub(super) fn is_multiline(&self) -> bool {
-        self.source.contains('\n')
-    }
-
-    /// Returns the value of each cell.
-    pub(super) fn cells(&self) -> impl ExactSizeIterator<Item = &str> {
-        self.cells.iter().map(|cell| cell.text.as_str())
-    }
-
     /// Returns the value of a cell, which is empty if the record is too short.
-    pub(super) fn cell(&self, index: usize) -> &str {
-        self.cells.get(index).map_or("", |cell| &cell.text)
+    pub(super) fn cell(&self, column: usize) -> &str {
+        self.cells.get(column).map_or("", String::as_str)
     }
 
     /// Returns the values that are not empty.
     pub(super) fn values(&self) -> impl Iterator<Item = &str> {
-        self.cells().filter(|cell| !cell.is_empty())
+        self.cells.iter().map(String::as_str).filter(|cell| !cell.is_empty())
     }
 
-    /// Returns the line and the column of a cell's value, or of the record if it is too short.
-    pub(super) fn position(&self, index: usize) -> (u32, u32) {
-        let before = &self.source[..self.cells.get(index).map_or(0, |cell| cell.offset)];
+    /// Returns the line and the column of a cell's value, or of the record if the cell is empty.
+    pub(super) fn position(&self, column: usize) -> (u32, u32) {
+        let offset = self.offsets.get(column).filter(|_| !self.cell(column).is_empty());
+        let from_value = self.source[offset.map_or(0, |offset| *offset)..].trim_start_matches(is_padding);
+        let before = &self.source[..self.source.len() - from_value.len()];
         (self.line + count(before.matches('\n')), 1 + count(before.chars().rev().take_while(|char| *char != '\n')))
     }
+}
+
+/// In CSV, a quote after a space is a part of the value, but people write `1, "A"`.
+fn is_padding(char: char) -> bool {
+    char.is_whitespace() || char == '"'
 }
 
 fn count(items: impl Iterator) -> u32 {

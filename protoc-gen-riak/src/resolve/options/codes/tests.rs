@@ -94,20 +94,16 @@ fn a_repeated_row_is_one_error() {
 #[test]
 fn a_file_that_is_no_table_has_one_error() {
     let error = |text| CodeTable::parse("f", text).unwrap_err().to_string();
-    let expected_error = |line: u32, shown: &str| {
-        format!(
-            "f:{line}:1: this file is not a table of message codes: such a table has lines code,name,file, such \
-             as 9,RpbGetReq,riak_kv, or a header with the titles code and name, and the first other line is \"{shown}\""
-        )
-    };
     let schema = "# a schema\n\nsyntax = \"proto2\";\nmessage A {\n  optional bytes a = 1;\n}\n";
-    assert_eq!(error(schema), expected_error(3, "syntax = \"proto2\";"));
-    assert_eq!(error("9|RpbGetReq|riak_kv\n10|RpbGetResp|riak_kv\n"), expected_error(1, "9|RpbGetReq|riak_kv"));
-    assert_eq!(error("1,A,a\n2,B,a\nx\n\u{0}y\nz\n"), expected_error(3, "x"));
-    assert_eq!(
-        error("\u{7f}ELF\u{0}\u{1b}[2J this is a very long line of a program\n"),
-        expected_error(1, "\u{fffd}ELF\u{fffd}\u{fffd}[2J this is a very long line of a …")
-    );
+    for (text, start) in [(schema, "f:3:1: "), ("9|RpbGetReq|riak_kv\n10|RpbGetResp|riak_kv\n", "f:1:1: \"9|RpbGetReq")]
+    {
+        let error = error(text);
+        assert!(
+            error.starts_with(start) && error.contains("no other line is a row") && !error.contains('\n'),
+            "{error}"
+        );
+    }
+    assert!(error("only a title").contains("is not a message code"));
 }
 
 #[test]
@@ -138,56 +134,23 @@ fn assert_error(text: &str, expected: &str) {
 }
 
 #[test]
-fn the_values_decide_between_titles_that_may_mean_the_names() {
+fn without_the_title_name_only_one_column_may_have_names() {
     let texts = [
-        "Message,Code,Message Type\nGetReq,1,request\nGetResp,2,response\n",
-        "Message,Code,Message Type\nGetReq,1,Read\nGetResp,2,Result\n",
-        "Message Type,Code,Message\nRequest,1,GetReq\nResponse,2,GetResp\n",
         "Message,Code,Message Type\nreads an object,1,GetReq\nthe object,2,GetResp\n",
-        "Message,Code,Message Type\nGetReq,1,GetReq\nGetResp,2,GetResp\n",
         "request,code,message\nGetReq,1,reads an object\nGetResp,2,\n",
-        "request,code,message\nGetReq,1,reads\nGetResp,2,returns\n",
-        "request,code,message\nyes,1,GetReq\nno,2,GetResp\n",
-        "rpc,code,message\nGet,1,GetReq\nGet,2,GetResp\n",
+        "code,message\n1,GetReq\n2,GetResp\n",
+        // With the names in the second column, the third has the file, unless its title says otherwise.
+        "code,name,message type\n1,GetReq,request\n2,GetResp,response\n",
     ];
     assert_rows(&texts, &["1 GetReq -", "2 GetResp -"]);
-    assert_rows(&["Message,Code,Message Type\nPing,1,request\nPong,2,response\n"], &["1 Ping -", "2 Pong -"]);
-    // With the names in the second column, the third has the file, unless its title says otherwise.
-    assert_rows(
-        &["code,request,message\n1,GetReq,reads\n", "code,message,message type\n1,GetReq,request\n"],
-        &["1 GetReq -"],
-    );
-
-    let ambiguous = "c.csv:1:1: either \"request\" or \"message\" may be the column with the names";
-    assert_error("code,request,message\n1,Ping,Hello\n", ambiguous);
-    assert_error("code;request;message\n1;GetReq;GetResp\n", ambiguous);
-    assert_error("message,code,message type\nA,1,x\nB b,2,x\nC,3,x\n", "c.csv:3:1: \"B b\" is not the name");
-}
-
-#[test]
-fn a_column_of_responses_does_not_displace_the_column_of_messages() {
-    let texts = [
-        "code,Response,Message\n1,PingResp,Ping\n3,GetResp,Get\n",
-        "code,Response,Message\n1,Pong,Ping\n3,Object,Get\n",
-        "Reply,code,Message\nPingReply,1,Ping\nGetReply,3,Get\n",
-        "code,Response Type,Message Type\n1,PingResponse,Ping\n3,GetResponse,Get\n",
-    ];
-    assert_rows(&texts, &["1 Ping -", "3 Get -"]);
-    for title in ["Responses", "Expected Response", "Response Msg", "Returns"] {
-        let rows = ["1,PingResp,Ping\n3,GetResp,Get", "1,StatusReply,Ping\n3,Object,Get"];
-        for text in rows.map(|rows| format!("code,{title},Message\n{rows}")) {
-            assert_rows(&[&text], &["1 Ping -", "3 Get -"]);
-        }
+    for text in [
+        "code,request,message\n1,Ping,Hello\n",
+        "code;Response;Message\n1;PingResp;Ping\n",
+        "Message,Code,Message Type\nGetReq,1,request\n",
+        "code,name,Message Name\n1,Ping,PingReq\n",
+    ] {
+        assert_error(text, "c.csv:1:1: it is unclear which column has the names");
     }
-    assert_rows(&["code,Response,Message\n1,PingResp,PingReq\n"], &["1 PingReq -"]);
-    // No other column has names.
-    assert_rows(&["code,Response,Message\n2,PingResp,is alive\n", "code,Response\n2,PingResp\n"], &["2 PingResp -"]);
-}
-
-#[test]
-fn a_column_with_requests_displaces_a_column_of_short_descriptions() {
-    assert_rows(&["Type,code,Message\nGetReq,1,Read\nObject,2,Result\n"], &["1 GetReq -", "2 Object -"]);
-    assert_rows(&["Type,code,Message\nGet,1,Read\nGetResp,2,Result\n"], &["1 Get -", "2 GetResp -"]);
 }
 
 #[test]
@@ -210,6 +173,7 @@ fn what_spreadsheets_add_is_ignored() {
     let texts = [
         "Codes of the shop\n\ncode,name,file\n232,A,a\n",
         "Message codes;;\nExported, by hand;2024;\n;;\nfile;name;code\na;A;232\n",
+        "Codes of 2024,,\n,,\n232,A,a\n",
         "code,name,file\n232.0,A,a\n",
         "code;name;file\n232,00;A;a\n",
         "232,0;A;a\n",
@@ -224,17 +188,20 @@ fn what_spreadsheets_add_is_ignored() {
 }
 
 #[test]
-fn separators_may_be_mixed_if_no_note_can_displace_a_code() {
-    let texts = [
-        "1,A,a\n2;B;a\n",
-        "1;A,a\n2\tB,a\n",
-        "1,A,a\t# first\n2,B,a;second\n",
-        "name,code,file\nA;1;a\nB;2;a\n",
-        // A spreadsheet that expects semicolons has a whole line in each cell.
-        "\"code,name,file\";\n\"1,A,a\";\n\"2,B,a\";\n",
-    ];
-    assert_rows(&texts, &["1 A a", "2 B a"]);
+fn a_table_has_one_separator() {
+    for text in ["232,CountKeysReq\tmore,acme\n", "1,A,a\n2;B;a\n", "1;A,a\n", "name,code,file\nA,1,a\nB,2;a\n"] {
+        let errors = read(text).expect_err(text);
+        assert!(errors.contains("only commas, only semicolons or only tabs"), "{text}: {errors}");
+    }
+    assert_rows(&["1,A,a\t# first\n2,B,a;second\n"], &["1 A a", "2 B a"]);
     assert_error("name;note;code\nA;;1\nB;replaces 17,18\n", "c.csv:3:1: \"\" is not a message code");
+}
+
+#[test]
+fn a_damaged_first_row_is_no_title() {
+    for first in [",A", "A;1", "1 A", "1", "x,A"] {
+        assert_error(&format!("{first}\n2,B,a\n3,C,a\n"), "c.csv:1:1: ");
+    }
 }
 
 #[test]
@@ -249,13 +216,13 @@ fn a_number_that_is_not_whole_is_an_error() {
 
 #[test]
 fn a_row_with_two_meanings_is_an_error() {
-    let surplus = "c.csv:2:1: this row has more cells than the header, and may mean the code 232 for A: put quotes";
+    let surplus = "c.csv:2:1: this row has more cells than the header: put quotes";
     assert_error("name,note,code\nA,replaces 17,18,232\n", surplus);
     assert_error("name,note,code\nA, \"17, 18, 19\", 232\n", surplus);
     assert_error("code,note,name\n232,one,two,A\n", surplus);
-    assert_rows(&["name,note,code\nA,ours,232,new\n", "name,note,code\nA,ours,232,,\n"], &["232 A -"]);
+    assert_rows(&["name,code\nA,232,new\n", "name,note,code\nA,ours,232,,\n"], &["232 A -"]);
 
-    assert_error("name,Code,Message Code\nA,1,1\nB,2,232\n", "c.csv:3:5: this is a second code for B");
+    assert_error("name,Code,Message Code\nA,1,1\nB,2,232\n", "c.csv:1:1: several columns may have the codes");
     assert_error("A,1\nname,code\nB,2\n", "c.csv:1:1: this row is above the header");
 }
 
@@ -275,5 +242,10 @@ fn positions_count_the_lines_inside_cells() {
 #[test]
 fn a_header_without_the_title_of_the_codes_is_explained() {
     let errors = read("Request,Number\nA,1\n").unwrap_err();
-    assert!(errors.contains("or a header with the titles code and name"), "{errors}");
+    assert!(errors.contains("add a header with the titles code and name"), "{errors}");
+}
+
+#[test]
+fn a_header_alone_is_an_empty_table() {
+    assert_rows(&["code,name,file\n", ""], &[]);
 }

@@ -108,13 +108,10 @@ fn files_that_cannot_be_named_or_read_are_errors() {
 }
 
 #[test]
-fn a_comment_that_hides_the_rest_of_the_file_causes_a_warning() {
-    let warnings = |text: &str| {
-        let files = Files::new(&[("a.proto", text)]);
-        files.load().unwrap().notices.iter().map(|warning| files.shown(warning)).collect::<Vec<_>>()
-    };
+fn a_comment_that_hides_the_rest_of_the_file_is_an_error() {
+    let errors = |text: &str| Files::new(&[("a.proto", text)]).errors();
     assert_eq!(
-        warnings("syntax = \"proto3\";\r// A.\rmessage A {}\r"),
+        errors("syntax = \"proto3\";\r// A.\rmessage A {}\r"),
         ["a.proto:1:20: this comment hides the rest of the file, because lines end with only a carriage return: save \
           it with line feeds"]
     );
@@ -124,7 +121,7 @@ fn a_comment_that_hides_the_rest_of_the_file_causes_a_warning() {
         "// A.\r\nsyntax = \"proto3\";\r\n",
         "",
     ] {
-        assert_eq!(warnings(text), [""; 0], "{text}");
+        assert_eq!(errors(text), [""; 0], "{text}");
     }
 }
 

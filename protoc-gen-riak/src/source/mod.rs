@@ -65,8 +65,7 @@ pub struct Loaded {
     pub to_generate: Vec<String>,
     /// Every file that was read from disk, including imports.
     pub read: Vec<PathBuf>,
-    /// Warnings about removed parts of overlays, about comments that hide the rest of a file, and about files that are
-    /// not UTF-8.
+    /// Warnings about removed parts of overlays, and about files that are not UTF-8.
     pub notices: Vec<Diagnostic>,
     /// The name that diagnostics show for each file in `set`: its path, if it has one.
     pub shown: BTreeMap<String, String>,
@@ -86,7 +85,7 @@ impl Loaded {
 /// Returns all errors of all files. Each statement has at most one syntax error. These are the files that `protoc`
 /// rejects, except that the rules of editions 2024 and 2026 for the style of names, and for the number of fields, values
 /// and oneofs, are not checked. Nor are those for the JSON names of enum values, and for `debug_redact` in a file that
-/// is read with `import option`.
+/// is read with `import option`. Unlike in `protoc`, names have a maximum length, and strings have to be UTF-8.
 pub fn load(sources: &Sources<'_>) -> Result<Loaded, Diagnostics> {
     read(sources).map_err(|failed| failed.errors)
 }
@@ -141,9 +140,9 @@ pub(crate) fn read(sources: &Sources<'_>) -> Result<Loaded, Box<FailedLoad>> {
 /// Checks the files of a graph, and creates their descriptors. Errors suggest imports from `builtin`.
 fn describe(mut graph: Graph, builtin: &[(&str, &str)]) -> Result<Loaded, Box<FailedLoad>> {
     let mut notices = overlay::prune(&mut graph);
-    notices.extend(graph.units.iter().filter_map(Unit::hidden_rest_warning));
     notices.extend(graph.units.iter().filter_map(Unit::encoding_warning));
     let mut errors = std::mem::take(&mut graph.errors);
+    errors.extend(graph.units.iter().filter_map(Unit::hidden_rest_error));
     let parsed = graph.units.iter_mut().map(|unit| unit.parsed.as_mut());
     let mut locations: Vec<_> =
         parsed.map(|parsed| parsed.map_or_else(Vec::new, |parsed| std::mem::take(&mut parsed.locations))).collect();

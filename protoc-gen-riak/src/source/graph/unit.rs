@@ -71,9 +71,9 @@ impl Unit {
         Some(self.source.diagnose(offset, encoding::NOT_UTF_8_WARNING))
     }
 
-    /// Returns a warning if a comment hides the rest of the file. This happens with `//` if lines end with only a
-    /// carriage return. `protoc` treats the text the same way.
-    pub(crate) fn hidden_rest_warning(&self) -> Option<Diagnostic> {
+    /// Returns an error if a comment hides the rest of the file. This happens with `//` if lines end with only a
+    /// carriage return.
+    pub(crate) fn hidden_rest_error(&self) -> Option<Diagnostic> {
         let text = self.source.text();
         // After the last token, there are only comments and white space.
         let mut rest = text[self.parsed.as_ref()?.end..].trim_start();

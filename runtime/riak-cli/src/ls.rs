@@ -69,9 +69,11 @@ enum TermForm {
 impl IndexArg {
     fn parse(text: &str, form: TermForm) -> Result<Self, String> {
         // These errors quote pieces of the argument.
-        let quoting = |error: String| match quote::may_have_password(text) {
-            true => "write NAME_bin=TEXT, NAME_int=NUMBER, or FIRST..LAST after the =".to_owned(),
-            false => quote::excerpt(&error).into_owned(),
+        let quoting = |error: String| {
+            if quote::may_have_password(text) {
+                return "write NAME_bin=TEXT, NAME_int=NUMBER, or FIRST..LAST after the =".to_owned();
+            }
+            quote::excerpt(&error).into_owned()
         };
         let no_term = || quoting(format!("write {text}=TERM, or {text}=FIRST..LAST"));
         let (index, terms) = text.split_once('=').ok_or_else(no_term)?;

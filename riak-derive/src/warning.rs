@@ -1,17 +1,16 @@
 //! Emits compiler warnings, for attributes that are valid but may lose data.
 //!
 //! Invariant: a warning is one item, `#[expect(…)] const _: () = …;`. [`without_lints`](crate::names::without_lints), which
-//! hides derived code from lints, skips such items, because it would hide the warning, too. So the user's types and members
-//! inside a warning have to be hidden when the warning is emitted.
+//! hides derived code from lints, skips such items, because it would hide the warning, too.
 
 use std::collections::HashSet;
 
 use proc_macro2::{Span, TokenStream};
-use quote::{ToTokens, quote, quote_spanned};
-use syn::{Attribute, DeriveInput};
+use quote::{ToTokens, quote_spanned};
+use syn::Attribute;
 
 use crate::attributes::{Attributes, Entry};
-use crate::names::{type_names, without_lints_if_deprecated};
+use crate::names::type_names;
 
 /// Emits a warning at a span.
 pub(crate) fn warning(span: Span, text: &str) -> TokenStream {
@@ -20,33 +19,6 @@ pub(crate) fn warning(span: Span, text: &str) -> TokenStream {
     quote_spanned! {span=>
         #[expect(special_module_name, reason = #text)]
         const _: () = ();
-    }
-}
-
-/// Emits a warning at a span, if `argument` is a reference to an enum. `wrap_call` puts the call `discriminant(argument)` into
-/// a statement or a function.
-pub(crate) fn warning_if_enum(
-    input: &DeriveInput,
-    argument: TokenStream,
-    wrap_call: impl FnOnce(TokenStream) -> TokenStream,
-    span: Span,
-    text: &str,
-) -> TokenStream {
-    // The lint occurs for anything but an enum, so an enum leaves the `#[expect]` unfulfilled, which is the warning. The lint is
-    // denied by default, so that no crate has a reason to forbid it, and `forbid(warnings)` does not include it.
-    //
-    // Only the attribute and the call get the user's span, without which the compiler would report neither lint.
-    let expectation = quote_spanned!(span=> #[expect(enum_intrinsics_non_enums, reason = #text)]);
-    let argument = without_lints_if_deprecated(input, argument);
-    let body = wrap_call(quote_spanned!(span=> discriminant_for_warning(#argument)));
-    quote! {
-        #expectation
-        const _: () = {
-            // Imported with the span of the derive, because `::core` does not resolve in the edition 2015. Renamed, so that it
-            // hides no item of the user.
-            use ::core::mem::discriminant as discriminant_for_warning;
-            #body
-        };
     }
 }
 

@@ -16,7 +16,7 @@ use crate::in_network;
 
 /// Has the same status in each field, so that the fields show what each kind of merge makes of the same writes.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, RiakObject)]
-#[riak(bucket = "orders")]
+#[riak(bucket = "orders", merge = newest)]
 struct Order {
     #[riak(key)]
     id: String,
@@ -88,7 +88,7 @@ impl Scenario {
         let connect = |node: &Node| Riak::connect(in_network(&network, [node.addr()], "timeout=2s"));
         let (freezing, healthy) = (connect(&cluster[0]).await.unwrap(), connect(&cluster[1]).await.unwrap());
         let scenario = Self { cluster, clock, bucket_type, freezing, healthy };
-        scenario.orders(&scenario.freezing).save(&Order::new()).await.unwrap();
+        scenario.orders(&scenario.freezing).save_blindly(&Order::new()).await.unwrap();
         scenario
     }
 
@@ -109,6 +109,10 @@ impl Scenario {
         let before = self.read().await.unwrap();
         let (orders, changed) = (self.orders(&self.freezing), before.clone().with_status(LATE, self.now()));
         let (objects, location) = (self.freezing.objects(), Location::new("orders", KEY).of_type(self.bucket_type));
+        if matches!(request, LateRequest::Save) {
+            // Checks the bucket while the node still responds, so that the save gets as far as its put.
+            orders.update("missing", |_| ()).await.unwrap_err();
+        }
         self.cluster[0].freeze();
         assert_timed_out(&match request {
             LateRequest::Save => orders.save(&changed).await,
@@ -160,10 +164,15 @@ async fn order_after(request: LateRequest, bucket_type: &'static str) -> Option<
 #[tokio::test(start_paused = true)]
 async fn without_siblings_a_late_request_replaces_or_deletes_a_later_write() {
     for bucket_type in ["default", "plain"] {
-        for request in [LateRequest::Save, LateRequest::SaveBlindly] {
-            assert_eq!(order_after(request, bucket_type).await.unwrap().statuses(), [LATE; 4], "{request:?}");
+        for (request, expected) in [(LateRequest::SaveBlindly, Some([LATE; 4])), (LateRequest::Delete, None)] {
+            let scenario = Scenario::start(bucket_type).await;
+            scenario.time_out(request).await;
+            // An update is refused here.
+            let later = Order::new().with_status(LATER, scenario.now());
+            scenario.orders(&scenario.healthy).save_blindly(&later).await.unwrap();
+            scenario.thaw().await;
+            assert_eq!(scenario.read().await.as_ref().map(Order::statuses), expected, "{request:?}");
         }
-        assert_eq!(order_after(LateRequest::Delete, bucket_type).await, None);
     }
 }
 
@@ -377,16 +386,12 @@ async fn with_the_recipe_an_older_save_that_comes_later_keeps_the_newer_object_b
 }
 
 #[tokio::test(start_paused = true)]
-async fn without_siblings_the_recipe_loses_the_newer_object_and_concurrent_writes_reports_the_risk() {
+async fn without_siblings_the_recipe_is_refused() {
     for bucket_type in ["default", "plain"] {
         let scenario = Scenario::start(bucket_type).await;
         assert_eq!(scenario.concurrent_writes().await, ConcurrentWrites::Overwritten);
-        scenario.save(&scenario.parcel_in("west")).await;
-        let late = scenario.parcel_in("south");
-        scenario.time_out_save(&late).await;
-        scenario.save(&scenario.parcel_in("north")).await;
-        scenario.thaw().await;
-        scenario.assert_reads_return(&late).await;
+        let error = scenario.parcels(&scenario.healthy).save(&scenario.parcel_in("west")).await.unwrap_err();
+        assert!(error.to_string().contains("keeps no siblings"), "{error}");
     }
 }
 

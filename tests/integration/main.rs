@@ -82,6 +82,11 @@ async fn node_address() -> SocketAddr {
     address
 }
 
+/// Returns a client on the same connections whose updates do not wait for those of `riak`, like that of another process.
+fn another_client(riak: &Riak) -> Riak {
+    Riak::over(riak.carrier().clone())
+}
+
 /// Waits for a call in a function that is not `async`, such as the change of an update. The runtime of the test needs
 /// several threads.
 fn block_on<F: Future>(call: F) -> F::Output {

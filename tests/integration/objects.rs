@@ -172,6 +172,8 @@ async fn an_update_that_always_loses_the_race_reports_the_conflict() {
     };
     let error = riak.objects().update(&location, &Newest, always_late).await.unwrap_err();
     assert!(error.is(ServerErrorKind::ConditionFailed) && !error.may_have_been_applied(), "{error}");
+    assert!(error.to_string().starts_with("default/b/k was not changed, because other writers were first 32 times"));
+    assert!(!error.is_timeout());
     assert_eq!((rounds.get(), stored_value(&riak, &location).await.as_str()), (32, "theirs"));
 }
 
@@ -227,7 +229,7 @@ impl RiakBucketServer for CountedProperties {
 /// In the second cluster, the bucket type of the same name is strongly consistent. Its nodes crash on the condition
 /// that the first cluster needs.
 #[tokio::test]
-async fn the_properties_of_a_bucket_type_are_fetched_once_unless_they_have_changed() {
+async fn the_properties_of_a_bucket_type_are_fetched_once_for_each_client() {
     let location = Location::new("b", "k").of_type("renewed");
     for is_consistent in [false, true] {
         let properties = CountedProperties { is_consistent, requests: Arc::default() };
@@ -239,8 +241,7 @@ async fn the_properties_of_a_bucket_type_are_fetched_once_unless_they_have_chang
         }
         assert_eq!(stored_value(&riak, &location).await, "100");
         let requests = properties.requests.load(Ordering::Relaxed);
-        // The first update also needs the properties for its second read.
-        assert!(if is_consistent { requests > 0 } else { requests <= 2 }, "{is_consistent}: {requests}");
+        assert_eq!(requests, 1, "{is_consistent}");
     }
 }
 
@@ -284,7 +285,7 @@ async fn concurrent_updates_are_lost_only_without_siblings_and_token() {
             let found = found.map_or_else(Vec::new, |content| content.value.to_vec());
             Some(RpbContent::new([&found[..], b"x"].concat()))
         };
-        tokio::try_join!(one.objects().update(location, &joined, add), other.objects().update(location, &joined, add))
+        tokio::try_join!(one.objects().update(location, &Newest, add), other.objects().update(location, &Newest, add))
             .unwrap();
         let (found, _) = one.objects().fetch(location).await.unwrap().resolve(&joined);
         assert_eq!(found.unwrap().value.len(), kept, "{mode:?} {location:?}");
@@ -455,7 +456,8 @@ async fn an_update_has_one_timeout_for_all_its_rounds() {
         let started = Instant::now();
         let error = riak.objects().update(&location, &Newest, always_late).await.unwrap_err();
         assert!(started.elapsed() <= limit, "{:?}", started.elapsed());
-        assert!(error.is(ServerErrorKind::ConditionFailed) && !error.may_have_been_applied(), "{error}");
+        assert!(error.to_string().contains("the time ran out after other writers were first"), "{error}");
+        assert!(error.is_timeout() && !error.may_have_been_applied(), "{error}");
     }
 }
 
@@ -477,7 +479,7 @@ impl<F: Fn(u8) -> bool + Send + Sync> Call for DelayedCalls<'_, F> {
 
 /// The pause after a conflict fits into the timeout, but the next read or write does not.
 #[tokio::test(start_paused = true)]
-async fn an_update_that_runs_out_of_time_after_a_conflict_reports_the_conflict() {
+async fn an_update_that_runs_out_of_time_after_a_conflict_reports_both() {
     let (node, riak) = start_in_memory(Node::builder(), "").await;
     let location = Location::new("b", "k");
     for code in [RpbGetReq::CODE, RpbPutReq::CODE] {
@@ -494,7 +496,8 @@ async fn an_update_that_runs_out_of_time_after_a_conflict_reports_the_conflict()
             DelayedCalls(riak.carrier(), |sent| sent == code && requests.fetch_add(1, Ordering::Relaxed) == 1);
         let limited = Riak::over(&delayed).with(CallOptions::new().timeout(Duration::from_millis(400)));
         let error = limited.objects().update(&location, &Newest, always_late).await.unwrap_err();
-        assert!(error.is(ServerErrorKind::ConditionFailed) && !error.may_have_been_applied(), "{error}");
+        assert!(error.is_timeout() && !error.may_have_been_applied(), "{error}");
+        assert!(error.to_string().contains("the time ran out after other writers were first once"), "{error}");
         assert_eq!(rounds.get(), if code == RpbGetReq::CODE { 1 } else { 2 });
     }
 }

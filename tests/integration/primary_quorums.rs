@@ -13,7 +13,7 @@ use crate::in_network;
 const KEYS: std::ops::Range<u32> = 0..20;
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, RiakObject)]
-#[riak(bucket = "carts", bucket_type = "plain")]
+#[riak(bucket = "carts", bucket_type = "plain", merge = newest)]
 struct Cart {
     #[riak(key)]
     id: u32,

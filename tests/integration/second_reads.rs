@@ -78,7 +78,7 @@ impl<C: Call> Call for FallbackResponses<C> {
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, RiakObject)]
-#[riak(bucket = "orders", bucket_type = "siblings")]
+#[riak(bucket = "orders", bucket_type = "siblings", merge = newest)]
 struct Order {
     #[riak(key)]
     number: String,

@@ -17,7 +17,7 @@ use crate::connect;
 macro_rules! user_type {
     ($(#[$attribute:meta])* $name:ident { $($fields:tt)* }) => {
         #[derive(Debug, Serialize, Deserialize, RiakObject)]
-        #[riak(bucket = "users")]
+        #[riak(bucket = "users", merge = newest)]
         $(#[$attribute])*
         struct $name {
             #[serde(skip)]

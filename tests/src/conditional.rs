@@ -42,7 +42,8 @@ pub enum ConditionalPutMode {
     /// The node reads the object and writes it in two steps. Concurrent writes in between go unnoticed. The setting
     /// `api_only`, which is the default.
     ApiOnly {
-        /// The time between the two steps. Default: zero, so that no test depends on chance.
+        /// The time between the two steps. Default: 1 ms, so that a program whose clients race fails its tests, as it would
+        /// on a real node.
         gap: Duration,
     },
     /// Conditional puts to one object are serialized. A real cluster does this with the setting `prefer_token`, as long
@@ -52,7 +53,7 @@ pub enum ConditionalPutMode {
 
 impl Default for ConditionalPutMode {
     fn default() -> Self {
-        Self::ApiOnly { gap: Duration::ZERO }
+        Self::ApiOnly { gap: Duration::from_millis(1) }
     }
 }
 

@@ -84,8 +84,8 @@
 //! - Security is off, unless a `SecuredNode` (feature `tls` or `tls-ring`) stands in front of the node. The users of a
 //!   `SecuredNode` may do everything until they are granted something (`Security::grant`). Commit hooks are stored as
 //!   properties, but never run.
-//! - The check and the write of a conditional put are one step, unless [`NodeBuilder::conditional_put_mode`] sets a
-//!   time between them. Strongly consistent objects refuse `if_not_modified`, as on `OpenRiak` 3.4.
+//! - The time between the check and the write of a conditional put is fixed: see
+//!   [`NodeBuilder::conditional_put_mode`]. Strongly consistent objects refuse `if_not_modified`, as on `OpenRiak` 3.4.
 //!
 //! # Reproducible tests
 //!

@@ -432,8 +432,8 @@ impl<S: Service> NodeBuilder<S> {
         self
     }
 
-    /// Sets how the condition of a put is checked. Default: [`ConditionalPutMode::ApiOnly`] with the check and the
-    /// write in one step.
+    /// Sets how the condition of a put is checked. Default: [`ConditionalPutMode::ApiOnly`] with 1 ms between
+    /// the check and the write.
     #[must_use]
     pub fn conditional_put_mode(mut self, mode: ConditionalPutMode) -> Self {
         self.settings.conditional_put_mode = mode;

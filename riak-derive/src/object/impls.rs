@@ -30,11 +30,11 @@
 //!
 //! Code for one member gets the span of the member's type, so that the compiler reports an unsuitable type there.
 
-use proc_macro2::{Span, TokenStream};
+use proc_macro2::{Ident, Span, TokenStream};
 use quote::{quote, quote_spanned};
 use syn::{Generics, parse_quote};
 
-use super::{Member, Object, ObjectPart};
+use super::{Member, MergeRule, Object, ObjectPart};
 use crate::names::with_span;
 
 impl Object<'_> {
@@ -50,7 +50,7 @@ impl Object<'_> {
             |name| quote!(const BUCKET_TYPE: ::std::option::Option<&'static str> = ::std::option::Option::Some(#name);),
         );
         let (write_to, read_from) = (self.write_to_method(), self.read_from_method());
-        let (vclock, forget_read, merge) = (self.vclock_method(), self.forget_read_method(), self.merge_items());
+        let (vclock, forget_read, merge) = (self.vclock_method(), self.forget_read_method(), self.merge_constant());
         quote! {
             #[automatically_derived]
             impl #parameters #client::typed::RiakObject for #ident #arguments #predicates {
@@ -155,38 +155,43 @@ impl Object<'_> {
         })
     }
 
-    /// Emits `MERGES` and `merge_older`, which resolve siblings: values of one key that were written concurrently.
-    /// Returns `None` if neither the struct nor a member has `#[riak(merge)]`. The newest sibling then wins.
-    fn merge_items(&self) -> Option<TokenStream> {
-        let body = if let Some(attribute_span) = self.merge {
-            // The struct merges itself. If it lacks the impl of `Merge`, the compiler reports that at the attribute.
-            let span = attribute_span.resolved_at(Span::call_site());
-            let client = with_span(span, &self.client);
-            let merge = quote_spanned!(span=> #client::typed::Merge::merge(self, older););
-            // All siblings have the same clock. If the merge dropped it, the next `save` would merge with the stored object,
-            // and so undo removals.
-            match self.vclock_member() {
-                Some(Member { ident: clock, .. }) => quote! {
-                    let vclock_of_siblings = ::std::clone::Clone::clone(&self.#clock);
-                    #merge
-                    if ::std::option::Option::is_some(&vclock_of_siblings) {
-                        self.#clock = vclock_of_siblings;
-                    }
-                },
-                None => merge,
+    /// Emits `MERGE`, the rule for siblings: values of one key that were written concurrently. Returns `None` if the type has
+    /// no merge.
+    fn merge_constant(&self) -> Option<TokenStream> {
+        let client = &self.client;
+        // These names cannot hide a function of the user, because they have the span of the macro's definition.
+        let [newer, older] = ["newer_sibling", "older_sibling"].map(|name| Ident::new(name, Span::mixed_site()));
+        let function = |body| quote!(Function(|#newer: &mut Self, #older: Self| { #body }));
+        let variant = match self.merge {
+            MergeRule::None => return None,
+            MergeRule::Newest => quote!(Newest),
+            MergeRule::Members => {
+                let member_merges = self.members.iter().filter_map(|Member { ident, merge, .. }| {
+                    merge.function().map(|function| quote!(#function(&mut #newer.#ident, #older.#ident);))
+                });
+                function(member_merges.collect())
             }
-        } else {
-            let member_merges = self.members.iter().filter_map(|Member { ident, merge, .. }| {
-                merge.as_ref().map(|function| quote!(#function(&mut self.#ident, older.#ident);))
-            });
-            member_merges.collect()
+            MergeRule::Struct(attribute_span) => function(self.call_of_struct_merge(attribute_span, &newer, &older)),
         };
-        (!body.is_empty()).then(|| {
-            quote! {
-                const MERGES: bool = true;
-                fn merge_older(&mut self, older: Self) { #body }
+        Some(quote!(const MERGE: #client::typed::MergeRule<Self> = #client::typed::MergeRule::#variant;))
+    }
+
+    /// Emits the statements that merge `older` into `newer` with the struct's `impl Merge`.
+    fn call_of_struct_merge(&self, attribute_span: Span, newer: &Ident, older: &Ident) -> TokenStream {
+        // If the struct lacks the impl, the compiler reports that at the attribute.
+        let span = attribute_span.resolved_at(Span::call_site());
+        let client = with_span(span, &self.client);
+        let merge = quote_spanned!(span=> <Self as #client::typed::Merge>::merge(#newer, #older););
+        let Some(Member { ident: clock, .. }) = self.vclock_member() else { return merge };
+        // All siblings have the same clock. If the merge dropped it, the next `save` would merge with the stored object, and
+        // so undo removals.
+        quote! {
+            let vclock_of_siblings = ::std::clone::Clone::clone(&#newer.#clock);
+            #merge
+            if ::std::option::Option::is_some(&vclock_of_siblings) {
+                #newer.#clock = vclock_of_siblings;
             }
-        })
+        }
     }
 
     /// Returns the struct's generics. If it has type parameters, adds the bounds that the emitted code needs.

@@ -5,25 +5,26 @@
 //! not in the value is read from its key, index or metadata.
 
 mod impls;
+mod merge_rule;
 mod objects_type;
-mod unused_merges;
 mod warnings;
 
 use std::collections::HashSet;
 use std::iter;
 
 use proc_macro2::{Ident, Span, TokenStream};
-use quote::{ToTokens, format_ident, quote, quote_spanned};
+use quote::{ToTokens, format_ident, quote};
 use riak_codegen::ident::snake_case;
 use syn::ext::IdentExt;
 use syn::spanned::Spanned;
 use syn::{Data, DeriveInput, Fields, LitStr};
 
+use self::merge_rule::{MemberMerge, MergeRule};
 use self::objects_type::ObjectsType;
 use crate::attributes::{Attributes, Entry};
 use crate::errors::Errors;
 use crate::local_names::{OBJECT_VARIABLES, with_local_names};
-use crate::names::{type_names, with_span, without_self};
+use crate::names::{type_names, without_self};
 use crate::targets::Target;
 use crate::types::{has_fractions, is_byte_list};
 use crate::warning;
@@ -44,10 +45,11 @@ fn emit(object: &Object<'_>) -> TokenStream {
     let (trait_impls, queries_impl) = (objects.trait_impls(), objects.queries_impl());
     // The impls go into a block that hides the user's items with the same names as the variables in the impls. A function
     // of the user that merges a member must stay visible.
-    let merge_functions = || object.members.iter().filter_map(|member| member.merge.as_ref().map(ToString::to_string));
+    let merge_functions =
+        || object.members.iter().filter_map(|member| member.merge.function().map(ToString::to_string));
     let hidden = OBJECT_VARIABLES.split(' ').filter(|name| !merge_functions().any(|function| function == *name));
     let impls = with_local_names(object.input, hidden, &quote!(#trait_impls #object_impl #queries_impl));
-    [warnings::warnings(object), objects.declaration(), impls, unused_merges::warnings(object)].into_iter().collect()
+    [warnings::warnings(object), objects.declaration(), impls].into_iter().collect()
 }
 
 /// Emits the errors of a declaration, and an impl that prevents follow-up errors where the type is used.
@@ -104,8 +106,7 @@ struct Object<'i> {
     bucket_type: Option<LitStr>,
     /// The type that encodes values.
     format: TokenStream,
-    /// The span of `merge`, if the type implements `Merge` for its siblings.
-    merge: Option<Span>,
+    merge: MergeRule,
     members: Vec<Member>,
     key: usize,
     /// The member that is the object's value; `None` if the whole type is the value.
@@ -123,10 +124,7 @@ struct Member {
     part: ObjectPart,
     index: Option<TermName>,
     meta: Option<TermName>,
-    /// The function that merges the member of two siblings.
-    merge: Option<TokenStream>,
-    /// Whether the member has `merge`, even `merge = newest`, which needs no function.
-    has_merge_attribute: bool,
+    merge: MemberMerge,
     /// Whether `serde` does not write the member into the value, or does not read it from there.
     is_skipped: bool,
     /// The span of `#[riak(skip)]`, which confirms that updates drop the stored value of the member.
@@ -216,11 +214,7 @@ impl<'i> Object<'i> {
             errors.add(lifetime, text);
         }
         let members = members(input, &data.fields, &client, errors);
-        let merge = attributes.flag("merge", errors).then(|| attributes.span("merge")).flatten();
-        if let Some(span) = merge.filter(|_| members.iter().any(|member| member.merge.is_some())) {
-            let text = "the type's own merge merges the members, too: remove `merge` here or there";
-            errors.add_at_span(span, text);
-        }
+        let merge = MergeRule::read(&attributes, &members, errors);
 
         let name = |name: &str, example: &str, errors: &mut Errors| {
             let literal = errors.handle(attributes.get(name)?.string(example))?;
@@ -312,8 +306,7 @@ fn members(input: &DeriveInput, fields: &Fields, client: &TokenStream, errors: &
         }
         let serde = Attributes::of("serde", &field.attrs);
         members.push(Member {
-            merge: attributes.get("merge").and_then(|entry| merge(entry, client, errors)),
-            has_merge_attribute: attributes.get("merge").is_some(),
+            merge: MemberMerge::read(&attributes, client, errors),
             is_skipped: ["skip", "skip_serializing", "skip_deserializing"].iter().any(|name| serde.get(name).is_some()),
             skip: attributes.flag("skip", errors).then(|| attributes.span("skip")).flatten(),
             serde,
@@ -385,20 +378,6 @@ fn term_name(entry: &Entry, member: &syn::Member, rename: Option<&LitStr>, error
         errors.add_at_span(span, text);
     }
     Some(TermName { name, origin, span })
-}
-
-/// Returns the function that merges a member, or `None` if the newest value wins.
-fn merge(entry: &Entry, client: &TokenStream, errors: &mut Errors) -> Option<TokenStream> {
-    let path = errors.handle(entry.optional(|entry| entry.path("merge = union")))?;
-    let span = entry.value_span().resolved_at(Span::call_site());
-    let client = with_span(span, client);
-    let Some(path) = path else { return Some(quote_spanned!(span=> #client::typed::Merge::merge)) };
-    match path.get_ident().map(ToString::to_string).as_deref() {
-        Some("newest") => None,
-        Some("max") => Some(quote_spanned!(span=> #client::typed::merge::max)),
-        Some("union") => Some(quote_spanned!(span=> #client::typed::merge::union)),
-        _ => Some(path.into_token_stream()),
-    }
 }
 
 /// Records an error for each index name and each metadata name that two members share.

@@ -30,9 +30,4 @@ impl BucketTypeCache {
             names.insert(name.into());
         }
     }
-
-    /// Returns whether the type was cached.
-    pub(crate) fn remove(&self, name: &[u8]) -> bool {
-        self.write().remove(name)
-    }
 }

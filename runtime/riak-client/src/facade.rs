@@ -1,7 +1,8 @@
 //! [`Riak`]: a handle to all of Riak's services.
 //!
-//! Invariant: the handle contains only a `Call`, which the clients of the services borrow.
+//! Invariant: clones, and the clients that `with` and `with_quorums` return, share one [`ClientState`].
 
+use std::sync::Arc;
 use std::time::Duration;
 use std::{fmt, io};
 
@@ -16,6 +17,7 @@ use tokio::time::timeout;
 
 use crate::checked::Checked;
 use crate::config::{ClientConfig, IntoConfig, InvalidConfig};
+use crate::object::{BucketCache, KeyLocks};
 use crate::riak_services::{
     RiakAae, RiakBucket, RiakDt, RiakKv, RiakMapReduce, RiakRepl, RiakSearch, RiakSecurity, RiakServer, RiakTs,
 };
@@ -41,7 +43,8 @@ async fn send_http_request(node: &Node) -> io::Result<[u8; 4]> {
 /// The client: all of Riak's services, called through a [`Cluster`] of nodes, or through any other type that implements
 /// [`Call`].
 ///
-/// Clones share the connections. Calls may be made from many tasks at once, and their futures may be dropped at any
+/// Clones share the connections, and [take turns](crate::object::Objects#one-client-does-not-race-with-itself) in updating a
+/// key, so create one client and clone it. Calls may be made from many tasks at once, and their futures may be dropped at any
 /// time: no call ever gets the response to another call. Dropping the last clone closes the connections;
 /// [`Riak::close`] waits for calls in flight.
 ///
@@ -61,9 +64,23 @@ async fn send_http_request(node: &Node) -> io::Result<[u8; 4]> {
 /// # Ok(())
 /// # }
 /// ```
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone)]
 pub struct Riak<C = Cluster> {
     call: C,
+    pub(crate) state: Arc<ClientState>,
+}
+
+/// What a client and its clones share besides their connections.
+#[derive(Default)]
+pub(crate) struct ClientState {
+    pub(crate) key_locks: KeyLocks,
+    pub(crate) buckets: BucketCache,
+}
+
+impl<C: fmt::Debug> fmt::Debug for Riak<C> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Riak").field("call", &self.call).finish_non_exhaustive()
+    }
 }
 
 impl Riak {
@@ -210,8 +227,15 @@ impl std::error::Error for ConnectError {}
 impl<C: Call> Riak<C> {
     /// Creates a client whose calls go through `call`: a connection or cluster that clients of other schemas may use as
     /// well.
-    pub const fn over(call: C) -> Self {
-        Self { call }
+    ///
+    /// Each client that this function creates orders only its own updates of a key. So call it once, and clone the client.
+    pub fn over(call: C) -> Self {
+        Self { call, state: Arc::default() }
+    }
+
+    /// Returns the same client with another carrier, which wraps this client's carrier.
+    pub(crate) fn through<W>(&self, call: W) -> Riak<W> {
+        Riak { call, state: Arc::clone(&self.state) }
     }
 
     /// Returns the [`Call`] that carries the calls, so that clients of other schemas can share it.
@@ -239,7 +263,7 @@ impl<C: Call> Riak<C> {
     where
         C: Clone,
     {
-        Riak { call: With::new(self.call.clone(), options) }
+        self.through(With::new(self.call.clone(), options))
     }
 
     /// Returns the client for requests about the node itself: ping, its name and release.
@@ -255,8 +279,10 @@ impl<C: Call> Riak<C> {
     }
 
     /// Returns the client for the properties of buckets and bucket types.
-    pub const fn buckets(&self) -> RiakBucket<&C> {
-        RiakBucket::new(&self.call)
+    ///
+    /// Commit hooks need no `has_precommit` or `has_postcommit`, because [`Checked`] sets these flags.
+    pub const fn buckets(&self) -> RiakBucket<Checked<&C>> {
+        RiakBucket::new(Checked::new(&self.call))
     }
 
     /// Returns the client for objects, listings, secondary indexes, and the counters of Riak 1.4.

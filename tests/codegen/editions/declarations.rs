@@ -46,7 +46,7 @@ macro_rules! declarations {
             }
 
             #[derive(Clone, Debug, Default, PartialEq, RiakObject)]
-            #[riak(crate = self::$path::client, bucket = "jobs")]
+            #[riak(crate = self::$path::client, bucket = "jobs", merge = newest)]
             struct Job {
                 #[riak(key)]
                 id: u64,
@@ -136,7 +136,8 @@ macro_rules! declarations {
             #[test]
             fn objects_and_maps_have_the_name() {
                 let mut job = Job { $name: 3, ..Job::default() };
-                job.merge_older(Job { $name: 2, ..Job::default() });
+                let self::$path::client::typed::MergeRule::Function(merge) = <Job as RiakObject>::MERGE else { panic!() };
+                merge(&mut job, Job { $name: 2, ..Job::default() });
                 assert_eq!(job.$name, 2);
                 assert_eq!(check_round_trip([job]), Ok(()));
                 assert_eq!(check_map_round_trip([Totals { $name: 3, ..Totals::default() }]), Ok(()));

@@ -41,14 +41,17 @@ pub(crate) const GROUP: u32 = 7;
 pub(crate) struct Record {
     #[riak(key)]
     pub(crate) key: String,
-    #[riak(index)]
+    #[riak(index, merge = newest)]
     group: u32,
     /// The id of the job, which shows a response that belongs to another call.
+    #[riak(merge = newest)]
     job: usize,
     #[riak(merge = union)]
     marks: Vec<Mark>,
     /// The mark of the write that has stored this version.
+    #[riak(merge = newest)]
     writer: Mark,
+    #[riak(merge = newest)]
     padding: String,
 }
 

@@ -46,7 +46,7 @@ impl Format<String> for GzipJson {
 }
 
 #[derive(Debug, RiakObject)]
-#[riak(bucket = "pages", format = GzipJson)]
+#[riak(bucket = "pages", format = GzipJson, merge = newest)]
 struct Page {
     #[riak(key)]
     path: String,

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use crate::connect;
 
 #[derive(Debug, Serialize, Deserialize, RiakObject)]
-#[riak(bucket = "users")]
+#[riak(bucket = "users", merge = newest)]
 struct User<T> {
     #[riak(key)]
     #[serde(skip)]
@@ -165,7 +165,7 @@ async fn others_undo_the_change_of_a_flattened_field_only_if_they_come_first() {
     }
 
     #[derive(Debug, Serialize, Deserialize, RiakObject)]
-    #[riak(bucket = "users")]
+    #[riak(bucket = "users", merge = newest)]
     struct OthersFirst {
         #[riak(key)]
         #[serde(skip)]
@@ -204,7 +204,7 @@ async fn others_in_a_variant_of_a_flattened_enum_bring_back_a_cleared_field() {
     }
 
     #[derive(Debug, RiakObject, Serialize, Deserialize)]
-    #[riak(bucket = "users")]
+    #[riak(bucket = "users", merge = newest)]
     struct Customer {
         #[riak(key)]
         #[serde(skip)]
@@ -251,7 +251,7 @@ async fn others_work_in_a_variant_of_a_flattened_enum_without_attributes_or_with
 #[tokio::test]
 async fn others_write_the_tag_of_a_struct_twice() {
     #[derive(Debug, RiakObject, Serialize, Deserialize)]
-    #[riak(bucket = "users")]
+    #[riak(bucket = "users", merge = newest)]
     #[serde(tag = "kind")]
     struct Tagged {
         #[riak(key)]

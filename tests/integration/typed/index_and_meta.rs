@@ -10,7 +10,7 @@ use crate::connect;
 macro_rules! version {
     ($name:ident: $($attributes:tt)*) => {
         #[derive(Debug, PartialEq, Serialize, Deserialize, RiakObject)]
-        #[riak(bucket = "photos")]
+        #[riak(bucket = "photos", merge = newest)]
         struct $name {
             #[riak(key)]
             id: u32,
@@ -54,7 +54,7 @@ async fn an_added_index_is_filled_from_the_metadata() {
 #[tokio::test]
 async fn an_index_is_added_beside_a_member_that_is_the_value() {
     #[derive(RiakObject)]
-    #[riak(bucket = "photos")]
+    #[riak(bucket = "photos", merge = newest)]
     struct Old {
         #[riak(key)]
         id: u32,
@@ -64,7 +64,7 @@ async fn an_index_is_added_beside_a_member_that_is_the_value() {
         title: String,
     }
     #[derive(RiakObject)]
-    #[riak(bucket = "photos")]
+    #[riak(bucket = "photos", merge = newest)]
     struct New {
         #[riak(key)]
         id: u32,
@@ -105,7 +105,7 @@ async fn a_program_clears_the_member_only_if_it_declares_the_metadata() {
 #[tokio::test]
 async fn metadata_of_another_type_is_an_error_and_stays_stored() {
     #[derive(Debug, Serialize, Deserialize, RiakObject)]
-    #[riak(bucket = "photos")]
+    #[riak(bucket = "photos", merge = newest)]
     struct WithNumber {
         #[riak(key)]
         id: u32,

@@ -257,7 +257,7 @@ async fn the_type_decides_if_the_newest_sibling_has_no_terms() {
 #[tokio::test]
 async fn a_query_computes_terms_without_encoding_the_value() {
     #[derive(Deserialize, RiakObject)]
-    #[riak(bucket = "users", bucket_type = "siblings")]
+    #[riak(bucket = "users", bucket_type = "siblings", merge = newest)]
     struct ReadOnly {
         #[riak(key)]
         name: String,

@@ -4,6 +4,7 @@ mod encodings;
 mod flattened_fields;
 mod index_and_meta;
 mod indexes;
+mod lost_updates;
 mod model;
 mod nested_types;
 mod outdated_terms;
@@ -28,7 +29,7 @@ use serde::{Deserialize, Serialize};
 use crate::{connect, start_and_connect};
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, RiakObject)]
-#[riak(bucket = "users", bucket_type = "siblings")]
+#[riak(bucket = "users", bucket_type = "siblings", merge = newest)]
 struct User {
     #[riak(key)]
     name: String,

@@ -67,7 +67,7 @@ macro_rules! others_test {
         #[tokio::test]
         async fn $test() {
             #[derive(RiakObject)]
-            #[riak(bucket = "users", format = $format)]
+            #[riak(bucket = "users", format = $format, merge = newest)]
             struct Stored<T>(#[riak(key)] u64, #[riak(value)] T);
 
             let riak = connect().await;
@@ -90,7 +90,7 @@ others_test! {
 #[tokio::test]
 async fn each_nested_message_needs_its_own_unknown_fields() {
     #[derive(RiakObject)]
-    #[riak(bucket = "users", format = protobuf)]
+    #[riak(bucket = "users", format = protobuf, merge = newest)]
     struct Stored<T>(#[riak(key)] u64, #[riak(value)] T);
 
     #[derive(Default, RiakMessage)]
@@ -136,7 +136,7 @@ async fn only_a_function_calls_the_merges_inside_a_member() {
     }
 
     #[derive(Serialize, Deserialize, RiakObject)]
-    #[riak(bucket = "photos", bucket_type = "siblings")]
+    #[riak(bucket = "photos", bucket_type = "siblings", merge = newest)]
     struct Photo {
         #[riak(key)]
         id: u64,

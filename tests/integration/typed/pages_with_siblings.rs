@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 use crate::{connect, start_and_connect};
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, RiakObject)]
-#[riak(bucket = "members", bucket_type = "siblings")]
+#[riak(bucket = "members", bucket_type = "siblings", merge = newest)]
 struct Member {
     #[riak(key)]
     name: String,

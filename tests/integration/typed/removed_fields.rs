@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use crate::connect;
 
 #[derive(Clone, Serialize, Deserialize, RiakObject)]
-#[riak(bucket = "people")]
+#[riak(bucket = "people", merge = newest)]
 struct OldPerson {
     #[riak(key)]
     name: String,
@@ -21,7 +21,7 @@ struct OldPerson {
 }
 
 #[derive(Clone, Serialize, Deserialize, RiakObject)]
-#[riak(bucket = "people")]
+#[riak(bucket = "people", merge = newest)]
 struct Person {
     #[riak(key)]
     name: String,

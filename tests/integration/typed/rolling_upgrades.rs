@@ -22,7 +22,7 @@ trait Version: RiakObject<Key = String> + Debug {
 macro_rules! version {
     ($name:ident $(in $format:ident)? { $($fields:tt)* }) => {
         #[derive(Debug, Serialize, Deserialize, RiakObject)]
-        #[riak(bucket = "users" $(, format = $format)?)]
+        #[riak(bucket = "users", merge = newest $(, format = $format)?)]
         struct $name {
             #[riak(key)]
             #[serde(skip)]
@@ -521,7 +521,7 @@ async fn only_the_newest_sibling_keeps_its_undeclared_fields_and_indexes() {
 
 /// Stores a version of a message.
 #[derive(Debug, RiakObject)]
-#[riak(bucket = "books", format = protobuf)]
+#[riak(bucket = "books", format = protobuf, merge = newest)]
 struct Book<M>(#[riak(key)] String, #[riak(value)] M);
 
 #[tokio::test]

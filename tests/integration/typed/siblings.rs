@@ -2,13 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use riak_client::riak::RpbBucketProps;
 use riak_client::riak_kv::RpbContent;
-use riak_client::typed::check_merge;
+use riak_client::typed::{MergeRule, check_merge};
 use riak_client::{Fetched, Merge, RiakObject, VClock};
+use riak_testkit::Node;
 use serde::{Deserialize, Serialize};
 
-use super::{User, user};
-use crate::connect;
+use crate::{connect, start_and_connect};
 
 /// A cart that is merged field by field.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, RiakObject)]
@@ -16,8 +17,9 @@ use crate::connect;
 struct Cart {
     #[riak(key)]
     owner: String,
+    /// The sizes of each item.
     #[riak(merge = union)]
-    items: BTreeMap<String, u32>,
+    items: BTreeMap<String, BTreeSet<u32>>,
     #[riak(merge = max)]
     visits: u64,
     #[riak(merge = newest)]
@@ -49,7 +51,7 @@ fn keep_longest(newer: &mut String, older: String) {
 fn carts() -> [Cart; 2] {
     let cart = |item: &str, count: u32, visits, note: &str, comment: &str| Cart {
         owner: "ada".into(),
-        items: BTreeMap::from([("nuts".into(), count), (item.into(), 1)]),
+        items: BTreeMap::from([("nuts".into(), [count].into()), (item.into(), [1].into())]),
         visits,
         note: note.into(),
         paid: Paid([count].into()),
@@ -60,7 +62,8 @@ fn carts() -> [Cart; 2] {
 }
 
 fn check_merged_cart(merged: &Cart) {
-    let items = [("nuts", 2), ("rice", 1), ("salt", 1)].map(|(item, count)| (item.to_owned(), count));
+    let items = [("nuts", &[1, 2][..]), ("rice", &[1]), ("salt", &[1])];
+    let items = items.map(|(item, sizes)| (item.to_owned(), sizes.iter().copied().collect()));
     assert_eq!(merged.items, BTreeMap::from(items));
     assert_eq!((merged.visits, merged.note.as_str(), merged.comment.as_str()), (9, "second", "a long one"));
     assert_eq!(merged.paid, Paid([1, 2].into()));
@@ -112,7 +115,7 @@ async fn saving_without_a_clock_merges_and_leaves_no_siblings() {
     all.save(&cart).await.unwrap();
     assert_eq!(all.get("ada").await.unwrap().unwrap().items.len(), 2);
     // A second save with the same vclock creates a sibling.
-    cart.items.insert("oil".into(), 1);
+    cart.items.insert("oil".into(), [1].into());
     all.save(&cart).await.unwrap();
     assert!(matches!(all.fetch("ada").await.unwrap(), Fetched::Siblings(_)));
 }
@@ -120,9 +123,11 @@ async fn saving_without_a_clock_merges_and_leaves_no_siblings() {
 /// The vclock of one object is not valid for another one: with it, each copy would add a sibling.
 #[tokio::test]
 async fn a_copy_is_saved_without_the_clock_of_its_original() {
-    let riak = connect().await;
+    let props = RpbBucketProps::default();
+    let (_node, riak) =
+        start_and_connect(Node::builder().bucket_type("siblings", &props).bucket_type("other", &props)).await;
     let all = riak.typed::<Cart>();
-    let (copies, typed) = (all.in_bucket("copies"), all.of_type("default"));
+    let (copies, typed) = (all.in_bucket("copies"), all.of_type("other"));
     all.save(&carts()[0]).await.unwrap();
     for _ in 0..3 {
         let cart = all.get("ada").await.unwrap().unwrap();
@@ -155,18 +160,6 @@ async fn a_tombstone_among_siblings_is_not_read_as_a_value() {
     all.update("ada", |cart| cart.visits += 1).await.unwrap();
     let Fetched::Found(found) = all.fetch("ada").await.unwrap() else { panic!("the tombstone is still a sibling") };
     assert_eq!((&found.content.items, found.content.visits), (&later.items, later.visits + 1));
-}
-
-#[tokio::test]
-async fn without_a_merge_the_newest_sibling_is_returned() {
-    let riak = connect().await;
-    let users = riak.typed::<User>();
-    for age in [40, 30, 20] {
-        users.save_blindly(&user("ada", age)).await.unwrap();
-    }
-    assert_eq!(users.get("ada").await.unwrap().unwrap().age, 20);
-    users.save(&user("ada", 50)).await.unwrap();
-    assert!(matches!(users.fetch("ada").await.unwrap(), Fetched::Found(found) if found.content.age == 50));
 }
 
 /// A type that is merged as a whole.
@@ -250,11 +243,10 @@ async fn the_merge_of_a_struct_cannot_drop_the_clock() {
     assert_eq!(teams.get(7).await.unwrap().unwrap().players, [1, 3, 4].into());
 }
 
-/// The warning about an unused merge names `check_merge`, because such a merge has never run.
 #[tokio::test]
 async fn check_merge_refuses_the_merges_that_spoil_a_save() {
     #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, RiakObject)]
-    #[riak(bucket = "settings", merge)]
+    #[riak(bucket = "settings", bucket_type = "siblings", merge)]
     struct Settings {
         #[riak(key)]
         id: u64,
@@ -314,9 +306,9 @@ async fn a_merge_that_keeps_self_loses_a_concurrent_change_of_another_key() {
 }
 
 #[tokio::test]
-async fn only_a_type_with_a_merge_reads_older_siblings() {
+async fn a_type_whose_newest_sibling_wins_does_not_decode_the_others() {
     #[derive(Debug, Serialize, Deserialize, RiakObject)]
-    #[riak(bucket = "teams", bucket_type = "siblings")]
+    #[riak(bucket = "teams", bucket_type = "siblings", merge = newest)]
     struct NewestTeam {
         #[riak(key)]
         id: u64,
@@ -340,7 +332,7 @@ async fn only_a_type_with_a_merge_reads_older_siblings() {
 #[tokio::test]
 async fn the_union_of_lists_drops_older_duplicates() {
     #[derive(Serialize, Deserialize, RiakObject)]
-    #[riak(bucket = "throws")]
+    #[riak(bucket = "throws", bucket_type = "siblings")]
     struct Throws(#[riak(key)] u64, #[riak(merge = union)] Vec<u32>);
 
     let throws = connect().await.typed::<Throws>();
@@ -364,6 +356,7 @@ fn an_object_without_a_clock_keeps_the_clock_that_its_merge_takes() {
 
     let clock = VClock::from_bytes("clock");
     let mut note = Note(1, "new".into(), None);
-    note.merge_older(Note(1, "stored".into(), clock.clone()));
+    let MergeRule::Function(merge) = Note::MERGE else { panic!("a note has a merge") };
+    merge(&mut note, Note(1, "stored".into(), clock.clone()));
     assert!(clock.is_some() && note.2 == clock);
 }

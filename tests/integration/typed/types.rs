@@ -18,7 +18,7 @@ use crate::connect;
 
 /// A typical object of an application.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, RiakObject)]
-#[riak(bucket = "orders")]
+#[riak(bucket = "orders", merge = newest)]
 struct Order {
     #[riak(key)]
     id: Uuid,

@@ -12,7 +12,7 @@ use crate::connect;
 
 /// A rating, whose average is `NaN` if there are no votes. JSON has no `NaN`, and `serde_json` writes `null` instead.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, RiakObject)]
-#[riak(bucket = "ratings")]
+#[riak(bucket = "ratings", merge = newest)]
 struct Rating {
     #[riak(key)]
     product: String,

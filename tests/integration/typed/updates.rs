@@ -9,7 +9,7 @@ use riak_testkit::{ConditionalPutMode, Faults, Node, Proxy};
 use serde::{Deserialize, Serialize};
 use tokio::task::JoinSet;
 
-use crate::{block_on, connect};
+use crate::{block_on, node_address};
 
 const TASK_COUNT: u32 = 8;
 
@@ -79,27 +79,19 @@ async fn no_update_is_lost_where_siblings_are_kept() {
     assert_eq!(log.updates, (0..number_of_updates()).collect());
 }
 
-/// The manual says that the function of an update must not use up what it stores.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_function_of_an_update_runs_again_after_a_concurrent_write() {
-    let logs = connect().await.typed::<Log>();
-    let log = |name: &str, updates: &[u32]| Log { name: name.into(), updates: updates.iter().copied().collect() };
-    let stored_after = async |name: &str, add: &mut (dyn FnMut(&mut Log) + Send)| {
-        logs.save(&log(name, &[])).await.unwrap();
-        let mut runs = 0;
-        let change = |current: &mut Log| {
-            runs += 1;
-            if runs == 1 {
-                block_on(logs.save(&log(name, &[1]))).unwrap();
-            }
-            add(current);
-        };
-        logs.update(name, change).await.unwrap();
-        assert_eq!(runs, 2);
-        logs.get(name).await.unwrap().unwrap().updates
+async fn an_update_that_starts_over_returns_the_result_of_its_last_run() {
+    let address = node_address().await;
+    let [logs, other] = [(); 2].map(|()| Riak::lazy(address).unwrap().typed::<Log>());
+    let log = |updates: &[u32]| Log { name: "all".into(), updates: updates.iter().copied().collect() };
+    logs.save(&log(&[])).await.unwrap();
+    let add_and_count = |current: &mut Log| {
+        if current.updates.is_empty() {
+            block_on(other.save(&log(&[1]))).unwrap();
+        }
+        current.updates.insert(2);
+        current.updates.len()
     };
-
-    let mut new = BTreeSet::from([2]);
-    assert_eq!(stored_after("cloned", &mut |log| log.updates.extend(new.clone())).await, [1, 2].into());
-    assert_eq!(stored_after("used up", &mut |log| log.updates.append(&mut new)).await, [1].into());
+    assert_eq!(logs.update_returning("all", add_and_count).await.unwrap(), 2);
+    assert_eq!(logs.get("all").await.unwrap().unwrap().updates, [1, 2].into());
 }

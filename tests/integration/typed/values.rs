@@ -415,7 +415,7 @@ async fn a_derived_message_is_stored_in_a_member_of_an_object() {
     }
 
     #[derive(Clone, Default, RiakObject)]
-    #[riak(bucket = "birds", format = protobuf)]
+    #[riak(bucket = "birds", format = protobuf, merge = newest)]
     struct Bird {
         #[riak(key)]
         ring: String,

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use riak_client::{Counter, MapUpdate, RiakMap};
 
 use super::Profile;
-use crate::{block_on, connect};
+use crate::{another_client, block_on, connect};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn edits_of_different_parts_are_all_kept() {
@@ -58,7 +58,7 @@ async fn two_copies_of_a_counter_add_up_unless_they_are_registers() {
     };
     // Another device places the same order between the read and the update of this edit.
     let concurrent_order = |read: &mut Cart| {
-        block_on(cart.edit(order)).unwrap();
+        block_on(another_client(&riak).typed_map("carts", "ada").edit(order)).unwrap();
         order(read);
     };
     cart.edit(concurrent_order).await.unwrap();

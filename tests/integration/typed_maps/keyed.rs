@@ -8,7 +8,7 @@ use riak_client::typed::{MapValue, check_map_round_trip};
 use riak_client::{Counter, DataType, MapUpdate};
 
 use super::Address;
-use crate::{block_on, connect};
+use crate::{another_client, block_on, connect};
 
 type Roster = BTreeMap<String, String>;
 
@@ -43,7 +43,8 @@ async fn concurrent_edits_are_merged() {
     let cart = riak.typed_map::<HashMap<u32, Counter>>("carts", "ada");
     let add = |cart: &mut HashMap<u32, Counter>, product| *cart.entry(product).or_default() += 1;
     let edit = cart.edit(|mine| {
-        block_on(cart.edit(|other| [1, 2].into_iter().for_each(|product| add(other, product)))).unwrap();
+        let add_both = |other: &mut _| [1, 2].into_iter().for_each(|product| add(other, product));
+        block_on(another_client(&riak).typed_map("carts", "ada").edit(add_both)).unwrap();
         add(mine, 1);
     });
     edit.await.unwrap();

@@ -9,7 +9,7 @@ use riak_client::riak_dt::{MapEntry, MapUpdate};
 use riak_client::typed::{MapValue, ValueFault};
 use riak_client::{Counter, RiakMap};
 
-use crate::{block_on, connect};
+use crate::{another_client, block_on, connect};
 
 #[derive(Clone, Debug, Default, PartialEq, RiakMap)]
 struct Folder<T> {
@@ -33,7 +33,7 @@ async fn concurrent_edits_of_a_tree_are_merged() {
         root.children.entry("a".into()).or_default().children.entry("b".into()).or_default().note += 1;
     };
     let edit = root.edit(|mine| {
-        block_on(root.edit(visit)).unwrap();
+        block_on(another_client(&riak).typed_map("folders", "root").edit(visit)).unwrap();
         visit(mine);
     });
     edit.await.unwrap();

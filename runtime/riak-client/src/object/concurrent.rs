@@ -22,10 +22,9 @@ pub enum ConcurrentWrites {
     Refused,
     /// All writes succeed, but only the last value is kept.
     ///
-    /// The default bucket type does this. On `OpenRiak` 3.4, an operator can protect conditional writes, such as
-    /// [`Objects::update`](crate::Objects::update), with the setting `conditional_put_mode = prefer_token`. Clients
-    /// cannot see this setting, and it protects only while three different nodes of the object's preference list are
-    /// up. It may keep these writes out of real-time replication; we do not know which releases are affected.
+    /// The default bucket type does this. Updates refuse such a bucket, unless the program says that the last write may
+    /// win. They do so even with the setting `conditional_put_mode = prefer_token` of `OpenRiak` 3.4, because clients
+    /// cannot see it, and it does not protect every write.
     Overwritten,
 }
 

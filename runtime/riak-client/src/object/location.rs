@@ -8,6 +8,9 @@ use riak_runtime::Blob;
 
 use crate::riak_kv::{RpbContent, RpbDelReq, RpbGetReq, RpbPutReq};
 
+/// The name of the default bucket type.
+pub(super) const DEFAULT_TYPE: &[u8] = b"default";
+
 /// The address of an object: bucket type, bucket and key. Each is bytes and need not be text.
 ///
 /// ```
@@ -47,6 +50,11 @@ impl Location {
     #[must_use]
     pub fn bucket_type(&self) -> Option<&Blob> {
         self.bucket_type.as_ref()
+    }
+
+    /// Returns the name of the bucket type, also for the default bucket type.
+    pub(super) fn type_name(&self) -> &[u8] {
+        self.bucket_type.as_deref().unwrap_or(DEFAULT_TYPE)
     }
 
     /// Returns the bucket.

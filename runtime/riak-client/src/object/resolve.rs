@@ -25,6 +25,12 @@ use crate::riak_kv::RpbContent;
 pub trait Resolve {
     /// Merges two or more siblings into one value. None of the siblings is a tombstone.
     fn resolve(&self, siblings: Vec<RpbContent>) -> RpbContent;
+
+    /// Reports whether the last of concurrent writes may win, so that updates need no bucket that keeps siblings.
+    #[doc(hidden)]
+    fn accepts_lost_writes(&self) -> bool {
+        false
+    }
 }
 
 impl<F: Fn(Vec<RpbContent>) -> RpbContent> Resolve for F {
@@ -33,15 +39,20 @@ impl<F: Fn(Vec<RpbContent>) -> RpbContent> Resolve for F {
     }
 }
 
-/// Keeps the value with the latest timestamp, by the system clocks of the nodes, and discards the other siblings. Where
-/// each change counts, merge siblings with a function of your own. If two values were written in the same microsecond,
-/// the greater value is kept, compared byte by byte.
+/// Keeps the value with the latest timestamp, by the system clocks of the nodes, and discards the other siblings. If two
+/// values were written in the same microsecond, the greater value is kept, compared byte by byte.
+///
+/// This resolver says that of concurrent writes, the last may win. So updates with it work in any bucket.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Newest;
 
 impl Resolve for Newest {
     fn resolve(&self, siblings: Vec<RpbContent>) -> RpbContent {
         siblings.into_iter().max_by(by_write_time).unwrap_or_default()
+    }
+
+    fn accepts_lost_writes(&self) -> bool {
+        true
     }
 }
 

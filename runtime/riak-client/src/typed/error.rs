@@ -38,6 +38,9 @@ pub enum ObjectError {
     NotFound(Location),
     /// An object that should be created exists already.
     Exists(Location),
+    /// The object has several values, which were written concurrently, and its type has no merge. Nothing was written.
+    /// [`Typed::resolve`](super::Typed::resolve) replaces them.
+    Siblings(Location),
     /// The object cannot be read as the program's type, or the value cannot be written.
     Value(Box<ValueError>),
 }
@@ -117,6 +120,12 @@ impl ObjectError {
         }
     }
 
+    /// Reports whether the time ran out: see [`CallError::is_timeout`].
+    #[must_use]
+    pub fn is_timeout(&self) -> bool {
+        self.call_error().is_some_and(CallError::is_timeout)
+    }
+
     /// Explains that an object was not stored because its type could not read it back.
     pub(crate) fn explain_not_stored(mut self) -> Self {
         if let Self::Value(error) = &mut self {
@@ -161,12 +170,19 @@ impl fmt::Display for ObjectError {
             Self::Call(error) => error.fmt(f),
             Self::NotFound(location) => write!(f, "there is no object {}", Excerpt(location)),
             Self::Exists(location) => write!(f, "there is an object {} already", Excerpt(location)),
+            Self::Siblings(location) => write!(
+                f,
+                "{} has siblings, which are concurrent writes, and its type has no merge: combine them with `resolve`, \
+                 give each member a `#[riak(merge = …)]`, or, if the last write may win, write \
+                 `#[riak(merge = newest)]` before the struct",
+                Excerpt(location)
+            ),
             Self::Value(error) => error.fmt(f),
         }
     }
 }
 
-riak_runtime::debug_as_text! { ObjectError: Call(error) NotFound(location) Exists(location) Value(error) }
+riak_runtime::debug_as_text! { ObjectError: Call(error) NotFound(location) Exists(location) Siblings(location) Value(error) }
 
 // `source` returns `None`, since the text of this error includes the text of its cause.
 impl std::error::Error for ObjectError {}

@@ -1,24 +1,35 @@
 //! [`Merge`]: merges siblings, which are concurrent writes of an object.
 //!
 //! Invariant: merges are idempotent: merging a sibling twice changes nothing. All clients merge siblings in the same
-//! order, from the newest to the oldest, on which the union of maps and lists depends.
+//! order, from the newest to the oldest, on which the union of lists depends.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet, btree_map, hash_map};
 use std::fmt;
 use std::hash::{BuildHasher, Hash};
 
+/// What becomes of the siblings of an object, which are concurrent writes. The derive's attribute
+/// [`merge`](macro@crate::RiakObject#merge) selects the rule.
+#[derive(Debug)]
+#[non_exhaustive]
+pub enum MergeRule<T> {
+    /// Siblings are the error [`ObjectError::Siblings`](super::ObjectError::Siblings).
+    None,
+    /// The newest sibling wins, by the system clocks of the nodes. Such a type can be updated in any bucket.
+    Newest,
+    /// The function merges an older value into a newer one, as [`Merge::merge`] does.
+    Function(fn(&mut T, T)),
+}
+
 /// A type whose siblings, which are concurrent writes, can be merged.
 ///
-/// `merge` is called only if the object's struct, or a direct member of it, has `#[riak(merge)]`. For a nested value, as in an
-/// `Option<T>`, give the member `merge = your_function`, and call `merge` there.
+/// `#[riak(merge)]` before a struct or a member selects this merge, and the [union](Union) of a map calls it for the values.
+/// For the value in an `Option`, give the member `merge = your_function`. Collections are merged by their union.
 ///
 /// Siblings are merged from the newest to the oldest. Merging a sibling again must change nothing. The result should not depend
 /// on the order either, because the clocks of the nodes decide which sibling is the newest. [`check_merge`] tests both.
 ///
-/// If a merge cannot rank two values, such as equal times or two values for one key of a map, it should keep `self`: the newer
-/// sibling, or the object that is being saved. All clients sort siblings alike, so they still agree, but **the other sibling's
-/// value is lost**. In a map, that happens even if the siblings have changed different keys, so a map whose values change
-/// concurrently belongs in a [Riak map](crate::RiakMap).
+/// If a merge cannot rank two values, such as two with equal times, it should keep `self`: the newer sibling, or the object
+/// that is being saved. All clients sort siblings alike, so they still agree, but the other sibling's value is lost.
 ///
 /// `check_merge` refuses a tie between two values whichever value is kept. So make sure that your merge keeps `self`, and leave
 /// only the ties out of the test.
@@ -45,6 +56,7 @@ use std::hash::{BuildHasher, Hash};
     message = "`{Self}` has no merge",
     label = "`merge` needs one",
     note = "for a type of your own, write `impl riak_client::Merge for {Self}`",
+    note = "the `union` of a map merges its values: for counts or texts that change concurrently, use `#[derive(RiakMap)]`",
     note = "or remove this `merge`, and say at each member how it is merged: `#[riak(merge = union)]`, `merge = max`, \
             `merge = newest`, or `merge = combine`, with your own `fn combine(newer: &mut T, older: T)`"
 )]
@@ -61,14 +73,15 @@ pub trait Merge {
 /// An older element is added unless the collection already has an equal one. So an element that only one sibling has removed
 /// is restored, and a `Vec` can lose duplicates: a `save` of `[7]` over `[5, 5, 5]` gives `[7, 5]`.
 ///
-/// A map keeps all keys, with the values of the newest sibling that has them. So of concurrent changes of values, even of
-/// different keys, only those of one sibling are kept: store such a map as a [Riak map](crate::RiakMap).
+/// A map keeps all keys, and merges the values of a key that both siblings have. So its values have to implement [`Merge`], as
+/// sets do. A map of counts or of texts has no union, because siblings do not show which of two values was changed: store
+/// it as a [Riak map](crate::RiakMap).
 ///
 /// Use a set or a map for more than a thousand elements. A `Vec` compares each element with all others, which blocks the
 /// thread for seconds with tens of thousands of elements.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` has no union",
-    label = "neither a set nor a map nor a `Vec`",
+    label = "neither a set nor a `Vec`, nor a map whose values have a merge",
     note = "to combine the values, write `merge = combine`, with your own `fn combine(newer: &mut {Self}, older: {Self})`",
     note = "to keep the value of only one sibling, write `merge = max` or `merge = newest`"
 )]
@@ -90,20 +103,24 @@ impl<T: Eq + Hash, S: BuildHasher> Union for HashSet<T, S> {
     }
 }
 
-/// If both maps have a key, the value of the newer sibling is kept, even if only the older sibling has changed it.
-impl<K: Ord, V> Union for BTreeMap<K, V> {
+impl<K: Ord, V: Merge> Union for BTreeMap<K, V> {
     fn unite(&mut self, older: Self) {
         for (key, value) in older {
-            self.entry(key).or_insert(value);
+            match self.entry(key) {
+                btree_map::Entry::Occupied(newer) => Merge::merge(newer.into_mut(), value),
+                btree_map::Entry::Vacant(entry) => _ = entry.insert(value),
+            }
         }
     }
 }
 
-/// If both maps have a key, the value of the newer sibling is kept, even if only the older sibling has changed it.
-impl<K: Eq + Hash, V, S: BuildHasher> Union for HashMap<K, V, S> {
+impl<K: Eq + Hash, V: Merge, S: BuildHasher> Union for HashMap<K, V, S> {
     fn unite(&mut self, older: Self) {
         for (key, value) in older {
-            self.entry(key).or_insert(value);
+            match self.entry(key) {
+                hash_map::Entry::Occupied(newer) => Merge::merge(newer.into_mut(), value),
+                hash_map::Entry::Vacant(entry) => _ = entry.insert(value),
+            }
         }
     }
 }
@@ -118,6 +135,18 @@ impl<T: PartialEq> Union for Vec<T> {
         }
     }
 }
+
+macro_rules! merge_by_union {
+    ($($Collection:ident<$($Parameter:ident),+>)+) => {$(
+        impl<$($Parameter),+> Merge for $Collection<$($Parameter),+> where Self: Union {
+            fn merge(&mut self, other: Self) {
+                self.unite(other);
+            }
+        }
+    )+};
+}
+
+merge_by_union!(BTreeSet<T> HashSet<T, S> Vec<T> BTreeMap<K, V> HashMap<K, V, S>);
 
 /// Keeps the greater value: `#[riak(merge = max)]`.
 pub fn max<T: Ord>(newer: &mut T, older: T) {
@@ -214,10 +243,14 @@ mod tests {
     }
 
     #[test]
-    fn unions_have_all_elements_and_the_newer_values() {
-        let mut newer = BTreeMap::from([("a", 1), ("b", 1)]);
-        union(&mut newer, BTreeMap::from([("b", 2), ("c", 2)]));
-        assert_eq!(newer, BTreeMap::from([("a", 1), ("b", 1), ("c", 2)]));
+    fn unions_have_all_elements_and_merge_the_values_of_maps() {
+        // Each sibling has changed another key.
+        let (newer, older) = ([("a", vec![1, 2]), ("b", vec![1])], [("a", vec![1]), ("b", vec![1, 3]), ("c", vec![4])]);
+        let expected = [("a", vec![1, 2]), ("b", vec![1, 3]), ("c", vec![4])];
+        let (mut ordered, mut hashed) = (BTreeMap::from(newer.clone()), HashMap::from(newer));
+        union(&mut ordered, older.clone().into());
+        union(&mut hashed, older.into());
+        assert_eq!((ordered, hashed), (expected.clone().into(), expected.into()));
         let mut list = vec!["b", "a"];
         union(&mut list, vec!["a", "c"]);
         assert_eq!(list, ["b", "a", "c"]);

@@ -10,7 +10,7 @@ use riak_runtime::Blob;
 
 use super::format::{self, Format};
 use super::term::{RiakTerm, Terms, check_term, read_key};
-use super::{Typed, ValueFault};
+use super::{MergeRule, Typed, ValueFault};
 use crate::riak::RpbPair;
 use crate::riak_kv::RpbContent;
 use crate::{Location, VClock};
@@ -34,8 +34,8 @@ pub trait RiakObject: Sized + Send + 'static {
     /// The bucket type, unless [`Typed::of_type`] names another one; `None` is the default type.
     const BUCKET_TYPE: Option<&'static str> = None;
 
-    /// Whether siblings are merged. If not, the newest sibling is used.
-    const MERGES: bool = false;
+    /// How siblings are merged.
+    const MERGE: MergeRule<Self> = MergeRule::None;
 
     /// Returns the key.
     fn key(&self) -> &Self::Key;
@@ -61,11 +61,6 @@ pub trait RiakObject: Sized + Send + 'static {
 
     /// Clears the fields that Riak sets, such as the clock, because they describe a value that has been replaced.
     fn forget_read(&mut self) {}
-
-    /// Merges a sibling that was written before this value.
-    fn merge_older(&mut self, older: Self) {
-        drop(older);
-    }
 }
 
 /// The content of an object to be written: see [`RiakObject::write_to`].

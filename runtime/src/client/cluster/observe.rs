@@ -160,7 +160,8 @@ fn outcome(result: Result<usize, &CallError>) -> &'static str {
             | CallError::UnexpectedCode { .. }
             | CallError::Alternative(_)
             | CallError::Misconfigured { .. }
-            | CallError::Tried(_) => "bad_answer",
+            | CallError::Tried(_)
+            | CallError::Operation { .. } => "bad_answer",
         },
     }
 }

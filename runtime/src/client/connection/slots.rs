@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 use super::connection_config::ConnectionConfig;
 use crate::Frame;
 use crate::client::error::{CallError, NotSent};
-use crate::client::outgoing::{EncodedRequest, Outgoing};
+use crate::client::outgoing::{CancelGuard, EncodedRequest, Outgoing};
 use crate::client::queue::{Queue, QueueLimits};
 
 /// The index of a call's slot.
@@ -31,6 +31,7 @@ pub(crate) struct Slot {
     pub(crate) state: SlotState,
     /// The request without its message.
     pub(crate) request: Outgoing<'static>,
+    pub(crate) cancel_guard: Option<CancelGuard>,
     /// Responses that the caller has not taken yet.
     pub(crate) frames: VecDeque<Frame>,
     /// The size of `frames` in bytes, counted for streams only.
@@ -69,6 +70,7 @@ impl Slot {
         Self {
             state: SlotState::Free,
             request: request.without_message(),
+            cancel_guard: request.cancel_guard.cloned(),
             frames,
             buffered: 0,
             has_begun: false,

@@ -5,7 +5,7 @@
 
 use std::time::{Duration, Instant};
 
-use super::{Body, Outgoing};
+use super::{Body, CancelGuard, Outgoing};
 use crate::client::timing::{CallKind, TimeoutField};
 use crate::operation::{IntegerEncoding, Mode};
 use crate::wire::{FIXED32, FIXED64, VARINT};
@@ -40,12 +40,13 @@ impl Outgoing<'_> {
     pub(in crate::client) fn encode_for_queue(&self) -> Result<Box<EncodedRequest>, FrameError> {
         let mut frame = WriteBuffer::new();
         self.encode_with(&mut frame, |_| ())?;
-        Ok(Box::new(EncodedRequest { request: self.without_message(), frame, timeout_field: self.timeout_field() }))
+        let (timeout_field, cancel_guard) = (self.timeout_field(), self.cancel_guard.cloned());
+        Ok(Box::new(EncodedRequest { request: self.without_message(), frame, timeout_field, cancel_guard }))
     }
 
-    /// Returns the request's properties without its message.
+    /// Returns the request's properties without its message and its guard.
     pub(in crate::client) fn without_message(&self) -> Outgoing<'static> {
-        Outgoing { body: Body::Empty, retry: self.retry(), ..*self }
+        Outgoing { body: Body::Empty, retry: self.retry(), cancel_guard: None, ..*self }
     }
 
     fn encode_with(&self, out: &mut WriteBuffer, push_more: impl FnOnce(&mut Fields)) -> Result<(), FrameError> {
@@ -83,12 +84,13 @@ pub(in crate::client) struct EncodedRequest {
     request: Outgoing<'static>,
     frame: WriteBuffer,
     pub(super) timeout_field: TimeoutField,
+    cancel_guard: Option<CancelGuard>,
 }
 
 impl EncodedRequest {
     /// Returns the request. Encoding it adds the timeout for the server.
     pub(in crate::client) fn outgoing(&self) -> Outgoing<'_> {
-        Outgoing { body: Body::Queued(self), ..self.request }
+        Outgoing { body: Body::Queued(self), cancel_guard: self.cancel_guard.as_ref(), ..self.request }
     }
 
     /// Limits how long the server waits for replicas in a second read.

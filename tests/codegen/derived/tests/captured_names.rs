@@ -159,7 +159,7 @@ mod declarations {
     }
 
     #[derive(Debug, PartialEq, RiakObject)]
-    #[riak(bucket = "visits", format = protobuf)]
+    #[riak(bucket = "visits", format = protobuf, merge = newest)]
     pub(super) struct Visit {
         #[riak(key)]
         pub(super) key: Address,
@@ -212,7 +212,8 @@ fn a_function_of_the_user_may_have_the_name_of_a_variable() {
     }
 
     let mut span = Span { id: [1, 1], ends: (2, 3) };
-    riak_client::RiakObject::merge_older(&mut span, Span { id: [1, 1], ends: (1, 2) });
+    let riak_client::typed::MergeRule::Function(merge) = <Span as riak_client::RiakObject>::MERGE else { panic!() };
+    merge(&mut span, Span { id: [1, 1], ends: (1, 2) });
     assert_eq!(span.ends, (1, 3));
 }
 

@@ -45,7 +45,7 @@ mod strict {
 
     /// The generated queries of this type are never called.
     #[derive(Debug, Default, Serialize, Deserialize, RiakObject)]
-    #[riak(bucket = "users")]
+    #[riak(bucket = "users", merge = newest)]
     struct User {
         #[riak(key)]
         name: String,
@@ -200,7 +200,7 @@ mod strict {
         struct Marked<T, M>(T, PhantomData<M>);
 
         #[derive(Clone, Debug, Default, PartialEq, RiakObject)]
-        #[riak(bucket = "prices", format = protobuf)]
+        #[riak(bucket = "prices", format = protobuf, merge = newest)]
         struct Offer<T: RiakTerm + Default = Blob> {
             #[riak(key)]
             id: T,

@@ -12,12 +12,13 @@ mod forbidden;
 mod generics;
 mod json;
 mod macros;
+mod merges;
 mod objects;
 mod operations;
 mod own_constants;
 mod qualified_paths;
 mod self_type;
-mod unused_merges;
+
 mod unusual_declarations;
 mod upstream_errors;
 

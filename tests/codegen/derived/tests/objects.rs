@@ -1,7 +1,7 @@
 //! Declarations of objects and terms compile without a warning if they have type parameters, belong to another crate,
 //! or use names that the derive uses itself.
 
-use riak_client::typed::MapValue;
+use riak_client::typed::{MapValue, MergeRule};
 use riak_client::{Riak, RiakMap, RiakObject, RiakTerm};
 
 /// The exports of a crate with strict lints.
@@ -63,12 +63,12 @@ pub mod exported {
     #[riak(bucket = "envelopes")]
     pub struct Envelope<C, K: std::fmt::Debug = u64, const N: usize = 3>
     where
-        C: Clone,
+        C: Clone + PartialEq,
     {
         #[riak(key)]
         id: K,
         #[riak(merge = union)]
-        contents: HashMap<String, C>,
+        contents: HashMap<String, Vec<C>>,
     }
 
     /// Returns the content with a name.
@@ -76,7 +76,7 @@ pub mod exported {
     /// # Errors
     ///
     /// Fails if the envelope has no content with this name.
-    pub fn content<C: Clone>(envelope: &Envelope<C>, name: &str) -> Result<C> {
+    pub fn content<C: Clone + PartialEq>(envelope: &Envelope<C>, name: &str) -> Result<Vec<C>> {
         envelope.contents.get(name).cloned().ok_or_else(|| format!("there is no {name}"))
     }
 }
@@ -136,13 +136,13 @@ fn declarations_of_other_modules_are_used_without_imports() {
     async fn queries(riak: &Riak) {
         let users: UserObjects = riak.typed::<User>();
         let _ = (users.by_type(Kind::Customer), users.by_last_seen(..5));
-        if let Ok(Some(envelope)) = riak.typed::<Envelope<Vec<u8>>>().get(5).await {
+        if let Ok(Some(envelope)) = riak.typed::<Envelope<u8>>().get(5).await {
             assert_eq!(content(&envelope, "letter"), Ok(vec![1]));
         }
     }
     let _ = queries;
     assert_eq!((User::BUCKET, User::BUCKET_TYPE), ("users", None));
-    assert_eq!((User::MERGES, Envelope::<u8>::MERGES), (false, true));
+    assert!(matches!((User::MERGE, Envelope::<u8>::MERGE), (MergeRule::None, MergeRule::Function(_))));
     assert_eq!(User::new("ada").key(), "ada");
     assert_eq!(Wrapped::from_term(&Wrapped(7_u8).to_term()).unwrap(), Wrapped(7_u8));
     assert_eq!(KeyOf::<User>::from_term(&"7".into()).unwrap().to_term(), "7");

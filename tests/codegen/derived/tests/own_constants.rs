@@ -90,7 +90,7 @@ macro_rules! declare_and_test {
         }
 
         #[derive(Clone, Debug, Default, PartialEq, RiakObject)]
-        #[riak(bucket = "items", bucket_type = "accounts", format = protobuf)]
+        #[riak(bucket = "items", bucket_type = "accounts", format = protobuf, merge = newest)]
         struct Stored {
             #[riak(key)]
             id: Id,
@@ -137,7 +137,7 @@ macro_rules! with_names_of_constants {
     ($add:ident: $($ty:ty),*) => {$(
         $add! {
             $ty: NAME BEHIND BUCKET BUCKET_TYPE CODE CONTENT_TYPE DECLARATION DECLARED_VALUES DEFAULT_IS_NOTHING
-            DESCRIPTION FIELD FIELDS FLAGS KIND LEAST MARKS MEMBERS MERGES NUMBERS OPERATION ORDER SEVERAL
+            DESCRIPTION FIELD FIELDS FLAGS KIND LEAST MARKS MEMBERS MERGE NUMBERS OPERATION ORDER SEVERAL
             ONEOF_0_TAGS TABLE TYPE
         }
     )*};

@@ -59,9 +59,9 @@ struct MembersWithoutMerge {
     //~| NOTE: to keep the value of only one sibling
     count: u32,
     #[riak(merge)]
-    //~^ ERROR: `Vec<String>` has no merge
+    //~^ ERROR: `String` has no merge
     //~| NOTE: or remove this `merge`, and say at each member how it is merged: `#[riak(merge = union)]`, `merge = max`
-    items: Vec<String>,
+    note: String,
 }
 
 #[derive(Serialize, Deserialize, RiakObject)]

@@ -7,7 +7,7 @@ mod deprecated_members {
     use serde::{Deserialize, Serialize};
 
     #[derive(Serialize, Deserialize, RiakObject)]
-    #[riak(bucket = "users")]
+    #[riak(bucket = "users", merge = newest)]
     pub struct User {
         #[riak(key)]
         pub name: String,

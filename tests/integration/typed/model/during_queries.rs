@@ -20,7 +20,7 @@ const RANGE: RangeInclusive<u8> = 10..=89;
 const PAGE_SIZE: usize = 20;
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, RiakObject)]
-#[riak(bucket = "posts-of-model", bucket_type = "siblings")]
+#[riak(bucket = "posts-of-model", bucket_type = "siblings", merge = newest)]
 struct Post {
     #[riak(key)]
     id: u32,

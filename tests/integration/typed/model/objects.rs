@@ -343,11 +343,6 @@ fn siblings_of_which_the_newest_wins() {
 }
 
 #[test]
-fn a_type_with_a_merge_in_a_bucket_without_siblings() {
-    check::<true>("plain");
-}
-
-#[test]
-fn a_type_without_a_merge_in_a_bucket_without_siblings() {
+fn a_type_whose_newest_write_wins_in_a_bucket_without_siblings() {
     check::<false>("plain");
 }

@@ -5,14 +5,14 @@ use std::collections::{BTreeSet, HashSet};
 
 use chrono::{DateTime, NaiveDate, NaiveDateTime, Utc};
 use fastrand::Rng;
-use riak_client::typed::{ObjectReader, ObjectWriter, ValueFault};
+use riak_client::typed::{MergeRule, ObjectReader, ObjectWriter, ValueFault};
 use riak_client::{Blob, RiakObject, RiakTerm, Typed, VClock};
 use rust_decimal::Decimal;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, RiakObject)]
-#[riak(bucket = "orders")]
+#[riak(bucket = "orders", merge = newest)]
 pub(super) struct Order {
     #[riak(key)]
     pub(super) id: u32,
@@ -146,6 +146,11 @@ impl<const MERGES: bool> Stored<MERGES> {
     pub(super) fn into_order(self) -> Order {
         Order { clock: None, ..self.0 }
     }
+
+    fn merge(&mut self, older: Self) {
+        let MergeRule::Function(merge) = Order::MERGE else { panic!("an order has merges") };
+        merge(&mut self.0, older.0);
+    }
 }
 
 impl<const MERGES: bool> RiakObject for Stored<MERGES> {
@@ -153,7 +158,7 @@ impl<const MERGES: bool> RiakObject for Stored<MERGES> {
     type Objects<C> = Box<Typed<Self, C>>;
 
     const BUCKET: &'static str = Order::BUCKET;
-    const MERGES: bool = MERGES;
+    const MERGE: MergeRule<Self> = if MERGES { MergeRule::Function(Self::merge) } else { MergeRule::Newest };
 
     fn key(&self) -> &u32 {
         self.0.key()
@@ -175,9 +180,5 @@ impl<const MERGES: bool> RiakObject for Stored<MERGES> {
 
     fn forget_read(&mut self) {
         self.0.forget_read();
-    }
-
-    fn merge_older(&mut self, older: Self) {
-        self.0.merge_older(older.0);
     }
 }

@@ -1,7 +1,7 @@
-//! The check for an unused `impl Merge` changes no result, and causes no error or warning in unusual declarations. The
-//! warnings themselves are in `tests/codegen/misuse`.
+//! The merge that the attributes select, and merges in declarations whose names could be captured.
 #![deny(warnings)]
 
+use riak_client::typed::MergeRule;
 use riak_client::{Merge, RiakObject};
 use serde::{Deserialize, Serialize};
 
@@ -15,10 +15,9 @@ impl Merge for Count {
 }
 
 #[test]
-fn an_unused_merge_is_still_not_called() {
+fn only_a_merge_that_an_attribute_selects_is_called() {
     #[derive(Serialize, Deserialize, RiakObject)]
-    #[allow(unfulfilled_lint_expectations)]
-    #[riak(bucket = "stations")]
+    #[riak(bucket = "stations", merge = newest)]
     struct Station {
         #[riak(key)]
         id: u64,
@@ -35,42 +34,9 @@ fn an_unused_merge_is_still_not_called() {
 
     let station = |count| Station { id: 1, unselected: Count(count), selected: Count(count) };
     let mut newer = station(1);
-    newer.merge_older(station(2));
+    let MergeRule::Function(merge) = Station::MERGE else { panic!("a member has a merge") };
+    merge(&mut newer, station(2));
     assert_eq!((newer.unselected, newer.selected), (Count(1), Count(2)));
-}
-
-#[allow(dead_code, reason = "the types are only declared")]
-mod unusual_members {
-    use riak_client::RiakObject;
-    use serde::{Deserialize, Serialize};
-
-    #[derive(Serialize, Deserialize, RiakObject)]
-    #[riak(bucket = "trees")]
-    struct Tree {
-        #[riak(key)]
-        id: u64,
-        parent: Option<Box<Tree>>,
-        children: Vec<Self>,
-        #[cfg(any())]
-        absent: super::Count,
-    }
-
-    #[derive(Clone, Copy, Serialize, Deserialize, RiakObject)]
-    #[repr(C, packed)]
-    #[riak(bucket = "packed")]
-    struct Packed {
-        #[riak(key)]
-        id: u8,
-        unaligned: u64,
-    }
-
-    #[derive(Serialize, Deserialize, RiakObject)]
-    #[riak(bucket = "generic")]
-    struct Generic<T> {
-        #[riak(key)]
-        id: u64,
-        content: T,
-    }
 }
 
 #[allow(dead_code, non_camel_case_types, reason = "the items exist only to capture names")]
@@ -78,32 +44,20 @@ mod same_names {
     use riak_client::RiakObject;
     use serde::{Deserialize, Serialize};
 
-    mod core {}
-    struct object;
-    struct discriminant;
-    struct _never_called;
-    struct MergeProbe;
+    struct newer_sibling;
+    struct MergeRule;
 
-    trait NoMerge {
-        fn of() {}
-        fn index(&self) {}
-        fn deref(&self) {}
+    fn older_sibling(newer: &mut u32, older: u32) {
+        *newer |= older;
     }
-
-    impl<T: ?Sized> NoMerge for T {}
-
-    /// Is not `riak_client::Merge`.
-    trait Merge {}
-
-    impl<T> Merge for T {}
 
     #[derive(Serialize, Deserialize, RiakObject)]
     #[riak(bucket = "users")]
     struct User {
         #[riak(key)]
         id: u64,
-        object: u32,
-        discriminant: Option<u32>,
+        #[riak(merge = older_sibling)]
+        flags: u32,
     }
 }
 

@@ -1,0 +1,229 @@
+//! [`Objects::update`]: reads an object, changes it, and writes it if it has not changed since the read.
+//!
+//! An update locks its key, and then makes *rounds*, each of which is a read and a conditional put. It starts another
+//! round after a *conflict*, which is a put that Riak refuses because another client has written first.
+//!
+//! Invariant: no round follows a put that may have been applied, so a change is never applied twice.
+
+use riak_runtime::client::{Call, CallError, Excerpt, NotSent, ServerErrorKind};
+
+use super::{BucketCheck, Fetched, Location, Objects, Resolve, TypeKind, backoff, internal};
+use crate::riak_kv::{RpbContent, RpbGetReq, RpbPutReq};
+
+/// The result of a change.
+pub(crate) struct Changed<R> {
+    /// What to store; `None` if nothing is written.
+    pub(crate) content: Option<RpbContent>,
+    /// What the update returns if this round is its last.
+    pub(crate) result: R,
+}
+
+impl<C: Call> Objects<'_, C> {
+    /// Reads an object, changes it, and writes it if it has not changed since the read.
+    ///
+    /// If another client has changed, created or deleted the object meanwhile, the update starts over with the present
+    /// value, so `change` can run several times. Returns its last result.
+    ///
+    /// `change` gets the present value, or `None` if there is none, and returns the value to store. This also replaces
+    /// the content type, metadata and secondary indexes: start from the present value to keep them. If `change` returns
+    /// `None`, nothing is written, not even siblings that were resolved. `resolve` is called only if there are siblings.
+    ///
+    /// The bucket has to keep siblings or be strongly consistent, unless `resolve` is [`Newest`](crate::Newest): see
+    /// [`Objects`].
+    ///
+    /// # Errors
+    ///
+    /// Fails if a call fails. The write may have been applied: see [`CallError::may_have_been_applied`]. In these cases,
+    /// nothing is written:
+    ///
+    /// - Other writers were first 32 times in a row, which takes about a second. The error
+    ///   [is](CallError::is) [`ServerErrorKind::ConditionFailed`], or in a strongly consistent bucket type
+    ///   [`ServerErrorKind::Conflict`].
+    /// - The time ran out while other writers were first. [`CallError::is_timeout`] is then true.
+    /// - The bucket is refused. The [cause](CallError::cause) is [`CallError::Misconfigured`].
+    /// - The object is a data type, or would become one. The error is [`NotSent::Refused`].
+    ///
+    /// # Panics
+    ///
+    /// Panics outside of a tokio runtime with timers, if the update has to wait or to start over.
+    pub async fn update(
+        self,
+        location: &Location,
+        resolve: &(impl Resolve + ?Sized),
+        change: impl Fn(Option<RpbContent>) -> Option<RpbContent>,
+    ) -> Result<Option<RpbContent>, CallError> {
+        self.try_update(location, resolve, move |found| Ok(change(found))).await
+    }
+
+    /// Does the same as [`Objects::update`] with a change that can fail, for example because the present value is
+    /// invalid. If it fails, nothing is written.
+    ///
+    /// ```no_run
+    /// # async fn example(riak: riak_client::Riak) -> Result<(), Box<dyn std::error::Error>> {
+    /// use riak_client::{Location, Newest};
+    ///
+    /// let email = Location::new("emails", "alice");
+    /// riak.objects()
+    ///     .try_update(&email, &Newest, |found| {
+    ///         let mut content = found.ok_or("there is no email address")?;
+    ///         content.value = content.value.to_str()?.trim().to_owned().into();
+    ///         Ok::<_, Box<dyn std::error::Error>>(Some(content))
+    ///     })
+    ///     .await?;
+    /// # Ok(())
+    /// # }
+    /// ```
+    ///
+    /// # Errors
+    ///
+    /// Fails as [`Objects::update`] does, and with the error of `change`.
+    ///
+    /// # Panics
+    ///
+    /// Panics as [`Objects::update`] does.
+    pub async fn try_update<E: From<CallError>>(
+        self,
+        location: &Location,
+        resolve: &(impl Resolve + ?Sized),
+        change: impl Fn(Option<RpbContent>) -> Result<Option<RpbContent>, E>,
+    ) -> Result<Option<RpbContent>, E> {
+        let change = move |found: Fetched| Ok(Changed { content: change(found.resolve(resolve).0)?, result: () });
+        self.update_fetched(location, None, check_for(resolve), change).await.map(|changed| changed.content)
+    }
+
+    /// Does the same as [`Objects::update`] with a change that also has a result. Returns the result of its last run.
+    ///
+    /// ```no_run
+    /// # async fn example(riak: riak_client::Riak) -> Result<(), riak_client::CallError> {
+    /// use riak_client::riak_kv::RpbContent;
+    /// use riak_client::{Location, Newest};
+    ///
+    /// let (theme, dark) = (Location::new("themes", "alice"), RpbContent::new("dark"));
+    /// let previous = riak.objects().update_returning(&theme, &Newest, |found| (Some(dark.clone()), found)).await?;
+    /// # Ok(())
+    /// # }
+    /// ```
+    ///
+    /// # Errors
+    ///
+    /// Fails as [`Objects::update`] does.
+    ///
+    /// # Panics
+    ///
+    /// Panics as [`Objects::update`] does.
+    pub async fn update_returning<R>(
+        self,
+        location: &Location,
+        resolve: &(impl Resolve + ?Sized),
+        change: impl Fn(Option<RpbContent>) -> (Option<RpbContent>, R),
+    ) -> Result<R, CallError> {
+        let change = move |found: Fetched| {
+            let (content, result) = change(found.resolve(resolve).0);
+            Ok(Changed { content, result })
+        };
+        self.update_fetched(location, None, check_for(resolve), change).await.map(|changed| changed.result)
+    }
+
+    /// Makes the rounds of an update, and passes each read to `change`. With `head`, the values are empty.
+    pub(crate) async fn update_fetched<R, E: From<CallError>>(
+        self,
+        location: &Location,
+        head: Option<bool>,
+        check: BucketCheck,
+        change: impl Fn(Fetched) -> Result<Changed<R>, E>,
+    ) -> Result<Changed<R>, E> {
+        let lock = self.riak.lock_key(location).await?;
+        let get = || RpbGetReq { head, ..location.get() };
+        let (mut found, kind) = lock.reader().objects().fetch_and_check(get(), location, check).await?;
+        let (mut pauses, mut conflicts) = (backoff::pauses(), 0);
+        loop {
+            internal::check_contents(found.contents()).map_err(CallError::from)?;
+            let condition = Condition::after(&found, kind);
+            let Changed { content, result } = change(found)?;
+            let Some(content) = content else { return Ok(Changed { content: None, result }) };
+            let request = condition.apply_to(location.put(content));
+            let conflict = match lock.writer().objects().put(&request).await {
+                Ok(()) => return Ok(Changed { content: Some(request.content), result }),
+                Err(error) if is_conflict(&error) => error,
+                Err(error) if conflicts > 0 && lock.limit.is_cause_of(&error) && !error.may_have_been_applied() => {
+                    return Err(out_of_time(location, conflicts).into());
+                }
+                Err(error) => return Err(error.into()),
+            };
+            conflicts += 1;
+            match pauses.next() {
+                Some(pause) if lock.limit.outlasts(pause) => tokio::time::sleep(pause).await,
+                Some(_) => return Err(out_of_time(location, conflicts).into()),
+                None => return Err(out_of_rounds(location, conflicts, conflict).into()),
+            }
+            found = match lock.reader().objects().fetch_or_fail(get()).await {
+                Err(error) if lock.limit.is_cause_of(&error) => return Err(out_of_time(location, conflicts).into()),
+                read => read?,
+            };
+        }
+    }
+}
+
+fn check_for(resolve: &(impl Resolve + ?Sized)) -> BucketCheck {
+    if resolve.accepts_lost_writes() {
+        BucketCheck::LastWriteMayWin
+    } else {
+        BucketCheck::NoLostWrites { opt_out: "pass the resolver `Newest`" }
+    }
+}
+
+/// The fields of a put with which Riak refuses it if the object has changed since a read.
+struct Condition {
+    if_not_modified: bool,
+    if_none_match: bool,
+    vclock: Option<super::VClock>,
+}
+
+impl Condition {
+    fn after(found: &Fetched, kind: TypeKind) -> Self {
+        // The server's condition ignores tombstones. So a value that replaces a tombstone is written like a new object,
+        // but with the tombstone's clock.
+        let exists = matches!(found, Fetched::Found(_) | Fetched::Siblings(_));
+        // A strongly consistent object is compared with the clock in any case, and `OpenRiak` 3.4 crashes if the request
+        // has this condition as well.
+        let if_not_modified = exists && kind != TypeKind::Consistent;
+        Self { if_not_modified, if_none_match: !exists, vclock: found.vclock().cloned() }
+    }
+
+    fn apply_to(self, put: RpbPutReq) -> RpbPutReq {
+        RpbPutReq {
+            if_not_modified: self.if_not_modified.then_some(true),
+            if_none_match: self.if_none_match.then_some(true),
+            vclock: self.vclock.map(Into::into),
+            ..put
+        }
+    }
+}
+
+/// Reports whether a put was refused because the object was created, changed or deleted after the read.
+pub(crate) fn is_conflict(error: &CallError) -> bool {
+    let earlier_attempts = match error {
+        CallError::Tried(tried) => &tried.attempts()[..tried.attempts().len() - 1],
+        _ => &[],
+    };
+    // After a conflict of strongly consistent writes, the next read shows which write has won.
+    let kinds = [ServerErrorKind::ConditionFailed, ServerErrorKind::NotFound, ServerErrorKind::Conflict];
+    kinds.into_iter().any(|kind| error.is(kind))
+        && !earlier_attempts.iter().any(|attempt| attempt.error.may_have_been_applied())
+}
+
+fn out_of_rounds(location: &Location, conflicts: u32, last_conflict: CallError) -> CallError {
+    last_conflict.of_operation(format!(
+        "{} was not changed, because other writers were first {conflicts} times in a row: try again, or store what many \
+         clients change at once in a map",
+        Excerpt(location)
+    ))
+}
+
+fn out_of_time(location: &Location, conflicts: u32) -> CallError {
+    let times = if conflicts == 1 { "once".to_owned() } else { format!("{conflicts} times") };
+    CallError::from(NotSent::Deadline).of_operation(format!(
+        "{} was not changed, because the time ran out after other writers were first {times}: try again, or allow more time",
+        Excerpt(location)
+    ))
+}

@@ -1,0 +1,464 @@
+//! The methods of [`Typed`] that write objects.
+//!
+//! Invariant: a write that depends on the stored object passes the [check of its bucket](Typed::BUCKET_CHECK), and replaces
+//! siblings only after the type's rule or the program has merged them.
+
+use std::iter;
+
+use riak_runtime::Blob;
+use riak_runtime::client::{Call, CallError, ServerErrorKind};
+
+use super::object::Purpose;
+use super::{IntoTerm, MergeRule, ObjectError, ObjectWriter, RiakObject, RiakTerm, Typed, ValueFault};
+use super::{newest_value, older_values};
+use crate::object::{BucketCheck, Changed, is_conflict};
+use crate::riak_kv::{RpbContent, RpbPutReq};
+use crate::{Fetched, Location};
+
+impl<T: RiakObject, C> Typed<T, C> {
+    /// What a write that depends on the stored object needs of its bucket.
+    const BUCKET_CHECK: BucketCheck = match T::MERGE {
+        MergeRule::Newest => BucketCheck::LastWriteMayWin,
+        MergeRule::None => BucketCheck::NoLostWrites { opt_out: "write `#[riak(merge = newest)]` before the struct" },
+        MergeRule::Function(_) => BucketCheck::NoLostWrites {
+            opt_out: "write `#[riak(merge = newest)]` before the struct, and remove its other merges",
+        },
+    };
+
+    /// Returns the content to store, and the object as it will be read back. Indexes, metadata and links that other
+    /// programs have added to the `current` content are kept.
+    fn encode(&self, object: &T, current: RpbContent) -> Result<(RpbContent, T), ObjectError> {
+        let RpbContent { links, usermeta, indexes, .. } = current;
+        let mut content = RpbContent { links, usermeta, indexes, ..RpbContent::default() };
+        self.write(object, &mut content)?;
+        let read_back = self.decode_as_stored(&object.key().to_term(), &content)?;
+        Ok((content, read_back))
+    }
+
+    fn write(&self, object: &T, content: &mut RpbContent) -> Result<(), ObjectError> {
+        let written = object.write_to(&mut ObjectWriter { content, purpose: Purpose::Save });
+        written.map_err(|fault| self.bucket.fault(&object.key().to_term(), content.content_type.as_ref(), fault))
+    }
+
+    /// Returns an object as it will be read back after it is stored. An object that cannot be read back is refused,
+    /// because each later update of it and each query that finds it would fail.
+    fn decode_as_stored(&self, key: &Blob, content: &RpbContent) -> Result<T, ObjectError> {
+        self.decode(key, content, None).map_err(ObjectError::explain_not_stored)
+    }
+
+    /// Returns the content that replaces what a read has found at `location`.
+    fn encode_changed(&self, location: &Location, object: &T, found: Fetched) -> Result<RpbContent, ObjectError> {
+        if !object.key().has_term(location.key()) {
+            let reason = "an update cannot change the key: while nobody writes the object, `create` it with the \
+                          new key, and if that succeeds, delete the old key";
+            return Err(self.bucket.fault(location.key(), None, ValueFault::new(reason)));
+        }
+        Ok(self.encode(object, newest(found))?.0)
+    }
+}
+
+impl<T: RiakObject, C: Call> Typed<T, C> {
+    /// Stores an object, whether or not its key exists.
+    ///
+    /// The present object is read first, and then replaced or, if the type has a merge, merged. A merge can restore
+    /// elements that the program has removed and that the present object still has. To change an object, use
+    /// [`update`](Self::update); to store many new objects, [`save_blindly`](Self::save_blindly).
+    ///
+    /// If the object has the clock of a read, in a member with `vclock`, a single call replaces the values that this
+    /// read has found. This also erases the indexes, metadata and links that the type does not declare. Values that were
+    /// written since the read stay as siblings. Saving does not update the clock in the object, so read the object again
+    /// before you save it once more. The clock is ignored for a copy in another bucket or with another key.
+    ///
+    /// # Errors
+    ///
+    /// Fails if a call fails, if the [bucket is refused](Typed), if the value cannot be written or could not be read
+    /// again, or if the present object has to be merged and is not a `T`. Without a clock, fails with
+    /// [`ObjectError::Siblings`] if the present object has siblings and the type has no merge.
+    ///
+    /// # Panics
+    ///
+    /// Panics as [`Objects::update`](crate::object::Objects::update) does.
+    #[doc(alias = "put")]
+    pub async fn save(&self, object: &T) -> Result<(), ObjectError> {
+        let (objects, location) = (self.bucket.riak.objects(), self.bucket.location_of(object.key().to_term()));
+        if let Some(clock) = object.vclock().filter(|clock| clock.may_belong_to(&location)) {
+            let (content, _) = self.encode(object, RpbContent::default())?;
+            return Ok(objects.check_and_store(&location, content, clock, Self::BUCKET_CHECK).await?);
+        }
+        let (head, check) = match T::MERGE {
+            MergeRule::Function(_) => (None, Self::BUCKET_CHECK),
+            // The present value is replaced, so the response need not contain it.
+            MergeRule::None | MergeRule::Newest => (Some(true), BucketCheck::LastWriteMayWin),
+        };
+        let change =
+            |found| Ok(Changed { content: Some(self.encode_over(location.key(), object, found)?), result: () });
+        objects.update_fetched(&location, head, check, change).await.map(drop)
+    }
+
+    /// Returns the content with which a `save` without a clock replaces what its read has found.
+    fn encode_over(&self, key: &Blob, object: &T, found: Fetched) -> Result<RpbContent, ObjectError> {
+        let MergeRule::Function(merge) = T::MERGE else {
+            self.check_siblings(key, found.contents())?;
+            return Ok(self.encode(object, newest(found))?.0);
+        };
+        let older = self.merge(key, found.contents(), found.vclock())?;
+        let (content, mut merged) = self.encode(object, newest(found))?;
+        let Some(older) = older else { return Ok(content) };
+        merge(&mut merged, older);
+        Ok(self.encode(&merged, content)?.0)
+    }
+
+    /// Stores an object in a single call, without a read: as a sibling of the present object, or in its place if the
+    /// bucket keeps no siblings. If the system clocks of the nodes differ, the present object can count as newer, and win.
+    ///
+    /// Use this for objects with new keys. If an object is saved blindly several times, Riak keeps one more sibling
+    /// each time.
+    ///
+    /// **In a bucket with `last_write_wins=true`, the object can be lost** if its key was written before. A blind write
+    /// starts a new vector clock there, so read repair can bring back an older object or a tombstone. Use a bucket without
+    /// this property.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the call fails, or if the value cannot be written or could not be read again.
+    pub async fn save_blindly(&self, object: &T) -> Result<(), ObjectError> {
+        let key = object.key().to_term();
+        let mut request = RpbPutReq {
+            r#type: self.bucket.r#type.clone(),
+            bucket: self.bucket.name.clone(),
+            key: Some(key.clone()),
+            ..RpbPutReq::default()
+        };
+        self.write(object, &mut request.content)?;
+        self.decode_as_stored(&key, &request.content)?;
+        Ok(self.bucket.riak.objects().put(&request).await?)
+    }
+
+    /// Stores an object only if its key does not exist.
+    ///
+    /// Of concurrent calls of one client, exactly one succeeds. Those of several clients may all succeed, unless the
+    /// bucket type is strongly consistent. Their objects then become siblings.
+    ///
+    /// # Errors
+    ///
+    /// Fails with [`ObjectError::Exists`] if the key exists (in a strongly consistent bucket type with
+    /// [`ServerErrorKind::Conflict`]), if a call fails, if the [bucket is refused](Typed), and if the value cannot be
+    /// written or could not be read again.
+    pub async fn create(&self, object: &T) -> Result<(), ObjectError> {
+        let (content, _) = self.encode(object, RpbContent::default())?;
+        let location = self.bucket.location_of(object.key().to_term());
+        match self.bucket.riak.objects().check_and_create(&location, content, Self::BUCKET_CHECK).await {
+            Err(error) if error.is(ServerErrorKind::ConditionFailed) && is_conflict(&error) => {
+                Err(ObjectError::Exists(location))
+            }
+            result => Ok(result?),
+        }
+    }
+
+    /// Reads an object, changes it, and writes it. Returns the object as it was written. Members that Riak sets, such as
+    /// the clock, are empty until the next read.
+    ///
+    /// If another client has changed the object meanwhile, the update starts over. So `change` can run several times, and
+    /// has to clone the captured values that it stores. To get a result out of it, use
+    /// [`update_returning`](Self::update_returning). A timeout of the client's calls covers the whole update.
+    ///
+    /// ```compile_fail,E0596
+    /// # #[derive(serde::Serialize, serde::Deserialize, riak_client::RiakObject)]
+    /// # #[riak(bucket = "users", bucket_type = "siblings")]
+    /// # struct User { #[riak(key)] name: String, notes: Vec<String> }
+    /// # async fn example(users: UserObjects, mut notes: Vec<String>) {
+    /// // A second run would find `notes` empty.
+    /// users.update("ada", |user| user.notes.append(&mut notes)).await;
+    /// # }
+    /// ```
+    ///
+    /// Indexes, metadata and links of other programs, which the type does not declare, are kept; of siblings, only those
+    /// of the newest one. Undeclared fields of the value are lost, unless the same struct, variant or message, not just an
+    /// outer one, has a map with `#[serde(flatten)]` or a member for unknown fields.
+    ///
+    /// # Errors
+    ///
+    /// Fails with [`ObjectError::NotFound`] if there is no such object: see
+    /// [`update_or_create`](Self::update_or_create). Fails as [`get`](Self::get) and
+    /// [`Objects::update`](crate::object::Objects::update) do, if the [bucket is refused](Typed), and if `change` changes
+    /// the key or leaves a value that could not be read again.
+    ///
+    /// # Panics
+    ///
+    /// Panics as [`Objects::update`](crate::object::Objects::update) does.
+    pub async fn update(&self, key: impl IntoTerm<T::Key>, change: impl Fn(&mut T)) -> Result<T, ObjectError> {
+        self.update_existing(key, infallible(change)).await.map(|updated| updated.object)
+    }
+
+    /// Does the same as [`update`](Self::update), but returns the result of the last run of `change`.
+    ///
+    /// ```no_run
+    /// # #[derive(serde::Serialize, serde::Deserialize, riak_client::RiakObject)]
+    /// # #[riak(bucket = "carts", bucket_type = "siblings")]
+    /// # struct Cart { #[riak(key)] user: String, items: Vec<String> }
+    /// # async fn example(carts: CartObjects) -> Result<(), riak_client::ObjectError> {
+    /// let items = carts.update_returning("ada", |cart| std::mem::take(&mut cart.items)).await?;
+    /// # Ok(())
+    /// # }
+    /// ```
+    ///
+    /// # Errors
+    ///
+    /// Fails as [`update`](Self::update) does.
+    ///
+    /// # Panics
+    ///
+    /// Panics as [`update`](Self::update) does.
+    pub async fn update_returning<R>(
+        &self,
+        key: impl IntoTerm<T::Key>,
+        change: impl Fn(&mut T) -> R,
+    ) -> Result<R, ObjectError> {
+        self.update_existing(key, infallible(change)).await.map(|updated| updated.result)
+    }
+
+    /// Does the same as [`update`](Self::update) with a change that can fail. If it fails, nothing is written.
+    ///
+    /// ```no_run
+    /// # use riak_client::RiakObject;
+    /// # #[derive(serde::Serialize, serde::Deserialize, RiakObject)]
+    /// # #[riak(bucket = "users", bucket_type = "siblings")]
+    /// # struct User { #[riak(key)] name: String, email: String, verified: bool }
+    /// # async fn example(riak: riak_client::Riak) -> Result<(), Box<dyn std::error::Error>> {
+    /// riak.typed::<User>()
+    ///     .try_update("ada", |user| {
+    ///         if user.email.is_empty() {
+    ///             return Err("there is no email address".into());
+    ///         }
+    ///         user.verified = true;
+    ///         Ok::<_, Box<dyn std::error::Error>>(())
+    ///     })
+    ///     .await?;
+    /// # Ok(())
+    /// # }
+    /// ```
+    ///
+    /// # Errors
+    ///
+    /// Fails as [`update`](Self::update) does, and with the error of `change`.
+    ///
+    /// # Panics
+    ///
+    /// Panics as [`update`](Self::update) does.
+    pub async fn try_update<E: From<ObjectError>>(
+        &self,
+        key: impl IntoTerm<T::Key>,
+        change: impl Fn(&mut T) -> Result<(), E>,
+    ) -> Result<T, E> {
+        self.update_existing(key, change).await.map(|updated| updated.object)
+    }
+
+    /// Does the same as [`try_update`](Self::try_update), but returns the result of the last run of `change`.
+    ///
+    /// ```no_run
+    /// # #[derive(serde::Serialize, serde::Deserialize, riak_client::RiakObject)]
+    /// # #[riak(bucket = "shows", bucket_type = "siblings")]
+    /// # struct Show { #[riak(key)] name: String, free_seats: Vec<u32> }
+    /// # type Error = Box<dyn std::error::Error>;
+    /// # async fn example(shows: ShowObjects) -> Result<(), Error> {
+    /// let take_seat = |show: &mut Show| show.free_seats.pop().ok_or(Error::from("sold out"));
+    /// let seat = shows.try_update_returning("hamlet", take_seat).await?;
+    /// # Ok(())
+    /// # }
+    /// ```
+    ///
+    /// # Errors
+    ///
+    /// Fails as [`try_update`](Self::try_update) does.
+    ///
+    /// # Panics
+    ///
+    /// Panics as [`update`](Self::update) does.
+    pub async fn try_update_returning<R, E: From<ObjectError>>(
+        &self,
+        key: impl IntoTerm<T::Key>,
+        change: impl Fn(&mut T) -> Result<R, E>,
+    ) -> Result<R, E> {
+        self.update_existing(key, change).await.map(|updated| updated.result)
+    }
+
+    /// Changes an object as [`update`](Self::update) does. If the object does not exist, `initial` is changed and
+    /// stored.
+    ///
+    /// # Errors
+    ///
+    /// Fails as [`update`](Self::update) does, except that the object need not exist.
+    ///
+    /// # Panics
+    ///
+    /// Panics as [`update`](Self::update) does.
+    pub async fn update_or_create(&self, initial: &T, change: impl Fn(&mut T)) -> Result<T, ObjectError> {
+        self.update_from(initial, change).await.map(|updated| updated.object)
+    }
+
+    /// Does the same as [`update_or_create`](Self::update_or_create), but returns the result of the last run of `change`.
+    ///
+    /// ```no_run
+    /// # #[derive(serde::Serialize, serde::Deserialize, riak_client::RiakObject)]
+    /// # #[riak(bucket = "posts", bucket_type = "siblings")]
+    /// # struct Post { #[riak(key)] id: u64, readers: std::collections::BTreeSet<String> }
+    /// # async fn example(posts: PostObjects, unread: Post) -> Result<(), riak_client::ObjectError> {
+    /// let is_first_visit = posts.update_or_create_returning(&unread, |post| post.readers.insert("ada".into())).await?;
+    /// # Ok(())
+    /// # }
+    /// ```
+    ///
+    /// # Errors
+    ///
+    /// Fails as [`update_or_create`](Self::update_or_create) does.
+    ///
+    /// # Panics
+    ///
+    /// Panics as [`update`](Self::update) does.
+    pub async fn update_or_create_returning<R>(
+        &self,
+        initial: &T,
+        change: impl Fn(&mut T) -> R,
+    ) -> Result<R, ObjectError> {
+        self.update_from(initial, change).await.map(|updated| updated.result)
+    }
+
+    async fn update_existing<R, E: From<ObjectError>>(
+        &self,
+        key: impl IntoTerm<T::Key>,
+        change: impl Fn(&mut T) -> Result<R, E>,
+    ) -> Result<Updated<T, R>, E> {
+        let location = self.location(key);
+        self.update_or_else(&location, || Err(ObjectError::NotFound(location.clone())), change).await
+    }
+
+    async fn update_from<R>(&self, initial: &T, change: impl Fn(&mut T) -> R) -> Result<Updated<T, R>, ObjectError> {
+        let location = self.bucket.location_of(initial.key().to_term());
+        // Each round decodes a new copy from this content.
+        let mut content = RpbContent::default();
+        self.write(initial, &mut content)?;
+        self.update_or_else(&location, || self.decode_as_stored(location.key(), &content), infallible(change)).await
+    }
+
+    /// Changes an object, or the result of `initial` if there is no object.
+    async fn update_or_else<R, E: From<ObjectError>>(
+        &self,
+        location: &Location,
+        initial: impl Fn() -> Result<T, ObjectError>,
+        change: impl Fn(&mut T) -> Result<R, E>,
+    ) -> Result<Updated<T, R>, E> {
+        let round = move |found: Fetched| -> Result<_, ChangeError<E>> {
+            let current = self.merge(location.key(), found.contents(), found.vclock())?;
+            let mut object = current.map_or_else(&initial, Ok)?;
+            let result = change(&mut object).map_err(ChangeError)?;
+            let content = Some(self.encode_changed(location, &object, found)?);
+            object.forget_read();
+            Ok(Changed { content, result: Updated { object, result } })
+        };
+        let changed = self.bucket.riak.objects().update_fetched(location, None, Self::BUCKET_CHECK, round).await;
+        changed.map(|changed| changed.result).map_err(|ChangeError(error)| error)
+    }
+
+    /// Replaces the siblings of an object with the result of `merge`, and returns the object; `None` if there is none.
+    ///
+    /// `merge` gets two or more values, from the newest to the oldest. If the object has a single value, nothing is
+    /// written. If another client changes the object meanwhile, `merge` runs again. Clients that resolve the same
+    /// siblings at the same moment can make new siblings, so a merge of equal values should return that value.
+    ///
+    /// ```no_run
+    /// # use riak_client::ObjectError;
+    /// # #[derive(serde::Serialize, serde::Deserialize, riak_client::RiakObject)]
+    /// # #[riak(bucket = "pages", bucket_type = "siblings")]
+    /// # struct Page { #[riak(key)] path: String, text: String }
+    /// /// Keeps the text of each sibling, for an editor to combine.
+    /// fn keep_all_texts(mut siblings: Vec<Page>) -> Page {
+    ///     siblings.dedup_by(|one, other| one.text == other.text);
+    ///     let texts: Vec<&str> = siblings.iter().map(|page| page.text.as_str()).collect();
+    ///     Page { path: siblings[0].path.clone(), text: texts.join("\n=======\n") }
+    /// }
+    ///
+    /// async fn read(pages: &PageObjects, path: &str) -> Result<Option<Page>, ObjectError> {
+    ///     match pages.get(path).await {
+    ///         Err(ObjectError::Siblings(_)) => pages.resolve(path, keep_all_texts).await,
+    ///         result => result,
+    ///     }
+    /// }
+    /// ```
+    ///
+    /// # Errors
+    ///
+    /// Fails as [`Objects::update`](crate::object::Objects::update) does, if a sibling is not a `T`, and if `merge` returns
+    /// another key or a value that could not be read again.
+    ///
+    /// # Panics
+    ///
+    /// Panics as [`update`](Self::update) does.
+    pub async fn resolve(
+        &self,
+        key: impl IntoTerm<T::Key>,
+        merge: impl Fn(Vec<T>) -> T,
+    ) -> Result<Option<T>, ObjectError> {
+        let location = &self.location(key);
+        let round = move |found: Fetched| {
+            let Some(newest) = newest_value(found.contents()) else {
+                return Ok(Changed { content: None, result: None });
+            };
+            let values = iter::once(newest).chain(older_values(found.contents(), newest));
+            let decoded = values.map(|content| self.decode(location.key(), content, found.vclock()));
+            let mut siblings: Vec<T> = decoded.collect::<Result<_, ObjectError>>()?;
+            if siblings.len() == 1 {
+                return Ok(Changed { content: None, result: siblings.pop() });
+            }
+            let mut merged = merge(siblings);
+            let content = Some(self.encode_changed(location, &merged, found)?);
+            merged.forget_read();
+            Ok(Changed { content, result: Some(merged) })
+        };
+        // Only a bucket that keeps siblings returns any, so the bucket needs no check.
+        let changed = self.bucket.riak.objects().update_fetched(location, None, BucketCheck::LastWriteMayWin, round);
+        changed.await.map(|changed| changed.result)
+    }
+
+    /// Reads the clock of an object, and deletes the object, whatever its value. Succeeds if there is no such object.
+    ///
+    /// A change after this method's read survives only if the bucket keeps siblings. In such a bucket, you can also delete
+    /// only the values that an earlier read has found: pass the clock of that read to
+    /// [`Objects::delete`](crate::Objects::delete).
+    ///
+    /// # Errors
+    ///
+    /// Fails if a call fails. The delete may have been applied.
+    pub async fn delete(&self, key: impl IntoTerm<T::Key>) -> Result<(), ObjectError> {
+        Ok(self.bucket.riak.objects().read_and_delete(&self.location(key)).await?)
+    }
+}
+
+/// An object as an update has written it, and the result of its change.
+struct Updated<T, R> {
+    object: T,
+    result: R,
+}
+
+fn infallible<T, R>(change: impl Fn(&mut T) -> R) -> impl Fn(&mut T) -> Result<R, ObjectError> {
+    move |object| Ok(change(object))
+}
+
+/// Returns the newest content, with the indexes, metadata and links of other programs.
+fn newest(found: Fetched) -> RpbContent {
+    found.resolve(&crate::Newest).0.unwrap_or_default()
+}
+
+/// Wraps the error of a change, so that the program's error type need not implement `From<CallError>`.
+struct ChangeError<E>(E);
+
+impl<E: From<ObjectError>> From<ObjectError> for ChangeError<E> {
+    fn from(error: ObjectError) -> Self {
+        Self(error.into())
+    }
+}
+
+impl<E: From<ObjectError>> From<CallError> for ChangeError<E> {
+    fn from(error: CallError) -> Self {
+        ObjectError::from(error).into()
+    }
+}

@@ -32,7 +32,7 @@ pub struct Diagnostic {
 }
 
 impl Diagnostic {
-    /// Creates an error or warning. A message of more than about 500 bytes is shortened, because it quotes a long input.
+    /// Creates an error or warning. Shortens a message to about 500 bytes, because it may quote a long input.
     #[must_use]
     pub fn new(file: impl Into<String>, line: u32, column: u32, message: impl Into<String>) -> Self {
         Self { file: file.into(), line, column, message: shortened(&message.into()) }

@@ -1,7 +1,7 @@
 //! Decodes files and requests of `protoc` whose texts may not be UTF-8, as `protoc` allows.
 //!
-//! Invalid bytes become U+FFFD. In a comment, that causes a warning. Where it would change what the generated code does,
-//! as in a default, it is an error.
+//! Invalid bytes become U+FFFD. In a comment, that causes a warning. Where it would change what the generated code
+//! does, as in a default, it is an error.
 
 use protobuf::descriptor::FileDescriptorProto;
 use protobuf::plugin::CodeGeneratorRequest;

@@ -72,8 +72,8 @@ mod output;
 mod path;
 pub mod plugin;
 mod printable;
-// `resolve` and `source` are public only for `riak-dynamic` and for tests. They can change in any release, because their
-// interface contains types of the crate `protobuf`.
+// `resolve` and `source` are public only for `riak-dynamic` and for tests. They can change in any release, because
+// their interface contains types of the crate `protobuf`.
 #[doc(hidden)]
 pub mod resolve;
 mod riak_schema;

@@ -74,8 +74,8 @@ fn rows_that_riaks_table_lacks_cause_warnings() {
     let expected = [
         "AcmeSizesReq (240) gets the response AcmeSizesResp (241) in several frames, the last with \"done\"",
         "the schema has no message AcmePingReq (242): it is treated as a frame without a body",
-        "no code belongs to a message AcmePingResp of the request's package: AcmePingReq (242) gets a type and a code, but no method",
-        "no code belongs to a message AcmeWipeResp of the request's package: AcmeWipeReq (243) gets a type and a code, but no method",
+        "no code belongs to a message AcmePingResp of the request's package: AcmePingReq (242) gets a type",
+        "no code belongs to a message AcmeWipeResp of the request's package: AcmeWipeReq (243) gets a type",
         "other.proto is not among the schemas: 1 of its codes have a name, but no message (AcmeReadReq)",
     ];
     assert_eq!(warnings.len(), expected.len(), "{warnings:?}");
@@ -214,8 +214,8 @@ fn nested_requests_are_paired_and_named_after_their_parents() {
              the method is `get`",
             "codes.csv:3:3: Put.Req (3) gets the response Put.Resp (4) in one frame, according to their names; \
              the method is `put`",
-            "codes.csv:5:3: no code belongs to a message Ping.Resp of the request's package: Ping.Req (5) gets a type and a code, but no \
-             method; declare an rpc to give it one",
+            "codes.csv:5:3: no code belongs to a message Ping.Resp of the request's package: Ping.Req (5) gets a \
+             type and a code, but no method; declare an rpc to give it one",
         ]
     );
 }

@@ -49,8 +49,8 @@ const MANY_ERRORS: usize = 100;
 /// matching paths are added.
 ///
 /// A method that takes a `bool`, and [`Config::out_dir`], replace the value of an earlier call. Two other values of
-/// which only one can apply, such as two names for [`Config::client_feature`] or two types for one path, fail the run with
-/// [`Error::Parameter`].
+/// which only one can apply, such as two names for [`Config::client_feature`] or two types for one path, fail the run
+/// with [`Error::Parameter`].
 #[derive(Clone, Debug, Default)]
 pub struct Config {
     pub(crate) settings: Settings,
@@ -98,8 +98,8 @@ impl Config {
 
     /// Adds an overlay: a file that imports published schemas, and adds options to them. Options for declarations that
     /// an older schema does not have are removed, each with a warning. `SECRET` for a missing field is an error.
-    /// `riak_services.proto`, the overlay for Riak's schemas, is built in.
-    /// A single warning lists the methods that it loses with an older release.
+    /// `riak_services.proto`, the overlay for Riak's schemas, is built in. A single warning lists the methods that it
+    /// loses with an older release.
     #[must_use]
     pub fn overlay(mut self, file: impl Into<PathBuf>) -> Self {
         self.settings.overlays.push(file.into());
@@ -160,7 +160,8 @@ impl Config {
     /// UTF-8 can be read.
     #[must_use]
     pub fn bytes(mut self, path: &str, ty: BytesType) -> Self {
-        self.settings.single_values.record("bytes", &format!("{path}={}", format!("{ty:?}").to_lowercase()));
+        let type_name = format!("{ty:?}").to_lowercase();
+        self.settings.single_values.record("bytes", &format!("{path}={type_name}"));
         self.settings.resolve.bytes.push((path.to_owned(), ty));
         self
     }
@@ -340,8 +341,9 @@ impl Config {
     /// from those, and `riak_services.proto` is their [overlay](Config::overlay).
     ///
     /// Schemas can be UTF-8, or UTF-16 with a byte order mark. Comments in another encoding cause a warning. Unlike
-    /// `protoc`, the generator does not check the rules of editions 2024 and 2026
-    /// for the style of names, and for the number of fields, values and oneofs.
+    /// `protoc`, the generator does not check the rules of editions 2024 and 2026 for the style of names, and for the
+    /// number of fields, values and oneofs. A name can have 1,024 bytes, a package 101 parts, and the name of an option
+    /// 64 parts.
     ///
     /// In a build script, this method prints warnings. It tells cargo to run the script again if a file that was read
     /// changes, or if a schema is added to a directory that holds nothing but schemas, hidden files and directories,

@@ -1,7 +1,7 @@
 //! Removes the parts of overlays that refer to messages, fields or files that the schemas do not have.
 //!
 //! An overlay is written for the newest schemas, but also used with older schemas. Options for a missing file, message
-//! or field are replaced by spaces before the checks, so that an older schema never causes an error. Each removal is as
+//! or field are replaced by spaces before the checks, so that an older schema causes no error. Each removal is as
 //! small as is safe:
 //!
 //! - an import of a missing file;

@@ -132,8 +132,8 @@ impl RiakOption {
         RIAK_OPTIONS.iter().find(|option| option.number == number && option.extendee == extension.extendee())
     }
 
-    /// Returns the declaration of this option in a copy of `riak_options.proto`. The user may have edited the option and
-    /// added others, so this is the extension that matches best in type, name and number.
+    /// Returns the declaration of this option in a copy of `riak_options.proto`. The user may have edited the option
+    /// and added others, so this is the extension that matches best in type, name and number.
     fn best_match_in<'a>(&self, file: &'a FileDescriptorProto) -> Option<&'a FieldDescriptorProto> {
         let candidates = extensions(file).filter(|it| it.extendee() == self.extendee).filter_map(|extension| {
             let has_type = self.type_name == Some(last_part(extension.type_name()));

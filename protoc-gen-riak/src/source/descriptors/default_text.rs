@@ -19,6 +19,7 @@ impl Describer<'_> {
             return;
         };
         let name = &field.name.text;
+        let is_invalid_text = matches!(&value.kind, ValueKind::Text(bytes) if str::from_utf8(bytes).is_err());
         let reason = match info.ty {
             _ if self.syntax == Syntax::Proto3 => {
                 format!("proto3 has no defaults: leave that of `{name}` out, absent means zero")
@@ -34,8 +35,7 @@ impl Describer<'_> {
                 format!("`{name}` is a message and has no default: leave it out")
             }
             ValueType::Enum(id) => return self.check_enum_default(name, id, value),
-            ValueType::Scalar(Type::TYPE_STRING) if matches!(&value.kind, ValueKind::Text(bytes) if str::from_utf8(bytes).is_err()) =>
-            {
+            ValueType::Scalar(Type::TYPE_STRING) if is_invalid_text => {
                 format!("the default of `{name}` is not UTF-8 text, as a string has to be: correct it, or use `bytes`")
             }
             ValueType::Scalar(scalar) => {

@@ -41,15 +41,15 @@ pub(crate) struct CodeRow {
 impl CodeTable {
     /// Parses a CSV file with rows `code,name,file`. The third column may be missing, and further columns are ignored.
     /// A header with these titles, or ones such as `Message Code`, may put the columns in another order. The separator
-    /// is a comma, a semicolon or a tab, and the same in all rows. Titles, empty rows, lines that start with `#`, white space
-    /// around values, and line ends of any kind are allowed.
+    /// is a comma, a semicolon or a tab, and the same in all rows. Titles, empty rows, lines that start with `#`, white
+    /// space around values, and line ends of any kind are allowed.
     ///
     /// `file` is the file name in error messages.
     ///
     /// # Errors
     ///
-    /// Returns an error for each line that is not a row or is ambiguous, and for each duplicate code or name. If the file
-    /// has neither a header nor a row, only its first line is reported.
+    /// Returns an error for each line that is not a row or is ambiguous, and for each duplicate code or name. If the
+    /// file has neither a header nor a row, only its first line is reported.
     pub fn parse(file: &str, text: &str) -> Result<Self, Diagnostics> {
         Self::default().extended(file, text)
     }

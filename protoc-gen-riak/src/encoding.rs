@@ -30,14 +30,25 @@ pub(crate) struct Decoded {
 /// Decodes a file as UTF-8, or as UTF-16 if its byte order mark says so, as PowerShell and spreadsheets write it.
 ///
 /// This uses `std`, because `encoding_rs` would make the first build of a build script a tenth slower.
-pub(crate) fn decode_file(bytes: &[u8]) -> Decoded {
-    let to_unit = match bytes {
-        [0xff, 0xfe, ..] => u16::from_le_bytes,
-        [0xfe, 0xff, ..] => u16::from_be_bytes,
-        _ => return Decoded { text: String::from_utf8_lossy(bytes).into(), is_lossy: str::from_utf8(bytes).is_err() },
+///
+/// # Errors
+///
+/// Returns the end of a sentence about the file, if it is UTF-16 without that mark, UTF-32, or not text at all.
+pub(crate) fn decode_file(bytes: &[u8]) -> Result<Decoded, &'static str> {
+    let decode_utf16 = |to_unit: fn([u8; 2]) -> u16| {
+        let units: Vec<u16> = bytes.as_chunks().0.iter().copied().map(to_unit).collect();
+        Decoded { text: String::from_utf16_lossy(&units), is_lossy: String::from_utf16(&units).is_err() }
     };
-    let units: Vec<u16> = bytes.as_chunks().0.iter().copied().map(to_unit).collect();
-    Decoded { text: String::from_utf16_lossy(&units), is_lossy: String::from_utf16(&units).is_err() }
+    let decoded = match bytes {
+        [0xff, 0xfe, ..] => decode_utf16(u16::from_le_bytes),
+        [0xfe, 0xff, ..] => decode_utf16(u16::from_be_bytes),
+        _ => Decoded { text: String::from_utf8_lossy(bytes).into(), is_lossy: str::from_utf8(bytes).is_err() },
+    };
+    // Such a file has zeros beside each letter, which would cause many errors that do not name the cause.
+    if decoded.text.chars().take(2).any(|char| char == '\0') {
+        return Err("is not UTF-8 text, and has no byte order mark of UTF-16: save it as UTF-8");
+    }
+    Ok(decoded)
 }
 
 /// Parses a message whose texts may not be UTF-8.

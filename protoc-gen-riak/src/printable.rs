@@ -36,7 +36,7 @@ fn without_middle(text: &str, max_len: usize) -> String {
     }
     let kept = (max_len - '…'.len_utf8()) / 2;
     let head_end = (0..=kept).rfind(|&at| text.is_char_boundary(at)).unwrap_or(0);
-    let tail_start = (text.len() - kept..).find(|&at| text.is_char_boundary(at)).unwrap_or(text.len());
+    let tail_start = (text.len() - kept..text.len()).find(|&at| text.is_char_boundary(at)).unwrap_or(text.len());
     format!("{}…{}", &text[..head_end], &text[tail_start..])
 }
 

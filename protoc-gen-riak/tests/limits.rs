@@ -5,6 +5,8 @@ use protoc_gen_riak::Config;
 use crate::generating::{by_library, command};
 use crate::source::Files;
 
+type SchemaOfSize = fn(usize) -> String;
+
 fn errors(schema: &str) -> Vec<String> {
     Files::new(&[("a.proto", schema)]).errors()
 }
@@ -20,7 +22,7 @@ fn names_up_to_the_limits_are_generated_and_longer_ones_are_refused() {
     };
     let package = |parts: usize| format!("package {}; message A {{}}", vec!["a"; parts].join("."));
     let name = |len: usize| format!("message A{} {{}}", "a".repeat(len - 1));
-    let cases: [(fn(usize) -> String, usize, &str); 3] =
+    let cases: [(SchemaOfSize, usize, &str); 3] =
         [(option, 64, "more than 64 parts"), (package, 101, "more than 101 parts"), (name, 1024, "longer than 1024")];
     for (schema, limit, expected) in cases {
         by_library(&Files::new(&[("a.proto", schema(limit))]).schemas(), &Config::new()).unwrap();

@@ -60,7 +60,7 @@ fn rows(schema: &Schema) -> Vec<Row<'_>> {
                 Direction::Request => "request",
                 Direction::Response => "response",
                 Direction::Both => "both",
-                _ => "nested",
+                Direction::Nested => "nested",
             },
             operation: operations.get(&frame.code).copied(),
         })

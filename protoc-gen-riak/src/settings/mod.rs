@@ -7,7 +7,7 @@ mod single_values;
 
 use std::ffi::OsStr;
 use std::fs;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use protobuf::descriptor::{FileDescriptorProto, FileDescriptorSet};
 use riak_codegen::emit;
@@ -16,8 +16,8 @@ use riak_codegen::suggest::nearest;
 
 use self::single_values::SingleValues;
 use crate::builtin::is_riak_schema;
-use crate::resolve::{self, is_rust_path, parse_attributes};
-use crate::{Error, encoding};
+use crate::resolve::{self, CodeTable, is_rust_path, parse_attributes};
+use crate::{Diagnostic, Error, encoding};
 
 /// All settings, with their defaults.
 #[derive(Clone, Debug, Default)]
@@ -233,12 +233,20 @@ impl Settings {
         }
         for (index, path) in self.codes.iter().enumerate() {
             if !self.codes[..index].contains(path) {
-                let bytes = fs::read(path).map_err(|error| Error::Read { path: path.clone(), error })?;
-                let table = options.codes.take().unwrap_or_default();
-                options.codes = Some(table.extended(&path.display().to_string(), &encoding::decode_file(&bytes).text)?);
+                options.codes = Some(add_table(options.codes.take().unwrap_or_default(), path)?);
             }
         }
         Ok(options)
+    }
+}
+
+/// Returns `table` with the rows of the file at `path`.
+fn add_table(table: CodeTable, path: &Path) -> Result<CodeTable, Error> {
+    let bytes = fs::read(path).map_err(|error| Error::Read { path: path.to_owned(), error })?;
+    let file = path.display().to_string();
+    match encoding::decode_file(&bytes) {
+        Ok(decoded) => Ok(table.extended(&file, &decoded.text)?),
+        Err(reason) => Err(Error::Schema(Diagnostic::new(file, 0, 0, format!("the file {reason}")).into())),
     }
 }
 

@@ -1,7 +1,6 @@
 //! Tests which values settings accept, and the errors for all other values.
 
 use super::*;
-use crate::resolve::CodeTable;
 
 #[test]
 fn every_setting_in_the_list_can_be_set() {
@@ -46,7 +45,7 @@ fn a_binary_file_is_rejected_as_a_code_table() {
     fs::write(&path, b"\x00\xffab\n\xfe").unwrap();
     let settings = Settings { codes: vec![path], ..Settings::default() };
     let error = settings.resolve_options(&FileDescriptorSet::new()).unwrap_err().to_string();
-    assert!(error.contains("codes.csv:1:1: ") && error.contains("save the table as CSV in UTF-8"), "{error}");
+    assert!(error.contains("codes.csv: the file is not UTF-8 text"), "{error}");
 }
 
 #[test]

@@ -78,11 +78,7 @@ fn join_include(dir: &Path, name: &str) -> PathBuf {
 /// Reads a file. `name` is the name in import statements. Only comments may have bytes that are not valid text.
 pub(crate) fn read(name: &str, path: &Path) -> Result<SourceText, String> {
     let bytes = fs::read(path).map_err(|error| unreadable_reason(&error))?;
-    // The parser would report each letter of UTF-16 without a byte order mark, because it has a zero beside it.
-    if bytes.iter().take(2).any(|byte| *byte == 0) {
-        return Err("is not UTF-8 text, and has no byte order mark of UTF-16: save it as UTF-8".to_owned());
-    }
-    let Decoded { text, is_lossy } = decode_file(&bytes);
+    let Decoded { text, is_lossy } = decode_file(&bytes)?;
     let source = SourceText::of_file(name, path, text, is_lossy);
     let tokens = if is_lossy { lexer::lex(source.text()).tokens } else { Vec::new() };
     match tokens.iter().find(|token| source.slice(token.span).contains(char::REPLACEMENT_CHARACTER)) {

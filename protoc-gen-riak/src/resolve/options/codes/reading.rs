@@ -127,7 +127,7 @@ impl<'t> Reading<'t> {
 
 /// Returns the end of the error about an invalid cell, if the cell shows that the file was saved in the wrong way.
 fn advice(cell: &str) -> Option<&'static str> {
-    if cell.contains(['\0', char::REPLACEMENT_CHARACTER]) {
+    if cell.contains(char::REPLACEMENT_CHARACTER) {
         return Some(": save the table as CSV in UTF-8");
     }
     let has_other_separator = cell.contains(SEPARATORS.map(char::from)) && cell.contains(char::is_alphabetic);

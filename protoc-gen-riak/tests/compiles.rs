@@ -315,7 +315,7 @@ fn compiles_with_types_of_another_crate() {
         message PriceResp { optional RpbContent content = 1; oneof o { RpbPair one = 2; RpbErrorResp error = 3; }\n\
         optional RpbIndexReq.IndexQueryType kind = 4 [default = range]; message RpbPair { optional bytes b = 1; } }\n\
         service Shop { option (riak.error) = { code: 0 type: \"RpbErrorResp\" text: \"errmsg\" number: \"errcode\" };\n\
-        rpc Price(PriceReq) returns (PriceResp) { option (riak.operation) = { request: 210 response: 211 }; } }\n";
+        rpc Price(PriceReq) returns (PriceResp) { option (riak.operation) = { request: 232 response: 233 }; } }\n";
     scratch.write("proto/shop.proto", schema);
     let schemas = Schemas::in_dir(scratch.path("proto"));
     let config = Config::new().riak_client("::riak_client").unwrap();

@@ -125,3 +125,12 @@ fn many_messages_with_one_name_take_linear_work() {
     let generate = |files: &Files| protoc_gen_riak::Config::new().generate(&files.paths(), &[files.dir()]);
     assert_linear(200, files, |files| assert!(generate(files).is_err()));
 }
+
+#[test]
+fn a_chain_of_required_messages_takes_linear_work() {
+    let files = |count| {
+        let links = (0..count).map(|number| format!("message M{number} {{ required M{} next = 1; }}\n", number + 1));
+        Files::new(&[("chain.proto", format!("{} message M{count} {{}}", links.collect::<Vec<_>>().concat()))])
+    };
+    assert_linear(200, files, emit);
+}

@@ -28,8 +28,6 @@
 //! - Receivers are borrowed explicitly, as in `(&mut self.map).clear()`, so that a trait in the user's scope with a method
 //!   of the same name cannot take the call.
 
-use std::collections::BTreeSet;
-
 use proc_macro2::TokenStream;
 use quote::quote;
 
@@ -38,7 +36,7 @@ use super::declared::Declared;
 use super::form::{field_codec, member, member_token, unknown_fields_member};
 use super::late_zeros::is_zeroed_late;
 use super::scope::Scope;
-use crate::model::{Field, Message, Presence, RustPath, Type};
+use crate::model::{Field, Message, Presence, Type};
 
 impl Emitter<'_> {
     /// Emits the overrides for `impl Decode<'a>`, where `lifetime` is `'a`. Returns `None` if the message needs none.
@@ -108,7 +106,7 @@ impl Emitter<'_> {
         message: &Message,
         lifetime: &TokenStream,
     ) -> Option<TokenStream> {
-        let fields = message.fields.iter().filter(|field| self.has_default_from_other_crate(field));
+        let fields = message.fields.iter().filter(|field| self.nesting.has_foreign_default(self.schema, field));
         let clears: TokenStream = fields.map(|field| clear_field(scope, field, &quote!(message), lifetime)).collect();
         if clears.is_empty() {
             return None;
@@ -122,33 +120,6 @@ impl Emitter<'_> {
                 message
             }
         })
-    }
-
-    /// Reports whether the `Default` of a field is, or contains, that of another crate's type, which may be hand-written.
-    ///
-    /// Only implicit enums and required messages can do so. All other enums and messages start as `None` or in an empty
-    /// collection, or are required enums, which decoding always overwrites.
-    fn has_default_from_other_crate(&self, field: &Field) -> bool {
-        let is_in_other_crate = |path: &RustPath| path.root.is_some();
-        let (mut visited, mut pending) = (BTreeSet::new(), vec![field]);
-        while let Some(field) = pending.pop() {
-            match (field.presence, field.ty) {
-                (Presence::Implicit, Type::Enum(id)) if is_in_other_crate(&self.schema.enumeration(id).path) => {
-                    return true;
-                }
-                (Presence::Required, Type::Message(id) | Type::Group(id)) => {
-                    let message = self.schema.message(id);
-                    if is_in_other_crate(&message.path) {
-                        return true;
-                    }
-                    if visited.insert(id) {
-                        pending.extend(&message.fields);
-                    }
-                }
-                _ => {}
-            }
-        }
-        false
     }
 }
 

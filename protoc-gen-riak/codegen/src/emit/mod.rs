@@ -45,6 +45,7 @@ mod lints;
 mod message;
 #[cfg(feature = "files")]
 mod message_code;
+mod nesting;
 mod number;
 mod oneof;
 mod oneof_read;
@@ -75,11 +76,10 @@ pub use part::{Items, Modules, Part};
 pub use table::{have_common_name, table_field};
 pub use where_clause::disambiguate_where;
 
-use std::collections::HashSet;
-
 use proc_macro2::TokenStream;
 
-use crate::model::{MessageId, Schema};
+use crate::model::Schema;
+use nesting::Nesting;
 
 /// The settings that choose which code is emitted. All facts about the schema are in the model.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -140,8 +140,7 @@ struct Emitter<'s> {
     declared: Option<&'s Declared>,
     /// The constant with the table of the hand-written type, if it has a table.
     json_table: Option<&'s TokenStream>,
-    /// The messages that may lack required fields when they are decoded.
-    with_required_fields: &'s HashSet<MessageId>,
+    nesting: &'s Nesting,
 }
 
 impl Emitter<'_> {

@@ -104,6 +104,6 @@ impl Emitter<'_> {
 
     /// Reports whether a message or any message nested in it has required fields.
     fn has_required(&self, ty: Type) -> bool {
-        matches!(ty, Type::Message(id) | Type::Group(id) if self.with_required_fields.contains(&id))
+        matches!(ty, Type::Message(id) | Type::Group(id) if self.nesting.with_required_fields.contains(&id))
     }
 }

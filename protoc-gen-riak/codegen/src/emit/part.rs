@@ -1,12 +1,11 @@
 //! The modules of the output. Each can be emitted on its own thread, because no module depends on another.
 
-use std::collections::HashSet;
 use std::mem;
 
 use proc_macro2::TokenStream;
 use quote::quote;
 
-use super::read::messages_with_required_fields;
+use super::nesting::Nesting;
 use super::root::ModuleTree;
 use super::{Emitter, Options};
 use crate::model::{MessageId, Schema};
@@ -31,8 +30,7 @@ impl Part {
     pub fn all(schema: &Schema, options: &Options) -> Vec<Self> {
         let files = schema.files.iter().enumerate().filter(|(_, file)| file.emit);
         let mut parts: Vec<Self> = files.map(|(index, _)| Self::File(index)).collect();
-        let emitter =
-            Emitter { schema, options, declared: None, json_table: None, with_required_fields: &HashSet::new() };
+        let emitter = Emitter { schema, options, declared: None, json_table: None, nesting: &Nesting::default() };
         parts.extend(emitter.has_frames().then_some(Self::MessageCode));
         parts.extend(emitter.has_any_message().then_some(Self::AnyMessage));
         parts.push(Self::Root);
@@ -82,25 +80,20 @@ pub struct Modules<'s> {
     schema: &'s Schema,
     options: &'s Options,
     tree: ModuleTree,
-    with_required_fields: HashSet<MessageId>,
+    nesting: Nesting,
 }
 
 impl<'s> Modules<'s> {
     /// Computes the data that all modules share.
     #[must_use]
     pub fn new(schema: &'s Schema, options: &'s Options) -> Self {
-        Self {
-            schema,
-            options,
-            tree: ModuleTree::new(schema),
-            with_required_fields: messages_with_required_fields(schema),
-        }
+        Self { schema, options, tree: ModuleTree::new(schema), nesting: Nesting::new(schema) }
     }
 
     /// Emits the items of one module.
     pub fn emit(&self, part: Part, items: &mut dyn Items) {
-        let Self { schema, options, with_required_fields, .. } = self;
-        let emitter = Emitter { schema, options, declared: None, json_table: None, with_required_fields };
+        let Self { schema, options, nesting, .. } = self;
+        let emitter = Emitter { schema, options, declared: None, json_table: None, nesting };
         match part {
             Part::File(index) => {
                 let file = &self.schema.files[index];

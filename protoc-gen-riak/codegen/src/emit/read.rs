@@ -3,8 +3,6 @@
 //! Invariant: an arm consumes the field whose tag has been read, and a repeated field's arm also consumes the fields
 //! with the same tag that follow it.
 
-use std::collections::{HashMap, HashSet};
-
 use proc_macro2::{Literal, TokenStream};
 use quote::quote;
 
@@ -14,7 +12,7 @@ use super::field::{self, Shape};
 use super::form::{Form, codec, field_codec, member, unknown_fields_member};
 use super::number::hex;
 use super::scope::{Scope, ident};
-use crate::model::{Field, Message, MessageId, Presence, Schema, Type};
+use crate::model::{Field, Message, Presence, Type};
 
 impl Emitter<'_> {
     /// Emits the match arm of a field with at most one value, outside a oneof.
@@ -133,32 +131,6 @@ impl Emitter<'_> {
         let item = self.schema.enumeration(id);
         item.closed || item.path.root.is_some() && field.presence != Presence::Implicit
     }
-}
-
-/// Returns the messages that may lack required fields: the messages with required fields, and all messages that contain
-/// such a message.
-///
-/// Computed once for all messages, because a search for each message would take quadratic time.
-pub(super) fn messages_with_required_fields(schema: &Schema) -> HashSet<MessageId> {
-    let mut containers: HashMap<MessageId, Vec<MessageId>> = HashMap::new();
-    let mut queue = Vec::new();
-    for (index, message) in schema.messages.iter().enumerate() {
-        for field in &message.fields {
-            if let Type::Message(id) | Type::Group(id) = field.ty {
-                containers.entry(id).or_default().push(MessageId(index));
-            }
-        }
-        if message.fields.iter().any(|field| field.presence == Presence::Required) {
-            queue.push(MessageId(index));
-        }
-    }
-    let mut incomplete = HashSet::new();
-    while let Some(id) = queue.pop() {
-        if incomplete.insert(id) {
-            queue.extend(containers.get(&id).into_iter().flatten());
-        }
-    }
-    incomplete
 }
 
 /// Emits the expression that reads a single value. An error about text names the field.

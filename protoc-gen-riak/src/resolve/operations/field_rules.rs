@@ -49,7 +49,9 @@ pub(crate) fn add_riaks_rules(schema: &mut Schema, registry: &CodeRegistry, repo
         }
         // A copy of the message may lack a bound, which then needs no rule.
         let mut rules = built_in_rules(name);
-        rules.iter_mut().for_each(|rule| rule.if_set.retain(|name| field_named(request, name).is_ok()));
+        for rule in &mut rules {
+            rule.if_set.retain(|name| field_named(request, name).is_ok());
+        }
         rules.retain(|rule| !rule.if_set.is_empty());
         match resolve_all(request, &rules) {
             Ok(rules) => operation.rules = rules,

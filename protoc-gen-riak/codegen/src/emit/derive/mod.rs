@@ -32,7 +32,7 @@ use quote::quote;
 pub use operation_literal::Responses;
 
 use super::declared::Declared;
-use super::read::messages_with_required_fields;
+use super::nesting::Nesting;
 use super::scope::Scope;
 use super::{Emitter, Options, enumeration};
 use crate::model::{Enum, MessageId, Operation, Schema};
@@ -109,13 +109,7 @@ fn emit_block(
     options: &Options,
     emit_items: impl FnOnce(&Emitter<'_>, &Scope<'_>) -> TokenStream,
 ) -> TokenStream {
-    let emitter = Emitter {
-        schema,
-        options,
-        declared: Some(declared),
-        json_table,
-        with_required_fields: &messages_with_required_fields(schema),
-    };
+    let emitter = Emitter { schema, options, declared: Some(declared), json_table, nesting: &Nesting::new(schema) };
     let scope = declared.scope(&options.runtime);
     let items = emit_items(&emitter, &scope);
     wrap_with_imports(&scope, &items)

@@ -58,7 +58,7 @@ impl FieldTest {
                 FIXED32 => input.array(&ctx)? == [0; 4],
                 FIXED64 => input.array(&ctx)? == [0; 8],
                 DELIMITED => input.delimited(&ctx)?.is_empty(),
-                _ => input.skip_value(tag, &mut ctx).map(|_| false)?,
+                _ => input.skip_value(tag, &mut ctx).map(|()| false)?,
             };
             if tag >> 3 == number {
                 is_passed = matches!(self, Self::Present(_)) || !is_zero;

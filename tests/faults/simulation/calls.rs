@@ -6,7 +6,9 @@ use std::ops::Range;
 use futures_util::StreamExt;
 use riak_client::riak_kv::{RpbContent, RpbIndexReq};
 use riak_client::typed::Matches;
-use riak_client::{CallError, DataType, Fetched, ObjectError, ServerErrorKind, SetUpdate, Update, VClock};
+use riak_client::{
+    CallError, DataType, Fetched, Newest, ObjectError, Resolve, ServerErrorKind, SetUpdate, Update, VClock,
+};
 
 use crate::client::Handle;
 use crate::data::{
@@ -124,7 +126,8 @@ impl Caller<'_> {
                     record.mark(mark);
                     Some(record.to_content())
                 };
-                objects.update(&location, &merge_contents, change).await?;
+                let resolve: &(dyn Resolve + Sync) = if job.has_siblings { &merge_contents } else { &Newest };
+                objects.update(&location, resolve, change).await?;
             }
             Method::ObjectsDelete => objects.delete(&location, clock()).await?,
             Method::ObjectsDeleteBlindly => objects.delete_blindly(&location).await?,

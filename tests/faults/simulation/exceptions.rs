@@ -33,9 +33,6 @@ const TIME_TO_NOTICE: Duration = Duration::from_secs(6);
 /// How long a frozen node that has a call takes to count as down: a second of silence, and a second for a ping.
 const TIME_TO_COUNT_AS_DOWN: Duration = Duration::from_secs(2);
 
-/// The longest pause of an update after a conflict.
-const MAX_CONFLICT_PAUSE: Duration = Duration::from_millis(64);
-
 /// The time between two attempts to connect to a node that is down.
 const RECONNECT_INTERVAL: Duration = Duration::from_millis(250);
 
@@ -62,6 +59,7 @@ pub(crate) fn excuse_failure(history: &History<'_>, outcome: &Outcome) -> bool {
         || has_met_only_failing_nodes(history, outcome)
         || do_frozen_nodes_take_all_time(history, outcome)
         || is_lasting_conflict(history, outcome)
+        || has_waited_for_key(history, outcome)
         || are_healthy_members_unconfirmed(history, outcome)
         || have_healthy_members_just_started(history, outcome)
         || is_link_congested(history, &outcome.period, Some(outcome.job.id))
@@ -95,22 +93,19 @@ fn may_lack_majority(history: &History<'_>, suspicion: &Suspicion) -> bool {
     history.timeline.during(&suspicion.period).any(lacks_majority)
 }
 
-/// In a bucket without siblings, one of several concurrent writes overwrites the others. Conditions prevent that only if they
-/// are checked in the same step as the write, and on the same replicas.
+/// In a bucket without siblings, one of several concurrent writes overwrites the others. One client orders its updates,
+/// so they are protected as long as they reach the same replicas.
 fn is_concurrent_without_siblings(history: &History<'_>, outcome: &Outcome) -> bool {
     let is_protected = matches!(outcome.job.method.effect(), Effect::ReadAndWrite | Effect::Create)
-        && history.scenario.cluster.condition_gap.is_zero()
         && outcome.job.before != KeyState::OnOneReplica
         && history.timeline.is_faultless(&outcome.period);
     !outcome.job.has_siblings && outcome.job.callers > 1 && !is_protected
 }
 
-/// Without a second read, replicas that lack an object can outvote those that have it. There is none in `bulk()`, in a
-/// blind delete, and if the program has set `r`.
+/// Without a second read, replicas that lack an object can outvote those that have it. There is none in a blind delete.
 fn is_single_read_outvoted(history: &History<'_>, outcome: &Outcome) -> bool {
     let (quorums, job) = (history.scenario.client.quorums, &outcome.job);
-    let is_single_read = quorums.r.is_some()
-        || matches!(job.method, Method::BulkGet | Method::BulkDelete | Method::ObjectsDeleteBlindly);
+    let is_single_read = job.method == Method::ObjectsDeleteBlindly;
     let (n_val, members) = (job.n_val as usize, history.scenario.cluster.members);
     let quorum = if quorums.r == Some(Quorum::ONE) { 1 } else { n_val / 2 + 1 };
     let are_fallbacks_a_quorum = |conditions: &Conditions| {
@@ -280,20 +275,24 @@ fn do_frozen_nodes_take_all_time(history: &History<'_>, outcome: &Outcome) -> bo
         && history.listed_members().filter(is_frozen).count() > 1
 }
 
-/// A write's condition can fail in each round: because the two sides of a partition disagree about the object, or because
-/// other callers change the object until the deadline.
+/// A write's condition can fail in each round, because the two sides of a partition disagree about the object.
 fn is_lasting_conflict(history: &History<'_>, outcome: &Outcome) -> bool {
     let kinds = [ServerErrorKind::ConditionFailed, ServerErrorKind::NotFound];
     let is_cut_off = |member| history.timeline.faults_of(member, &outcome.period).any(|fault| fault == Fault::CutOff);
-    let timeout = history.scenario.client.timeout.duration();
-    let is_time_over = timeout.is_some_and(|timeout| outcome.took + MAX_CONFLICT_PAUSE >= timeout);
-    let is_conflict = matches!(&outcome.answer, Answer::Failed(error) if kinds.iter().any(|kind| error.is(*kind)));
-    is_conflict && history.listed_members().any(is_cut_off)
-        || has_conflicts(&outcome.job) && is_time_over && (is_conflict || outcome.answer.is_timeout())
+    let is_conflict = |error: &CallError| {
+        kinds.iter().any(|kind| error.is(*kind)) || error.to_string().contains("other writers were first")
+    };
+    matches!(&outcome.answer, Answer::Failed(error) if is_conflict(error)) && history.listed_members().any(is_cut_off)
 }
 
-/// Reports whether the callers of a job update the same object, and so may have to start over.
-fn has_conflicts(job: &Job) -> bool {
+/// The callers of a job take turns at their key, and each waits for up to half of its time.
+fn has_waited_for_key(history: &History<'_>, outcome: &Outcome) -> bool {
+    let has_waited = history.scenario.client.timeout.duration().is_some_and(|timeout| outcome.took >= timeout / 2);
+    outcome.job.callers > 1 && outcome.job.method.locks_key() && has_waited && outcome.answer.is_timeout()
+}
+
+/// Reports whether the callers of a job update the same object, so that each reads what the others have written.
+fn shares_object(job: &Job) -> bool {
     job.callers > 1 && job.method.effect() == Effect::ReadAndWrite
 }
 
@@ -398,7 +397,7 @@ fn is_link_congested(history: &History<'_>, period: &Period, failed_job: Option<
             && load.job.method.keys() == Keys::Many
             && transfer_time > WAIT_TIMEOUT
             && Some(load.job.id) != failed_job;
-        (is_too_large || is_small_bulk || is_surprised || has_conflicts(&load.job))
+        (is_too_large || is_small_bulk || is_surprised || shares_object(&load.job))
             && load.period.start <= period.end
             && period.start <= load.period.end + transfer_time
     })

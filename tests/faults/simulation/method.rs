@@ -96,6 +96,19 @@ methods! {
     BulkDelete: Objects, Delete, Many;
 }
 
+impl Method {
+    /// Reports whether the client refuses the method in a bucket without siblings.
+    pub(crate) fn needs_siblings(self) -> bool {
+        matches!(self, Self::TypedSave | Self::TypedCreate | Self::TypedUpdate | Self::TypedUpdateOrCreate)
+    }
+
+    /// Reports whether calls of one client for the same key run one after the other.
+    pub(crate) fn locks_key(self) -> bool {
+        matches!(self.effect(), Effect::Create | Effect::ReadAndWrite | Effect::ReadAndDelete)
+            || matches!(self, Self::ObjectsStore | Self::ObjectsDelete | Self::StoreWithInvalidClock)
+    }
+}
+
 impl Effect {
     pub(crate) fn writes(self) -> bool {
         matches!(self, Self::Write | Self::Create | Self::ReadAndWrite)

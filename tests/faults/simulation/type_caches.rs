@@ -1,20 +1,20 @@
-//! Fills the client's caches of bucket types before the first run, so that no run depends on what earlier runs have
+//! Fills the client's cache of existing bucket types before the first run, so that no run depends on what earlier runs have
 //! cached.
 //!
-//! All clients of a process share these caches, and a full cache takes no further types. So each call in a run has to
+//! All clients of a process share this cache, and a full cache takes no further types. So each query in a run has to
 //! look up its bucket type, as the first call of a program does. Jobs in the default bucket type test the calls that
 //! need no lookup.
 
 use std::sync::Once;
 
+use riak_client::Riak;
 use riak_client::riak::RpbBucketProps;
-use riak_client::{Location, Newest, Riak};
 use riak_testkit::{Network, Node};
 
 use crate::data::Record;
 use crate::world::{connection_over, simulate};
 
-/// The number of types that each cache holds.
+/// The number of types that the cache holds.
 const CAPACITY: usize = 1_000;
 
 pub(crate) fn fill() {
@@ -28,7 +28,6 @@ async fn use_many_types() {
     let riak = Riak::over(connection_over(network.connect(node.addr()).unwrap()));
     for name in (0..CAPACITY).map(|number| format!("type{number}")) {
         node.store().create_bucket_type(name.as_str(), &RpbBucketProps::default());
-        riak.objects().update(&Location::new("b", "k").of_type(name.as_str()), &Newest, |_| None).await.unwrap();
         riak.typed::<Record>().of_type(name).all().keys().all().await.unwrap();
     }
 }

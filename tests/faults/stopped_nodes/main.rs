@@ -9,10 +9,14 @@
 //! | `one_node` | one node of four is down |
 //! | `two_nodes` | two of the three primary nodes of an object are down |
 //! | `frozen_node` | one node does not respond |
+//! | `concurrent_updates` | tasks and clients update one object, also while the cluster is partitioned |
 
+mod concurrent_updates;
 mod frozen_node;
 mod one_node;
 mod real_cluster;
+#[path = "../../integration/typed/tallies.rs"]
+mod tallies;
 mod two_nodes;
 
 use std::collections::BTreeSet;

@@ -53,9 +53,13 @@ impl RealCluster {
 
     /// Runs the command that manages nodes.
     async fn manage(&self, action: &str, dir: &str) {
+        self.manage_with(action, dir, &[]).await;
+    }
+
+    async fn manage_with(&self, action: &str, dir: &str, arguments: &[&str]) {
         let mut command = Command::new(&self.command);
         // A node would keep a pipe of this process open.
-        command.args([action, dir]).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
+        command.args([action, dir]).args(arguments).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
         let status = tokio::task::spawn_blocking(move || command.status()).await.unwrap();
         assert!(status.as_ref().is_ok_and(ExitStatus::success), "{} {action} {dir}: {status:?}", self.command);
     }
@@ -105,6 +109,27 @@ impl RealCluster {
         for dir in away {
             self.manage("continue", &dir).await;
         }
+    }
+
+    /// Cuts the first `count` nodes off from the others. Erlang nodes with different cookies cannot connect.
+    pub(crate) async fn partition(&self, count: usize) {
+        let names: Vec<_> = self.running_nodes().await.iter().map(|name| format!("'{name}'")).collect();
+        let others = names[count..].join(",");
+        let cut = format!("[{{erlang:set_cookie(Node, cut_off), disconnect_node(Node)}} || Node <- [{others}]].");
+        for dir in &self.dirs[..count] {
+            self.manage_with("eval", dir, &[&cut]).await;
+        }
+    }
+
+    /// Ends a partition, and waits until the nodes have got what they have missed.
+    pub(crate) async fn heal(&self) {
+        let reconnect = "begin {ok, Ring} = riak_core_ring_manager:get_my_ring(), \
+                         [{erlang:set_cookie(Node, erlang:get_cookie()), net_adm:ping(Node)} \
+                         || Node <- riak_core_ring:all_members(Ring)] end.";
+        for dir in &self.dirs {
+            self.manage_with("eval", dir, &[reconnect]).await;
+        }
+        self.manage("settle", &self.dirs[0]).await;
     }
 
     /// Returns the names of the nodes that are up.

@@ -5,47 +5,24 @@ use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use fastrand::Rng;
 use futures_util::FutureExt;
 use futures_util::future::join_all;
 use riak_client::client::{Call, Cluster, ConnectionConfig};
 use riak_client::riak::{RpbBucketProps, RpbGetBucketReq, RpbSetBucketReq};
 use riak_client::riak_kv::{RpbContent, RpbGetReq, RpbPutReq};
-use riak_client::{
-    CallError, CallOptions, Coded, Counter, Fetched, Newest, ObjectError, Quorum, Quorums, Riak, RiakMap, RiakObject,
-    VClock,
-};
+use riak_client::{CallError, CallOptions, Coded, Counter, Fetched, Newest, ObjectError, Riak, RiakMap, RiakObject};
 use riak_runtime::client::{Answered, FrameStream, Outgoing};
 use riak_testkit::{ConditionalPutMode, Network, Node, NodeBuilder};
 use serde::{Deserialize, Serialize};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout};
 
+use super::tallies::{
+    Tally, TallyObjects, assert_in_some_sibling, assert_one_of_16_creates_succeeds, count_with_16_tasks, increment,
+    tally, update_through,
+};
 use crate::in_memory::start_in_memory;
 use crate::{connect, in_network, node_address};
-
-/// A type without a merge.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, RiakObject)]
-#[riak(bucket = "tallies", bucket_type = "siblings")]
-struct Tally {
-    #[riak(key)]
-    id: u32,
-    #[riak(index)]
-    count: u32,
-    /// The numbers of the updates that this value is based on.
-    updates: BTreeSet<u32>,
-    #[serde(skip)]
-    #[riak(vclock)]
-    clock: Option<VClock>,
-}
-
-fn tally(id: u32, count: u32) -> Tally {
-    Tally { id, count, ..Tally::default() }
-}
-
-fn increment(tally: &mut Tally) {
-    tally.count += 1;
-}
 
 fn with_siblings() -> NodeBuilder {
     Node::builder().bucket_type("siblings", &RpbBucketProps::default())
@@ -89,25 +66,6 @@ impl Call for Recorded {
 
 // One client.
 
-/// Lets 16 tasks add 1 this many times each, through clones and derived clients. Returns the stored count.
-async fn count_with_16_tasks<C: Call + Clone + 'static>(riak: &Riak<C>, id: u32, updates_per_task: u32) -> u32 {
-    async fn count<C: Call + Clone>(riak: Riak<C>, id: u32, updates: u32) {
-        for _ in 0..updates {
-            riak.typed::<Tally>().update_or_create(&tally(id, 0), increment).await.unwrap();
-        }
-    }
-    let mut tasks = JoinSet::new();
-    for task in 0..16 {
-        match task % 3 {
-            0 => tasks.spawn(count(riak.clone(), id, updates_per_task)),
-            1 => tasks.spawn(count(riak.with(CallOptions::new()), id, updates_per_task)),
-            _ => tasks.spawn(count(riak.with_quorums(Quorums::new().w(Quorum::QUORUM)), id, updates_per_task)),
-        };
-    }
-    tasks.join_all().await;
-    riak.typed::<Tally>().get(id).await.unwrap().unwrap().count
-}
-
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn sixteen_tasks_of_one_client_lose_no_increment() {
     let address = node_address().await;
@@ -121,12 +79,7 @@ async fn sixteen_tasks_of_one_client_lose_no_increment() {
 
 #[tokio::test]
 async fn exactly_one_create_of_a_client_succeeds() {
-    let tallies = connect().await.typed::<Tally>();
-    let results = join_all((0..16).map(async |task| tallies.create(&tally(1, task)).await.map(|()| task))).await;
-    let (created, refused): (Vec<_>, Vec<_>) = results.into_iter().partition(Result::is_ok);
-    assert!(refused.iter().all(|error| matches!(error, Err(ObjectError::Exists(_)))), "{refused:?}");
-    let [Ok(winner)] = created[..] else { panic!("{created:?}") };
-    assert_eq!(tallies.get(1).await.unwrap().unwrap().count, winner);
+    assert_one_of_16_creates_succeeds(&connect().await, 1).await;
 }
 
 #[tokio::test]
@@ -258,47 +211,12 @@ async fn a_cancelled_update_frees_its_key_when_its_put_would_have_timed_out() {
 
 // Several clients.
 
-/// Makes updates with distinct numbers through each client, and returns the numbers of those that succeeded. Siblings are
-/// resolved as a program would.
-async fn update_through(clients: &[Riak], numbers: std::ops::Range<u32>) -> Vec<u32> {
-    let unite = |siblings: Vec<Tally>| Tally {
-        updates: siblings.into_iter().flat_map(|sibling| sibling.updates).collect(),
-        ..tally(1, 0)
-    };
-    let writers = clients.iter().enumerate().map(async |(position, riak)| {
-        let (tallies, mut acknowledged) = (riak.typed::<Tally>(), Vec::new());
-        for number in numbers.clone().skip(position).step_by(clients.len()) {
-            // On a paused clock, clients in lockstep would make new siblings with each `resolve`.
-            sleep(Duration::from_millis(Rng::with_seed(number.into()).u64(..8))).await;
-            match tallies.update_or_create(&tally(1, 0), |tally| _ = tally.updates.insert(number)).await {
-                Ok(_) => acknowledged.push(number),
-                Err(ObjectError::Siblings(_)) => drop(tallies.resolve(1, unite).await),
-                Err(error) => assert!(error.call_error().is_some(), "{error}"),
-            }
-        }
-        acknowledged
-    });
-    join_all(writers).await.concat()
-}
-
-async fn assert_in_some_sibling(riak: &Riak, acknowledged: &[u32]) {
-    let all_replicas = riak.with_quorums(Quorums::new().r(Quorum::ALL));
-    let siblings = match all_replicas.typed::<Tally>().fetch(1).await.unwrap() {
-        Fetched::Found(found) => vec![found.content],
-        Fetched::Siblings(siblings) => siblings.contents,
-        other => panic!("{other:?}"),
-    };
-    let stored: BTreeSet<u32> = siblings.into_iter().flat_map(|sibling| sibling.updates).collect();
-    let lost: Vec<_> = acknowledged.iter().filter(|number| !stored.contains(number)).collect();
-    assert!(acknowledged.len() >= 4 && lost.is_empty(), "{lost:?} of {acknowledged:?}");
-}
-
 #[tokio::test]
 async fn each_acknowledged_update_of_four_clients_is_in_some_sibling() {
     let address = node_address().await;
     let clients = join_all((0..4).map(async |_| Riak::connect(address).await.unwrap())).await;
-    let acknowledged = update_through(&clients, 0..200).await;
-    assert_in_some_sibling(&clients[0], &acknowledged).await;
+    let acknowledged = update_through(&clients, 1, 0..200).await;
+    assert_in_some_sibling(&clients[0], 1, &acknowledged).await;
 }
 
 #[tokio::test(start_paused = true)]
@@ -307,13 +225,13 @@ async fn each_acknowledged_update_is_in_some_sibling_after_a_partition() {
     let cluster = with_siblings().network(&network).nodes(4).start().await.unwrap();
     let client = |address| Riak::lazy(in_network(&network, [address], "")).unwrap();
     let clients: Vec<_> = cluster.addrs().into_iter().map(client).collect();
-    let before = update_through(&clients, 0..100).await;
+    let before = update_through(&clients, 1, 0..100).await;
     cluster.cut_off(&[0, 1]);
-    let during = update_through(&clients, 100..200).await;
+    let during = update_through(&clients, 1, 100..200).await;
     cluster.heal();
     sleep(Duration::from_secs(600)).await;
     assert!([0..2, 2..4].map(|side| during.iter().any(|number| side.contains(&(number % 4)))) == [true; 2]);
-    assert_in_some_sibling(&clients[0], &[before, during].concat()).await;
+    assert_in_some_sibling(&clients[0], 1, &[before, during].concat()).await;
 }
 
 /// The in-memory node has Riak's gap by default, so that a program that races fails its tests.

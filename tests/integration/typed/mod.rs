@@ -15,6 +15,7 @@ mod removed_fields;
 mod rename_rules;
 mod rolling_upgrades;
 mod siblings;
+mod tallies;
 mod types;
 mod unreadable;
 mod updates;

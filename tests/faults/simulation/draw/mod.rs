@@ -208,6 +208,7 @@ impl Job {
             self.callers = 1;
         }
         let returns_siblings = matches!(method, Method::TypedFetch | Method::ObjectsFetch | Method::BulkGet);
+        self.has_siblings |= method.needs_siblings();
         let merges = method.stores() == Stores::Objects && self.has_siblings && !returns_siblings;
         self.before = match (method, self.before) {
             (_, KeyState::WithSibling) if !merges => KeyState::Existing,

@@ -112,13 +112,13 @@ jobs:
       - run: .ci/minimal-versions
 
   compatibility:
-    name: compatibility with earlier programs
+    name: compatibility with the last release
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v7
         with:
-          fetch-depth: 0 # also gets the commit to compare with
+          fetch-depth: 0 # also gets the tag to compare with
       - run: rustup toolchain install stable --profile minimal && rustup default stable
       - run: cargo install --locked cargo-semver-checks
       - run: .ci/run --no-skips compatibility

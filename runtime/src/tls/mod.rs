@@ -12,7 +12,7 @@
 //!   ChaCha20-Poly1305, such as `ECDHE-RSA-AES128-GCM-SHA256`. `riak admin security ciphers` lists the suites, but has
 //!   no effect on releases with a current Erlang. Suites with CBC, DHE or static RSA are not supported. Erlang before
 //!   OTP 18 has no other suites, so Riak 2.0 to 2.9, which need Erlang R16 or 17, need a
-//!   [`Connector`](crate::client::Connector) with OpenSSL: see "TLS with Riak 2" in `docs/operating.md`.
+//!   [`Connector`](crate::client::Connector) with OpenSSL: see `examples/openssl` in the repository.
 //! - An X.509 version 3 certificate that is not an authority's (`CA:FALSE`), with an RSA key of at least 2048 bits, an
 //!   ECDSA key on P-256, P-384 or, except with the provider `ring`, P-521, or an Ed25519 key, signed with SHA-256 or
 //!   stronger. `openssl x509 -req` makes a version 1 certificate unless it is given extensions. Authorities may have

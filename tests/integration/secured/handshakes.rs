@@ -236,8 +236,8 @@ async fn the_error_of_a_close_without_an_alert_mentions_the_servers_log_and_riak
     assert!(matches!(error, TlsError::Io(..)), "{error:?}");
     assert!(text.contains("the connection failed during the TLS handshake"), "{text}");
     assert!(text.contains("log may say why"), "{text}");
-    assert!(text.contains("if the server is Riak 2, it needs OpenSSL: see \"TLS with Riak 2\""), "{text}");
-    assert!(include_str!("../../../docs/operating.md").contains("\n### TLS with Riak 2\n"));
+    assert!(text.contains("if the server is Riak 2, it needs OpenSSL: see examples/openssl"), "{text}");
+    assert!(include_str!("../../../examples/openssl/src/lib.rs").contains("Riak 2"));
 }
 
 #[tokio::test]

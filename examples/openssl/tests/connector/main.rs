@@ -1,13 +1,10 @@
-//! Runs the manual's connector for Riak 2 with a server whose TLS is as limited as that of Riak 2.
-#![cfg(test)]
-#![deny(warnings)]
-
-include!(concat!(env!("OUT_DIR"), "/recipe.rs"));
+//! Runs the connector with a server whose TLS is as limited as that of Riak 2.
 
 mod riak_2;
 
 use riak_2::Riak2;
 use riak_client::riak_kv::{RpbContent, RpbGetReq, RpbPutReq};
+use riak_openssl::connect;
 
 #[tokio::test]
 async fn the_connector_logs_in_and_carries_calls() {

@@ -3,6 +3,7 @@
 #![cfg(feature = "server")]
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use crate::HANG_TIMEOUT;
@@ -190,14 +191,53 @@ impl Service for WrongResponseCount {
     }
 }
 
-/// Some protocols have requests without a response.
 #[tokio::test]
-async fn a_service_may_send_no_response() {
+async fn a_call_without_a_response_gets_an_error() {
     let (address, ..) = serve(ServerConfig::default(), (EchoService(Mirror), WrongResponseCount(Mirror))).await;
     let mut raw = RawClient::connect(address).await;
     raw.send(frame(78, b"")).await;
     raw.send(framed(&echo("x"))).await;
+    let error = raw.next().await.unwrap();
+    assert_eq!(error.code, ERROR.code);
+    assert!(error.body.to_string_lossy().contains("has not responded to the message code 78"), "{error:?}");
     assert_eq!(raw.next().await.unwrap().decode::<EchoResp>().unwrap().nonce, "x");
+}
+
+/// Counts the calls that begin and end. Each takes a second. The response to a request with a body fills the outbox.
+#[derive(Default)]
+struct SlowCalls {
+    begun: AtomicUsize,
+    ended: AtomicUsize,
+}
+
+impl Service for SlowCalls {
+    fn serves(&self, _: u8) -> bool {
+        true
+    }
+
+    fn error_frame(&self, _: Option<u8>) -> Option<ErrorFrame> {
+        Some(ERROR)
+    }
+
+    async fn call(&self, request: Frame, outbox: &mut Outbox) -> Result<(), Failure> {
+        self.begun.fetch_add(1, Ordering::Relaxed);
+        tokio::time::sleep(Duration::from_secs(1)).await;
+        outbox.frame(10, &vec![0; if request.body.is_empty() { 1 } else { 1 << 20 }].into())?;
+        outbox.room().await;
+        self.ended.fetch_add(1, Ordering::Relaxed);
+        Ok(())
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_unary_handler_that_has_begun_ends_after_a_disconnect() {
+    let (mut client, server) = tokio::io::duplex(1000);
+    client.write_all(&[frame(9, b""), frame(9, b"large"), frame(9, b"")].concat()).await.unwrap();
+    drop(client);
+    let (calls, config) = (SlowCalls::default(), ServerConfig::new());
+    serve_connection_until(server, &calls, &config, std::future::pending()).await.unwrap_err();
+    // The write of the first response fails during the second call.
+    assert_eq!((calls.begun.into_inner(), calls.ended.into_inner()), (2, 2));
 }
 
 #[tokio::test]

@@ -70,9 +70,8 @@ use crate::{Coded, Frame, Owned, Request};
 pub trait Handler<R: Request>: Send + Sync + 'static {
     /// Responds to a request. A failure is sent instead of a response.
     ///
-    /// The future goes on if the client cancels the call or disconnects, because the server notices that only when it
-    /// writes. It is dropped half done if such a write fails, which may be that of the response to an earlier, pipelined
-    /// call. So spawn a task for work that has to finish.
+    /// The future runs to its end even if the client cancels the call or disconnects. Only the end of a shutdown's
+    /// [`grace`](super::ServerConfig::grace) drops it.
     fn handle(&self, request: R) -> impl Future<Output = Result<R::Response, Failure>> + Send;
 }
 

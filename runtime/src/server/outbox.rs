@@ -4,7 +4,7 @@
 //!
 //! | step | who calls it | [`ResponseState`] afterwards |
 //! |--|--|--|
-//! | [`OutboxState::begin_request`] | the connection | `Open` |
+//! | [`OutboxState::begin_request`] | the connection | `Missing` |
 //! | [`Outbox::answer`] encodes the response | the service | `Complete` |
 //! | [`OutboxState::take_frames`] empties the buffer, to write it | the connection | `Taken` |
 //!
@@ -58,7 +58,7 @@ impl Outbox {
             max_len: config.write_buffer.max(1),
             waiting_handler: None,
             is_stream: false,
-            response: ResponseState::Open,
+            response: ResponseState::Missing,
             memory: None,
         };
         Self { state: Arc::new(Mutex::new(state)), decode_limits: config.decode_limits }
@@ -179,7 +179,9 @@ pub(super) struct OutboxState {
 /// Where the last response to the current request is.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum ResponseState {
-    /// The service has not appended it yet.
+    /// The service has appended no response.
+    Missing,
+    /// The service has appended earlier responses of a stream, but not the last one.
     Open,
     /// It is in the outbox.
     Complete,
@@ -191,7 +193,7 @@ impl OutboxState {
     /// Makes the next request the current one.
     pub(super) fn begin_request(&mut self) {
         self.is_stream = false;
-        self.response = ResponseState::Open;
+        self.response = ResponseState::Missing;
     }
 
     /// Appends the response that `encode` writes. `is_last` says whether it is the last response to the current
@@ -206,9 +208,7 @@ impl OutboxState {
             return Err(ErrorReply::new("a response was sent after the last one").and_close().into());
         }
         encode(&mut self.frames)?;
-        if is_last {
-            self.response = ResponseState::Complete;
-        }
+        self.response = if is_last { ResponseState::Complete } else { ResponseState::Open };
         Ok(())
     }
 
@@ -237,7 +237,12 @@ impl OutboxState {
 
     /// Reports whether the service has appended the last response to the current request.
     pub(super) fn has_last_response(&self) -> bool {
-        self.response != ResponseState::Open
+        matches!(self.response, ResponseState::Complete | ResponseState::Taken)
+    }
+
+    /// Reports whether the service has appended any response to the current request.
+    pub(super) fn has_any_response(&self) -> bool {
+        self.response != ResponseState::Missing
     }
 
     /// Reports whether the current request gets a stream whose end the client cannot have received yet. Until then, the

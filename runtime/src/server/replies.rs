@@ -131,7 +131,7 @@ impl<A> Replies<'_, A> {
     /// # Errors
     ///
     /// If a request that gets a single response got several responses or none.
-    #[expect(clippy::unused_async, reason = "like `send`, so that it can wait in a later version")]
+    #[expect(clippy::unused_async, reason = "async like `send`")]
     pub async fn finish(self) -> Result<(), Failure> {
         let operation = self.operation;
         // `None` if the operation has no streams.

@@ -75,12 +75,11 @@ pub trait Service: Send + Sync + 'static {
 
     /// Responds to a request by putting frames into `outbox`. Called only for codes that [`Service::serves`] accepts.
     ///
-    /// Append at least one frame: clients match responses to requests by their order, so a missing response would give
-    /// each later request the response to another one.
+    /// If the future succeeds without having appended a frame, the client gets an error.
     ///
-    /// The future is dropped if the socket fails, if the client reads none of its responses within
-    /// [`write_timeout`](super::ServerConfig::write_timeout), or at the end of a shutdown's
-    /// [`grace`](super::ServerConfig::grace).
+    /// The future is dropped at the end of a shutdown's [`grace`](super::ServerConfig::grace). The future of a stream is
+    /// also dropped if the socket fails, or if the client reads none of its responses within
+    /// [`write_timeout`](super::ServerConfig::write_timeout). Any other future then runs to its end.
     ///
     /// During a stream, the server reads from the socket, and so notices at once that the client has disconnected. This
     /// reading can be turned off with [`refuse_behind_stream`](super::ServerConfig::refuse_behind_stream). In all other

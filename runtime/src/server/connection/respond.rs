@@ -6,22 +6,24 @@
 //! | the service | the client gets | the connection |
 //! |--|--|--|
 //! | succeeds | its responses | goes on |
-//! | fails, panics, or does not know the request | an error | goes on, unless the error says to close it |
+//! | fails, panics, returns without a response, or does not know the request | an error | goes on, unless the error says to close it |
 //! | hangs up | no error | is closed |
 //! | is streaming when the client sends more | an error, as from Riak | is closed |
+//!
+//! If the socket fails, a stream is dropped. Any other call runs to its end first, so that its work is not left half done.
 
 use std::future::poll_fn;
 use std::io;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::pin::pin;
-use std::task::{Context, Poll};
+use std::task::{Context, Poll, Waker};
 
 use tokio::io::{AsyncRead, AsyncWrite};
 
 use super::socket::Input;
 use super::{Next, ServedConnection};
-use crate::Frame;
 use crate::server::{ErrorReply, Failure, Outbox, Service};
+use crate::{Frame, WriteBuffer};
 
 impl<IO: AsyncRead + AsyncWrite + Unpin, S: Service> ServedConnection<'_, IO, S> {
     /// Responds to a request, and then makes room for the next one.
@@ -61,7 +63,9 @@ impl<IO: AsyncRead + AsyncWrite + Unpin, S: Service> ServedConnection<'_, IO, S>
             Err(failure)
         };
         let error = match result {
-            Ok(()) => return Ok(Next::Continue),
+            Ok(()) if outbox.lock().has_any_response() => return Ok(Next::Continue),
+            // The client would take the response to its next request for the response to this one.
+            Ok(()) => ErrorReply::new(format!("the server's handler has not responded to the message code {code}")),
             Err(Failure::Hangup) => return Ok(Next::Close),
             Err(Failure::Error(error)) => error,
         };
@@ -76,13 +80,24 @@ impl<IO: AsyncRead + AsyncWrite + Unpin, S: Service> ServedConnection<'_, IO, S>
         let (service, code) = (self.service, request.code);
         // In an async block, so that a panic in `Service::call` itself occurs during a poll, where it is caught.
         let mut call = pin!(async { service.call(request, outbox).await });
-        // Unwind safety: the call is not polled again after a panic, and the outbox never holds part of a frame.
-        poll_fn(|cx| match catch_unwind(AssertUnwindSafe(|| call.as_mut().poll(cx))) {
-            Ok(result) => self.after_poll_of_service(code, result, cx),
-            // The program's panic hook has reported the panic.
-            Err(_) => Poll::Ready(Ok(Err(Failure::panicked()))),
+        // Unwind safety: the call is not polled again after a panic, and the outbox never holds part of a frame. The
+        // program's panic hook has reported the panic.
+        let mut poll_call = |cx: &mut Context<'_>| {
+            catch_unwind(AssertUnwindSafe(|| call.as_mut().poll(cx)))
+                .unwrap_or_else(|_| Poll::Ready(Err(Failure::panicked())))
+        };
+        let mut has_returned = false;
+        let result = poll_fn(|cx| {
+            let result = poll_call(cx);
+            has_returned = result.is_ready();
+            self.after_poll_of_service(code, result, cx)
         })
-        .await
+        .await;
+        if result.is_err() && !has_returned {
+            let outbox = &self.socket.outbox;
+            poll_fn(|cx| poll_without_socket(&mut poll_call, outbox, cx)).await;
+        }
+        result
     }
 
     /// Attends to the socket after a poll of the service. Returns the service's `result`, unless the client has
@@ -149,4 +164,21 @@ impl<IO: AsyncRead + AsyncWrite + Unpin, S: Service> ServedConnection<'_, IO, S>
         drop(outbox);
         self.send_error(Some(code), error)
     }
+}
+
+/// Runs a call after the socket has failed. Is ready when the call has returned, or is a stream, which may never end.
+#[cold]
+fn poll_without_socket(
+    mut poll_call: impl FnMut(&mut Context<'_>) -> Poll<Result<(), Failure>>,
+    outbox: &Outbox,
+    cx: &mut Context<'_>,
+) -> Poll<()> {
+    let is_stream = || outbox.lock().is_stream;
+    if is_stream() || poll_call(cx).is_ready() || is_stream() {
+        return Poll::Ready(());
+    }
+    // The frames are discarded, so that the call does not wait for room in the outbox.
+    let waiting_handler = outbox.lock().take_frames(&mut WriteBuffer::new());
+    waiting_handler.into_iter().for_each(Waker::wake);
+    Poll::Pending
 }

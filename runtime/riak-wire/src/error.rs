@@ -188,8 +188,7 @@ impl fmt::Display for DecodeError {
             DecodeErrorKind::InvalidUtf8 => "a string field is not UTF-8",
             DecodeErrorKind::TooDeep => "messages nest too deep; raise DecodeLimits::depth if you trust the sender",
             DecodeErrorKind::TooManyElements => {
-                "the message takes too much memory; raise DecodeLimits::memory if you trust the sender (or \
-                 DecodeLimits::expansion, if it is set)"
+                "the message takes too much memory; raise DecodeLimits::memory if you trust the sender"
             }
             DecodeErrorKind::MissingField { message, field } => {
                 write!(f, "the required field {message}.{field} ")?;

@@ -19,6 +19,7 @@
 
 pub mod blob;
 mod error;
+mod excerpt;
 pub mod frame;
 #[cfg(feature = "json")]
 pub mod json;
@@ -40,6 +41,8 @@ pub use blob::Blob;
 #[doc(no_inline)]
 pub use bytes;
 pub use error::{DecodeError, DecodeErrorKind, FrameError};
+#[doc(hidden)]
+pub use excerpt::Excerpt;
 pub use frame::{Frame, FrameReader, Framed, WriteBuffer};
 #[doc(hidden)]
 pub use message::calendar;

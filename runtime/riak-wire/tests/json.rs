@@ -196,7 +196,58 @@ fn invalid_messages_are_refused() {
         Some(Payment::Card("a".into()))
     );
     let deep = format!(r#"{{"orderId": 1, "items": [{}{}]}}"#, r#"{"name":"","parts":["#.repeat(70), "]}".repeat(70));
-    assert!(read(&deep).unwrap_err().contains("recursion limit"), "{:?}", read(&deep));
+    assert!(read(&deep).unwrap_err().contains("the JSON is too deep"), "{:?}", read(&deep));
+}
+
+#[test]
+fn errors_quote_only_the_beginning_of_long_input() {
+    let long = "é".repeat(10_000);
+    for text in [
+        format!(r#"{{"{long}": 1}}"#),
+        format!(r#"{{"orderId": "{long}"}}"#),
+        format!(r#"{{"state": "{long}"}}"#),
+        format!(r#"{{"items": ["{long}"]}}"#),
+        format!(r#"{{"prices": {{"{long}": 1, "{long}": 2}}}}"#),
+    ] {
+        let error = read(&text).unwrap_err();
+        assert!(error.len() < 600, "{error}");
+    }
+    let error = format!("{}: 1", "a".repeat(10_000)).parse::<ProtoText<Order>>().unwrap_err().to_string();
+    assert!(error.len() < 600, "{error}");
+}
+
+#[test]
+fn a_large_integer_is_read_exactly_or_refused() {
+    let read_id = |number: &str| read(&format!(r#"{{"orderId": {number}}}"#)).map(|order| order.order_id);
+    assert_eq!(read_id("9007199254740991.0"), Ok(9_007_199_254_740_991));
+    for (number, exact) in
+        [("9007199254740993.0", 9_007_199_254_740_993), ("1.234567890123456789e18", 1_234_567_890_123_456_789)]
+    {
+        assert_eq!(read_id(&format!("\"{number}\"")), Ok(exact));
+        // With its feature `arbitrary_precision`, `serde_json` passes the digits.
+        match read_id(number) {
+            Ok(id) => assert_eq!(id, exact),
+            Err(error) => assert!(error.contains("may have been rounded: write it in quotes"), "{error}"),
+        }
+    }
+}
+
+#[test]
+fn a_float_is_rounded_once() {
+    #[derive(Default, RiakMessage)]
+    struct Weight {
+        #[riak(tag = 1)]
+        grams: f32,
+    }
+    let read_bits = |json: &str| serde_json::from_str::<ProtoJson<Weight>>(json).unwrap().0.grams.to_bits();
+    for bits in [0x15ae_43fd, 0x95ae_43fd, 0x15ae_43fe, 0, 0x8000_0000, 1, f32::MAX.to_bits()] {
+        let json = serde_json::to_string(&ProtoJson(Weight { grams: f32::from_bits(bits) })).unwrap();
+        assert_eq!(read_bits(&json), bits, "{json}");
+    }
+    // 2^60 + 2^36 + 1, whose nearest `f64` is halfway between two floats.
+    assert_eq!(read_bits(r#"{"grams": 1152921573326323713}"#), 0x5d80_0001);
+    // Exactly halfway, so the even float is nearest.
+    assert_eq!(read_bits(r#"{"grams": 16777217.0}"#), 16_777_216_f32.to_bits());
 }
 
 #[test]
@@ -432,16 +483,18 @@ fn an_any_may_contain_types_added_by_the_options() {
     let text = "[a/shop.Order] { steps: 1 weight: 0 order_id: 1 cash: 3 steps: 2 }";
     assert_eq!(options.read::<Any>().text(text).unwrap().value, any.value);
 
-    // The bytes of an `Any` may come from another encoder. Split messages are merged, even if a packed run ends within
-    // a number. Messages that nest too deep are refused.
-    let split = [0x08, 1, 0x12, 3, 0x0a, 1, b'a', 0x42, 2, 7, 0x80, 0x08, 2, 0x40, 5];
+    // The bytes of an `Any` may come from another encoder. Split messages are merged. Messages that nest too deep are
+    // refused, and so is a packed run that ends within a number.
+    let split = [0x08, 1, 0x12, 3, 0x0a, 1, b'a', 0x42, 1, 7, 0x08, 2, 0x40, 5];
     let text = serde_json::to_string(&options.write(&holding("shop.Order", &|| split.to_vec()))).unwrap();
     assert!(text.ends_with(r#"/shop.Order","orderId":"2","items":[{"name":"a"}],"steps":[7,5]}"#), "{text}");
     let deep = (0..200).fold(any, |inner, _| holding("google.protobuf.Any", &|| inner.encode_to_vec()));
     let error = serde_json::to_string(&options.write(&deep)).unwrap_err().to_string();
     assert!(error.contains("100 levels"), "{error}");
-    let malformed = holding("shop.Order", &|| vec![0x0a]);
-    assert!(serde_json::to_string(&options.write(&malformed)).is_err());
+    for bytes in [&[0x0a][..], &[0x08, 1, 0x42, 2, 7, 0x80]] {
+        let malformed = holding("shop.Order", &|| bytes.to_vec());
+        assert!(serde_json::to_string(&options.write(&malformed)).is_err());
+    }
 }
 
 #[test]
@@ -638,7 +691,7 @@ fn an_integer_below_the_range_of_int64_is_not_rounded_into_it() {
         assert!(price(number).is_err(), "{number}");
     }
     assert_eq!(price("-9223372036854775808"), Ok(i64::MIN));
-    assert_eq!(price("-9e18"), Ok(-9_000_000_000_000_000_000));
+    assert_eq!(price(r#""-9e18""#), Ok(-9_000_000_000_000_000_000));
     assert!(read(r#"{"orderId":1,"weight":-9223372036854775809}"#).unwrap().weight < -9e18);
 }
 

@@ -58,13 +58,8 @@ pub(super) fn decode<R: Owned>(request: &Frame, limits: &DecodeLimits) -> Result
     let total = limits.memory_limit();
     let (mut share_size, mut share) = (MAX_BYTES_WITHOUT_SHARE.min(total), None);
     loop {
-        let within = limits.memory(share_size);
-        match request.decode_within(&within) {
-            // Without `memory`, the deprecated `expansion` may allow more than `total`, but no share can be larger.
-            Err(error)
-                if *error.kind() == DecodeErrorKind::TooManyElements
-                    && share_size < total
-                    && limits.allows_more_than(&within, request.body.len()) => {}
+        match request.decode_within(&limits.memory(share_size)) {
+            Err(error) if *error.kind() == DecodeErrorKind::TooManyElements && share_size < total => {}
             decoded => return Ok((decoded?, share)),
         }
         share_size = share_size.saturating_mul(SHARE_GROWTH_FACTOR).min(total);
@@ -103,8 +98,6 @@ mod tests {
     use crate::message::Message;
     use crate::operation::ErrorFrame;
     use crate::server::{Outbox, ServerConfig, Service, serve_connection};
-    use crate::wire::{Context, Reader, Writer};
-    use crate::{Decode, DecodeError};
 
     /// Prevents tests from running at the same time, because they check the sum of all shares.
     static TEST_LOCK: Mutex<()> = Mutex::new(());
@@ -133,48 +126,6 @@ mod tests {
         drop(held);
         assert!(decode(20 * MIB).unwrap_err().to_string().contains("DecodeLimits::memory"));
         assert!(decode(15 * MIB).is_ok());
-        // The deprecated limit by the length of the input applies as well.
-        #[allow(deprecated)]
-        let limits = limits.expansion(0);
-        assert!(super::decode::<Copy>(&request(3 * MIB), &limits).is_ok());
-        assert_eq!(DECODED_BYTES.load(Ordering::Relaxed), 0);
-    }
-
-    /// A message that fits into no limit, which stands for a large request in a process with little memory.
-    #[derive(Debug, Default)]
-    struct TooLarge;
-
-    impl Message for TooLarge {
-        const NAME: &'static str = "TooLarge";
-
-        fn encode<'w>(&self, out: Writer<'w>) -> Writer<'w> {
-            out
-        }
-    }
-
-    impl<'a> Decode<'a> for TooLarge {
-        fn merge(&mut self, _: Reader<'a>, _: &mut Context<'a>) -> Result<(), DecodeError> {
-            static TRIES: AtomicUsize = AtomicUsize::new(0);
-            assert!(TRIES.fetch_add(1, Ordering::Relaxed) < 100, "the request is decoded again and again");
-            Err(DecodeError::new(DecodeErrorKind::TooManyElements, 0))
-        }
-    }
-
-    impl Owned for TooLarge {
-        type Ref<'a> = Self;
-
-        fn shorten<'short, 'long: 'short>(view: &'short Self) -> &'short Self {
-            view
-        }
-    }
-
-    #[test]
-    fn a_request_that_exceeds_the_whole_memory_is_refused_even_if_expansion_allows_more() {
-        let _lock = TEST_LOCK.lock().unwrap();
-        #[allow(deprecated)]
-        let limits = DecodeLimits::new().expansion(usize::MAX);
-        let error = decode::<TooLarge>(&request(10), &limits).unwrap_err().to_string();
-        assert!(error.contains("DecodeLimits::memory"), "{error}");
         assert_eq!(DECODED_BYTES.load(Ordering::Relaxed), 0);
     }
 

@@ -117,7 +117,7 @@ pub(super) const REQUIREMENTS: &str = "the documentation of `riak_runtime::tls` 
      and cipher suites";
 
 /// Riak 2 crashes on the signature schemes in the `ClientHello` of rustls, and closes the connection without an alert.
-const RIAK_2_HINT: &str = "if the server is Riak 2, it needs OpenSSL: see \"TLS with Riak 2\" in docs/operating.md";
+const RIAK_2_HINT: &str = "if the server is Riak 2, it needs OpenSSL: see examples/openssl in the repository";
 
 impl fmt::Display for TlsError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -139,8 +139,9 @@ impl fmt::Display for TlsError {
             }
             Self::InvalidName(name) => write!(
                 f,
-                "`{name}` is neither a DNS name nor an IP address: set the server name (`server_name`) to one that \
-                 the certificate has"
+                "`{}` is neither a DNS name nor an IP address: set the server name (`server_name`) to one that \
+                 the certificate has",
+                crate::client::Excerpt(name)
             ),
             Self::WrongName { expected, presented } => write!(
                 f,

@@ -12,6 +12,7 @@ use tokio_rustls::rustls::pki_types::pem::{self, PemObject};
 use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer};
 
 use super::error::TlsError;
+use crate::client::Excerpt;
 
 /// A PEM text, and the option that has set it.
 #[derive(Clone, PartialEq, Eq)]
@@ -75,12 +76,14 @@ impl Pem {
     /// Reads the text, and puts the first and the last line of each certificate or key on lines of their own, as
     /// `PemObject` requires.
     fn read(&self) -> Result<String, TlsError> {
-        let mut text = match &self.source {
+        let text = match &self.source {
             PemSource::File(path) => Cow::from(fs::read(path).map_err(|error| self.invalid(error.to_string()))?),
             PemSource::Text(text) => Cow::from(text),
         };
-        // PEM is ASCII: in UTF-16, as PowerShell writes it, each character is one byte and a zero.
-        text.to_mut().retain(|&byte| byte != 0);
+        // Any part in UTF-16 has zeros. Its certificates would be skipped like the comments between certificates.
+        if text.contains(&0) {
+            return Err(self.invalid("it is binary (DER) or UTF-16: save it in PEM format, as ASCII or UTF-8"));
+        }
         let text = String::from_utf8_lossy(&text).replace("\\r", "").replace("\\n", "\n");
         let parts = text.split("-----").map(|part| match part.strip_prefix("BEGIN ").or(part.strip_prefix("END ")) {
             // The older name of a certificate.
@@ -117,7 +120,7 @@ impl fmt::Display for Pem {
                 if path.contains("-----BEGIN") || path.contains("LS0tLS1CRUdJTi") {
                     f.write_str("a PEM text instead of a path")
                 } else {
-                    write!(f, "`{path}`")
+                    write!(f, "`{}`", Excerpt(path))
                 }
             }
             PemSource::Text(_) => f.write_str("the PEM text"),

@@ -44,13 +44,15 @@ fn certificate_files_of_common_tools_are_read() {
     with_authority(authority.pem().replace('\n', "\r\n")).unwrap();
     with_authority(format!("\u{feff}{}", authority.pem())).unwrap();
     with_authority(format!("subject=CN = Riak\n\n{}", authority.pem())).unwrap();
-    // PowerShell writes UTF-16, and variables of the environment have escaped line breaks.
+    // PowerShell writes UTF-16, and its `>>` may append that to an ASCII file.
     let utf16 =
         |bytes: fn(u16) -> [u8; 2]| format!("\u{feff}{}", authority.pem()).encode_utf16().flat_map(bytes).collect();
     let wide: [Vec<u8>; 2] = [utf16(u16::to_le_bytes), utf16(u16::to_be_bytes)];
     for text in wide {
-        with_authority(text).unwrap();
+        assert_error_contains(with_authority([other.pem().as_bytes(), &text].concat()), &["UTF-16"]);
+        assert_error_contains(with_authority(text), &["UTF-16", "as ASCII or UTF-8"]);
     }
+    // Variables of the environment have escaped line breaks.
     with_authority(authority.pem().replace('\n', "\\n")).unwrap();
     let (certificate, key) = client_certificate();
     with_client(&certificate, &key).unwrap();

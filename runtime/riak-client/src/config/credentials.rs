@@ -2,6 +2,8 @@
 //!
 //! Invariant: no hint contains a password.
 
+use riak_runtime::client::Excerpt;
+
 use super::Secret;
 use crate::Blob;
 
@@ -10,6 +12,7 @@ pub(super) fn refusal_hint(user: &str, password: &Secret) -> Option<Blob> {
     let mut hints = Vec::new();
     if user.chars().any(char::is_uppercase) {
         let stored_name = user.to_lowercase();
+        let (stored_name, user) = (Excerpt(&stored_name), Excerpt(user));
         hints.push(format!("`riak admin` stores names in lower case: log in as `{stored_name}`, not as `{user}`"));
     }
     let is_number = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());

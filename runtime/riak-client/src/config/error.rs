@@ -98,7 +98,8 @@ impl fmt::Display for InvalidConfig {
             Self::Node(error) => write!(f, "{error}, as in riak://host1,host2:8087?timeout=2s&attempts=2"),
             Self::Scheme(scheme) => write!(
                 f,
-                "the scheme of the URL is `{scheme}`: write riak://host:8087, with the port of protocol buffers"
+                "the scheme of the URL is `{}`: write riak://host:8087, with the port of protocol buffers",
+                Excerpt(scheme)
             ),
             Self::Encoding(part) => {
                 write!(

@@ -2,7 +2,6 @@
 //!
 //! Invariant: parsing uses this table, so its documentation is complete.
 
-use std::cmp::Reverse;
 use std::str::FromStr;
 use std::time::Duration;
 
@@ -58,7 +57,6 @@ macro_rules! option {
 ///     println!("{} ({}; {} by default): {}", option.name, option.unit, option.default, option.help);
 /// }
 /// ```
-#[allow(deprecated)]
 pub const PARAMETERS: &[Parameter] = &[
     option!("timeout", TIME_OR_OFF, "off", time_or_off => cluster.timeout,
         "how long a short call may take, retries included; without this, only the attempts have limits; with TLS, connecting can take this time plus wait_timeout; a map-reduce job gets no deadline, but map_reduce_over sends this time to Riak, which enforces it"),
@@ -147,8 +145,6 @@ pub const PARAMETERS: &[Parameter] = &[
         "how much of a stream is buffered for a slow consumer before the client stops reading"),
     option!("decode_depth", COUNT, "100", depth => connection.decode_limits.depth,
         "how deeply the messages in a response may be nested; protobuf's own limit"),
-    option!("decode_expansion", COUNT, "128", count => connection.decode_limits.expansion,
-        "deprecated, use decode_memory: memory that decoded elements may take for each received byte; 128 means no limit"),
 ];
 
 /// Returns the option with this name.
@@ -253,16 +249,13 @@ pub(super) fn unknown_option(name: &str, others: &[&'static str]) -> InvalidConf
     if let Some(name) = TLS_OPTIONS.iter().find(|known| **known == name) {
         return InvalidConfig::WithoutTls(name);
     }
-    // `&amp;` is how an `&` is written in XML and HTML.
-    let letters = name.to_ascii_lowercase().replace("amp;", "").replace(['-', '_'], "");
-    let count_shared = |known: &str| {
-        let known = known.bytes().filter(|letter| *letter != b'_');
-        known.zip(letters.bytes()).take_while(|(known, letter)| known == letter).count()
-    };
-    // Suggests the name that begins alike for the most letters.
+    let lowercase = name.to_ascii_lowercase();
     let known_names = PARAMETERS.iter().map(|option| option.name).chain(others.iter().copied());
-    let suggestion =
-        known_names.min_by_key(|known| Reverse(count_shared(known))).filter(|known| count_shared(known) > 2);
+    let suggestion = known_names
+        .map(|known| (strsim::jaro_winkler(&lowercase, known), known))
+        .filter(|(similarity, _)| *similarity > 0.8)
+        .max_by(|(left, _), (right, _)| left.total_cmp(right))
+        .map(|(_, known)| known);
     InvalidConfig::UnknownParameter { name: name.to_owned(), suggestion }
 }
 
@@ -384,13 +377,6 @@ mod tests {
             (option.set)(&mut config, option.default).unwrap();
             assert_eq!(config, ClientConfig::default(), "{}", option.name);
         }
-    }
-
-    #[test]
-    #[allow(deprecated)]
-    fn a_deprecated_option_still_works() {
-        let config: ClientConfig = "riak://a?decode_expansion=5".parse().unwrap();
-        assert_eq!(config.connection.decode_limits.expansion, 5);
     }
 
     /// Values are replaced, for example, if environment variables override a file.

@@ -6,6 +6,7 @@
 use std::borrow::Cow;
 use std::str::FromStr;
 
+use percent_encoding::percent_decode_str;
 use riak_runtime::client::{InvalidNode, Node};
 
 use super::error::InvalidConfig;
@@ -174,20 +175,12 @@ fn redact(mut error: InvalidNode) -> InvalidConfig {
 
 /// Decodes a percent-encoded text.
 fn percent_decode(text: &str, part: &'static str) -> Result<String, InvalidConfig> {
-    let mut bytes = Vec::with_capacity(text.len());
-    let mut rest = text.bytes();
-    while let Some(byte) = rest.next() {
-        if byte != b'%' {
-            bytes.push(byte);
-            continue;
-        }
-        let mut digit = || rest.next().and_then(|byte| char::from(byte).to_digit(16));
-        let (Some(high), Some(low)) = (digit(), digit()) else {
-            return Err(InvalidConfig::Encoding(part));
-        };
-        bytes.extend(u8::try_from(high * 16 + low));
+    let decoded = percent_decode_str(text).decode_utf8().map_err(|_| InvalidConfig::Encoding(part))?;
+    // The decoder keeps a `%` without two hexadecimal digits. Each other `%` shortens the text by two bytes.
+    if decoded.len() + 2 * text.matches('%').count() != text.len() {
+        return Err(InvalidConfig::Encoding(part));
     }
-    String::from_utf8(bytes).map_err(|_| InvalidConfig::Encoding(part))
+    Ok(decoded.into_owned())
 }
 
 #[cfg(test)]
@@ -268,6 +261,8 @@ mod tests {
             ("riak://u:secret@a?password=other", "given twice"),
             ("riak://u:@a?password=secret", "given twice"),
             ("riak://u:secret%zz@a", "the password in the URL"),
+            ("riak://u:secret%25%4@a", "the password in the URL"),
+            ("riak://u:secret%ff@a", "the password in the URL"),
             // These URLs are not encoded correctly, so errors show no part of them.
             ("riak://u:secret?x@a", "write a `?` in the password as %3F"),
             ("riak://u:1?secret@a", "write a `?` in the password as %3F"),

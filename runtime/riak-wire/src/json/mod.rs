@@ -43,7 +43,7 @@
 //! | a number that a closed enum, such as one of proto2, does not declare | Skip it in the same way. To keep it, give a derived enum an `#[riak(other)]` variant. |
 //! | any name for an enum that was generated without the setting `json`, and is thus written as a number | Generate the enum with `json`. |
 //! | a fraction for an enum, such as `"1.5"` | Write a name or an integer, which can have quotes. |
-//! | an unquoted `i64::MIN` with a fraction or an exponent | Write it as an integer. |
+//! | an unquoted integer of 2^53 or more with a fraction or an exponent, which the parser rounds | Write it in quotes. |
 //! | `"value": null` in an `Any` that does not hold a `google.protobuf.Value` | Write the value, or leave the `Any` out. |
 //!
 //! An enum value with the option `(pb.enumvalue.json).string` is written as that string, and also read by its declared

@@ -7,7 +7,7 @@ use std::borrow::Cow;
 use std::fmt;
 use std::marker::PhantomData;
 
-use crate::wire::{Context, PassOutcome, Reader, UnknownFields, Writer};
+use crate::wire::{Context, PassOutcome, Reader, UnknownFields, VARINT, Writer};
 use crate::{DecodeError, DecodeLimits, Message};
 
 /// An extension of the message `M`. `T` is the type that a field would have: an `Option`, or a `Vec` if it is repeated.
@@ -24,7 +24,7 @@ use crate::{DecodeError, DecodeLimits, Message};
 /// ```
 ///
 /// A value stays encoded until [`get`](Self::get). "Messages" in the manual's page `generated-code.md` says what that
-/// means for decoding, `==` and closed enums.
+/// means for decoding and `==`.
 ///
 /// Custom options get no constant. Nor do the extensions of a message with the option `message_set_wire_format`.
 pub struct Extension<M, T> {
@@ -102,23 +102,60 @@ impl<M: Message, T: Default> Extension<M, T> {
     }
 
     /// Sets the value. `None` or an empty `Vec` removes it.
+    ///
+    /// A list of a closed enum keeps the numbers that the enum does not declare, and that [`get`](Self::get) therefore leaves
+    /// out. They follow the new values.
     #[expect(clippy::needless_pass_by_value, reason = "most values are made for the call")]
     pub fn set(&self, message: &mut impl Extensible<Message = M>, value: T) {
         let (fields, mut kept) = (message.unknown(), UnknownFields::new());
         let (mut ctx, mut input) = Context::new(&fields, None, &DecodeLimits::DEFAULT);
-        let mut rest = input.clone();
+        let (mut rest, mut undeclared) = (input.clone(), Vec::new());
         // Malformed bytes are kept as well. Decoding never produces them, but a program can add them.
         while let Ok(Some(tag)) = input.tag(&ctx)
             && let Ok(field) = input.skip_field(tag, &mut ctx)
         {
-            if !self.tags.iter().any(|own| own >> 3 == tag >> 3) {
+            if self.tags.iter().any(|own| own >> 3 == tag >> 3) {
+                self.append_undeclared_numbers(field, &mut undeclared);
+            } else {
                 kept.push(field);
             }
             rest = input.clone();
         }
-        kept.push(rest.rest());
         kept.push(&Writer::collect(M::NAME, 0, |out| (self.write)(&value, out)));
+        kept.push(&undeclared);
+        // Last, so that the new value is not read as a part of these bytes.
+        kept.push(rest.rest());
         message.set_unknown(kept);
+    }
+
+    /// Appends those numbers in `field`, an occurrence of this extension, that a list leaves out. Each gets a tag of its own.
+    fn append_undeclared_numbers(&self, field: &[u8], out: &mut Vec<u8>) {
+        // Only a list of numbers has a second tag, for packed runs.
+        let &[element_tag, packed_tag] = self.tags else { return };
+        let (mut ctx, mut input) = Context::new(field, None, &DecodeLimits::DEFAULT);
+        let mut numbers = match input.tag(&ctx) {
+            _ if element_tag & 7 != VARINT => return,
+            Ok(Some(tag)) if tag == element_tag => input,
+            Ok(Some(tag)) if tag == packed_tag => match input.nested(&mut ctx) {
+                Ok(run) => run,
+                Err(_) => return,
+            },
+            _ => return,
+        };
+        while numbers.remaining() > 0
+            && let Ok(number) = numbers.varint(&ctx)
+        {
+            let element = Writer::collect(M::NAME, 0, |out| out.tag(element_tag).varint(number));
+            if self.is_left_out(&element) {
+                out.extend(element);
+            }
+        }
+    }
+
+    /// Reports whether nothing remains of an encoded value if it is read and written again.
+    fn is_left_out(&self, field: &[u8]) -> bool {
+        let ((mut ctx, input), mut value) = (Context::new(field, None, &DecodeLimits::DEFAULT), T::default());
+        self.merge(&mut value, input, &mut ctx).is_ok() && Writer::count(|out| (self.write)(&value, out)) == 0
     }
 }
 

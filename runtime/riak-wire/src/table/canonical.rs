@@ -58,6 +58,7 @@ fn parse<'a>(table: &Table, registry: &TypeRegistry<'_>, bytes: &'a [u8]) -> Res
             return Err(Malformed);
         }
         occurrences.push(match registry.by_number(table, number).filter(|(_, field)| field.accepts(raw)) {
+            Some((_, field)) if field.is_truncated_run(raw) => return Err(Malformed),
             Some((slot, field)) => Occurrence { tag, raw, field: Some(field), position: table.position(slot) },
             None => Occurrence { tag, raw, field: None, position: u32::MAX },
         });

@@ -24,16 +24,18 @@ use std::fmt;
 
 pub(crate) use build::{BinaryBuilder, put_value, put_varint};
 pub(crate) use canonical::canonical;
+pub(crate) use numeric::MIN_INEXACT_INTEGER;
 pub use options::{FromWire, MessageReader, MessageWriter, ProtoOptions};
 pub(crate) use slot_set::SlotSet;
 pub(crate) use special::SpecialJson;
-pub(crate) use walk::{MapEntry, WireField, fields};
+pub(crate) use walk::{MapEntry, WireField, fields, split_at_malformed_field};
 // For programs that read schemas at run time: riak-dynamic.
 #[doc(hidden)]
 pub use build::put;
 #[doc(hidden)]
 pub use cursor::{Cursor, Malformed, Raw};
 
+use crate::Excerpt;
 use crate::Message;
 use crate::wire::DELIMITED;
 
@@ -127,7 +129,7 @@ impl Table {
 
     /// Returns the error for a name that no field has.
     pub(crate) fn unknown_field_error(&self, name: &str) -> String {
-        format!("{} has no field {name:?}", self.name)
+        format!("{} has no field {}", self.name, Excerpt(format_args!("{name:?}")))
     }
 
     /// Returns the error for a field that is set twice.
@@ -412,7 +414,10 @@ impl TypeRegistry<'_> {
                 .find(|table| table.name == name && !table.is_missing())
         });
         named.ok_or_else(|| {
-            format!("an `Any` holds the unknown type {url:?}: add the types of its schema with `ProtoOptions::types`")
+            format!(
+                "an `Any` holds the unknown type {}: add the types of its schema with `ProtoOptions::types`",
+                Excerpt(format_args!("{url:?}"))
+            )
         })
     }
 

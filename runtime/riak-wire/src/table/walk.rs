@@ -42,13 +42,20 @@ impl Field {
         is_list && matches!(raw, Raw::Delimited(_)) && self.wire_type() != GROUP
     }
 
+    /// Reports whether `raw`, which this field [accepts](Self::accepts), is a packed run that ends within a value. No
+    /// decoder has checked the runs in an extension or an `Any`.
+    pub(super) fn is_truncated_run(&self, raw: Raw<'_>) -> bool {
+        let wire_type = self.wire_type();
+        let mut run = Cursor { rest: if raw.wire_type() == wire_type { &[] } else { raw.bytes() } };
+        iter::from_fn(|| (!run.rest.is_empty()).then(|| run.value(wire_type))).any(|value| value.is_err())
+    }
+
     /// Returns the known values in `raw`, which this field [accepts](Self::accepts): the values of a packed run, or
     /// else `raw` itself.
     pub(crate) fn values<'a>(&self, raw: Raw<'a>) -> impl Iterator<Item = Raw<'a>> + use<'a> {
         let (ty, wire_type) = (self.ty, self.wire_type());
         let is_run = raw.wire_type() != wire_type;
         let mut run = Cursor { rest: if is_run { raw.bytes() } else { &[] } };
-        // If the run ends within a value, that value is dropped. The message's decoder would have refused such a run.
         let run_values = iter::from_fn(move || run.value(wire_type).ok()).filter(move |raw| ty.knows(*raw));
         (!is_run).then_some(raw).into_iter().chain(run_values)
     }
@@ -74,6 +81,24 @@ impl Cursor<'_> {
         let needs_check = matches!(field.ty, Type::Enum(table) if table.closed) && field.tag & 7 == VARINT;
         !needs_check || self.clone().varint().is_ok_and(|number| field.ty.knows(Raw::Varint(number)))
     }
+}
+
+/// Splits the bytes of a message before the first field that [`canonical`](super::canonical()) refuses.
+pub(crate) fn split_at_malformed_field<'a>(
+    table: &Table,
+    registry: &TypeRegistry<'_>,
+    bytes: &'a [u8],
+) -> (&'a [u8], &'a [u8]) {
+    let (mut cursor, mut end) = (Cursor { rest: bytes }, 0);
+    while let Ok(Some((tag, raw))) = cursor.field()
+        && tag >> 3 != 0
+        && !registry
+            .by_number(table, tag >> 3)
+            .is_some_and(|(_, field)| field.accepts(raw) && field.is_truncated_run(raw))
+    {
+        end = bytes.len() - cursor.rest.len();
+    }
+    bytes.split_at(end)
 }
 
 /// A tag and its value, as [`fields`] returns them.

@@ -20,6 +20,7 @@
 
 use super::scan::{ScanResult, Scanner};
 use super::{TextError, UNKNOWN_TABLE, is_url, number};
+use crate::Excerpt;
 use crate::json::MISSING_ENUM_TABLE;
 use crate::table::{BinaryBuilder, Count, Field, FromWire, MessageReader, Raw, SlotSet, SpecialJson, Table, Type, put};
 use crate::wire::{END_GROUP, GROUP};
@@ -216,7 +217,7 @@ impl Scanner<'_> {
     fn read_packed_message(&mut self, url: &str, builder: &mut BinaryBuilder<'_>) -> ScanResult<()> {
         let table = builder.registry.packed_table(url).map_err(|fault| builder.error_text(&fault))?;
         if !is_url(url) {
-            return Err(builder.error_text(&format!("{url:?} is no URL")));
+            return Err(builder.error_text(&format!("{} is no URL", Excerpt(format_args!("{url:?}")))));
         }
         self.take(':');
         builder.any(url, |builder| self.read_message(table, builder))

@@ -1,8 +1,8 @@
 //! Writes the binary form of a message as text.
 //!
 //! Invariant: writing fails only if the formatter fails, because `to_string` panics at an error. Bytes that are not
-//! protobuf can be in an `Any`, in the body of a raw message, and in unknown fields that a program has set. A nested
-//! message with such bytes is written as a string. The outermost message is written up to these bytes, and a comment
+//! protobuf can be in an `Any`, an extension, the body of a raw message, and unknown fields that a program has set. A
+//! nested message with such bytes is written as a string. The outermost message is written up to these bytes, and a comment
 //! gives their number.
 
 use std::borrow::Cow;
@@ -11,15 +11,15 @@ use std::fmt::{self, Write as _};
 use super::{UNKNOWN_TABLE, is_url};
 use crate::Message;
 use crate::table::{
-    Count, Cursor, MapEntry, MessageWriter, ProtoOptions, Raw, SpecialJson, Table, Type, TypeRegistry, WireField,
-    canonical, fields,
+    Count, MapEntry, MessageWriter, ProtoOptions, Raw, SpecialJson, Table, Type, TypeRegistry, WireField, canonical,
+    fields, split_at_malformed_field,
 };
 
 impl<M: Message> fmt::Display for MessageWriter<'_, M> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let registry = self.options.registry::<M>();
         let bytes = self.binary();
-        let (well_formed, malformed) = split_at_malformed_field(&bytes);
+        let (well_formed, malformed) = split_at_malformed_field(M::TABLE, &registry, &bytes);
         let mut writer = TextWriter { options: self.options, registry, depth: 0, has_begun: false, out: f };
         writer.fields(M::TABLE, &canonical(M::TABLE, &registry, well_formed).unwrap_or_default())?;
         if !malformed.is_empty() {
@@ -27,16 +27,6 @@ impl<M: Message> fmt::Display for MessageWriter<'_, M> {
         }
         Ok(())
     }
-}
-
-/// Splits the bytes of a message before the first field that is malformed, or has the invalid number 0. [`canonical`]
-/// accepts the first part.
-fn split_at_malformed_field(bytes: &[u8]) -> (&[u8], &[u8]) {
-    let (mut cursor, mut end) = (Cursor { rest: bytes }, 0);
-    while matches!(cursor.field(), Ok(Some((tag, _))) if tag >> 3 != 0) {
-        end = bytes.len() - cursor.rest.len();
-    }
-    bytes.split_at(end)
 }
 
 struct TextWriter<'w, 'f> {

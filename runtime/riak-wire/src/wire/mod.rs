@@ -9,7 +9,7 @@
 //! # For generated and derived code
 //!
 //! The items that only generated and derived code calls are left out of this documentation. They are public because that
-//! code is in your crate, and they stay compatible, as all other public items do.
+//! code is in your crate.
 //!
 //! A message is encoded in one forward pass through a [`Writer`], and decoded by merging fields from a [`Reader`] in
 //! place. Each protobuf type has a marker type in this module (`Uint32`, `Bytes`, `Text`, …), which implements

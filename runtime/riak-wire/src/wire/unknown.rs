@@ -4,6 +4,7 @@
 //! the end of a message loses nothing.
 
 use std::borrow::Cow;
+use std::cell::Cell;
 use std::fmt;
 use std::hash::{Hash, Hasher};
 
@@ -103,8 +104,31 @@ pub fn read_unknown_text<'a>(
 #[derive(Debug, Default, Clone, Copy, PartialEq, Eq)]
 pub struct Ignore;
 
+thread_local! {
+    /// How many fields [`Ignore`] has discarded on this thread.
+    static DISCARDED_FIELDS: Cell<usize> = const { Cell::new(0) };
+}
+
+impl Ignore {
+    /// Reports whether `decode` discards an unknown field, or an unknown number of a closed enum.
+    ///
+    /// This is not a result of the decoder, because `decode` can be a program's own function that calls the decoder.
+    pub fn discards_in(decode: impl FnOnce()) -> bool {
+        let before = DISCARDED_FIELDS.get();
+        decode();
+        DISCARDED_FIELDS.get() != before
+    }
+
+    #[inline]
+    fn count_field() {
+        DISCARDED_FIELDS.set(DISCARDED_FIELDS.get().wrapping_add(1));
+    }
+}
+
 impl<'a> KeepUnknown<'a> for Ignore {
-    fn keep(&mut self, _field: &'a [u8]) {}
+    fn keep(&mut self, _field: &'a [u8]) {
+        Self::count_field();
+    }
 
     fn size_of_kept(&self, _len: usize) -> usize {
         0
@@ -114,7 +138,9 @@ impl<'a> KeepUnknown<'a> for Ignore {
         0
     }
 
-    fn keep_made(&mut self, _field: &[u8]) {}
+    fn keep_made(&mut self, _field: &[u8]) {
+        Self::count_field();
+    }
 }
 
 /// The unknown fields of an owned message. Takes one word, and no heap memory while there are none.

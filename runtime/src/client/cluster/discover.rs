@@ -17,6 +17,7 @@ use tokio::time::{sleep, timeout};
 
 use super::member::Member;
 use super::{Cluster, ClusterInner};
+use crate::client::Excerpt;
 use crate::client::error::CallError;
 use crate::client::node::Node;
 use crate::client::pool::SoleTask;
@@ -338,7 +339,7 @@ impl fmt::Display for DiscoverError {
                 f.write_str(": discover nodes by DNS, or not at all")
             }
             Self::Call(error) => write!(f, "the cluster could not be asked for its nodes: {error}"),
-            Self::Lookup { name, error } => write!(f, "{name} could not be looked up: {error}"),
+            Self::Lookup { name, error } => write!(f, "{} could not be looked up: {error}", Excerpt(name)),
             Self::Other(error) => write!(f, "the source of nodes failed: {error}"),
             Self::NoNodes => f.write_str(
                 "the source names no node with an address that a client can use: check the addresses on which the \

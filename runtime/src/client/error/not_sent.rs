@@ -55,6 +55,9 @@ pub enum NotSent {
     /// The node gets no calls, because it belongs to another cluster than most of the listed nodes did when they last
     /// responded. The option `membership_check` turns this off, which is safe only if every listed node is a member.
     OutsideOfCluster,
+    /// The node gets no calls, because it shows no other node in its cluster, and is no majority of the list. It may have
+    /// started without its data, and would then acknowledge writes that the cluster never gets.
+    MayBeEmpty,
     /// The cluster has no nodes.
     NoNodes,
     /// The client refuses the request because the server is known to fail on it or to give a wrong result.
@@ -128,6 +131,12 @@ impl fmt::Display for NotSent {
                 f,
                 "the node is left out, because it belongs to another cluster than the other nodes: if it is the right \
                  one, remove the others from the list; {ADVICE_ABOUT_CHECK}"
+            ),
+            Self::MayBeEmpty => write!(
+                f,
+                "the node may be empty, because it shows no other node in its cluster, and is no majority of the list: \
+                 start the other nodes, or list only this one if it is the whole cluster; a member can show its peers if \
+                 the user has the permission riak_kv.get_preflist on the bucket riak-client; {ADVICE_ABOUT_CHECK}"
             ),
             Self::Refused { reason } => f.write_str(reason),
             Self::NoNodes => f.write_str("the cluster has no nodes: name at least one"),

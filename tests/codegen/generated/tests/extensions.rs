@@ -70,7 +70,7 @@ fn other_extensions_are_preserved() {
     // A program has added malformed bytes.
     order.unknown_fields.push(&[0xff]);
     extras::LEVELS.set(&mut order, vec![]);
-    assert_eq!(*order.unknown(), [message().varint(200, 1).bytes(100, "x").0, vec![0xff]].concat());
+    assert_eq!(*order.unknown(), [message().varint(200, 1).bytes(100, "x").varint(106, 9).0, vec![0xff]].concat());
 }
 
 #[test]
@@ -99,13 +99,17 @@ fn equality_depends_on_the_order_in_which_extensions_were_set() {
 }
 
 #[test]
-fn a_get_followed_by_a_set_drops_undeclared_numbers_of_a_closed_enum() {
+fn a_get_followed_by_a_set_keeps_undeclared_numbers_of_a_closed_enum() {
     let received = message().varint(106, 2).varint(106, 9).0;
     let mut order = Order::decode(&received).unwrap();
     assert_eq!(order.encode_to_vec(), received);
     let levels = extras::LEVELS.get(&order).unwrap();
     extras::LEVELS.set(&mut order, levels);
-    assert_eq!(order.encode_to_vec(), message().varint(106, 2).0);
+    assert_eq!(order.encode_to_vec(), received);
+
+    let mut order = Order::decode(&message().bytes(106, [9, 2, 8]).0).unwrap();
+    extras::LEVELS.set(&mut order, vec![Level::Low]);
+    assert_eq!(order.encode_to_vec(), message().varint(106, 1).varint(106, 9).varint(106, 8).0);
 }
 
 #[test]

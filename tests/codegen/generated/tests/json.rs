@@ -191,12 +191,12 @@ fn an_extension_that_was_received_twice_is_written_once() {
 }
 
 #[test]
-fn a_truncated_packed_extension_is_written_as_a_shorter_list() {
+fn a_truncated_packed_extension_is_not_written_as_a_shorter_list() {
     // `ports: [22, 80]`, and the first byte of a third number.
     let login = Login::decode(b"\xf2\x06\x03\x16\x50\x80").unwrap();
     PORTS.get(&login).unwrap_err();
-    assert_eq!(serde_json::to_string(&ProtoJson(&login)).unwrap(), r#"{"[json.ports]":[22,80]}"#);
-    assert_eq!(ProtoText(&login).to_string(), "[json.ports]: 22 [json.ports]: 80");
+    assert!(serde_json::to_string(&ProtoJson(&login)).unwrap_err().to_string().contains("malformed"));
+    assert_eq!(ProtoText(&login).to_string(), "# bytes that are not protobuf: 6");
 }
 
 #[test]

@@ -88,23 +88,18 @@ struct Pair {
 /// Decodes the input with several limits, and checks that none is exceeded, and that the default limits allow the
 /// input.
 #[track_caller]
-#[allow(deprecated, reason = "`expansion` keeps working")]
 fn assert_limited<'a, M: Decode<'a> + Debug>(input: &'a [u8]) {
-    for expansion in [0, 2, 8, 32, DecodeLimits::DEFAULT.expansion] {
-        let limits = DecodeLimits::new().expansion(expansion);
-        let (decoded, peak) = heap::peak(|| M::decode_within(input, &limits));
-        // A growing vector briefly holds its elements twice. Unknown fields are copied from the input, into buffers of
-        // up to twice their size.
-        let allowed = 2 * (64 * 1024 + expansion * input.len()) + 4 * input.len();
-        let start = &input[..8];
-        assert!(peak <= allowed, "{start:02x?}…: {peak} bytes with an expansion of {expansion}");
-        match decoded {
-            Ok(message) => drop(message),
-            Err(error) if expansion < DecodeLimits::DEFAULT.expansion => {
-                assert_eq!(*error.kind(), DecodeErrorKind::TooManyElements, "{start:02x?}…");
-            }
-            Err(error) => panic!("{start:02x?}…: {error}"),
+    let start = &input[..8];
+    for memory in [0, 2, 8, 32].map(|factor| 64 * 1024 + factor * input.len()) {
+        let (decoded, peak) = heap::peak(|| M::decode_within(input, &DecodeLimits::new().memory(memory)));
+        // The error is allocated, too.
+        assert!(peak <= memory + 1024, "{start:02x?}…: {peak} bytes with a limit of {memory}");
+        if let Err(error) = decoded {
+            assert_eq!(*error.kind(), DecodeErrorKind::TooManyElements, "{start:02x?}…");
         }
+    }
+    if let Err(error) = M::decode(input) {
+        panic!("{start:02x?}…: {error}");
     }
 }
 

@@ -20,14 +20,11 @@ use serde::de::{DeserializeSeed, Deserializer, Error, MapAccess, SeqAccess, Unex
 
 use super::{Outcome, message::MessageSeed, null_error, redacted};
 use crate::json::{MISSING_ENUM_TABLE, any, number};
-use crate::table::{BinaryBuilder, Count, EnumTable, Field, Raw, Type, put_value, put_varint};
+use crate::table::{BinaryBuilder, Count, EnumTable, Field, MIN_INEXACT_INTEGER, Raw, Type, put_value, put_varint};
 use crate::wire::{END_GROUP, GROUP};
 
 /// Replaces a field's tag for the elements of a packed list, which are written without tags. No real tag is 0.
 const NO_TAG: u32 = 0;
-
-/// The float to which `serde_json` rounds the integers just below `i64::MIN`. It passes `i64::MIN` itself as an integer.
-const ROUNDED_I64_MIN: f64 = -9_223_372_036_854_775_808.0;
 
 /// Appends a field to `builder`. Appends nothing unless the outcome is [`Outcome::Written`].
 pub(super) struct FieldSeed<'b, 'o> {
@@ -102,8 +99,11 @@ impl<'de> Visitor<'de> for FieldSeed<'_, '_> {
 
     #[inline]
     fn visit_f64<E: Error>(self, value: f64) -> Result<Outcome, E> {
-        let may_fit = |ty| matches!(ty, Type::Double | Type::Float) || value > ROUNDED_I64_MIN;
-        self.read_scalar(|ty| if may_fit(ty) { ty.encode_float(value) } else { None }, Unexpected::Float(value))
+        if value.abs() >= MIN_INEXACT_INTEGER && self.field.ty.is_integer_of_64_bits() && !self.field.is_repeated() {
+            let fault = "the number is out of range, or may have been rounded: write it in quotes";
+            return Err(E::custom(self.builder.error_text(fault)));
+        }
+        self.read_scalar(|ty| ty.encode_float(value), Unexpected::Float(value))
     }
 
     #[inline]

@@ -7,6 +7,7 @@
 use serde::de::{Error, MapAccess, Visitor as _, value::Error as ValueError};
 
 use super::{NameSeed, Outcome, field::FieldSeed, null_error};
+use crate::Excerpt;
 use crate::json::write::key_text;
 use crate::table::{BinaryBuilder, Cursor, Field, Type};
 
@@ -63,5 +64,5 @@ fn check_keys_are_unique<E: Error>(key_type: Type, builder: &BinaryBuilder<'_>, 
     }
     let mut buffer = itoa::Buffer::new();
     let key = key_text::<ValueError>(&key_type, pair[0], &mut buffer).map_err(E::custom)?;
-    Err(E::custom(builder.error_text(&format!("the key {key:?} comes twice"))))
+    Err(E::custom(builder.error_text(&format!("the key {} comes twice", Excerpt(format_args!("{key:?}"))))))
 }

@@ -26,18 +26,32 @@ use std::fmt;
 
 use serde::de::{DeserializeSeed, Deserializer, Error, Unexpected, Visitor, value::Error as ValueError};
 
-use crate::Message as _;
 use crate::table::{BinaryBuilder, FromWire, MessageReader};
+use crate::{Message as _, excerpt};
 
 impl<'de, M: FromWire> DeserializeSeed<'de> for MessageReader<'_, M> {
     type Value = M;
 
     fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<M, D::Error> {
         let (table, mut builder) = (M::Message::TABLE, BinaryBuilder::new::<M::Message>(self.options));
-        match (message::MessageSeed { table, builder: &mut builder }).deserialize(deserializer)? {
+        match (message::MessageSeed { table, builder: &mut builder })
+            .deserialize(deserializer)
+            .map_err(name_depth_limit)?
+        {
             Outcome::Written => M::from_wire(builder.bytes).map_err(D::Error::custom),
             Outcome::Null | Outcome::Skipped => Err(null_error(&builder)),
         }
+    }
+}
+
+/// Rewords the error of `serde_json` for its limit of 128 levels, which lists of messages reach before the limit for messages.
+#[cold]
+fn name_depth_limit<E: Error>(error: E) -> E {
+    let text = error.to_string();
+    if text.starts_with("recursion limit exceeded") {
+        E::custom(format_args!("the JSON is too deep: {text}"))
+    } else {
+        error
     }
 }
 
@@ -59,9 +73,11 @@ fn null_error<E: Error>(builder: &BinaryBuilder<'_>) -> E {
     E::invalid_type(Unexpected::Unit, &&*format!("a value for {builder}"))
 }
 
-/// Returns how an error may describe a JSON value: only by its type if the schema marks the current field as a secret.
+/// Returns how an error may describe a JSON value: only by its type if it is long, or if the schema marks the current
+/// field as a secret.
 fn redacted<'v>(builder: &BinaryBuilder<'_>, value: Unexpected<'v>) -> Unexpected<'v> {
     match value {
+        Unexpected::Str(text) if text.len() > excerpt::MAX_BYTES => Unexpected::Other("a long string"),
         _ if !builder.is_in_secret => value,
         Unexpected::Str(_) => Unexpected::Other("a secret string"),
         Unexpected::Bool(_) => Unexpected::Other("a secret boolean"),

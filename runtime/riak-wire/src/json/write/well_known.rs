@@ -15,6 +15,7 @@ use serde::{Serialize, Serializer};
 use super::field::{FieldValue, ZeroValue};
 use super::scalar::utf8;
 use super::{BinaryMessage, JsonMessage, Origin, WriteContext};
+use crate::Excerpt;
 use crate::json::{paths, time};
 use crate::table::{Cursor, Field, MapEntry, SpecialJson, Type, fields};
 use crate::well_known::OutOfRange;
@@ -48,7 +49,8 @@ impl<'a> BinaryMessage<'a> {
             let path = utf8(field.raw.bytes())?;
             json_paths.push(paths::to_json(path).ok_or_else(|| {
                 E::custom(format!(
-                    "the path {path:?} of a `FieldMask` has no JSON: write snake_case, and each path on its own"
+                    "the path {} of a `FieldMask` has no JSON: write snake_case, and each path on its own",
+                    Excerpt(format_args!("{path:?}"))
                 ))
             })?);
         }

@@ -34,7 +34,6 @@ use predictions::Predictions;
 pub(crate) use required::PassOutcome;
 
 use super::Reader;
-use super::limits::Budget;
 use super::missing_fields::MissingFields;
 use crate::blob::{Arena, INLINE};
 use crate::error::{DecodeError, DecodeErrorKind};
@@ -57,8 +56,8 @@ pub struct Context<'a> {
     /// The innermost group that is being read.
     group: Option<Group>,
 
-    /// The memory that may still be allocated.
-    budget: Budget,
+    /// The number of bytes that may still be allocated.
+    budget: usize,
     pub(super) predictions: Predictions,
 
     /// Whether the message that was just entered is known to have none of its required fields yet.
@@ -81,7 +80,7 @@ impl<'a> Context<'a> {
             source,
             depth: Depth::for_first_pass(limits.depth),
             group: None,
-            budget: limits.budget(input.len()),
+            budget: limits.memory_limit(),
             predictions: Predictions::new(input.len()),
             lacks_all_required: true,
             missing_fields: None,

@@ -97,7 +97,7 @@ impl<'a> Context<'a> {
     pub(in crate::wire) fn leave_slow(&mut self) -> Result<(), DecodeError> {
         self.leave();
         match &mut self.missing_fields {
-            Some(missing_fields) => missing_fields.leave(&mut self.budget.bytes),
+            Some(missing_fields) => missing_fields.leave(&mut self.budget),
             None => Ok(()),
         }
     }
@@ -142,6 +142,6 @@ impl<'a> Context<'a> {
             // Cannot fail: the key was part of a message, so it is not too long.
             let _ = Writer::extend(bytes, MAX_LEN, |out| KeyType::put(key_tag, key, out));
         };
-        missing_fields.leave_entry(map_tag, KeyType::at_least(key), put_key, &mut self.budget.bytes)
+        missing_fields.leave_entry(map_tag, KeyType::at_least(key), put_key, &mut self.budget)
     }
 }

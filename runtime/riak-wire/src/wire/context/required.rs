@@ -79,7 +79,7 @@ impl Context<'_> {
         let Some(missing_fields) = &mut self.missing_fields else {
             return Err(DecodeError::missing(message, fields, missing));
         };
-        missing_fields.record(MissingWord { index: word, missing, message, fields }, &mut self.budget.bytes)
+        missing_fields.record(MissingWord { index: word, missing, message, fields }, &mut self.budget)
     }
 
     /// Reports that the messages with these tags belong to a oneof whose value is replaced, so that their missing fields
@@ -153,7 +153,7 @@ impl Context<'_> {
         self.depth = Depth::for_second_pass(limits.depth);
         self.group = None;
         // The message of the first pass is dropped, so its memory is available again.
-        self.budget = limits.budget(self.input.len());
+        self.budget = limits.memory_limit();
         self.predictions.reset_allowance(self.input.len());
     }
 }

@@ -244,6 +244,9 @@ const KNOWN_TEXTS: &[KnownText] = &[
     // The next two texts begin with the name of another quorum, such as `rw`.
     known("*_val_unsatisfied,*", Kind::QuorumUnmet, "replicas needed: #, responded: #"),
     known("*_val_violation*", Kind::QuorumInvalid, ""),
+    // Sent for writes if the backend bitcask cannot lock a partition.
+    known("locked", Kind::Other, STALE_LOCK),
+    known("{error,locked}", Kind::Other, STALE_LOCK),
     // Sent for listings and other folds by the worker pool of a partition. The second text continues with a stack trace.
     known("vnode_shutdown", Kind::Other, "a node has stopped during the query: repeat the query when all nodes are up"),
     known(
@@ -252,6 +255,9 @@ const KNOWN_TEXTS: &[KnownText] = &[
         "a node has stopped or failed during the query: repeat the query when all nodes are up",
     ),
 ];
+
+const STALE_LOCK: &str = "bitcask cannot lock a partition, probably because a crash has left stale lock files: stop the \
+                          node, and delete the files `bitcask.*.lock` in its data directory";
 
 const PRIMARY_DOWN: &str = "a node that has the data is down";
 

@@ -189,6 +189,8 @@ fn every_erlang_term_is_explained() {
         ("{too_large,{52428801,52428800}}", "send less"),
         ("{unknown_content_type,<<\"text/plain\">>}", "application/json"),
         ("queue_not_defined", "replication queue"),
+        ("{error,locked}", "stale lock files"),
+        ("{error,{error,locked}}", "stale lock files"),
         ("Operation '{riak_kv,list_keys}' is not enabled", "the operator"),
     ] {
         let error = ServerError::new(text, 0);

@@ -4,8 +4,8 @@
 
 use std::fmt;
 
-/// Maximum number of characters shown. Three excerpts in one error fit a screen.
-const MAX_CHARS: usize = 400;
+/// Maximum number of bytes shown. Three excerpts in one error fit a screen.
+pub(crate) const MAX_BYTES: usize = 400;
 
 /// Displays the beginning of a text that may be long, such as a key or a server's crash report.
 #[derive(Clone, Copy, Debug)]
@@ -14,7 +14,7 @@ pub struct Excerpt<T>(pub T);
 impl<T: fmt::Display> fmt::Display for Excerpt<T> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let text = self.0.to_string();
-        match text.char_indices().nth(MAX_CHARS) {
+        match text.char_indices().find(|(start, char)| start + char.len_utf8() > MAX_BYTES) {
             None => f.write_str(&text),
             Some((end, _)) => write!(f, "{}… ({} more characters)", &text[..end], text[end..].chars().count()),
         }
@@ -27,10 +27,8 @@ mod tests {
 
     #[test]
     fn only_long_texts_are_cut_and_only_between_characters() {
-        assert_eq!(Excerpt("é".repeat(MAX_CHARS)).to_string(), "é".repeat(MAX_CHARS));
-        let parts = ["é".repeat(MAX_CHARS - 1), "ab".to_owned(), "c".to_owned()];
-        let [first, second, third] = &parts;
-        let cut = Excerpt(format_args!("{first}{second}{third}")).to_string();
-        assert_eq!(cut, format!("{first}a… (2 more characters)"));
+        assert_eq!(Excerpt("é".repeat(MAX_BYTES / 2)).to_string(), "é".repeat(MAX_BYTES / 2));
+        let start = "a".repeat(MAX_BYTES - 1);
+        assert_eq!(Excerpt(format_args!("{start}éb")).to_string(), format!("{start}… (2 more characters)"));
     }
 }

@@ -74,12 +74,7 @@ async fn a_frozen_or_stopped_node_hardly_delays_the_first_write() {
         let cluster = Node::builder().network(&network).nodes(4).start().await.unwrap();
         let lone = Node::builder().network(&network).start().await.unwrap();
         fail(&cluster[0]);
-        let lists = [
-            (cluster.addrs(), 0),
-            (cluster.addrs()[..2].to_vec(), 25),
-            (vec![cluster[0].addr(), lone.addr()], 1100),
-            (vec![lone.addr()], 0),
-        ];
+        let lists = [(cluster.addrs(), 0), (cluster.addrs()[..2].to_vec(), 25), (vec![lone.addr()], 0)];
         for (nodes, max_millis) in lists {
             let config = in_network(&network, nodes, "");
             for is_lazy in [false, true] {

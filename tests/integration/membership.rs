@@ -1,14 +1,11 @@
 //! Which nodes belong to the cluster: no write goes to another node, and finding out hardly delays a healthy cluster.
 
 use std::net::SocketAddr;
-use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-use riak_client::client::{
-    BreakerState, Call, Connection, DiscoverError, Dns, Node as Address, Outgoing, Placement, Pool,
-};
+use riak_client::client::{BreakerState, Connection, DiscoverError, Dns, Node as Address};
 use riak_client::config::Membership;
 use riak_client::riak_kv::{RpbGetReq, RpbListKeysReq};
 use riak_client::server::{Failure, Outbox, Service};
@@ -160,14 +157,12 @@ async fn discovery_returns_to_members_that_start_after_an_empty_node() {
     let nodes = Nodes::start(3).await;
     nodes.members.iter().for_each(Node::stop);
     let riak = Riak::connect(nodes.config(nodes.all()[..3].to_vec(), DISCOVERY)).await.unwrap();
-    write_for_a_while(&riak).await;
-    assert!(!nodes.empty.store().is_empty());
+    riak.kv().put(put("k", "v")).await.unwrap_err();
 
     for node in nodes.members.iter() {
         node.restart().await.unwrap();
     }
     sleep(Duration::from_secs(60)).await;
-    nodes.empty.store().clear();
     nodes.assert_members_get_all_writes(&riak).await;
     assert_eq!(riak.carrier().nodes(), nodes.members.addrs().into_iter().map(Address::from).collect::<Vec<_>>());
 }
@@ -326,25 +321,131 @@ async fn a_call_at_the_gate_finds_a_node_that_comes_back() {
     tokio::join!(riak.kv().put(put("k", "v")), restart).0.unwrap();
 }
 
+/// A release of Riak, and a function that takes from a node the requests that its build lacks.
+type Build = (&'static str, fn(&Node));
+
+/// With cluster ids, without `riak_repl`, and older than ids.
+const BUILDS: [Build; 3] = [
+    ("3.2.3", |_| ()),
+    ("3.2.3", |node| refuse(node, MessageCode::RpbReplGetClusterIdReq)),
+    ("2.2.3", |node| refuse(node, MessageCode::RpbMembershipReq)),
+];
+
+/// Starts three members and an empty node for each build, and for each set of permissions.
+async fn nodes_of_all_kinds() -> Vec<Nodes> {
+    let mut all = Vec::new();
+    for (version, build) in BUILDS {
+        for restrict in [|_: &Node| (), deny_preflists, hide_peers] {
+            let nodes = Nodes::start_with(3, || Node::builder().version(version)).await;
+            for node in nodes.members.iter().chain([&nodes.empty]) {
+                build(node);
+                restrict(node);
+            }
+            all.push(nodes);
+        }
+    }
+    all
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_empty_node_gets_no_calls_if_the_client_starts_while_the_members_are_down() {
+    for nodes in nodes_of_all_kinds().await {
+        nodes.members.iter().for_each(Node::stop);
+        for listed in [2, 3] {
+            let config = nodes.config(nodes.all()[..listed].to_vec(), "timeout=2s");
+            for riak in [Riak::connect(&config).await.unwrap(), Riak::lazy(&config).unwrap()] {
+                let started = Instant::now();
+                let error = riak.kv().put(put("k", "v")).await.unwrap_err();
+                assert!(started.elapsed() > Duration::from_secs(1), "the call waits for the members");
+                assert!(!error.may_have_been_applied() && error.is_retryable(), "{error}");
+                assert!(error.to_string().contains("the node may be empty"), "{error}");
+                assert!(error.to_string().contains(ADVICE_ABOUT_OFF), "{error}");
+                riak.kv().get(get()).await.unwrap_err();
+            }
+        }
+        assert!(nodes.empty.store().is_empty());
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_last_member_that_is_up_gets_the_calls_of_a_new_client() {
+    for nodes in nodes_of_all_kinds().await {
+        nodes.members[1..].iter().for_each(Node::stop);
+        write_for_a_while(&Riak::lazy(nodes.config(nodes.members.addrs(), "timeout=2s")).unwrap()).await;
+    }
+}
+
+/// Both nodes list only themselves as members that are up.
+#[tokio::test(start_paused = true)]
+async fn an_empty_node_and_the_last_member_make_no_majority_if_the_user_may_not_tell_them_apart() {
+    for (_, build) in &BUILDS[..2] {
+        let mut nodes = Nodes::start(3).await;
+        nodes.empty = Node::builder().network(&nodes.network).node_name("new@127.0.0.1").start().await.unwrap();
+        for node in [&nodes.empty, &nodes.members[0]] {
+            build(node);
+            deny_preflists(node);
+            node.fail_at_random(
+                MessageCode::RpbGetReq,
+                "Permission denied: User 'shop' does not have 'riak_kv.get'",
+                ALWAYS,
+            );
+        }
+        nodes.members[1..].iter().for_each(Node::stop);
+        let riak = Riak::connect(nodes.config(nodes.all()[..3].to_vec(), "timeout=1s")).await.unwrap();
+        let error = riak.kv().put(put("k", "v")).await.unwrap_err().to_string();
+        assert!(error.contains("the permission riak_kv.get_preflist"), "{error}");
+        assert!(nodes.empty.store().is_empty());
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn without_ids_an_empty_node_is_recognised_by_its_peers() {
+    for (version, build) in BUILDS {
+        let mut nodes = Nodes::start_with(4, || Node::builder().version(version)).await;
+        nodes.members.iter().chain([&nodes.empty]).for_each(build);
+        let riak = Riak::connect(nodes.config(nodes.all(), "")).await.unwrap();
+        nodes.assert_members_get_all_writes(&riak).await;
+        assert!(riak.stats().nodes[0].is_outside);
+
+        // A member loses its data between two inquiries.
+        nodes.members[0].stop();
+        let builder = Node::builder().version(version).network(&nodes.network);
+        nodes.empty = builder.bind(nodes.members[0].addr()).start().await.unwrap();
+        build(&nodes.empty);
+        sleep(Duration::from_secs(6)).await;
+        nodes.assert_members_get_all_writes(&riak).await;
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_server_without_preference_lists_gets_calls_while_the_other_one_is_down() {
+    use MessageCode::{RpbGetBucketKeyPreflistReq, RpbGetServerInfoReq, RpbMembershipReq};
+    let nodes = Nodes::start(2).await;
+    for code in [RpbGetServerInfoReq, RpbGetBucketKeyPreflistReq, RpbMembershipReq] {
+        refuse(&nodes.members[0], code);
+    }
+    nodes.members[1].stop();
+    write_for_a_while(&Riak::lazy(nodes.config(nodes.members.addrs(), "timeout=1s")).unwrap()).await;
+}
+
 /// Riak 3.0.0 to 3.0.6 do not return the ids of their clusters.
 #[tokio::test(start_paused = true)]
-async fn an_empty_node_is_recognised_after_an_upgrade() {
+async fn of_two_single_nodes_none_gets_calls_before_or_after_an_upgrade() {
     let old = Nodes::start_with(1, || Node::builder().version("3.0.6")).await;
-    let riak = Riak::connect(old.config([old.members[0].addr(), old.empty.addr()], "")).await.unwrap();
-    let outside = || riak.stats().nodes.iter().map(|node| node.is_outside).collect::<Vec<_>>();
-    sleep(Duration::from_secs(6)).await;
-    assert_eq!(outside(), [false, false]);
+    let riak = Riak::connect(old.config([old.members[0].addr(), old.empty.addr()], "timeout=1s")).await.unwrap();
+    let assert_no_node_gets_calls = async || {
+        let error = riak.kv().get(get()).await.unwrap_err();
+        assert!(matches!(error.cause(), CallError::NotSent(NotSent::MayBeEmpty)), "{error}");
+    };
+    assert_no_node_gets_calls().await;
 
     let upgrade = async |node: &Node| {
         node.stop();
         Node::builder().network(&old.network).version("3.0.17-nhse").bind(node.addr()).start().await.unwrap()
     };
     let _new = [upgrade(&old.members[0]).await, upgrade(&old.empty).await];
-    for _ in 0..60 {
-        riak.kv().get(get()).await.unwrap();
-        sleep(Duration::from_millis(100)).await;
-    }
-    assert_eq!(outside(), [false, true]);
+    sleep(Duration::from_secs(6)).await;
+    assert_no_node_gets_calls().await;
 }
 
 #[tokio::test(start_paused = true)]
@@ -654,85 +755,6 @@ async fn a_call_without_a_deadline_waits_at_the_gate_for_wait_timeout() {
     let riak = Riak::lazy(nodes.config(nodes.members.addrs(), "wait_timeout=1s&attempts=2")).unwrap();
     let listing = timeout(Duration::from_millis(2100), riak.kv().list_keys(RpbListKeysReq::new("b"))).await;
     assert!(listing.expect("it ends").is_err_and(|error| error.is_timeout()));
-}
-
-/// Places all objects on the same nodes.
-#[derive(Debug)]
-struct FixedPlacement(Arc<[Address]>);
-
-impl Placement for FixedPlacement {
-    fn replicas(&self, _: &Outgoing<'_>) -> Option<Arc<[Address]>> {
-        Some(Arc::clone(&self.0))
-    }
-
-    fn update<'a>(&'a self, _: &'a [Pool]) -> Pin<Box<dyn Future<Output = ()> + Send + 'a>> {
-        Box::pin(async {})
-    }
-}
-
-#[tokio::test(start_paused = true)]
-async fn a_placement_chooses_among_the_members() {
-    let nodes = Nodes::start(4).await;
-    let config = nodes.config(nodes.all(), "");
-    for riak in [Riak::connect(&config).await.unwrap(), Riak::lazy(&config).unwrap()] {
-        let placed: Arc<[Address]> = riak.carrier().nodes()[..3].into();
-        riak.carrier().keep_placing(Arc::new(FixedPlacement(Arc::clone(&placed))));
-        nodes.assert_members_get_all_writes(&riak).await;
-        for _ in 0..50 {
-            let response = riak.carrier().unary(&Outgoing::unary(&get())).await.unwrap();
-            assert!(placed[1..].contains(response.node().unwrap()));
-        }
-    }
-}
-
-/// Excludes one node.
-#[derive(Debug)]
-struct Excluding(Address);
-
-impl Placement for Excluding {
-    fn replicas(&self, _: &Outgoing<'_>) -> Option<Arc<[Address]>> {
-        None
-    }
-
-    fn update<'a>(&'a self, _: &'a [Pool]) -> Pin<Box<dyn Future<Output = ()> + Send + 'a>> {
-        Box::pin(async {})
-    }
-
-    fn is_outside(&self, node: &Address) -> bool {
-        *node == self.0
-    }
-}
-
-#[tokio::test(start_paused = true)]
-async fn a_node_that_a_placement_excludes_gets_no_writes_while_the_others_are_down() {
-    let nodes = Nodes::start_with(3, || Node::builder().version("2.2.3")).await;
-    let riak = Riak::connect(nodes.config(nodes.all(), "timeout=1s")).await.unwrap();
-    riak.carrier().keep_placing(Arc::new(Excluding(nodes.empty.addr().into())));
-    nodes.members.iter().for_each(Node::stop);
-    for _ in 0..10 {
-        riak.kv().put(put("k", "v")).await.unwrap_err();
-    }
-    assert!(nodes.empty.store().is_empty());
-}
-
-#[tokio::test(start_paused = true)]
-async fn the_first_call_waits_for_a_slower_member_if_a_placement_excludes_the_faster_one() {
-    let nodes = Nodes::start(2).await;
-    nodes.members[1].set_delay(Duration::from_millis(200));
-    let riak = Riak::lazy(nodes.config(nodes.members.addrs(), "")).unwrap();
-    riak.carrier().keep_placing(Arc::new(Excluding(nodes.members[0].addr().into())));
-    riak.kv().put(put("k", "v")).await.unwrap();
-    assert_eq!(calls_of_nodes(&riak), [0, 1]);
-}
-
-#[tokio::test(start_paused = true)]
-async fn a_listing_fails_in_time_if_a_placement_excludes_the_only_node_that_is_up() {
-    let nodes = Nodes::start(3).await;
-    let riak = Riak::connect(nodes.config(nodes.members.addrs(), "timeout=1s")).await.unwrap();
-    riak.carrier().keep_placing(Arc::new(Excluding(nodes.members[0].addr().into())));
-    nodes.members[1..].iter().for_each(Node::stop);
-    let listing = timeout(Duration::from_secs(2), riak.kv().list_keys(RpbListKeysReq::new("b"))).await;
-    assert!(listing.expect("it ends").is_err());
 }
 
 /// As for a client in a static, which is created without a runtime, and then used by several.

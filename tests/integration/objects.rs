@@ -346,6 +346,10 @@ impl<F: Fn() + Send + Sync> Call for LostResponse<'_, F> {
     async fn stream(&self, request: &Outgoing<'_>) -> Result<FrameStream, CallError> {
         self.cluster.stream(request).await
     }
+
+    fn wrapped_call(&self) -> Option<&(impl Call + ?Sized)> {
+        Some(self.cluster)
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -474,6 +478,10 @@ impl<F: Fn(u8) -> bool + Send + Sync> Call for DelayedCalls<'_, F> {
 
     async fn stream(&self, request: &Outgoing<'_>) -> Result<FrameStream, CallError> {
         self.0.stream(request).await
+    }
+
+    fn wrapped_call(&self) -> Option<&(impl Call + ?Sized)> {
+        Some(self.0)
     }
 }
 

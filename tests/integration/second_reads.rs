@@ -75,6 +75,10 @@ impl<C: Call> Call for FallbackResponses<C> {
     fn timeout(&self) -> Option<Duration> {
         self.call.timeout()
     }
+
+    fn wrapped_call(&self) -> Option<&(impl Call + ?Sized)> {
+        Some(&self.call)
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, RiakObject)]
@@ -589,6 +593,10 @@ impl<C: Call> Call for StaleReplica<C> {
 
     async fn stream(&self, request: &Outgoing<'_>) -> Result<FrameStream, CallError> {
         self.current.stream(request).await
+    }
+
+    fn wrapped_call(&self) -> Option<&(impl Call + ?Sized)> {
+        Some(&self.current)
     }
 }
 

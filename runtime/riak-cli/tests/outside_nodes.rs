@@ -104,10 +104,14 @@ async fn an_export_waits_for_members_that_are_slower_than_the_empty_node() {
 async fn a_copy_fails_if_only_the_empty_node_responds() {
     let nodes = Nodes::start().await;
     nodes.cluster.iter().for_each(Node::stop);
-    let doubt = format!("{} has no peers, so it may be outside of the cluster of ", nodes.empty.addr());
-    nodes.run(&["export", "b"], "").assert_fails(1, &doubt);
-    nodes.run(&["import"], &lines(1)).assert_fails(1, &doubt);
-    nodes.run(&["get", "b", "0"], "").assert_fails(3, &doubt);
+    let url = format!("riak://{},{}?timeout=1s", nodes.empty.addr(), nodes.cluster[0].addr());
+    for (args, input) in
+        [(&["export", "b"][..], String::new()), (&["import"], lines(1)), (&["get", "b", "0"], String::new())]
+    {
+        let failed = run(command_for(&url, args), input.as_bytes());
+        assert_eq!(failed.code, 1, "{}", failed.stderr);
+    }
+    assert!(nodes.empty.store().is_empty());
 
     // A member is used even if its peers are down.
     nodes.cluster[0].restart().await.unwrap();

@@ -21,6 +21,11 @@ impl Release {
         (Self([3, 0, 0])..Self([3, 0, 7])).contains(&self)
     }
 
+    /// Reports whether nodes of the release return the preference list of a key.
+    pub(crate) fn has_preflist(self) -> bool {
+        self >= Self([2, 1, 0])
+    }
+
     /// Reports whether nodes of the release return the id of their cluster.
     pub(crate) fn has_cluster_id(self) -> bool {
         self >= Self([2, 9, 0]) && !self.crashes_on_replication()

@@ -178,6 +178,10 @@ impl<C: Call> Call for Counting<C> {
     fn decode_limits(&self) -> DecodeLimits {
         self.0.decode_limits()
     }
+
+    fn wrapped_call(&self) -> Option<&(impl Call + ?Sized)> {
+        Some(&self.0)
+    }
 }
 
 #[test]

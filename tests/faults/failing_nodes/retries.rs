@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
+use futures_util::future::join_all;
 use riak_client::riak_dt::{CounterOp, DtOp, DtUpdateReq};
 use riak_client::riak_kv::{RpbContent, RpbCounterUpdateReq, RpbDelReq, RpbGetReq, RpbPutReq};
 use riak_client::{CallError, CallOptions, Coded, Fetched, Frame, Location, Riak, ServerErrorKind};
@@ -175,7 +176,7 @@ async fn the_retry_budget_is_used_for_calls_at_a_hanging_node() {
     let nodes = [&good, &hanging].map(|server| server.node.clone());
     let cluster = Cluster::balanced(nodes, Arc::new(DirectConnector::default()), config, Arc::new(RoundRobin::new()));
     let riak = Riak::over(cluster.clone()).with(CallOptions::new().timeout(ms(2_000)));
-    let results = riak.bulk().concurrency(30).get_many((0..30).map(|_| get())).all().await;
+    let results = join_all((0..30).map(|_| async { riak.kv().get(get()).await })).await;
     let failed = results.iter().filter(|result| result.is_err()).count();
     assert_eq!((failed, cluster.stats().repeats), (0, 3), "{:?}", cluster.stats());
 }

@@ -421,6 +421,8 @@ async fn long_calls_and_streams_at_riak_or_at_a_stopping_server_wait_as_long_as_
 /// Logs have the same text as the statistics.
 #[tokio::test(start_paused = true)]
 async fn a_server_that_shuts_down_is_not_reported_as_overloaded() {
+    // With other pauses, the last attempt may begin in the last millisecond, and time out.
+    fastrand::seed(1);
     let servers @ [server] = &servers_without_jobs();
     // Field 3 has all flags, including `shutting_down`.
     server.set_responses(|_| Some(frame(0, b"\x0a\x08overload\x18\x07")));

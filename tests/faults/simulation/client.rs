@@ -69,9 +69,6 @@ impl Client {
         if setup.listing == Listing::HostName {
             direct.carrier().keep_discovering(list.dns(), DISCOVERY_INTERVAL);
         }
-        if let Some(node) = setup.excluded_node {
-            direct.carrier().keep_placing(list.placement(node));
-        }
         let handle = riak.with_quorums(setup.quorums).with(options);
         Ok(Self { handle, riak, direct, created_at, last_seen_up: RefCell::default() })
     }

@@ -128,8 +128,8 @@ fn is_index_incomplete(outcome: &Outcome) -> bool {
     outcome.job.method.effect().lists() && outcome.job.before == KeyState::OnOneReplica
 }
 
-/// A client recognises a node outside by the members that have named their cluster. One is enough if it can show that it has
-/// peers, and the node has none. It takes some seconds to notice that a member has become empty.
+/// A client recognises an empty node by its preference list, and other nodes outside by two members that have named their
+/// cluster. It takes some seconds to notice that a member has become empty.
 fn may_use_outsider(history: &History<'_>, client_created_at: Duration, period: &Period) -> bool {
     let (cluster, timeline) = (&history.scenario.cluster, &history.timeline);
     let lately = period.start.saturating_sub(TIME_TO_NOTICE)..period.end;
@@ -142,7 +142,7 @@ fn may_use_outsider(history: &History<'_>, client_created_at: Duration, period: 
     };
     let lists_outsider = history.scenario.listed_nodes().any(|node| node == cluster.outsider_node());
     let is_foreign = lists_outsider && cluster.outsider == Outsider::Foreign;
-    let needed = if cluster.permits_preflists && !is_foreign { 1 } else { 2 };
+    let needed = if cluster.permits_preflists && !is_foreign { 0 } else { 2 };
     let voters =
         history.listed_members().filter(|member| has_named_cluster(history, *member, client_created_at, period));
     empty_nodes.iter().any(is_unnoticed)

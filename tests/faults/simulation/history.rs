@@ -103,11 +103,7 @@ impl History<'_> {
     /// Returns the members that the client lists from its start, and may call.
     pub(crate) fn listed_members(&self) -> impl Iterator<Item = usize> {
         let Scenario { cluster, client, .. } = self.scenario;
-        client
-            .nodes
-            .iter()
-            .copied()
-            .filter(|node| *node != cluster.outsider_node() && Some(*node) != client.excluded_node)
+        client.nodes.iter().copied().filter(|node| *node != cluster.outsider_node())
     }
 
     /// Returns those of the listed members that have no fault in a period.

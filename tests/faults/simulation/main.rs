@@ -16,7 +16,7 @@
 //!
 //! `.ci/compare-client` runs the same scenarios with the client of an earlier commit, and compares time, requests and
 //! connections, which the rules hardly check. So the simulation may use only those parts of the client's interface that
-//! already exist in the commit 2f25b316.
+//! already exist in that commit.
 //!
 //! | to change | open |
 //! |--|--|

@@ -1,10 +1,9 @@
 //! [`NodeList`]: the addresses that the simulated program gives to its client. This file also connects these addresses
-//! to the simulated nodes, and has a placement with which the program excludes a node.
+//! to the simulated nodes.
 
-use std::pin::Pin;
 use std::sync::{Arc, Mutex};
 
-use riak_client::client::{Connecting, Connector, Dns, Node as Address, Outgoing, Placement, Pool};
+use riak_client::client::{Connecting, Connector, Dns, Node as Address};
 
 use crate::world::{MAX_QUEUED_BYTES, World, connection_config};
 
@@ -37,13 +36,6 @@ impl NodeList {
         Arc::new(Dns::new(self.addresses()))
     }
 
-    /// Returns a placement that excludes a node, and prefers the first two others for requests with a bucket type.
-    pub(crate) fn placement(&self, excluded_node: usize) -> Arc<dyn Placement> {
-        let excluded = self.world.address(excluded_node);
-        let replicas = self.addresses().into_iter().filter(|address| *address != excluded).take(2).collect();
-        Arc::new(OwnPlacement { excluded, replicas })
-    }
-
     /// Returns the node that a connection to the host name reaches: the first that accepts connections, if any does.
     fn first_reachable(&self) -> usize {
         let nodes = self.nodes.lock().unwrap();
@@ -58,25 +50,5 @@ impl Connector for NodeList {
 
     fn queue_limits(&self) -> (usize, usize) {
         (connection_config().max_queued, MAX_QUEUED_BYTES)
-    }
-}
-
-#[derive(Debug)]
-struct OwnPlacement {
-    excluded: Address,
-    replicas: Arc<[Address]>,
-}
-
-impl Placement for OwnPlacement {
-    fn replicas(&self, request: &Outgoing<'_>) -> Option<Arc<[Address]>> {
-        request.bucket_type().map(|_| Arc::clone(&self.replicas))
-    }
-
-    fn update<'a>(&'a self, _: &'a [Pool]) -> Pin<Box<dyn Future<Output = ()> + Send + 'a>> {
-        Box::pin(async {})
-    }
-
-    fn is_outside(&self, node: &Address) -> bool {
-        *node == self.excluded
     }
 }

@@ -14,7 +14,7 @@
 //! - "[in time](is_late)": each method ends by its deadline. Without a deadline, it ends within a time that follows
 //!   from the client's options. Nothing keeps running after the run.
 //! - "[recovers](misjudged_node)": some seconds after the faults have ended, the client regards each member as up, and
-//!   sends calls to it. A node that keeps failing gets few calls, and a node that the program excludes gets none.
+//!   sends calls to it. A node that keeps failing gets few calls.
 //! - "[bounded](connection_limit)": the number of connections at a node stays within a small multiple of the client's
 //!   limits. This includes connections that the client has closed while the node still holds them.
 
@@ -270,7 +270,6 @@ fn unjust_blame(history: &History<'_>, suspicion: &Suspicion) -> Option<&'static
     let timeline = &history.timeline;
     // A node that is cut off still responds as Riak should.
     if *node == history.scenario.cluster.outsider_node()
-        || Some(*node) == history.scenario.client.excluded_node
         || timeline.faults_of(*node, period).any(|fault| fault != Fault::CutOff)
     {
         return None;
@@ -320,9 +319,6 @@ fn misjudged_node(history: &History<'_>, survey: &Survey, number: usize, node: S
     let conditions = history.timeline.at(survey.period.end);
     if number == history.scenario.cluster.outsider_node() {
         return None;
-    }
-    if Some(number) == history.scenario.client.excluded_node {
-        return (node.all_attempts > 0).then_some("an excluded node gets calls");
     }
     if conditions.is_faultless() {
         return match node {

@@ -80,8 +80,6 @@ pub(crate) struct ClientSetup {
     /// The numbers of the nodes in the client's list.
     pub(crate) nodes: Vec<usize>,
     pub(crate) listing: Listing,
-    /// The node that the program's own `Placement` excludes, if the program has one.
-    pub(crate) excluded_node: Option<usize>,
     pub(crate) timeout: Timeout,
     pub(crate) pool_max: usize,
     pub(crate) attempts: u32,

@@ -51,7 +51,6 @@ fn simplifications(scenario: &Scenario) -> Vec<Scenario> {
     add(&|scenario| (scenario.client.attempts, scenario.client.retry_reserve) = (3, 100));
     add(&|scenario| (scenario.cluster.has_cluster_ids, scenario.cluster.permits_preflists) = (true, true));
     add(&|scenario| (scenario.cluster.reports_members, scenario.cluster.login_time) = (true, Duration::ZERO));
-    add(&|scenario| scenario.client.excluded_node = None);
     add(&|scenario| scenario.client.route = Route::Direct);
     add(&|scenario| scenario.client.lifetime = Lifetime::WholeRun);
     add(&|scenario| scenario.client.start = Start::Connect);

@@ -23,7 +23,7 @@ use tokio_rustls::rustls::{ServerConfig, SupportedProtocolVersion};
 use tokio_rustls::server::TlsStream;
 
 use super::authority::{Authority, for_localhost};
-use super::{default_provider, start_secured};
+use super::{default_provider, start_secured, start_secured_member};
 use crate::put;
 
 /// The stage at which a server fails.
@@ -244,7 +244,7 @@ async fn a_call_ends_in_time_at_whatever_stage_the_server_fails() {
 #[tokio::test(start_paused = true)]
 async fn a_node_that_fails_during_the_handshake_leaves_time_for_another() {
     let authority = Authority::new();
-    let (_node, good) = start_secured(authority.sign(for_localhost)).await;
+    let (_cluster, good) = start_secured_member(authority.sign(for_localhost)).await;
     let mut running = JoinSet::new();
     for (stage, fault) in cases() {
         let port = FaultyServer::new(&authority, &TLS13, stage, fault).start().await;

@@ -19,7 +19,7 @@ use riak_client::riak_kv::RpbGetReq;
 use riak_client::{ClientConfig, ConnectError, Riak, ServerErrorKind};
 use riak_runtime::client::Node as NodeAddress;
 use riak_runtime::tls::{TlsConfig, TlsError, Verify};
-use riak_testkit::{Node, SecuredNode, Security};
+use riak_testkit::{Cluster, Node, SecuredNode, Security};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::time::{sleep, timeout};
@@ -48,6 +48,14 @@ async fn start_secured((certificate, key): (String, String)) -> (Node, SecuredNo
     let security = Security::new(certificate, key).password("alice", "secret");
     let secured = SecuredNode::start(node.addr(), security).await.unwrap();
     (node, secured)
+}
+
+/// Like [`start_secured`], for a member of a cluster, which gets calls even while the other listed nodes fail.
+async fn start_secured_member((certificate, key): (String, String)) -> (Cluster, SecuredNode) {
+    let cluster = Node::builder().nodes(2).start().await.unwrap();
+    let security = Security::new(certificate, key).password("alice", "secret");
+    let secured = SecuredNode::start(cluster[0].addr(), security).await.unwrap();
+    (cluster, secured)
 }
 
 fn config(secured: &SecuredNode, tls: TlsConfig) -> ClientConfig {
@@ -219,7 +227,7 @@ async fn the_error_for_a_user_in_capital_letters_names_the_stored_user() {
 #[tokio::test]
 async fn a_password_that_one_node_refuses_fails_no_call() {
     let authority = Authority::new();
-    let (_node, good) = start_secured(authority.sign(for_localhost)).await;
+    let (_cluster, good) = start_secured_member(authority.sign(for_localhost)).await;
     let other = |security: Security| security.password("alice", "other").pause(Duration::from_millis(50));
     let (_other_node, other) = start_with_users(&authority, other).await;
     let mut config = config(&good, TlsConfig::new().ca_pem(authority.pem()));

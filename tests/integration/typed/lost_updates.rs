@@ -62,6 +62,10 @@ impl Call for Recorded {
     async fn stream(&self, request: &Outgoing<'_>) -> Result<FrameStream, CallError> {
         self.cluster.stream(request).await
     }
+
+    fn wrapped_call(&self) -> Option<&(impl Call + ?Sized)> {
+        Some(&self.cluster)
+    }
 }
 
 // One client.

@@ -51,4 +51,8 @@ impl<C: Call> Call for UpdateRecorder<C> {
     fn timeout(&self) -> Option<Duration> {
         self.call.timeout()
     }
+
+    fn wrapped_call(&self) -> Option<&(impl Call + ?Sized)> {
+        Some(&self.call)
+    }
 }

@@ -50,6 +50,5 @@ impl Cluster {
             self.inner.keep_asking(member);
         }
         self.resume_discovery();
-        self.resume_placing();
     }
 }

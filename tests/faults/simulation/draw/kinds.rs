@@ -45,8 +45,8 @@ pub(crate) enum Kind {
     Life,
     /// Each new connection takes much of the timeout, or more.
     SlowLogins,
-    /// The program's own `Placement` excludes a node, while others fail.
-    OwnPlacement,
+    /// The client starts while most or all listed members fail, perhaps beside a node that is no member.
+    FewSurvivors,
 }
 
 impl Kind {
@@ -61,7 +61,7 @@ impl Kind {
             Mixed, Healthy, SlowCluster, Outage, InterruptedBulk, Mixed, MissingKeys, SilentReplica, Membership, Contention,
             Mixed, Cancellations, LargeValues, SlowLinks, SteadyLoad, Mixed, Crashes, Membership, SteadyLoad, Contention,
         ];
-        const OF_OPERATORS: [Kind; 5] = [Kind::Life, Kind::Life, Kind::Life, Kind::SlowLogins, Kind::OwnPlacement];
+        const OF_OPERATORS: [Kind; 5] = [Kind::Life, Kind::Life, Kind::Life, Kind::SlowLogins, Kind::FewSurvivors];
         match usize::try_from(seed % 480).expect("it is small") {
             number @ ..400 => OF_CALLS[number % OF_CALLS.len()],
             number => OF_OPERATORS[number % OF_OPERATORS.len()],
@@ -94,7 +94,7 @@ impl Draft {
             Kind::Crashes => self.draw_crashes(),
             Kind::Life => self.draw_life(),
             Kind::SlowLogins => self.draw_slow_logins(),
-            Kind::OwnPlacement => self.draw_own_placement(),
+            Kind::FewSurvivors => self.draw_few_survivors(),
         }
     }
 
@@ -385,19 +385,15 @@ impl Draft {
         self.is_surveyed = true;
     }
 
-    fn draw_own_placement(&mut self) {
-        let excluded = self.listed_node();
-        self.client.excluded_node = Some(excluded);
-        if self.rng.bool() {
-            self.warm_up();
-        }
-        let others = self.client.nodes.iter().copied().filter(|node| *node != excluded).collect::<Vec<_>>();
-        let (fault, count) = (
-            self.rng.pick(&[Fault::Stopped, Fault::Stopped, Fault::Starting, Fault::Frozen]),
-            self.rng.pick(&[0, 1, 5, 5]),
-        );
-        for node in self.rng.choose_multiple(others, count) {
+    fn draw_few_survivors(&mut self) {
+        let members = self.client.nodes.clone();
+        let fault = self.rng.pick(&[Fault::Stopped, Fault::Stopped, Fault::Starting, Fault::Frozen]);
+        let survivors = self.rng.usize(..=1);
+        for node in self.rng.choose_multiple(members.iter().copied(), members.len() - survivors) {
             self.fail(node, fault);
+        }
+        if self.rng.bool() {
+            self.list_outsider();
         }
         for _ in 0..4 {
             self.wait_up_to(&[100, 8_000]);

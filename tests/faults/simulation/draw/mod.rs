@@ -90,7 +90,6 @@ fn ordinary_client(rng: &mut Rng, members: usize) -> ClientSetup {
         route: Route::Direct,
         nodes,
         listing: Listing::Addresses,
-        excluded_node: None,
         timeout: rng.pick(&[Timeout::None, Timeout::Option(timeout), Timeout::AllCalls(timeout)]),
         pool_max: rng.pick(&[1, 2, 16, 16, 16]),
         attempts: rng.pick(&[2, 3, 3, 3]),

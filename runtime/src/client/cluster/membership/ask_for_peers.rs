@@ -4,51 +4,30 @@
 //! cluster, all nodes name the same one, and nothing else is needed. If they do not, one of them may be *empty*: it has
 //! not joined the cluster, or has lost its data. An empty node has no peers, so peers tell it from a member.
 //!
-//! Asking for peers takes a second request. So the client asks only in the three situations below, each of which has a
-//! function. The test `no_decision_waits_for_peers_that_are_not_asked_for` fails if a decision needs peers in a fourth.
-//!
-//! That test tries lists of up to three nodes. In longer lists, one case is left out: a node has been downgraded to a
-//! release without ids, and the other nodes that have named the cluster are down. A node that has always refused is
-//! then not asked, and gets no calls until one of them is back.
+//! Asking for peers takes a second request. So the client asks only in the situations below. The test
+//! `no_decision_waits_for_peers_that_are_not_asked_for` fails if a decision needs peers in another one.
 
 use super::Standing;
 use super::election::majority;
 use super::report::{Report, ReportedPeers};
-use super::without_id::may_be_upgrade;
 
 /// Reports whether the client has to ask `node` for its peers.
 ///
 /// A [`Report`] holds the last answers of one node, and `all_nodes` has the report of each listed node. `standing` says
 /// whether `node` is inside the cluster that gets the calls, outside of it, or not confirmed yet.
 pub(super) fn should_ask_for_peers(standing: Standing, node: &Report, all_nodes: &[Report]) -> bool {
-    let is_answer_needed = is_in_other_cluster(standing)
-        || is_affected_by_close_election(standing, node, all_nodes)
-        || refuses_during_upgrade(node, all_nodes);
+    let is_answer_needed = match standing {
+        // The node gets calls although the user may not see its peers, so asking again would only be denied again.
+        Standing::Inside if node.peers == ReportedPeers::Hidden => false,
+        // Without an id, only peers tell a member from an empty node.
+        _ if node.answers_without_id() => true,
+        // The node's cluster may be the real one, if the client has begun with an empty node. The calls move to that
+        // cluster only after one of its nodes has been asked for its peers.
+        Standing::Outside => true,
+        // Without a majority, only a cluster with peers can win.
+        Standing::Inside | Standing::Unconfirmed => majority(all_nodes).is_none(),
+    };
     is_answer_needed && can_give_new_answer(node)
-}
-
-/// The node names another cluster than the one that gets the calls.
-///
-/// Its cluster may be the real one, if the client has begun with an empty node that was up first. The calls move to that
-/// cluster only after one of its nodes has been asked for its peers.
-fn is_in_other_cluster(standing: Standing) -> bool {
-    standing == Standing::Outside
-}
-
-/// No cluster is named by more than half of the listed nodes.
-///
-/// For example, two nodes name different clusters. The one that has peers wins.
-fn is_affected_by_close_election(standing: Standing, node: &Report, all_nodes: &[Report]) -> bool {
-    // A node whose build of Riak has no ids takes no part in the election. Once it gets calls, its peers change nothing.
-    let gets_calls_without_id = standing == Standing::Inside && node.vote().is_none();
-    majority(all_nodes).is_none() && !gets_calls_without_id
-}
-
-/// The node refuses to name its cluster, while the operator may be upgrading to a build of Riak that has no ids.
-///
-/// An upgraded member refuses, but so does an empty node that is starting. Only the member has peers.
-fn refuses_during_upgrade(node: &Report, all_nodes: &[Report]) -> bool {
-    node.refuses() && may_be_upgrade(all_nodes)
 }
 
 /// Reports whether a request for the node's peers could tell the client anything new.
@@ -59,7 +38,7 @@ fn can_give_new_answer(node: &Report) -> bool {
     }
     match node.peers {
         // A node that has shown no peers may since have joined a cluster, or finished starting.
-        ReportedPeers::NotAsked | ReportedPeers::NoPeers | ReportedPeers::RequestFailed => true,
+        ReportedPeers::NotAsked | ReportedPeers::NoPeers | ReportedPeers::RequestFailed | ReportedPeers::Hidden => true,
         // The node would say the same again.
         ReportedPeers::HasPeers | ReportedPeers::CannotTell => false,
     }

@@ -11,6 +11,7 @@
 //! | `standing` | then decides the standing of each node |
 //! | `without_id` | decides about a node that refuses to name its cluster |
 //! | `cluster_build` | guesses for `without_id` whether the cluster's build of Riak has ids at all |
+//! | `by_peers` | decides about a node whose build has no ids |
 //! | `ask_for_peers` | decides whether these rules need a second request to a node |
 //! | `gate` | calls wait there while no node is inside |
 //! | `inquiry_clock` | tells a waiting call whether every node has been asked again |
@@ -21,6 +22,7 @@
 //! Invariant: a write is sent only to a node that is inside, and only such a node's response reaches the caller.
 
 mod ask_for_peers;
+mod by_peers;
 mod cluster_build;
 mod election;
 mod gate;
@@ -56,6 +58,9 @@ pub trait Identify: Send {
 
     /// Asks whether the node's cluster has other nodes.
     fn peers(&mut self) -> Pin<Box<dyn Future<Output = Peers> + Send + '_>>;
+
+    /// Returns the name that the node has last given for itself, if any.
+    fn node_name(&self) -> Option<Blob>;
 }
 
 /// What a node says when it is asked for its cluster.
@@ -74,9 +79,11 @@ pub enum Identity {
 pub enum Peers {
     /// The node names no other node, as an empty node does.
     Absent,
-    /// The node has served no request for its peers: it is starting, or its release has none that the user may make.
+    /// The node has served no request, probably because it is starting.
     Unanswered,
-    /// The node serves the request, but does not say, as happens while a peer is frozen.
+    /// The user may make no request that would show the node's peers.
+    Hidden,
+    /// The node cannot say, because a peer is frozen, or because the server has no such request.
     Unknown,
     /// The cluster has other nodes.
     Present,
@@ -162,10 +169,6 @@ impl Member {
 
 fn reports_of(members: &[Arc<Member>]) -> Vec<Report> {
     members.iter().map(|member| member.report().clone()).collect()
-}
-
-fn is_any_first_answer_pending(members: &[Arc<Member>]) -> bool {
-    members.iter().any(|member| member.report().is_awaited())
 }
 
 impl Cluster {

@@ -18,6 +18,7 @@ use std::time::Duration;
 use super::inquiry::MAX_SILENCE;
 use super::report::Answer;
 use super::{Identity, Peers, Standing};
+use crate::Blob;
 use crate::client::clock::now;
 use crate::client::cluster::verdict::Verdict;
 use crate::client::cluster::{ClusterInner, Member};
@@ -42,8 +43,11 @@ impl ClusterInner {
         }
     }
 
-    pub(super) fn record_peers(&self, member: &Member, peers: Peers) {
-        self.update_report(member, |report| report.peers = peers.into());
+    pub(super) fn record_peers(&self, member: &Member, peers: Peers, name: Option<Blob>) {
+        let generation = member.pool.generation();
+        self.update_report(member, |report| {
+            (report.peers, report.peers_generation, report.name) = (peers.into(), generation, name);
+        });
     }
 
     /// Lets an answer expire that is too old, because the node may have left the cluster meanwhile. The program's calls

@@ -29,9 +29,11 @@ pub(super) enum ReportedPeers {
     /// The client has not asked for them since the node may last have restarted.
     #[default]
     NotAsked,
-    /// The node has not served the request: it is starting, or its release has no such request that the user may make.
+    /// The node has served no request, probably because it is starting.
     RequestFailed,
-    /// The node serves the request, but does not say, as happens while a peer is frozen.
+    /// The user may make no request that would show them.
+    Hidden,
+    /// The node cannot say, because a peer is frozen, or because the server has no such request.
     CannotTell,
     NoPeers,
     HasPeers,
@@ -41,6 +43,7 @@ impl From<Peers> for ReportedPeers {
     fn from(peers: Peers) -> Self {
         match peers {
             Peers::Unanswered => Self::RequestFailed,
+            Peers::Hidden => Self::Hidden,
             Peers::Unknown => Self::CannotTell,
             Peers::Absent => Self::NoPeers,
             Peers::Present => Self::HasPeers,
@@ -52,6 +55,10 @@ impl From<Peers> for ReportedPeers {
 pub(super) struct Report {
     pub(super) answer: Answer,
     pub(super) peers: ReportedPeers,
+    /// The [generation](crate::client::Pool::generation) of the node's connections when it reported `peers`.
+    pub(super) peers_generation: u64,
+    /// The node's own name when it reported `peers`. Several addresses of one node have the same name.
+    pub(super) name: Option<Blob>,
     /// Why the client has lost contact with the node: it cannot be reached, or its last answer is old. That answer may
     /// then no longer hold.
     pub(super) contact_error: Option<CallError>,
@@ -68,7 +75,7 @@ impl Report {
             Identity::Unsupported => Answer::Unsupported { vote: self.vote().cloned() },
         };
         // The node may have restarted without its data. Only the same id shows that it has not.
-        let may_have_restarted = answer != self.answer || (!self.is_in_contact() && self.refuses());
+        let may_have_restarted = answer != self.answer || (!self.is_in_contact() && self.answers_without_id());
         if may_have_restarted {
             self.peers = ReportedPeers::NotAsked;
         }
@@ -98,8 +105,10 @@ impl Report {
         self.answer == Answer::Awaited && self.is_in_contact()
     }
 
-    pub(super) fn refuses(&self) -> bool {
-        matches!(self.answer, Answer::Refused { .. })
+    /// Reports whether the node's first answer is still expected, or the peers that have to stand in for its id.
+    pub(super) fn is_answer_incomplete(&self) -> bool {
+        let lacks_peers = self.answers_without_id() && self.is_in_contact() && self.peers == ReportedPeers::NotAsked;
+        self.is_awaited() || lacks_peers
     }
 
     /// Reports whether the node's last answer has named no cluster.
@@ -117,4 +126,9 @@ impl Report {
 /// Returns the number of nodes that have last named the cluster with this id.
 pub(super) fn votes_for(reports: &[Report], id: &Blob) -> usize {
     reports.iter().filter(|report| report.vote() == Some(id)).count()
+}
+
+/// Reports whether `condition` holds for more than half of the listed nodes.
+pub(super) fn holds_for_most(reports: &[Report], condition: impl Fn(&Report) -> bool) -> bool {
+    2 * reports.iter().filter(|report| condition(report)).count() > reports.len()
 }

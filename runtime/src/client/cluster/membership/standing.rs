@@ -6,12 +6,13 @@
 //! | standing      | the node                             | gets calls    |
 //! |---------------|--------------------------------------|---------------|
 //! | `Inside`      | belongs to the chosen cluster        | yes           |
-//! | `Outside`     | has named another cluster            | no            |
+//! | `Outside`     | belongs to another cluster           | no            |
 //! | `Unconfirmed` | has not shown which of the two it is | perhaps later |
 
 use super::Standing;
+use super::by_peers::standing_by_peers;
 use super::report::{Answer, Report};
-use super::without_id::is_member_without_id;
+use super::without_id::standing_of_refusing_node;
 use crate::Blob;
 
 /// Returns the new standing of `node`, whose standing so far is `previous`.
@@ -34,11 +35,11 @@ pub(super) fn new_standing(previous: Standing, node: &Report, all_nodes: &[Repor
         Answer::Awaited | Answer::Overdue => previous,
         // The node names the chosen cluster, since any other name was handled above.
         Answer::Named(_) if chosen.is_some() => Standing::Inside,
-        // The node's release is older than cluster ids, so the client cannot check it, and trusts the list.
-        Answer::Unsupported { .. } => Standing::Inside,
+        // The node's release is older than cluster ids.
+        Answer::Unsupported { .. } => standing_by_peers(node, all_nodes),
         // The node refuses to name its cluster. It gets calls if its build has no ids, but not if it is starting.
-        Answer::Refused { .. } if is_member_without_id(node, all_nodes) => Standing::Inside,
-        // No cluster has been chosen yet, or the refusing node may be starting.
-        Answer::Named(_) | Answer::Refused { .. } => Standing::Unconfirmed,
+        Answer::Refused { .. } => standing_of_refusing_node(node, all_nodes),
+        // No cluster has been chosen yet.
+        Answer::Named(_) => Standing::Unconfirmed,
     }
 }

@@ -9,11 +9,11 @@ use crate::Blob;
 use crate::client::error::NotSent;
 
 /// Parses a word for each node: `awaited`, `overdue`, `refused`, `old`, or the name of a cluster. `+` or `-` follows if
-/// the node has peers or none, `?` if it does not say, and `~` if it does not serve the request for them. A node that
-/// is down has a `!` in front. `a/refused` has named the cluster `a` before it refused.
+/// the node has peers or none, `?` if it does not say, `*` if it may not, and `~` if it does not serve the request. A
+/// node that is down has a `!` in front. `a/refused` has named the cluster `a` before it refused.
 fn reports(nodes: &str) -> Vec<Report> {
     let report = |word: &str| {
-        let answer = word.trim_matches(['!', '+', '-', '?', '~']);
+        let answer = word.trim_matches(['!', '+', '-', '?', '~', '*']);
         let (vote, answer) = answer.split_once('/').unwrap_or((answer, answer));
         let vote = (vote.len() == 1).then(|| vote.into());
         Report {
@@ -28,6 +28,7 @@ fn reports(nodes: &str) -> Vec<Report> {
                 Some('+') => ReportedPeers::HasPeers,
                 Some('-') => ReportedPeers::NoPeers,
                 Some('?') => ReportedPeers::CannotTell,
+                Some('*') => ReportedPeers::Hidden,
                 Some('~') => ReportedPeers::RequestFailed,
                 _ => ReportedPeers::NotAsked,
             },
@@ -50,16 +51,26 @@ fn a_cluster_wins_as_soon_as_no_answer_can_change_that() {
         ("b- a", None, None),
         ("b- a+", Some("b"), Some("a")),
         ("b+ a+", Some("a"), Some("a")),
-        ("b- a-", None, Some("b")),
+        // A node that may be empty needs a majority of the list.
+        ("b- a-", None, None),
+        ("b- !awaited !awaited", None, None),
+        ("b- overdue overdue", None, None),
+        ("b~ !awaited !awaited", None, None),
+        ("b* !awaited !awaited", None, None),
+        ("!b !awaited !awaited", None, None),
+        ("b- b- !awaited", None, Some("b")),
+        ("b- b- a+ !awaited !awaited", None, Some("a")),
+        ("a* b-", None, Some("a")),
+        ("a+ !awaited !awaited", None, Some("a")),
         // A node that responds first does not win for that reason.
         ("b+ awaited awaited", None, None),
         ("b+ overdue overdue", None, Some("b")),
         ("b- awaited", None, None),
         ("b- refused", None, None),
         ("a~ refused~", None, Some("a")),
-        ("b- !awaited", None, Some("b")),
+        ("b- !awaited", None, None),
         ("a+ refused refused", None, Some("a")),
-        ("a- a- refused- refused-", None, Some("a")),
+        ("a- a- refused- refused-", None, None),
         // Members that are down or restart keep the calls from going elsewhere.
         ("b- !a", Some("a"), Some("a")),
         ("b+ !a", Some("a"), Some("a")),
@@ -89,16 +100,17 @@ fn the_first_node_gets_its_standing() {
         ("a/refused+ a a", Some("a"), Some(Inside)),
         ("a/refused~ a/refused~", Some("a"), Some(Unconfirmed)),
         ("a/refused- a/refused~ !a", Some("a"), Some(Unconfirmed)),
-        ("a/refused- a/refused- a/refused+", Some("a"), Some(Unconfirmed)),
+        ("a/refused- a/refused- a/refused+", Some("a"), Some(Outside)),
         ("a/refused- a/refused- !awaited", Some("a"), Some(Inside)),
         ("a/refused? a/refused~ a/refused", Some("a"), Some(Unconfirmed)),
         ("a/refused? a/refused? a", Some("a"), Some(Unconfirmed)),
         ("a/refused? a/refused? !a", Some("a"), Some(Inside)),
         ("refused a/refused+ a/refused+", Some("a"), Some(Unconfirmed)),
-        ("refused- a/refused+ a/refused+", Some("a"), Some(Unconfirmed)),
+        ("refused- a/refused+ a/refused+", Some("a"), Some(Outside)),
         ("refused+ a/refused+ a/refused+", Some("a"), Some(Inside)),
         ("refused+ a/refused~ a/refused~", Some("a"), Some(Unconfirmed)),
-        ("old a a", Some("a"), Some(Inside)),
+        ("old+ a a", Some("a"), Some(Inside)),
+        ("old- a a", Some("a"), Some(Unconfirmed)),
         ("refused- a+", Some("a"), Some(Unconfirmed)),
         ("refused- refused- refused- a+", Some("a"), Some(Unconfirmed)),
         ("refused+ refused+ !a+", Some("a"), Some(Inside)),
@@ -106,8 +118,20 @@ fn the_first_node_gets_its_standing() {
         ("refused+ awaited", None, Some(Inside)),
         ("refused refused a", None, Some(Unconfirmed)),
         ("refused awaited", None, Some(Unconfirmed)),
-        ("refused refused awaited", None, Some(Inside)),
-        ("refused !awaited overdue", None, Some(Inside)),
+        // Without ids, peers decide.
+        ("refused refused awaited", None, Some(Unconfirmed)),
+        ("refused+ refused awaited", None, Some(Inside)),
+        ("refused+ !awaited overdue", None, Some(Inside)),
+        ("refused- !awaited overdue", None, Some(Unconfirmed)),
+        ("refused~ !awaited overdue", None, Some(Unconfirmed)),
+        ("old* !awaited !awaited", None, Some(Unconfirmed)),
+        ("old* old+ !awaited", None, Some(Inside)),
+        ("old- old+ old+", None, Some(Outside)),
+        ("old- !old+ !old+", None, Some(Unconfirmed)),
+        ("refused- refused~ refused~", None, Some(Unconfirmed)),
+        ("refused- refused- !awaited", None, Some(Inside)),
+        ("refused~ refused+ refused+", None, Some(Unconfirmed)),
+        ("refused~ refused~ !awaited", None, Some(Inside)),
     ] {
         let (reports, chosen) = (reports(nodes), chosen.map(Blob::from));
         assert_eq!(
@@ -123,7 +147,7 @@ fn no_decision_waits_for_peers_that_are_not_asked_for() {
     let answers = ["a", "b", "refused", "a/refused", "b/refused", "old", "a/old"];
     let mut others = vec!["awaited".to_owned(), "!awaited".to_owned(), "overdue".to_owned()];
     for answer in answers {
-        for peers in ["", "+", "-", "?", "~"] {
+        for peers in ["", "+", "-", "?", "~", "*"] {
             others.extend([format!("{answer}{peers}"), format!("!{answer}{peers}")]);
         }
     }

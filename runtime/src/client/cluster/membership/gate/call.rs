@@ -17,12 +17,14 @@
 use std::sync::Arc;
 use std::time::Instant;
 
+use super::is_gate_open;
 use super::waiting_calls::CallAtGate;
 use crate::client::clock::now;
 use crate::client::cluster::active_attempt::ActiveAttempt;
 use crate::client::cluster::attempts::{CallAttempts, Stage};
 use crate::client::cluster::member::Member;
 use crate::client::cluster::membership::Standing;
+use crate::client::cluster::membership::report::{Report, ReportedPeers};
 use crate::client::error::{CallError, NotSent};
 use crate::client::responses::FrameStream;
 use crate::operation::Retry;
@@ -67,7 +69,7 @@ impl CallAttempts<'_, '_> {
     /// Waits until the gate is open, each node has been asked for its cluster again, or the deadline has passed. After
     /// a wait, copies the list of nodes again, since it may have changed.
     async fn wait_if_shut(&mut self, deadline: Option<Instant>) {
-        if !self.cluster.inner.is_gate_open(&self.members) {
+        if !is_gate_open(&self.members) {
             self.cluster.wait_until_open_or_all_asked(deadline).await;
             self.members = self.cluster.inner.members();
         }
@@ -76,15 +78,12 @@ impl CallAttempts<'_, '_> {
     /// Returns a node for an early read. Returns `None` if the gate is open, because the read can then go to a node
     /// that is inside.
     fn node_for_early_read(&self) -> Option<Arc<Member>> {
-        let cluster = &self.cluster.inner;
-        if cluster.is_gate_open(&self.members) {
+        if is_gate_open(&self.members) {
             return None;
         }
-        // The program can tell the client to keep calls away from a node.
-        let is_avoided = |member: &Member| cluster.placing.avoids(member.node());
-        // The node has responded to some request, so it is not frozen, but it has not named its cluster yet.
-        let is_slow = |member: &Member| member.report().is_awaited() && member.has_ever_responded();
-        self.members.iter().find(|member| !is_avoided(member) && is_slow(member)).cloned()
+        // The node has responded to some request, so it is not frozen, but it has not answered the inquiry yet.
+        let is_slow = |member: &Member| member.report().is_answer_incomplete() && member.has_ever_responded();
+        self.members.iter().find(|member| is_slow(member)).cloned()
     }
 
     /// Sends an early read, and then waits for the node to name its cluster.
@@ -102,7 +101,7 @@ impl CallAttempts<'_, '_> {
         let member = &attempt.member;
         // The node's own answer does not show whether it is inside, because the answers of all nodes decide which cluster
         // gets the calls.
-        let is_standing_known = || !member.report().is_awaited() && self.cluster.inner.is_gate_open(&self.members);
+        let is_standing_known = || !member.report().is_answer_incomplete() && is_gate_open(&self.members);
         self.cluster.wait_until(is_standing_known, self.limits.call_deadline).await;
         self.check_inside(member)?;
         result
@@ -113,14 +112,21 @@ impl CallAttempts<'_, '_> {
         match member.standing() {
             Standing::Inside => Ok(()),
             Standing::Outside => Err(NotSent::OutsideOfCluster.into()),
+            Standing::Unconfirmed => Err(self.why_unconfirmed(&member.report())),
+        }
+    }
+
+    fn why_unconfirmed(&self, report: &Report) -> CallError {
+        match &report.contact_error {
             // If the request for the node's cluster has failed, its error, such as "connection refused", says the most.
-            Standing::Unconfirmed => match &member.report().contact_error {
-                Some(error @ CallError::NotSent(_)) => Err(error.clone()),
-                // `Lost` would tell the program that its own request may have been applied, but only the request for
-                // the node's cluster was lost.
-                Some(CallError::Lost(error)) => Err(NotSent::Connection(error.clone()).into()),
-                _ => Err(NotSent::Unconfirmed { after: now() - self.started_at }.into()),
-            },
+            Some(error @ CallError::NotSent(_)) => error.clone(),
+            // `Lost` would tell the program that its own request may have been applied, but only the request for the
+            // node's cluster was lost.
+            Some(CallError::Lost(error)) => NotSent::Connection(error.clone()).into(),
+            None if matches!(report.peers, ReportedPeers::NoPeers | ReportedPeers::Hidden) => {
+                NotSent::MayBeEmpty.into()
+            }
+            _ => NotSent::Unconfirmed { after: now() - self.started_at }.into(),
         }
     }
 }

@@ -26,8 +26,8 @@ use std::time::{Duration, Instant};
 use tokio::time::timeout;
 
 use self::waiting_calls::CallAtGate;
+use super::Standing;
 use super::inquiry_clock::least_recent_tick;
-use super::{Standing, is_any_first_answer_pending};
 use crate::client::clock::now;
 use crate::client::cluster::{Cluster, ClusterInner, Member};
 
@@ -45,7 +45,7 @@ impl Cluster {
             let is_list_complete = !cluster.discovery.is_awaited();
             is_list_complete && least_recent_tick(&cluster.members()) > tick_before_wait
         };
-        self.wait_until(|| cluster.is_gate_open(&cluster.members()) || are_all_asked(), deadline).await;
+        self.wait_until(|| is_gate_open(&cluster.members()) || are_all_asked(), deadline).await;
     }
 
     /// Waits until `condition` is true, the deadline has passed, or the program has closed the client.
@@ -81,21 +81,13 @@ impl ClusterInner {
         record();
         // That tick changes when the node that was asked longest ago has been asked again.
         let may_all_be_asked = || least_recent_tick(&self.members()) != least_recent_before;
-        if self.is_gate_open(&self.members()) || may_all_be_asked() {
+        if is_gate_open(&self.members()) || may_all_be_asked() {
             self.membership.updated.notify_waiters();
         }
     }
+}
 
-    /// Reports whether calls may go on, because one of these nodes is inside the cluster.
-    pub(super) fn is_gate_open(&self, members: &[Arc<Member>]) -> bool {
-        let is_inside = |member: &Member| member.standing() == Standing::Inside;
-        // The program can tell the client to avoid certain nodes.
-        let is_preferred = |member: &Member| !self.placing.avoids(member.node());
-        if members.iter().any(|member| is_inside(member) && is_preferred(member)) {
-            return true;
-        }
-        // Only avoided nodes are inside, if any. They may just have answered first, so the gate stays shut while another
-        // node can still give its first answer.
-        members.iter().any(|member| is_inside(member)) && !is_any_first_answer_pending(members)
-    }
+/// Reports whether calls may go on, because one of these nodes is inside the cluster.
+pub(super) fn is_gate_open(members: &[Arc<Member>]) -> bool {
+    members.iter().any(|member| member.standing() == Standing::Inside)
 }

@@ -70,7 +70,7 @@ impl<'c> Data<'c> {
 struct Log {
     #[riak(key)]
     name: String,
-    #[riak(index)]
+    #[riak(index, merge = max)]
     owner: u32,
     #[riak(merge = union)]
     entries: BTreeSet<String>,

@@ -105,6 +105,11 @@ fn compare<F: Format<Calls>>(items: &str, library: fn(&[u8]) -> Option<Calls>) {
         for method in METHODS {
             METHOD.set(Some(method));
             let Some(expected) = library(&bytes) else { continue };
+            // `rmp-serde` reads a negative integer as a large one.
+            let negative = |bytes| rmp_serde::from_slice::<i64>(bytes).is_ok_and(i64::is_negative);
+            if *method == "deserialize_u128" && F::CONTENT_TYPE.ends_with("msgpack") && negative(&bytes) {
+                continue;
+            }
             is_read = true;
             METHOD.set(Some(method));
             assert_eq!(F::decode(&bytes), Ok(expected), "{method} of {item}");

@@ -1,6 +1,7 @@
 //! Reading CBOR and `MessagePack`: what a type does with one item never changes how another is read.
 
 mod changed_types;
+mod exact_values;
 mod libraries;
 mod random_values;
 mod unread_items;
@@ -90,15 +91,6 @@ fn an_integer_is_read_as_a_float() {
     assert_eq!(Cbor::decode(&hex("c105")), Ok(5.0));
 }
 
-/// Written by `cbor-x` and `@msgpack/msgpack`: `Float32Array([1.5])`, then `Array.from` of `Float32Array([1.5, 5])`.
-#[test]
-fn a_typed_array_of_javascript_is_a_byte_string() {
-    assert_eq!(Cbor::decode(&hex("d855440000c03f")), Ok(vec![0.0_f32, 0.0, 192.0, 63.0]));
-    assert_eq!(MessagePack::decode(&hex("c4040000c03f")), Ok(vec![0.0_f32, 0.0, 192.0, 63.0]));
-    assert_eq!(Cbor::decode(&hex("82fb3ff800000000000005")), Ok(vec![1.5_f32, 5.0]));
-    assert_eq!(MessagePack::decode(&hex("92cb3ff800000000000005")), Ok(vec![1.5_f32, 5.0]));
-}
-
 #[test]
 fn a_variant_does_not_take_the_next_item_as_its_data() {
     let stored = Cbor::encode(&cbor!(["Not", "Yes"]).unwrap()).unwrap();
@@ -168,7 +160,7 @@ fn the_depth_of_enums_is_limited() {
         let rule: Rule = MessagePack::decode(&stored).unwrap();
         assert_eq!(MessagePack::encode(&rule).unwrap(), stored);
     }
-    assert!(error::<MessagePack, Rule>(&nested(500, b"\xa2No")).contains("unknown variant `No`"));
+    assert!(error::<MessagePack, Rule>(&nested(500, b"\xa2No")).contains("unknown variant, expected"));
     for levels in [1025, 50_000] {
         assert!(error::<MessagePack, Rule>(&nested(levels, b"\xa3Yes")).contains("depth limit exceeded"));
     }

@@ -4,7 +4,9 @@
 //! `tests/formats/libraries.rs` compares the calls that a visitor gets from both.
 
 use std::borrow::Cow;
+use std::convert::identity;
 use std::mem::discriminant;
+use std::ops::RangeInclusive;
 
 use ciborium::Value;
 use ciborium_ll::{Decoder, Header, simple, tag};
@@ -18,10 +20,12 @@ use serde::de::{
 use serde::ser::Serialize;
 
 use super::cursor::{
-    self, Length, Syntax, not_one_variant, too_deep, truncated, unpaired, unread_data, unread_elements, visit_each_byte,
+    self, Byte, Length, Syntax, check_f32_range, not_one_variant, too_deep, truncated, typed_array, unpaired,
+    unread_data, unread_elements, visit_each_byte,
 };
+use super::item::Notation;
 use super::partial_reads::{Container, PartialRead, PartialReads, Target};
-use super::{Format, ValueFault};
+use super::{Format, ValueFault, read_back};
 
 /// CBOR, by `serde`: `application/cbor`.
 ///
@@ -36,7 +40,7 @@ use super::{Format, ValueFault};
 /// assert!(<Cbor as Format<(u8, u8)>>::decode(&stored).is_err());
 /// ```
 ///
-/// These items are skipped, and an update drops or replaces them:
+/// These items are skipped:
 ///
 /// - A named field that the type lacks.
 /// - An item whose error the type ignores. However, a type cannot ignore the error about unread elements, entries or data
@@ -53,6 +57,10 @@ impl<T: Serialize + DeserializeOwned> Format<T> for Cbor {
     const CONTENT_TYPE: &'static str = "application/cbor";
 
     fn encode(value: &T) -> Result<Blob, ValueFault> {
+        read_back::check::<Self, T>(value, Self::encode_unchecked(value)?, Notation::Cbor)
+    }
+
+    fn encode_unchecked(value: &T) -> Result<Blob, ValueFault> {
         let mut bytes = Vec::new();
         match ciborium::into_writer(value, &mut bytes) {
             Ok(()) => Ok(bytes.into()),
@@ -81,7 +89,7 @@ fn check_partial_reads<T: Serialize + DeserializeOwned>(
     }
     let rewritten = PartialReads::default();
     // After an error, `rewritten` is incomplete, which only makes the comparison stricter.
-    if let Ok(bytes) = Cbor::encode(&value) {
+    if let Ok(bytes) = Cbor::encode_unchecked(&value) {
         let _ = T::deserialize(&mut Cursor::at_value(&bytes, CborSyntax { partial_reads: &rewritten }));
     }
     stored.first_loss(rewritten).map_or(Ok(value), |loss| Err(describe_loss(&loss, bytes)))
@@ -105,6 +113,7 @@ type Cursor<'de, 'pass> = cursor::Cursor<'de, CborSyntax<'pass>>;
 
 impl<'pass> Syntax for CborSyntax<'pass> {
     const MAX_DEPTH: u16 = 128;
+    const NOTATION: Notation = Notation::Cbor;
 
     #[inline]
     fn deserializer<'de>(cursor: &mut Cursor<'de, 'pass>) -> impl Deserializer<'de, Error = Error> {
@@ -145,6 +154,15 @@ impl<'de> Cursor<'de, '_> {
         }
     }
 
+    /// Returns the last tag before the current item.
+    fn innermost_tag(&self) -> Result<Option<u64>, Error> {
+        let (mut rest, mut last) = (self.bytes(), None);
+        while let (Header::Tag(tag), tagged) = split_header(rest)? {
+            (rest, last) = (tagged, Some(tag));
+        }
+        Ok(last)
+    }
+
     /// Lets `ciborium` read the current item. `T` must read the whole item or fail, as numbers and strings do.
     #[inline]
     fn take_with_ciborium<T: DeserializeOwned>(&mut self) -> Result<T, Error> {
@@ -162,9 +180,24 @@ impl<'de> Cursor<'de, '_> {
         Ok(integer)
     }
 
-    /// Also accepts an integer, because JavaScript writes 5.0 as 5.
-    #[expect(clippy::cast_precision_loss, reason = "JSON and MessagePack round large integers, too")]
+    #[cfg_attr(not(debug_assertions), inline(always))]
     fn take_float(&mut self) -> Result<f64, Error> {
+        let (float, rest) = if let Some(([FLOAT_64, bits @ ..], rest)) = self.bytes().split_first_chunk::<9>() {
+            (f64::from_be_bytes(*bits), rest)
+        } else if let Some(([FLOAT_32, bits @ ..], rest)) = self.bytes().split_first_chunk::<5>() {
+            (f32::from_be_bytes(*bits).into(), rest)
+        } else if let Some(([FLOAT_16, bits @ ..], rest)) = self.bytes().split_first_chunk::<3>() {
+            (f16::from_be_bytes(*bits).to_f64_const(), rest)
+        } else {
+            return self.take_any_number();
+        };
+        self.consume(rest);
+        Ok(float)
+    }
+
+    /// Takes a float with a tag, or an integer, because JavaScript writes 5.0 as 5.
+    #[expect(clippy::cast_precision_loss, reason = "JSON and MessagePack round large integers, too")]
+    fn take_any_number(&mut self) -> Result<f64, Error> {
         let (header, rest) = self.untagged_header()?;
         let float = match header {
             Header::Float(float) => float,
@@ -258,7 +291,14 @@ impl<'de> Cursor<'de, '_> {
                 }
                 self.leave(&mut inner).map(|()| value)
             }
-            (Header::Bytes(len), body) => visit_each_byte(&self.take_bytes(body, len)?, visitor),
+            (Header::Bytes(len), body) => match self.innermost_tag()? {
+                Some(UINT_8_ARRAY | UINT_8_CLAMPED_ARRAY) => {
+                    visit_each_byte(&self.take_bytes(body, len)?, identity, visitor)
+                }
+                Some(SINT_8_ARRAY) => visit_each_byte(&self.take_bytes(body, len)?, u8::cast_signed, visitor),
+                Some(tag) if TYPED_ARRAYS.contains(&tag) => Err(typed_array()),
+                _ => visit_each_byte(&self.take_bytes(body, len)?, Byte, visitor),
+            },
             (header, _) => Err(wrong_type(header, &visitor)),
         }
     }
@@ -280,6 +320,12 @@ const TRUE: u8 = 0xf5;
 const FLOAT_16: u8 = 0xf9;
 const FLOAT_32: u8 = 0xfa;
 const FLOAT_64: u8 = 0xfb;
+
+// The tags of typed arrays, from RFC 8746. Only three of them have one byte for each element.
+const TYPED_ARRAYS: RangeInclusive<u64> = 64..=87;
+const UINT_8_ARRAY: u64 = 64;
+const UINT_8_CLAMPED_ARRAY: u64 = 68;
+const SINT_8_ARRAY: u64 = 72;
 
 /// The size of the buffer through which `ciborium` copies a string of indefinite length.
 const CHUNK_BUFFER_SIZE: usize = 32;
@@ -338,21 +384,12 @@ impl<'de> Deserializer<'de> for &mut Cursor<'de, '_> {
 
     #[inline]
     fn deserialize_f64<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
-        let (float, rest) = if let Some(([FLOAT_64, bits @ ..], rest)) = self.bytes().split_first_chunk::<9>() {
-            (f64::from_be_bytes(*bits), rest)
-        } else if let Some(([FLOAT_32, bits @ ..], rest)) = self.bytes().split_first_chunk::<5>() {
-            (f32::from_be_bytes(*bits).into(), rest)
-        } else if let Some(([FLOAT_16, bits @ ..], rest)) = self.bytes().split_first_chunk::<3>() {
-            (f16::from_be_bytes(*bits).to_f64_const(), rest)
-        } else {
-            return visitor.visit_f64(self.take_float()?);
-        };
-        self.consume(rest);
-        visitor.visit_f64(float)
+        visitor.visit_f64(self.take_float()?)
     }
 
+    #[inline]
     fn deserialize_f32<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
-        self.deserialize_f64(visitor)
+        visitor.visit_f64(check_f32_range(self.take_float()?)?)
     }
 
     fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {

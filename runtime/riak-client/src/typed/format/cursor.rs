@@ -24,11 +24,12 @@ use std::fmt;
 
 use serde::de::value::{Error, SeqDeserializer};
 use serde::de::{
-    Deserialize, DeserializeOwned, DeserializeSeed, Deserializer, EnumAccess, Error as _, MapAccess, SeqAccess,
-    Unexpected, VariantAccess, Visitor,
+    Deserialize, DeserializeOwned, DeserializeSeed, Deserializer, EnumAccess, Error as _, IntoDeserializer, MapAccess,
+    SeqAccess, Unexpected, VariantAccess, Visitor,
 };
 
-use super::{ValueFault, explain, locate};
+use super::item::Notation;
+use super::{ValueFault, explain, locate_in_stored};
 
 /// The byte that ends an array or a map of indefinite length, which only CBOR has.
 const BREAK: u8 = 0xff;
@@ -38,6 +39,8 @@ pub(super) trait Syntax: Copy {
     /// How many levels a value may have. A recursive type takes part of the stack for each level, and an overflow would
     /// abort the program.
     const MAX_DEPTH: u16;
+
+    const NOTATION: Notation;
 
     /// Returns a deserializer for the cursor's current item.
     fn deserializer<'de>(cursor: &mut Cursor<'de, Self>) -> impl Deserializer<'de, Error = Error>;
@@ -52,7 +55,8 @@ pub(super) fn decode<T: DeserializeOwned, S: Syntax>(bytes: &[u8], syntax: S) ->
     let value = T::deserialize(S::deserializer(&mut cursor)).map_err(|error| {
         // The second pass finds the path of the invalid field.
         let mut cursor = Cursor::at_value(bytes, syntax);
-        explain(locate(serde_path_to_error::deserialize::<_, T>(S::deserializer(&mut cursor))), error)
+        let second_pass = serde_path_to_error::deserialize::<_, T>(S::deserializer(&mut cursor));
+        explain(locate_in_stored(second_pass, S::NOTATION, bytes), error)
     })?;
     let trailing = cursor.skip_to_end()?;
     // Trailing bytes are an error, because storing the value again would erase them.
@@ -64,11 +68,61 @@ pub(super) fn decode<T: DeserializeOwned, S: Syntax>(bytes: &[u8], syntax: S) ->
     Ok(value)
 }
 
-/// Visits a byte string as a sequence, and fails unless the type reads all of it.
-pub(super) fn visit_each_byte<'de, V: Visitor<'de>>(bytes: &[u8], visitor: V) -> Result<V::Value, Error> {
+/// Visits a byte string as a sequence of `element(byte)`, and fails unless the type reads all of it.
+pub(super) fn visit_each_byte<'de, V: Visitor<'de>, E: IntoDeserializer<'de, Error>>(
+    bytes: &[u8],
+    element: impl Fn(u8) -> E,
+    visitor: V,
+) -> Result<V::Value, Error> {
     let mut unread = bytes.iter();
-    let value = visitor.visit_seq(SeqDeserializer::new(unread.by_ref().copied()))?;
+    let value = visitor.visit_seq(SeqDeserializer::new(unread.by_ref().copied().map(element)))?;
     if unread.len() == 0 { Ok(value) } else { Err(unread_bytes(bytes.len() - unread.len(), bytes.len())) }
+}
+
+/// A byte of a byte string. It is not read as a wider number, because JavaScript stores a typed array, such as a
+/// `Float32Array`, as the bytes of its numbers.
+pub(super) struct Byte(pub(super) u8);
+
+impl IntoDeserializer<'_, Error> for Byte {
+    type Deserializer = Self;
+
+    fn into_deserializer(self) -> Self {
+        self
+    }
+}
+
+macro_rules! refuse_wider_numbers {
+    ($($method:ident)+) => {$(
+        fn $method<V: Visitor<'de>>(self, _: V) -> Result<V::Value, Error> {
+            Err(typed_array())
+        }
+    )+};
+}
+
+impl<'de> Deserializer<'de> for Byte {
+    type Error = Error;
+
+    #[inline]
+    fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
+        visitor.visit_u8(self.0)
+    }
+
+    refuse_wider_numbers! {
+        deserialize_i16 deserialize_i32 deserialize_i64 deserialize_i128 deserialize_f32
+        deserialize_u16 deserialize_u32 deserialize_u64 deserialize_u128 deserialize_f64
+    }
+
+    serde::forward_to_deserialize_any! {
+        bool i8 u8 char str string bytes byte_buf option unit unit_struct newtype_struct seq tuple tuple_struct map struct
+        enum identifier ignored_any
+    }
+}
+
+/// Fails if a number is finite, but too large for an `f32`. `serde` would read it as infinity.
+#[inline]
+#[expect(clippy::cast_possible_truncation, reason = "this checks the result of the conversion")]
+pub(super) fn check_f32_range(number: f64) -> Result<f64, Error> {
+    if number.is_finite() && (number as f32).is_infinite() { Err(out_of_range("f32")) } else { Ok(number) }
 }
 
 /// How many items follow the header of an array or a map. A map's keys and values are separate items.
@@ -329,6 +383,19 @@ pub(super) fn unread_data() -> Error {
 #[cold]
 fn unread_bytes(read: usize, all: usize) -> Error {
     Error::custom(format_args!("the type reads only {read} of the {all} bytes of a byte string: use a `Blob`"))
+}
+
+#[cold]
+pub(super) fn typed_array() -> Error {
+    Error::custom(
+        "a byte string, such as a typed array of JavaScript, is no list of these numbers: read it as a `Blob`, or let \
+         JavaScript write `Array.from(numbers)`",
+    )
+}
+
+#[cold]
+pub(super) fn out_of_range(number_type: &str) -> Error {
+    Error::custom(format_args!("the number is out of the range of {number_type}"))
 }
 
 #[cold]

@@ -11,14 +11,21 @@ use serde::de::{
 };
 use serde::ser::Serialize;
 
-use super::cursor::{self, Length, Syntax, not_one_variant, truncated, unread_data, unread_elements, visit_each_byte};
-use super::{Format, ValueFault, explain, is_one_of, locate};
+use super::cursor::{
+    self, Byte, Length, Syntax, check_f32_range, not_one_variant, out_of_range, truncated, unread_data,
+    unread_elements, visit_each_byte,
+};
+use super::item::Notation;
+use super::{Format, ValueFault, explain, is_one_of, locate, read_back};
 
 /// `MessagePack`, by `serde`: `application/vnd.msgpack`. Structs are maps with the names of their fields, so that other
 /// programs can read them, and fields can be added.
 ///
 /// Bytes after the value are an error. So are elements, entries, bytes or the data of a variant that the type leaves
 /// unread, such as the 3 of `[1, 2, 3]` for a `(u8, u8)`, because an update would drop them.
+///
+/// `MessagePack` has no integers of 128 bits, so they are stored as 16 bytes, without a sign. Do not change a field between
+/// `u128` and `i128`: a negative `i128` has the same bytes as a `u128` from 2^127 on.
 ///
 /// Arrays and maps can be nested 127 levels deep. Enums can be nested deeper, up to 1,024 levels. The arrays and maps in
 /// an enum can count toward that limit. In a debug build, hundreds of levels can need more than the 2 MiB of stack that a
@@ -35,6 +42,10 @@ impl<T: Serialize + DeserializeOwned> Format<T> for MessagePack {
     }
 
     fn encode(value: &T) -> Result<Blob, ValueFault> {
+        read_back::check::<Self, T>(value, Self::encode_unchecked(value)?, Notation::MessagePack)
+    }
+
+    fn encode_unchecked(value: &T) -> Result<Blob, ValueFault> {
         rmp_serde::to_vec_named(value).map(Blob::from).map_err(|error| {
             let mut serializer = rmp_serde::Serializer::new(std::io::sink()).with_struct_map();
             explain(locate(serde_path_to_error::serialize(value, &mut serializer)), error)
@@ -63,6 +74,7 @@ type Cursor<'de> = cursor::Cursor<'de, MessagePackSyntax>;
 
 impl Syntax for MessagePackSyntax {
     const MAX_DEPTH: u16 = 127;
+    const NOTATION: Notation = Notation::MessagePack;
 
     #[inline]
     fn deserializer<'de>(cursor: &mut Cursor<'de>) -> impl Deserializer<'de, Error = Error> {
@@ -277,12 +289,20 @@ impl<'de> Deserializer<'de> for &mut Cursor<'de> {
     type Error = Error;
 
     deserialize_primitives! {
-        deserialize_bool deserialize_f32
+        deserialize_bool
         deserialize_i8 deserialize_i16 deserialize_i32 deserialize_i64
         deserialize_u8 deserialize_u16 deserialize_u32 deserialize_u64
     }
 
     serde::forward_to_deserialize_any! { char bytes byte_buf unit map ignored_any }
+
+    #[inline]
+    fn deserialize_f32<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
+        if self.bytes().first() == Some(&Marker::F64.to_u8()) {
+            return visitor.visit_f64(check_f32_range(f64::from_be_bytes(self.take()?))?);
+        }
+        self.visit_primitive(visitor)
+    }
 
     // Long arrays of floats are read faster without the match on all markers.
     #[inline]
@@ -322,6 +342,10 @@ impl<'de> Deserializer<'de> for &mut Cursor<'de> {
     }
 
     fn deserialize_u128<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
+        // `rmp-serde` would convert a negative integer to a large one.
+        if rmp::decode::read_int::<i64, _>(&mut self.bytes()).is_ok_and(i64::is_negative) {
+            return Err(out_of_range("u128"));
+        }
         visitor.visit_u128(rmp_serde::from_slice(self.bytes()).map_err(Error::custom)?)
     }
 
@@ -358,7 +382,7 @@ impl<'de> Deserializer<'de> for &mut Cursor<'de> {
             marker @ (Marker::FixArray(_) | Marker::Array16 | Marker::Array32) => self.visit_array(marker, visitor),
             marker @ (Marker::FixMap(_) | Marker::Map16 | Marker::Map32) => self.visit_map(marker, visitor),
             marker @ (Marker::Bin8 | Marker::Bin16 | Marker::Bin32) => {
-                visit_each_byte(self.take_string(marker)?, visitor)
+                visit_each_byte(self.take_string(marker)?, Byte, visitor)
             }
             marker => self.visit_scalar(marker, visitor),
         }

@@ -8,26 +8,40 @@
 mod cbor;
 #[cfg(any(feature = "cbor", feature = "msgpack"))]
 mod cursor;
+mod item;
 #[cfg(feature = "msgpack")]
 mod message_pack;
 #[cfg(feature = "cbor")]
 mod partial_reads;
+mod probe;
+mod read_back;
+mod redact;
+mod undeclared;
+
+use std::borrow::Cow;
 
 use riak_runtime::client::Excerpt;
-use riak_runtime::{Blob, Owned};
+use riak_runtime::{Blob, DecodeErrorKind, Owned};
 use serde::de::DeserializeOwned;
 use serde::ser::Serialize;
 
 #[cfg(feature = "cbor")]
 pub use self::cbor::Cbor;
+use self::item::Notation;
 #[cfg(feature = "msgpack")]
 pub use self::message_pack::MessagePack;
+pub(crate) use self::redact::without_quoted_value;
+pub(super) use self::undeclared::write_over;
 use super::ValueFault;
 use crate::object::is_data_type;
 use crate::riak_kv::RpbContent;
 
 /// A format of objects' values: [`Json`], [`Protobuf`], `Cbor` (feature `cbor`), `MessagePack` (feature `msgpack`), or
 /// one of your own.
+///
+/// A write keeps the stored fields that the type does not declare, if the format's content type is that of JSON, CBOR or
+/// `MessagePack`. So [`encode`](Self::encode) has to return that notation: compress or encrypt in
+/// [`apply_content_encoding`](Self::apply_content_encoding). With any other content type, a write replaces the value.
 ///
 /// ```
 /// use riak_client::typed::{Format, ValueFault};
@@ -106,8 +120,15 @@ pub trait Format<T> {
     ///
     /// # Errors
     ///
-    /// Fails if the format cannot represent this value.
+    /// Fails if the format cannot represent this value. The formats for `serde` also fail if the value would be decoded as
+    /// another value, such as `Some(None)`.
     fn encode(value: &T) -> Result<Blob, ValueFault>;
+
+    /// Encodes a value that is only compared and never stored, so that the format need not check how it is read back.
+    #[doc(hidden)]
+    fn encode_unchecked(value: &T) -> Result<Blob, ValueFault> {
+        Self::encode(value)
+    }
 
     /// Decodes a value.
     ///
@@ -213,14 +234,28 @@ const DUPLICATE_FIELD_ADVICE: &str = " (a map with `#[serde(flatten)]` must not 
 /// The reason why JSON in another charset cannot be decoded.
 const NOT_UTF_8: &str = "the value is not in UTF-8, as JSON has to be";
 
-/// Returns the fault together with the path of the invalid field. `result` is from encoding or decoding the invalid
-/// value a second time: tracking the path every time would slow down valid values, too.
+/// Returns the fault together with the path of the invalid field. `result` is from encoding the invalid value a second
+/// time: tracking the path every time would slow down valid values, too.
 fn locate<T, E: std::error::Error>(result: Result<T, serde_path_to_error::Error<E>>) -> Option<ValueFault> {
     let error = result.err()?;
-    let path = error.path().to_string();
-    let fault = ValueFault::from(error.into_inner());
+    Some(at_path(error.inner().into(), error.path()))
+}
+
+/// Like [`locate`], for the result of decoding `stored` a second time. The fault quotes no stored value.
+fn locate_in_stored<T, E: std::error::Error>(
+    result: Result<T, serde_path_to_error::Error<E>>,
+    notation: Notation,
+    stored: &[u8],
+) -> Option<ValueFault> {
+    let error = result.err()?;
+    let message = redact::without_stored_values(error.inner().to_string(), notation, stored, error.path());
+    Some(at_path(ValueFault::new(Excerpt(message).to_string()), error.path()))
+}
+
+fn at_path(fault: ValueFault, path: &serde_path_to_error::Path) -> ValueFault {
+    let path = path.to_string();
     // `.` is the whole value, and `?` an unknown position.
-    Some(if matches!(path.as_str(), "." | "?") { fault } else { fault.of(&path) })
+    if matches!(path.as_str(), "." | "?") { fault } else { fault.of(&path) }
 }
 
 /// Adds advice to the located fault, or to `error` if the fault was not found a second time.
@@ -239,8 +274,8 @@ fn explain(located: Option<ValueFault>, error: impl std::error::Error) -> ValueF
 
 /// JSON, by `serde`: `application/json`.
 ///
-/// A `serde_json::Value` in your type rounds integers beyond 64 bits, and decimals of more than 15 digits. To keep such
-/// numbers exact, turn on the feature `arbitrary_precision` of `serde_json`. With this feature, however, an `f64`
+/// A `serde_json::Value` in your type rounds integers beyond 64 bits, and decimals of more than 15 digits. To read such
+/// numbers exactly, turn on the feature `arbitrary_precision` of `serde_json`. With this feature, however, an `f64`
 /// cannot be read in a struct under `#[serde(flatten)]`, or in an enum with `serde`'s attribute `tag` or `untagged`.
 #[derive(Clone, Copy, Debug)]
 pub struct Json;
@@ -256,6 +291,10 @@ impl<T: Serialize + DeserializeOwned> Format<T> for Json {
     }
 
     fn encode(value: &T) -> Result<Blob, ValueFault> {
+        read_back::check::<Self, T>(value, Self::encode_unchecked(value)?, Notation::Json)
+    }
+
+    fn encode_unchecked(value: &T) -> Result<Blob, ValueFault> {
         serde_json::to_vec(value).map(Blob::from).map_err(|error| {
             let mut serializer = serde_json::Serializer::new(std::io::sink());
             explain(locate(serde_path_to_error::serialize(value, &mut serializer)), error)
@@ -275,7 +314,8 @@ impl<T: Serialize + DeserializeOwned> Format<T> for Json {
                 return ValueFault::new(NOT_UTF_8);
             }
             let mut deserializer = serde_json::Deserializer::from_slice(text);
-            let mut fault = explain(locate(serde_path_to_error::deserialize::<_, T>(&mut deserializer)), error);
+            let second_pass = serde_path_to_error::deserialize::<_, T>(&mut deserializer);
+            let mut fault = explain(locate_in_stored(second_pass, Notation::Json, text), error);
             let is_null = |float: &str| fault.reason.contains(&format!("type: null, expected {float}"));
             if is_null("f32") || is_null("f64") {
                 fault.reason +=
@@ -287,6 +327,9 @@ impl<T: Serialize + DeserializeOwned> Format<T> for Json {
 }
 
 /// A protobuf message, generated or derived by this project: `application/x-protobuf`.
+///
+/// If a stored message has fields or enum values that its type does not declare, a write that changes it fails, unless
+/// that message has a member for unknown fields.
 ///
 /// The field marked `#[riak(value)]` holds the message, and another field holds the key:
 ///
@@ -320,7 +363,13 @@ impl<T: Owned> Format<T> for Protobuf {
     }
 
     fn decode(bytes: &Blob) -> Result<T, ValueFault> {
-        Ok(T::decode_blob(bytes)?)
+        T::decode_blob(bytes).map_err(|error| match error.kind() {
+            // The text of this error can have the number that is stored in the field.
+            DecodeErrorKind::MissingField { message, field } => ValueFault::new(format!(
+                "the required field {message}.{field} is missing, or has a value that its enum does not declare"
+            )),
+            _ => error.into(),
+        })
     }
 }
 
@@ -372,13 +421,17 @@ impl<T: Owned> Format<T> for ProtoJson {
 
 /// Decodes a stored value, if its content type and its content encoding are those of the format.
 pub(super) fn read<F: Format<T>, T>(content: &RpbContent) -> Result<T, ValueFault> {
+    F::decode(&*value_bytes::<F, T>(content)?).map_err(|fault| with_charset(fault, content))
+}
+
+/// Returns the bytes for [`Format::decode`], if the content type and the content encoding are those of the format.
+fn value_bytes<F: Format<T>, T>(content: &RpbContent) -> Result<Cow<'_, Blob>, ValueFault> {
     check_content_type::<F, T>(content.content_type.as_ref())?;
-    let decode = |bytes: &Blob| F::decode(bytes).map_err(|fault| with_charset(fault, content));
-    let Some(encoding) = &content.content_encoding else { return decode(&content.value) };
+    let Some(encoding) = &content.content_encoding else { return Ok(Cow::Borrowed(&content.value)) };
     match encoding.to_string_lossy().trim().to_ascii_lowercase().as_str() {
         // Some clients store the character set as the encoding.
-        "" | "identity" | "utf-8" | "utf8" => decode(&content.value),
-        encoding => decode(&F::remove_content_encoding(&content.value, encoding)?),
+        "" | "identity" | "utf-8" | "utf8" => Ok(Cow::Borrowed(&content.value)),
+        encoding => F::remove_content_encoding(&content.value, encoding).map(Cow::Owned),
     }
 }
 
@@ -406,13 +459,18 @@ fn charset_of(content: &RpbContent) -> Option<&str> {
     parameters.find(|(name, _)| name.eq_ignore_ascii_case("charset")).map(|(_, charset)| charset.trim_matches('"'))
 }
 
+/// Returns a content type without its parameters.
+fn media_type_of(content_type: &str) -> &str {
+    content_type.split(';').next().unwrap_or_default().trim()
+}
+
 /// Fails if a value with this content type is not in the format.
 fn check_content_type<F: Format<T>, T>(content_type: Option<&Blob>) -> Result<(), ValueFault> {
     if content_type.is_some_and(|content_type| *content_type == *F::CONTENT_TYPE) {
         return Ok(());
     }
     let content_type = content_type.map(Blob::to_string_lossy).unwrap_or_default();
-    let media_type = content_type.split(';').next().unwrap_or_default().trim();
+    let media_type = media_type_of(&content_type);
     // A value without a content type may have this format, so decoding is attempted.
     if media_type.is_empty() || F::reads(media_type) {
         return Ok(());

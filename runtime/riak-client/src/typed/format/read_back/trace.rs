@@ -1,0 +1,333 @@
+//! [`Tracer`]: a serializer that describes a value as `serde` sees it, and so tells apart what a format encodes alike.
+//!
+//! For example, JSON has `null` for `None`, `Some(None)` and `Some(NaN)`, and `5` for both `5_u32` and `5_u64`.
+//!
+//! Invariant: equal values have equal hashes. So the order of sequences and maps is ignored, because it differs between
+//! two equal `HashSet`s or `HashMap`s.
+
+use std::hash::Hash;
+
+use serde::de::value::Error;
+use serde::ser::{self, Serialize, Serializer};
+
+use crate::typed::format::item::hash;
+
+/// A part of a value. Its children have the order in which a format writes them.
+#[derive(Default)]
+pub(super) struct Node {
+    /// A hash of the whole part.
+    pub(super) hash: u64,
+    /// A hash of the part without its children: of its type, and of the name of its struct or variant.
+    pub(super) label: u64,
+    pub(super) role: Role,
+    pub(super) children: Vec<Self>,
+}
+
+/// What a [`Node`] is in its parent.
+#[derive(Clone, Copy, Default, PartialEq, Hash)]
+pub(super) enum Role {
+    /// An element of a sequence, whose order is ignored.
+    #[default]
+    Element,
+    /// A field, an element of a tuple, a value of a map, or the data of a variant, with a hash of its name or position.
+    Member(u64),
+    /// A field that `skip_serializing_if` has left out, with a hash of its name.
+    Skipped(u64),
+}
+
+pub(super) struct Tracer {
+    is_human_readable: bool,
+    /// The nodes whose parents are not complete yet; `None` if only the hash is needed.
+    nodes: Option<Vec<Node>>,
+}
+
+impl Tracer {
+    /// Returns the hash of a value, without allocations.
+    pub(super) fn hash<T: Serialize + ?Sized>(value: &T, is_human_readable: bool) -> Result<u64, Error> {
+        value.serialize(&mut Self { is_human_readable, nodes: None })
+    }
+
+    pub(super) fn tree<T: Serialize>(value: &T, is_human_readable: bool) -> Result<Node, Error> {
+        let mut tracer = Self { is_human_readable, nodes: Some(Vec::new()) };
+        value.serialize(&mut tracer)?;
+        Ok(tracer.last_node().map(std::mem::take).unwrap_or_default())
+    }
+
+    #[inline]
+    fn last_node(&mut self) -> Option<&mut Node> {
+        self.nodes.as_mut()?.last_mut()
+    }
+
+    #[inline]
+    fn scalar(&mut self, value: impl Hash) -> u64 {
+        let hash = hash(value);
+        if let Some(nodes) = &mut self.nodes {
+            nodes.push(Node { hash, label: hash, ..Node::default() });
+        }
+        hash
+    }
+
+    /// Traces a value in a wrapper that formats leave out, such as `Some`.
+    #[inline]
+    fn wrapped<T: Serialize + ?Sized>(&mut self, wrapper: impl Hash + Copy, value: &T) -> Result<u64, Error> {
+        let wrapped = hash((wrapper, value.serialize(&mut *self)?));
+        if let Some(node) = self.last_node() {
+            (node.hash, node.label) = (wrapped, hash((wrapper, node.label)));
+        }
+        Ok(wrapped)
+    }
+
+    #[inline]
+    fn container(&mut self, label: impl Hash, variant: Option<&'static str>) -> Container<'_> {
+        Container { tracer: self, label: hash(label), variant, len: 0, sum: 0, key: 0 }
+    }
+}
+
+/// A sequence, map, tuple or struct whose children are being traced.
+pub(super) struct Container<'t> {
+    tracer: &'t mut Tracer,
+    label: u64,
+    /// The variant whose data this is. Formats write a variant as a map with one entry.
+    variant: Option<&'static str>,
+    len: usize,
+    /// The sum of the hashes of the children with their roles.
+    sum: u64,
+    /// The hash of the last key of a map.
+    key: u64,
+}
+
+impl Container<'_> {
+    #[inline]
+    fn child<T: Serialize + ?Sized>(&mut self, role: Role, value: &T) -> Result<(), Error> {
+        let child = value.serialize(&mut *self.tracer)?;
+        self.add(role, child);
+        Ok(())
+    }
+
+    /// Adds the value that was traced last.
+    #[inline]
+    fn add(&mut self, role: Role, child: u64) {
+        self.len += 1;
+        self.sum = self.sum.wrapping_add(if role == Role::Element { child } else { hash((role, child)) });
+        if let Some(node) = self.tracer.last_node() {
+            node.role = role;
+        }
+    }
+
+    fn finish(self) -> u64 {
+        let (label, whole) = (self.label, hash((self.label, self.sum)));
+        if let Some(nodes) = &mut self.tracer.nodes {
+            let children = nodes.split_off(nodes.len() - self.len);
+            nodes.push(Node { hash: whole, label, role: Role::Element, children });
+        }
+        let Some(variant) = self.variant else { return whole };
+        let mut parent = self.tracer.container((Type::Variant, variant), None);
+        parent.add(Role::Member(0), whole);
+        parent.finish()
+    }
+}
+
+#[derive(Clone, Copy, Hash)]
+enum Type {
+    Bool,
+    Signed,
+    Unsigned,
+    Float,
+    Char,
+    Text,
+    Bytes,
+    None,
+    Some,
+    Unit,
+    Newtype,
+    Variant,
+    Sequence,
+    Tuple,
+    Map,
+    Struct,
+}
+
+macro_rules! serialize_scalars {
+    ($($method:ident($type:ty) => $kind:ident,)+) => {$(
+        #[inline]
+        fn $method(self, value: $type) -> Result<u64, Error> {
+            Ok(self.scalar((Type::$kind, size_of::<$type>(), value)))
+        }
+    )+};
+}
+
+impl<'t> Serializer for &'t mut Tracer {
+    type Ok = u64;
+    type Error = Error;
+    type SerializeSeq = Container<'t>;
+    type SerializeTuple = Container<'t>;
+    type SerializeTupleStruct = Container<'t>;
+    type SerializeTupleVariant = Container<'t>;
+    type SerializeMap = Container<'t>;
+    type SerializeStruct = Container<'t>;
+    type SerializeStructVariant = Container<'t>;
+
+    serialize_scalars! {
+        serialize_bool(bool) => Bool, serialize_char(char) => Char,
+        serialize_str(&str) => Text, serialize_bytes(&[u8]) => Bytes,
+        serialize_i8(i8) => Signed, serialize_i16(i16) => Signed, serialize_i32(i32) => Signed,
+        serialize_i64(i64) => Signed, serialize_i128(i128) => Signed,
+        serialize_u8(u8) => Unsigned, serialize_u16(u16) => Unsigned, serialize_u32(u32) => Unsigned,
+        serialize_u64(u64) => Unsigned, serialize_u128(u128) => Unsigned,
+    }
+
+    // All `NaN`s count as equal, because CBOR does not keep their bits.
+    #[inline]
+    fn serialize_f32(self, value: f32) -> Result<u64, Error> {
+        Ok(self.scalar((Type::Float, size_of::<f32>(), if value.is_nan() { f32::NAN } else { value }.to_bits())))
+    }
+
+    #[inline]
+    fn serialize_f64(self, value: f64) -> Result<u64, Error> {
+        Ok(self.scalar((Type::Float, size_of::<f64>(), if value.is_nan() { f64::NAN } else { value }.to_bits())))
+    }
+
+    #[inline]
+    fn serialize_none(self) -> Result<u64, Error> {
+        Ok(self.scalar(Type::None))
+    }
+
+    #[inline]
+    fn serialize_some<T: Serialize + ?Sized>(self, value: &T) -> Result<u64, Error> {
+        self.wrapped(Type::Some, value)
+    }
+
+    fn serialize_unit(self) -> Result<u64, Error> {
+        Ok(self.scalar(Type::Unit))
+    }
+
+    fn serialize_unit_struct(self, name: &'static str) -> Result<u64, Error> {
+        Ok(self.scalar((Type::Unit, name)))
+    }
+
+    fn serialize_unit_variant(self, name: &'static str, _: u32, variant: &'static str) -> Result<u64, Error> {
+        Ok(self.scalar((Type::Unit, name, variant)))
+    }
+
+    fn serialize_newtype_struct<T: Serialize + ?Sized>(self, name: &'static str, value: &T) -> Result<u64, Error> {
+        self.wrapped((Type::Newtype, name), value)
+    }
+
+    fn serialize_newtype_variant<T: Serialize + ?Sized>(
+        self,
+        name: &'static str,
+        _: u32,
+        variant: &'static str,
+        value: &T,
+    ) -> Result<u64, Error> {
+        let mut container = self.container((Type::Variant, name, variant), None);
+        container.child(Role::Member(0), value)?;
+        Ok(container.finish())
+    }
+
+    #[inline]
+    fn serialize_seq(self, _: Option<usize>) -> Result<Container<'t>, Error> {
+        Ok(self.container(Type::Sequence, None))
+    }
+
+    #[inline]
+    fn serialize_tuple(self, _: usize) -> Result<Container<'t>, Error> {
+        Ok(self.container(Type::Tuple, None))
+    }
+
+    fn serialize_tuple_struct(self, name: &'static str, _: usize) -> Result<Container<'t>, Error> {
+        Ok(self.container((Type::Tuple, name), None))
+    }
+
+    fn serialize_tuple_variant(
+        self,
+        name: &'static str,
+        _: u32,
+        variant: &'static str,
+        _: usize,
+    ) -> Result<Container<'t>, Error> {
+        Ok(self.container((Type::Tuple, name), Some(variant)))
+    }
+
+    #[inline]
+    fn serialize_map(self, _: Option<usize>) -> Result<Container<'t>, Error> {
+        Ok(self.container(Type::Map, None))
+    }
+
+    #[inline]
+    fn serialize_struct(self, name: &'static str, _: usize) -> Result<Container<'t>, Error> {
+        Ok(self.container((Type::Struct, name), None))
+    }
+
+    fn serialize_struct_variant(
+        self,
+        name: &'static str,
+        _: u32,
+        variant: &'static str,
+        _: usize,
+    ) -> Result<Container<'t>, Error> {
+        Ok(self.container((Type::Struct, name), Some(variant)))
+    }
+
+    fn is_human_readable(&self) -> bool {
+        self.is_human_readable
+    }
+}
+
+/// Implements one of `serde`'s traits for containers, with these methods besides `end`.
+macro_rules! serialize_container {
+    ($($trait:ident)+ => $methods:tt) => {
+        $(serialize_container!(@one $trait $methods);)+
+    };
+    (@one $trait:ident { $($methods:tt)* }) => {
+        impl ser::$trait for Container<'_> {
+            type Ok = u64;
+            type Error = Error;
+
+            $($methods)*
+
+            #[inline]
+            fn end(self) -> Result<u64, Error> {
+                Ok(self.finish())
+            }
+        }
+    };
+}
+
+serialize_container!(SerializeSeq => {
+    fn serialize_element<T: Serialize + ?Sized>(&mut self, value: &T) -> Result<(), Error> {
+        self.child(Role::Element, value)
+    }
+});
+
+serialize_container!(SerializeTuple => {
+    fn serialize_element<T: Serialize + ?Sized>(&mut self, value: &T) -> Result<(), Error> {
+        self.child(Role::Member(self.len as u64), value)
+    }
+});
+
+serialize_container!(SerializeTupleStruct SerializeTupleVariant => {
+    fn serialize_field<T: Serialize + ?Sized>(&mut self, value: &T) -> Result<(), Error> {
+        self.child(Role::Member(self.len as u64), value)
+    }
+});
+
+serialize_container!(SerializeMap => {
+    fn serialize_key<T: Serialize + ?Sized>(&mut self, key: &T) -> Result<(), Error> {
+        Tracer::hash(key, self.tracer.is_human_readable).map(|key| self.key = key)
+    }
+
+    fn serialize_value<T: Serialize + ?Sized>(&mut self, value: &T) -> Result<(), Error> {
+        self.child(Role::Member(self.key), value)
+    }
+});
+
+serialize_container!(SerializeStruct SerializeStructVariant => {
+    fn serialize_field<T: Serialize + ?Sized>(&mut self, name: &'static str, value: &T) -> Result<(), Error> {
+        self.child(Role::Member(hash(name)), value)
+    }
+
+    fn skip_field(&mut self, name: &'static str) -> Result<(), Error> {
+        self.child(Role::Skipped(hash(name)), &())
+    }
+});

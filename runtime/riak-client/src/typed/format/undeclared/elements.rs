@@ -1,0 +1,87 @@
+//! Pairs the elements of an array in two of its forms: stored and old, or old and new.
+
+use crate::typed::format::item::{Hashes, Item, Kind, Pairs, hash};
+
+/// Pairs each element of `old`, as the target, with the stored element that it was read from.
+///
+/// The positions are not enough, because a set changes the order of its elements.
+pub(super) fn origins(stored: &[Item<'_>], old: &[Item<'_>]) -> Pairs {
+    let mut pairs = Pairs::new(stored.len(), old.len());
+    pairs.pair_in_place(|index| stored[index].unordered_hash == old[index].unordered_hash);
+    if stored.len() > 1 && old.len() == stored.len() && (0..old.len()).all(|index| agree(&stored[index], &old[index])) {
+        pairs.pair_in_place(|_| true);
+    }
+    pairs.pair_equal(|index| stored[index].unordered_hash, |index| old[index].unordered_hash);
+    if stored.len() > 1 && pairs.unpaired_targets().next().is_some() {
+        let (stored, old) = (hashes_of_shared_scalars(stored, old), hashes_of_shared_scalars(old, stored));
+        pairs.pair_in_place(|index| stored[index] == old[index]);
+        pairs.pair_equal(|index| stored[index], |index| old[index]);
+    }
+    pairs.pair_rest();
+    pairs
+}
+
+/// Reports whether `stored` is `old` with more fields. This is the common case, and is found without allocations.
+fn agree(stored: &Item<'_>, old: &Item<'_>) -> bool {
+    match (stored.kind, old.kind) {
+        _ if stored.unordered_hash == old.unordered_hash => true,
+        (Kind::Map, Kind::Map) => {
+            let mut stored = stored.entries();
+            old.entries()
+                .all(|old| stored.find(|it| it.key.hash == old.key.hash).is_some_and(|it| agree(it.value, old.value)))
+        }
+        (Kind::Array, Kind::Array) => {
+            stored.children.len() == old.children.len()
+                && stored.children.iter().zip(&old.children).all(|(stored, old)| agree(stored, old))
+        }
+        _ => false,
+    }
+}
+
+/// Returns for each element a hash of its scalars that one of `others` has in the same field. This leaves out undeclared
+/// fields and defaults, so that the stored and the old form of an element get the same hash.
+fn hashes_of_shared_scalars(elements: &[Item<'_>], others: &[Item<'_>]) -> Vec<u64> {
+    let mut shared = Hashes::default();
+    for other in others {
+        for_each_scalar(other, 0, &mut |scalar| _ = shared.insert(scalar));
+    }
+    let hash_of = |element| {
+        let mut sum = 0_u64;
+        for_each_scalar(element, 0, &mut |scalar| {
+            sum = sum.wrapping_add(if shared.contains(&scalar) { scalar } else { 0 })
+        });
+        sum
+    };
+    elements.iter().map(hash_of).collect()
+}
+
+/// Calls `visit` with a hash of each scalar and of the keys that lead to it.
+fn for_each_scalar(item: &Item<'_>, keys: u64, visit: &mut dyn FnMut(u64)) {
+    match item.kind {
+        Kind::Null | Kind::Scalar => visit(hash((keys, item.hash))),
+        Kind::Array => item.children.iter().for_each(|element| for_each_scalar(element, keys, visit)),
+        Kind::Map => item.entries().for_each(|entry| for_each_scalar(entry.value, hash((keys, entry.key.hash)), visit)),
+    }
+}
+
+/// Reports whether the type has left out a stored element, other than a null or a duplicate in a set.
+pub(super) fn has_unread_elements(stored: &[Item<'_>], old_len: usize, origins: &Pairs) -> bool {
+    let mut left_out = origins.unpaired_sources().filter(|&index| stored[index].kind != Kind::Null).peekable();
+    left_out.peek().is_some() && {
+        let read = (0..old_len).filter_map(|index| origins.source_of(index));
+        let read: Hashes = read.map(|index| stored[index].unordered_hash).collect();
+        left_out.any(|index| !read.contains(&stored[index].unordered_hash))
+    }
+}
+
+/// Pairs each element of `new`, as the target, with an element of `old` that has the same [`Item::hash`], wherever it has
+/// moved. Elements that contain a `HashSet` can be equal without that.
+pub(super) fn identical_elements(old: &[Item<'_>], new: &[Item<'_>]) -> Pairs {
+    let mut pairs = Pairs::new(old.len(), new.len());
+    // The unchanged start and end come first, so that an inserted copy of an element is not taken for the original.
+    let is_equal = |&(source, target): &(usize, usize)| old[source].hash == new[target].hash;
+    pairs.pair((0..old.len()).zip(0..new.len()).take_while(is_equal));
+    pairs.pair((0..old.len()).rev().zip((0..new.len()).rev()).take_while(is_equal));
+    pairs.pair_equal(|index| old[index].hash, |index| new[index].hash);
+    pairs
+}

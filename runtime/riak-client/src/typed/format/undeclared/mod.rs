@@ -1,0 +1,182 @@
+//! [`write_over`]: applies a program's change to a stored value, and keeps the rest of that value.
+//!
+//! Three forms of the value are compared:
+//!
+//! | form | what it is | example |
+//! |--|--|--|
+//! | *stored* | the bytes in Riak | `{"age":36,"note":"x"}` |
+//! | *old* | what the type writes after reading the stored form | `{"age":36}` |
+//! | *new* | what the type writes after the change | `{"age":37}` |
+//!
+//! The result is `{"age":37,"note":"x"}`. A stored field that the type ignores, such as `note`, is *undeclared*.
+//!
+//! Invariant: the type reads the result as it reads the new form. An undeclared field stays in its struct. It is dropped
+//! only together with that struct, and only if the struct cannot have been edited or moved instead. Otherwise, the write
+//! is refused.
+
+mod elements;
+mod patch;
+mod refusal;
+mod siblings;
+mod stored;
+#[cfg(all(test, feature = "cbor", feature = "msgpack"))]
+mod tests;
+
+use std::borrow::Cow;
+
+use riak_runtime::Blob;
+use riak_runtime::wire::Ignore;
+
+use self::refusal::Refusal;
+use self::stored::{Stored, simplified_name};
+use super::item::{Item, Notation};
+use super::probe::Recode;
+use super::{Format, ValueFault, value_bytes};
+use crate::riak_kv::RpbContent;
+
+/// Returns the bytes to store in place of `siblings`, of which the first is the newest. `new` is the result of
+/// [`Format::encode`]. The fields of the outermost struct with the names `dropped` are not kept.
+///
+/// A sibling that is not a `T` is replaced.
+pub(in crate::typed) fn write_over<F: Format<T>, T>(
+    new: Blob,
+    siblings: &[&RpbContent],
+    dropped: &[&str],
+) -> Result<Blob, ValueFault> {
+    let stored: Vec<_> =
+        siblings.iter().filter_map(|content| value_bytes::<F, T>(content).ok()).map(Cow::into_owned).collect();
+    let recode = |bytes: &Blob| F::encode_unchecked(&F::decode(bytes).ok()?).ok();
+    let is_readable = |bytes: &Blob| F::decode(bytes).is_ok();
+    Ok(match Notation::of_content_type(F::CONTENT_TYPE) {
+        Some(notation) => {
+            Overwrite { notation, recode: &recode, is_readable: &is_readable, dropped }.run(&stored, new)?
+        }
+        None => write_over_message(&stored, new, &recode, &is_readable)?,
+    })
+}
+
+/// Fails if a protobuf message would lose fields. Other formats discard no fields of protobuf, and are replaced.
+fn write_over_message(
+    siblings: &[Blob],
+    new: Blob,
+    recode: Recode<'_>,
+    is_readable: &dyn Fn(&Blob) -> bool,
+) -> Result<Blob, Refusal> {
+    for stored in siblings {
+        if Ignore::discards_in(|| _ = is_readable(stored)) && is_readable(stored) {
+            let is_unchanged = siblings.len() == 1 && recode(stored).is_some_and(|old| old == new);
+            return if is_unchanged { Ok(stored.clone()) } else { Err(Refusal::UnknownProtobufFields) };
+        }
+    }
+    Ok(new)
+}
+
+/// A write in JSON, CBOR or `MessagePack`. It is not generic, so that a program compiles it once for all its types.
+struct Overwrite<'w> {
+    notation: Notation,
+    recode: Recode<'w>,
+    is_readable: &'w dyn Fn(&Blob) -> bool,
+    dropped: &'w [&'w str],
+}
+
+/// A sibling that its type would not write back byte for byte.
+struct Sibling {
+    stored: Blob,
+    old: Blob,
+    is_newest: bool,
+}
+
+impl Overwrite<'_> {
+    fn run(&self, siblings: &[Blob], new: Blob) -> Result<Blob, Refusal> {
+        let mut differing = Vec::new();
+        for (index, stored) in siblings.iter().enumerate() {
+            let stored = self.without_dropped_fields(stored);
+            match (self.recode)(&stored) {
+                Some(old) if old != stored => differing.push(Sibling { stored, old, is_newest: index == 0 }),
+                None if (self.is_readable)(&stored) => return Err(Refusal::NotComparable),
+                _ => {}
+            }
+        }
+        if differing.is_empty() {
+            return Ok(new);
+        }
+        let Some(new_item) = Item::parse(self.notation, &new) else {
+            return Err(Refusal::NotComparable);
+        };
+        let mut result = Cow::Borrowed(&new[..]);
+        for sibling in &differing {
+            let patched = self.patch(sibling, &new_item)?;
+            result = if *result == *new { patched } else { siblings::combine(&result, &patched, &new_item)?.into() };
+        }
+        if self.is_read_as(&result, &new_item) {
+            return Ok(result.into_owned().into());
+        }
+        // The type reads one stored part depending on another, as `#[serde(from)]` can.
+        for sibling in &differing {
+            let (stored, old) = self.parse(sibling)?;
+            if let Some(fields) = Stored::new(&stored, &old, self.recode).undeclared_fields()? {
+                return Err(Refusal::ReadDifferently(fields));
+            }
+        }
+        Ok(new)
+    }
+
+    /// Returns the new form with the stored parts of one sibling.
+    fn patch<'n>(&self, sibling: &Sibling, new: &'n Item<'n>) -> Result<Cow<'n, [u8]>, Refusal> {
+        let (stored, old) = self.parse(sibling)?;
+        let mut value = Stored::new(&stored, &old, self.recode);
+        // A format of the program's own can read another notation or charset than it writes.
+        let can_be_copied = stored.notation() == self.notation
+            && (self.notation != Notation::Json || std::str::from_utf8(stored.bytes).is_ok());
+        if !(can_be_copied && sibling.is_newest) {
+            match value.undeclared_fields()? {
+                // The declared fields of an older sibling are what the merge has made of them.
+                None => return Ok(new.bytes.into()),
+                Some(fields) if !can_be_copied => return Err(Refusal::OtherNotation(fields)),
+                Some(_) => {}
+            }
+        }
+        Ok(patch::apply(value, new)?.into())
+    }
+
+    /// Returns the stored form and the old form.
+    fn parse<'s>(&self, sibling: &'s Sibling) -> Result<(Item<'s>, Item<'s>), Refusal> {
+        self.parse_stored(&sibling.stored).zip(Item::parse(self.notation, &sibling.old)).ok_or(Refusal::NotComparable)
+    }
+
+    fn parse_stored<'s>(&self, stored: &'s [u8]) -> Option<Item<'s>> {
+        [&self.notation].into_iter().chain(Notation::ALL).find_map(|&notation| Item::parse(notation, stored))
+    }
+
+    fn without_dropped_fields(&self, stored: &Blob) -> Blob {
+        let item = (!self.dropped.is_empty()).then(|| self.parse_stored(stored)).flatten();
+        let Some(item) = item else { return stored.clone() };
+        // The names are those in Rust, which `#[serde(rename_all)]` may have changed.
+        let dropped: Vec<_> = self.dropped.iter().map(|name| simplified_name(name)).collect();
+        let is_dropped = |key: &Item<'_>| key.text().is_some_and(|name| dropped.contains(&simplified_name(&name)));
+        if !item.entries().any(|entry| is_dropped(entry.key)) {
+            return stored.clone();
+        }
+        let kept: Vec<_> =
+            item.entries().filter(|entry| !is_dropped(entry.key)).flat_map(|entry| entry.bytes()).collect();
+        item.with_children(&kept).into()
+    }
+
+    /// Reports whether the type reads `result` as it reads the new form.
+    fn is_read_as(&self, result: &[u8], new: &Item<'_>) -> bool {
+        let hash = |bytes: &[u8]| Item::parse(self.notation, bytes).map(|item| item.unordered_hash);
+        if result == new.bytes || (result.len() == new.bytes.len() && hash(result) == Some(new.unordered_hash)) {
+            return true;
+        }
+        let recode = |bytes: &[u8]| (self.recode)(&Blob::copy_from_slice(bytes));
+        let Some(read) = recode(result) else { return false };
+        if *read == *new.bytes || hash(&read) == Some(new.unordered_hash) {
+            return true;
+        }
+        // The type can have fields that it writes but does not read.
+        let hash_after_read = || hash(&recode(new.bytes)?);
+        let expected = hash_after_read();
+        // A type that writes something else each time, such as a nonce, cannot be checked further.
+        expected == hash(&read) || expected != hash_after_read()
+    }
+}

@@ -1,0 +1,318 @@
+//! [`apply`]: builds the value to write from the new form, and from the stored bytes of each unchanged part.
+//!
+//! | the program has | the result |
+//! |--|--|
+//! | left an item unchanged, or moved it within its array | has the stored bytes of the item |
+//! | changed the outermost struct | has its undeclared fields |
+//! | changed a nested struct that has undeclared fields itself | is refused: an edit looks like a replacement |
+//! | removed an item with undeclared fields | lacks the item, or is refused if the item may have become another one |
+
+use std::borrow::Cow;
+
+use super::elements::{has_unread_elements, origins};
+use super::refusal::{Refusal, Undeclared};
+use super::stored::Stored;
+use crate::typed::format::item::{ByHash, Entry, Hashes, Item, Kind, Pairs, Step};
+
+type Bytes<'v> = Cow<'v, [u8]>;
+
+/// Returns the bytes to store in place of `stored`, for a program whose type writes `new`.
+pub(super) fn apply<'v>(stored: Stored<'v>, new: &'v Item<'v>) -> Result<Vec<u8>, Refusal> {
+    let (root, old_root) = (stored.root, stored.old_root);
+    let mut patch = Patch {
+        stored,
+        path: Vec::new(),
+        removed: Vec::new(),
+        edited: Vec::new(),
+        edit_results: Hashes::default(),
+        has_new_nested_value: false,
+        uncompared: Some(Vec::new()),
+    };
+    let bytes = patch.item(root, old_root, new)?;
+    patch.check_for_moves()?;
+    Ok(bytes.into_owned())
+}
+
+struct Patch<'v> {
+    stored: Stored<'v>,
+    /// The path to the current item.
+    path: Vec<Step<'v>>,
+    /// The items that the result lacks, and that may have undeclared fields.
+    removed: Vec<Part<'v>>,
+    /// The nested items that have changed, and that may have undeclared fields in their unchanged children.
+    edited: Vec<Part<'v>>,
+    /// The unordered hashes of the new forms of all nested items that have changed.
+    edit_results: Hashes,
+    /// Whether the new form has a new struct, or a new value in a nested struct.
+    has_new_nested_value: bool,
+    /// The items without undeclared fields whose new form was copied without a comparison, so that
+    /// `has_new_nested_value` does not cover them. `None` while they are compared after all.
+    uncompared: Option<Vec<Change<'v>>>,
+}
+
+/// An item of the stored value.
+struct Part<'v> {
+    path: Vec<Step<'v>>,
+    stored: &'v Item<'v>,
+    /// `None` if the type does not write the item.
+    old: Option<&'v Item<'v>>,
+}
+
+struct Change<'v> {
+    path: Vec<Step<'v>>,
+    old: &'v Item<'v>,
+    new: &'v Item<'v>,
+}
+
+impl<'v> Patch<'v> {
+    fn item(&mut self, stored: &'v Item<'v>, old: &'v Item<'v>, new: &'v Item<'v>) -> Result<Bytes<'v>, Refusal> {
+        if old.bytes == new.bytes {
+            return Ok(stored.bytes.into());
+        }
+        if stored.kind != old.kind || old.kind != new.kind || !matches!(new.kind, Kind::Array | Kind::Map) {
+            return self.replace(stored, old, new);
+        }
+        if !self.path.is_empty() {
+            if old.unordered_hash != new.unordered_hash {
+                self.edit_results.insert(new.unordered_hash);
+                self.edited.extend(self.part(stored, Some(old)));
+            }
+            if let Some(uncompared) = self.uncompared.as_mut().filter(|_| differ_only_in_order(stored, old)) {
+                uncompared.push(Change { path: self.path.clone(), old, new });
+                return Ok(new.bytes.into());
+            }
+        }
+        let children =
+            if new.kind == Kind::Map { self.map(stored, Some(old), new)? } else { self.array(stored, old, new)? };
+        // The stored tags of CBOR are kept, unless the type writes tags itself.
+        Ok(if old.has_tags() || new.has_tags() { new } else { stored }.with_children(&children).into())
+    }
+
+    /// Handles a changed scalar, and an item that has another kind in one of its forms.
+    fn replace(&mut self, stored: &'v Item<'v>, old: &'v Item<'v>, new: &'v Item<'v>) -> Result<Bytes<'v>, Refusal> {
+        if stored.kind != old.kind && old.kind == new.kind && !old.children.is_empty() {
+            // The type converts the stored item, and the program may have changed only a part of it.
+            if self.stored.is_equal(old, new)? {
+                return Ok(stored.bytes.into());
+            }
+            if let Some(fields) = self.stored.undeclared_in(stored, Some(old), &mut self.path)? {
+                return Err(Refusal::Changed(fields));
+            }
+        }
+        self.removed.extend(self.part(stored, Some(old)));
+        Ok(self.add(new))
+    }
+
+    fn add(&mut self, new: &'v Item<'v>) -> Bytes<'v> {
+        let is_in_nested_struct = self.path.iter().skip(1).any(|step| matches!(step, Step::Key(_)));
+        self.has_new_nested_value |= is_in_nested_struct || new.contains_map();
+        new.bytes.into()
+    }
+
+    /// Returns the current item, unless it certainly has no undeclared fields.
+    fn part(&self, stored: &'v Item<'v>, old: Option<&'v Item<'v>>) -> Option<Part<'v>> {
+        let differs = !stored.children.is_empty() && old.is_none_or(|old| old.unordered_hash != stored.unordered_hash);
+        differs.then(|| Part { path: self.path.clone(), stored, old })
+    }
+
+    fn at<R>(&mut self, step: Step<'v>, action: impl FnOnce(&mut Self) -> R) -> R {
+        self.path.push(step);
+        let result = action(self);
+        self.path.pop();
+        result
+    }
+
+    /// Returns the keys and values of a map. `old` is `None` if `skip_serializing_if` has left out the map.
+    fn map(
+        &mut self,
+        stored: &'v Item<'v>,
+        old: Option<&'v Item<'v>>,
+        new: &'v Item<'v>,
+    ) -> Result<Vec<Bytes<'v>>, Refusal> {
+        let (old_by_key, new_by_key) = (old.map(Item::entries_by_key).unwrap_or_default(), new.entries_by_key());
+        // Stored keys that the type does not write show that this is a struct, whose order means nothing.
+        if let Some(old) = old
+            && old.unordered_hash == new.unordered_hash
+            && stored.entries().any(|entry| !old_by_key.contains_key(&entry.key.hash))
+            && self.stored.is_equal(old, new)?
+        {
+            return self.unchanged_struct(stored, &old_by_key, &new_by_key);
+        }
+        let old_entries = old.into_iter().flat_map(Item::entries);
+        let fields = self.stored.fields(stored, old_entries.clone().chain(new.entries()))?;
+        if !self.path.is_empty() && !fields.undeclared.is_empty() {
+            return Err(Refusal::Changed(Undeclared::new(&self.path, fields.undeclared)));
+        }
+        for old in old_entries.filter(|old| !new_by_key.contains_key(&old.key.hash)) {
+            if let Some(&entry) = fields.by_written_key.get(&old.key.hash) {
+                self.at(Step::Key(entry.key), |patch| patch.remove_entry(stored, entry, old.value))?;
+            }
+        }
+        // Unwritten entries at the start stay there, because some programs need their `$type` first.
+        let is_same = |(unwritten, entry): &(&Entry<'_>, Entry<'_>)| std::ptr::eq(unwritten.key, entry.key);
+        let (leading, trailing) =
+            fields.unwritten.split_at(fields.unwritten.iter().zip(stored.entries()).take_while(is_same).count());
+        let mut children: Vec<_> = leading.iter().flat_map(|entry| entry.bytes().map(Bytes::from)).collect();
+        for new in new.entries() {
+            let entry = fields.by_written_key.get(&new.key.hash);
+            let old = old_by_key.get(&new.key.hash).map(|old| old.value);
+            let value = self.at(Step::Key(new.key), |patch| patch.field(entry.map(|it| it.value), old, new.value))?;
+            children.extend([entry.unwrap_or(&new).key.bytes.into(), value]);
+        }
+        children.extend(trailing.iter().flat_map(|entry| entry.bytes().map(Bytes::from)));
+        Ok(children)
+    }
+
+    /// Returns the children of a struct whose old and new form differ only in the order of its maps and sets. The new
+    /// order is applied, because a map such as `IndexMap` keeps it.
+    fn unchanged_struct(
+        &mut self,
+        stored: &'v Item<'v>,
+        old: &ByHash<Entry<'v>>,
+        new: &ByHash<Entry<'v>>,
+    ) -> Result<Vec<Bytes<'v>>, Refusal> {
+        let mut children = Vec::new();
+        for Entry { key, value } in stored.entries() {
+            let value = match old.get(&key.hash).zip(new.get(&key.hash)) {
+                Some((old, new)) => self.at(Step::Key(key), |patch| patch.item(value, old.value, new.value))?,
+                None => value.bytes.into(),
+            };
+            children.extend([key.bytes.into(), value]);
+        }
+        Ok(children)
+    }
+
+    /// Returns the value for a key of the new form, which the other forms may lack.
+    fn field(
+        &mut self,
+        stored: Option<&'v Item<'v>>,
+        old: Option<&'v Item<'v>>,
+        new: &'v Item<'v>,
+    ) -> Result<Bytes<'v>, Refusal> {
+        match (stored, old) {
+            (Some(stored), Some(old)) => self.item(stored, old, new),
+            (Some(stored), None) if (stored.kind, new.kind) == (Kind::Map, Kind::Map) => {
+                Ok(new.with_children(&self.map(stored, None, new)?).into())
+            }
+            (Some(stored), None) => {
+                self.removed.extend(self.part(stored, None));
+                Ok(self.add(new))
+            }
+            // An unchanged default.
+            (None, Some(old)) if old.unordered_hash == new.unordered_hash => Ok(new.bytes.into()),
+            (None, _) => Ok(self.add(new)),
+        }
+    }
+
+    fn remove_entry(&mut self, map: &'v Item<'v>, entry: Entry<'v>, old: &'v Item<'v>) -> Result<(), Refusal> {
+        let Some(part) = self.part(entry.value, Some(old)) else { return Ok(()) };
+        let old_fields = old.entries_by_key();
+        let has_unwritten_keys = entry.value.entries().any(|field| !old_fields.contains_key(&field.key.hash));
+        if has_unwritten_keys && !self.stored.can_be_removed(map, entry, old, self.path.len())? {
+            let undeclared = self.stored.fields(entry.value, old.entries())?.undeclared;
+            if !undeclared.is_empty() {
+                return Err(Refusal::Changed(Undeclared::new(&self.path, undeclared)));
+            }
+        }
+        self.removed.push(part);
+        Ok(())
+    }
+
+    fn array(&mut self, stored: &'v Item<'v>, old: &'v Item<'v>, new: &'v Item<'v>) -> Result<Vec<Bytes<'v>>, Refusal> {
+        let origins = origins(&stored.children, &old.children);
+        if has_unread_elements(&stored.children, old.children.len(), &origins) {
+            let is_unchanged = self.stored.is_equal(old, new)?;
+            let children = stored.children.iter().map(|element| element.bytes.into());
+            return if is_unchanged {
+                Ok(children.collect())
+            } else {
+                Err(Refusal::Changed(Undeclared::new(&self.path, [])))
+            };
+        }
+        let (old, new) = (&old.children[..], &new.children[..]);
+        // The stored form of each old element. An element of a tuple that is not stored has its default.
+        let stored: Vec<_> = (0..old.len())
+            .map(|index| origins.source_of(index).map_or(&old[index], |at| &stored.children[at]))
+            .collect();
+
+        let mut pairs = self.stored.equal_elements(old, new)?;
+        self.check_equal_elements(&stored, old, new, &pairs)?;
+        // A different element in the same place may have unchanged children.
+        pairs.pair_in_place(|_| true);
+        for index in pairs.unpaired_sources() {
+            self.at(Step::Index(index), |patch| patch.removed.extend(patch.part(stored[index], Some(&old[index]))));
+        }
+        let element = |(position, new)| match pairs.source_of(position) {
+            Some(index) => self.at(Step::Index(index), |patch| patch.item(stored[index], &old[index], new)),
+            None => Ok(self.at(Step::Index(position), |patch| patch.add(new))),
+        };
+        new.iter().enumerate().map(element).collect()
+    }
+
+    /// Fails if only some of several equal elements remain, and it matters which ones.
+    fn check_equal_elements(
+        &mut self,
+        stored: &[&'v Item<'v>],
+        old: &'v [Item<'v>],
+        new: &'v [Item<'v>],
+        pairs: &Pairs,
+    ) -> Result<(), Refusal> {
+        // The positions of the remaining elements, by the hash that they share with an element without a partner.
+        let mut remaining: ByHash<Vec<usize>> =
+            pairs.unpaired_sources().map(|index| (old[index].unordered_hash, Vec::new())).collect();
+        for index in (0..new.len()).filter_map(|position| pairs.source_of(position)) {
+            if let Some(group) = remaining.get_mut(&old[index].unordered_hash) {
+                group.push(index);
+            }
+        }
+        // Each stored form is compared once, so that many identical elements take linear time.
+        let mut compared = Hashes::default();
+        for removed in pairs.unpaired_sources().filter(|&index| compared.insert(stored[index].hash)) {
+            for &kept in &remaining[&old[removed].unordered_hash] {
+                if stored[kept].unordered_hash == stored[removed].unordered_hash
+                    || !self.stored.is_equal(&old[removed], &old[kept])?
+                {
+                    continue;
+                }
+                for index in [removed, kept] {
+                    let search = |patch: &mut Self| {
+                        patch.stored.undeclared_in(stored[index], Some(&old[index]), &mut patch.path)
+                    };
+                    if let Some(fields) = self.at(Step::Index(index), search)? {
+                        return Err(Refusal::OneOfEqualElements(fields));
+                    }
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Fails if an item with undeclared fields may be in another place of the new form, where it would lack them.
+    fn check_for_moves(&mut self) -> Result<(), Refusal> {
+        let mut suspects = std::mem::take(&mut self.edited);
+        // Two entries of a map have been swapped, for example.
+        suspects.retain(|part| part.old.is_some_and(|old| self.edit_results.contains(&old.unordered_hash)));
+        if !self.removed.is_empty() {
+            for Change { path, old, new } in self.uncompared.take().unwrap_or_default() {
+                self.path = path;
+                self.item(old, old, new)?;
+            }
+            if self.has_new_nested_value {
+                suspects.append(&mut self.removed);
+            }
+        }
+        for Part { mut path, stored, old } in suspects {
+            if let Some(fields) = self.stored.undeclared_in(stored, old, &mut path)? {
+                return Err(Refusal::MaybeMoved(fields));
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Reports whether the stored and the old form differ at most in the order of maps, or of a set of scalars. Such an item
+/// has nothing to keep when it changes.
+fn differ_only_in_order(stored: &Item<'_>, old: &Item<'_>) -> bool {
+    stored.bytes.len() == old.bytes.len()
+        && (stored.hash == old.hash || (stored.unordered_hash == old.unordered_hash && !stored.contains_map()))
+}

@@ -1,0 +1,293 @@
+//! [`Stored`]: finds out what a type makes of the fields of a stored value.
+//!
+//! A stored key that the type does not write is one of these:
+//!
+//! | the key is | example | [`Fields`] has it in |
+//! |--|--|--|
+//! | ignored | a field of a newer version | `undeclared` and `unwritten` |
+//! | another name of a key that the type writes | `#[serde(alias)]`, or a UUID in capitals | `by_written_key` |
+//! | read, but left out | `#[serde(skip_serializing_if)]` | `unwritten` |
+
+use std::collections::VecDeque;
+
+use super::elements::{has_unread_elements, identical_elements, origins};
+use super::refusal::Undeclared;
+use crate::typed::format::item::{ByHash, Entry, Hashes, Item, Kind, Pairs, Step, hash};
+use crate::typed::format::probe::{Prober, Recode, TooManyProbes};
+
+/// With how many elements that differ only in their order an element is compared. The limit keeps the time linear.
+const MAX_CANDIDATES: usize = 32;
+
+/// A stored value, and its old form.
+pub(super) struct Stored<'v> {
+    pub(super) root: &'v Item<'v>,
+    pub(super) old_root: &'v Item<'v>,
+    prober: Prober<'v>,
+    old_prober: Prober<'v>,
+}
+
+/// The entries of a stored map.
+pub(super) struct Fields<'v> {
+    /// The stored entry for each key of the old and the new form.
+    pub(super) by_written_key: ByHash<Entry<'v>>,
+    /// The other entries, in their stored order.
+    pub(super) unwritten: Vec<Entry<'v>>,
+    /// The keys of the unwritten entries that the type ignores, except for nulls, which say nothing about their struct.
+    pub(super) undeclared: Vec<&'v Item<'v>>,
+}
+
+/// A stored map, and a hash of its keys and of those that its type writes. Maps of the same shape are taken to have the
+/// same type, so that the elements of a list share their probes.
+#[derive(Clone, Copy)]
+struct ShapedMap<'v> {
+    item: &'v Item<'v>,
+    shape: u64,
+}
+
+impl ShapedMap<'_> {
+    fn question(self, topic: &str, entries: &[Entry<'_>]) -> u64 {
+        entries.iter().fold(hash((topic, self.shape)), |question, entry| hash((question, entry.key.hash)))
+    }
+}
+
+impl<'v> Stored<'v> {
+    pub(super) fn new(root: &'v Item<'v>, old_root: &'v Item<'v>, recode: Recode<'v>) -> Self {
+        let (prober, old_prober) = (Prober::new(root, old_root, recode), Prober::new(old_root, old_root, recode));
+        Self { root, old_root, prober, old_prober }
+    }
+
+    /// Returns the first undeclared fields of the whole value.
+    pub(super) fn undeclared_fields(&mut self) -> Result<Option<Undeclared>, TooManyProbes> {
+        self.undeclared_in(self.root, Some(self.old_root), &mut Vec::new())
+    }
+
+    /// Returns the first undeclared fields in the item at `path`. `old` is `None` if the type does not write the item.
+    pub(super) fn undeclared_in(
+        &mut self,
+        stored: &'v Item<'v>,
+        old: Option<&'v Item<'v>>,
+        path: &mut Vec<Step<'v>>,
+    ) -> Result<Option<Undeclared>, TooManyProbes> {
+        if stored.children.is_empty() || old.is_some_and(|old| old.unordered_hash == stored.unordered_hash) {
+            return Ok(None);
+        }
+        let mut children = Vec::new();
+        match old {
+            _ if stored.kind == Kind::Map => {
+                let old = old.into_iter().flat_map(Item::entries);
+                let fields = self.fields(stored, old.clone())?;
+                if !fields.undeclared.is_empty() {
+                    return Ok(Some(Undeclared::new(path, fields.undeclared)));
+                }
+                let written = old.filter_map(|old| Some((*fields.by_written_key.get(&old.key.hash)?, Some(old.value))));
+                let entries = written.chain(fields.unwritten.iter().map(|&entry| (entry, None)));
+                children.extend(entries.map(|(entry, old)| (Step::Key(entry.key), entry.value, old)));
+            }
+            Some(old) if old.kind == Kind::Array => {
+                let origins = origins(&stored.children, &old.children);
+                if has_unread_elements(&stored.children, old.children.len(), &origins) {
+                    return Ok(Some(Undeclared::new(path, [])));
+                }
+                let paired =
+                    old.children.iter().enumerate().filter_map(|(at, old)| Some((origins.source_of(at)?, old)));
+                children.extend(paired.map(|(index, old)| (Step::Index(index), &stored.children[index], Some(old))));
+            }
+            _ => {
+                // A struct can be stored as an array of its fields, as `rmp_serde::to_vec` writes it.
+                let mut old = old.into_iter().flat_map(Item::entries).map(|entry| entry.value);
+                children.extend(
+                    stored.children.iter().enumerate().map(|(at, stored)| (Step::Index(at), stored, old.next())),
+                );
+            }
+        }
+        for (step, stored, old) in children {
+            path.push(step);
+            let found = self.undeclared_in(stored, old, path)?;
+            path.pop();
+            if found.is_some() {
+                return Ok(found);
+            }
+        }
+        Ok(None)
+    }
+
+    /// Sorts the entries of a stored map. `written` are the entries of its old form, and then those of its new form.
+    pub(super) fn fields(
+        &mut self,
+        stored: &'v Item<'v>,
+        written: impl Iterator<Item = Entry<'v>>,
+    ) -> Result<Fields<'v>, TooManyProbes> {
+        let mut by_written_key = stored.entries_by_key();
+        let mut written_keys = Hashes::default();
+        let mut missing: Vec<_> = written
+            .filter(|entry| written_keys.insert(entry.key.hash) && !by_written_key.contains_key(&entry.key.hash))
+            .collect();
+        let mut unwritten: Vec<_> = stored.entries().filter(|entry| !written_keys.contains(&entry.key.hash)).collect();
+        let shape = written_keys.iter().copied().fold(hash(stored.keys_hash()), u64::wrapping_add);
+        let map = ShapedMap { item: stored, shape };
+
+        let mut renamed = self.respelled_keys(map, &unwritten, &missing)?;
+        let respelled: Hashes = renamed.iter().flat_map(|(stored, key)| [stored.key.hash, *key]).collect();
+        unwritten.retain(|entry| !respelled.contains(&entry.key.hash));
+        missing.retain(|entry| !respelled.contains(&entry.key.hash));
+
+        let mut read = Vec::new();
+        self.collect_read_entries(map, &unwritten, &mut read)?;
+        let is_in = |entries: &[Entry<'_>], entry: &Entry<'_>| entries.iter().any(|it| it.key.hash == entry.key.hash);
+        let undeclared = unwritten.iter().filter(|entry| entry.value.kind != Kind::Null && !is_in(&read, entry));
+        let undeclared = undeclared.map(|entry| entry.key).collect();
+        for entry in missing {
+            if let Some(index) = self.find_alias(map, &read, entry)? {
+                let alias = read.remove(index);
+                unwritten.retain(|entry| entry.key.hash != alias.key.hash);
+                renamed.push((alias, entry.key.hash));
+            }
+        }
+        by_written_key.extend(renamed.into_iter().map(|(stored, key)| (key, stored)));
+        Ok(Fields { by_written_key, unwritten, undeclared })
+    }
+
+    /// Finds the stored keys that the type writes in another letter case or with other separators. Returns each such
+    /// entry with the hash of its written key. A map can have any number of them, so they are probed together.
+    fn respelled_keys(
+        &mut self,
+        map: ShapedMap<'v>,
+        unwritten: &[Entry<'v>],
+        missing: &[Entry<'v>],
+    ) -> Result<Vec<(Entry<'v>, u64)>, TooManyProbes> {
+        if unwritten.is_empty() || missing.is_empty() {
+            return Ok(Vec::new());
+        }
+        let name = |entry: &Entry<'_>| Some(hash(simplified_name(&entry.key.text()?)));
+        let missing: ByHash<_> = missing.iter().filter_map(|entry| Some((name(entry)?, entry.key))).collect();
+        let (stored, keys): (Vec<_>, Vec<&Item<'_>>) =
+            unwritten.iter().filter_map(|entry| Some((*entry, *missing.get(&name(entry)?)?))).unzip();
+        let respelled: Vec<_> =
+            stored.iter().zip(&keys).flat_map(|(entry, key)| [key.bytes, entry.value.bytes]).collect();
+        let question = map.question("respelled", &stored);
+        let are_same_keys = !stored.is_empty()
+            && !self.prober.ignores(question, map.item, &stored)?
+            && self.prober.reads_the_same(question, map.item, &stored, &respelled)?;
+        Ok(stored.into_iter().zip(keys).filter(|_| are_same_keys).map(|(entry, key)| (entry, key.hash)).collect())
+    }
+
+    /// Adds those of `entries` that the type reads to `read`. They are few, so they are found by bisection.
+    fn collect_read_entries(
+        &mut self,
+        map: ShapedMap<'v>,
+        entries: &[Entry<'v>],
+        read: &mut Vec<Entry<'v>>,
+    ) -> Result<(), TooManyProbes> {
+        if entries.is_empty() || self.prober.ignores(map.question("ignored", entries), map.item, entries)? {
+            return Ok(());
+        }
+        if let [entry] = entries {
+            read.push(*entry);
+            return Ok(());
+        }
+        let (first, second) = entries.split_at(entries.len() / 2);
+        self.collect_read_entries(map, first, read)?;
+        self.collect_read_entries(map, second, read)
+    }
+
+    /// Returns the position of the candidate that is another name of `written`, a field that the map seems to lack. The
+    /// type refuses `written` beside that candidate, and accepts `written` in its place.
+    fn find_alias(
+        &mut self,
+        map: ShapedMap<'v>,
+        candidates: &[Entry<'v>],
+        written: Entry<'v>,
+    ) -> Result<Option<usize>, TooManyProbes> {
+        let added = written.bytes();
+        if candidates.is_empty() || self.prober.can_read(map.question("add", &[written]), map.item, &[], &added)? {
+            return Ok(None);
+        }
+        let mut positions: Vec<_> = (0..candidates.len()).collect();
+        positions.sort_by_key(|&position| candidates[position].value.hash != written.value.hash);
+        for position in positions {
+            let question = map.question("replace", &[candidates[position], written]);
+            if self.prober.can_read(question, map.item, &[candidates[position]], &added)? {
+                return Ok(Some(position));
+            }
+        }
+        Ok(None)
+    }
+
+    /// Reports whether a program can remove this entry of a stored map: if it is an `Option`, or if the map is no struct.
+    /// Any other field still exists when `skip_serializing_if` leaves it out. `old` is the old form of the entry's value.
+    pub(super) fn can_be_removed(
+        &mut self,
+        map: &Item<'_>,
+        entry: Entry<'_>,
+        old: &Item<'_>,
+        depth: usize,
+    ) -> Result<bool, TooManyProbes> {
+        let question = |topic| hash((topic, depth, old.keys_hash()));
+        let as_null = [entry.key.bytes, map.notation().null()];
+        Ok(self.prober.can_read(question("twice"), map, &[], &entry.bytes())?
+            || self.prober.can_read(question("null"), map, &[entry], &as_null)?)
+    }
+
+    /// Pairs each element of `new`, as the target, with an [equal](Self::is_equal) element of `old`, wherever it has moved.
+    /// Otherwise, it is paired with an element that differs only in the order of its arrays, if there is one.
+    pub(super) fn equal_elements(&mut self, old: &'v [Item<'v>], new: &'v [Item<'v>]) -> Result<Pairs, TooManyProbes> {
+        let mut pairs = identical_elements(old, new);
+        let mut candidates = ByHash::<VecDeque<usize>>::default();
+        // Only the order inside an array or a map can differ.
+        for index in pairs.unpaired_sources().filter(|&index| !old[index].children.is_empty()) {
+            candidates.entry(old[index].unordered_hash).or_default().push_back(index);
+        }
+        for target in pairs.unpaired_targets().collect::<Vec<_>>() {
+            let Some(group) = candidates.get_mut(&new[target].unordered_hash).filter(|group| group.len() > 1) else {
+                continue;
+            };
+            for position in 0..group.len().min(MAX_CANDIDATES) {
+                if self.is_equal(&old[group[position]], &new[target])? {
+                    pairs.pair(group.remove(position).map(|source| (source, target)));
+                    break;
+                }
+            }
+        }
+        pairs.pair_equal(|index| old[index].unordered_hash, |index| new[index].unordered_hash);
+        Ok(pairs)
+    }
+
+    /// Reports whether a part of the old form equals another item, apart from the order of maps and sets.
+    pub(super) fn is_equal(&mut self, old: &'v Item<'v>, other: &'v Item<'v>) -> Result<bool, TooManyProbes> {
+        self.is_equal_at(old.keys_hash(), old, other)
+    }
+
+    /// `place` is a hash of the keys that lead to `old`.
+    fn is_equal_at(&mut self, place: u64, old: &'v Item<'v>, other: &'v Item<'v>) -> Result<bool, TooManyProbes> {
+        if old.hash == other.hash || old.unordered_hash != other.unordered_hash {
+            return Ok(old.hash == other.hash);
+        }
+        let mut children = Vec::new();
+        if old.kind == Kind::Map {
+            let others = other.entries_by_key();
+            let paired = old.entries().filter_map(|old| Some((old, others.get(&old.key.hash)?.value)));
+            children.extend(paired.map(|(old, other)| (old.key.hash, old.value, other)));
+        } else {
+            let pairs = self.equal_elements(&old.children, &other.children)?;
+            let has_moves = (0..other.children.len()).any(|index| pairs.source_of(index) != Some(index));
+            // Only a set is the same with one of its elements twice.
+            if has_moves && !self.old_prober.reads_the_same(place, old, &[], &[old.children[0].bytes])? {
+                return Ok(false);
+            }
+            let paired =
+                other.children.iter().enumerate().filter_map(|(at, other)| Some((pairs.source_of(at)?, other)));
+            children.extend(paired.map(|(index, other)| (0, &old.children[index], other)));
+        }
+        for (key, old, other) in children {
+            if !self.is_equal_at(hash((place, key)), old, other)? {
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    }
+}
+
+/// Returns a name in lower case, and without separators.
+pub(super) fn simplified_name(name: &str) -> String {
+    name.chars().filter(|letter| !matches!(letter, '_' | '-')).flat_map(char::to_lowercase).collect()
+}

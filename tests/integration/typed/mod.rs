@@ -17,6 +17,7 @@ mod rolling_upgrades;
 mod siblings;
 mod tallies;
 mod types;
+mod undeclared_fields;
 mod unreadable;
 mod updates;
 mod values;

@@ -5,11 +5,15 @@
 
 use std::fmt;
 use std::hash::{Hash, Hasher};
+#[cfg(feature = "derive")]
+use std::sync::Arc;
 
 use riak_runtime::Blob;
 
 #[cfg(feature = "derive")]
 use super::Location;
+#[cfg(feature = "derive")]
+use crate::riak_kv::RpbContent;
 
 /// The vector clock of a read: which writes the read has seen, in bytes that only Riak understands.
 ///
@@ -29,10 +33,17 @@ use super::Location;
 #[derive(Clone)]
 pub struct VClock {
     bytes: Blob,
-    /// The object that was read, if a value of the program's own type keeps the clock. The value may be saved with
-    /// another key, where the clock does not apply.
+    /// The object that was read, if a value of the program's own type keeps the clock.
     #[cfg(feature = "derive")]
-    object: Option<Box<Location>>,
+    object: Option<Arc<ReadObject>>,
+}
+
+#[cfg(feature = "derive")]
+struct ReadObject {
+    /// The value may be saved with another key, where the clock does not apply.
+    location: Location,
+    /// A save keeps what the type does not declare in them, and needs no second read for that.
+    siblings: Vec<RpbContent>,
 }
 
 impl VClock {
@@ -55,14 +66,19 @@ impl VClock {
 
 #[cfg(feature = "derive")]
 impl VClock {
-    /// Returns the clock with the location of the object that was read.
-    pub(crate) fn with_object(&self, object: Location) -> Self {
-        Self { object: Some(Box::new(object)), ..self.clone() }
+    /// Returns the clock with the object that was read.
+    pub(crate) fn with_object(&self, location: Location, siblings: &[RpbContent]) -> Self {
+        Self { bytes: self.bytes.clone(), object: Some(Arc::new(ReadObject { location, siblings: siblings.to_vec() })) }
+    }
+
+    /// Returns the siblings that were read with the clock; `None` if it is not from a read of the program's own type.
+    pub(crate) fn siblings(&self) -> Option<&[RpbContent]> {
+        self.object.as_ref().map(|object| &object.siblings[..])
     }
 
     /// Reports whether the clock can be from a read of the object at this location.
     pub(crate) fn may_belong_to(&self, location: &Location) -> bool {
-        self.object.as_ref().is_none_or(|object| **object == *location)
+        self.object.as_ref().is_none_or(|object| object.location == *location)
     }
 }
 

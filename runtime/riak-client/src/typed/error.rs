@@ -1,13 +1,14 @@
 //! [`ObjectError`]: why an object of the program's own type was not read or written.
 //!
-//! Invariant: an error about a value names the object, its content type and, where that is known, the field.
+//! Invariant: an error about a value names the object, its content type and, where that is known, the field. It
+//! quotes no stored value, because programs write errors to their logs.
 
 use std::fmt;
 
 use riak_runtime::Blob;
 use riak_runtime::client::{CallError, Excerpt};
 
-use super::format::MISSING_FIELD_ADVICE;
+use super::format::{MISSING_FIELD_ADVICE, without_quoted_value};
 use crate::Location;
 
 /// Why an operation on objects of the program's own type failed.
@@ -60,7 +61,7 @@ pub struct ValueError {
 /// What is wrong with a value, a key, a term or metadata.
 ///
 /// Errors of other types convert to a `ValueFault`, so that `?` works in a [`Format`](super::Format) or a
-/// [`RiakTerm`](super::RiakTerm) of your own. A `ValueFault` converts to a `Box<dyn Error>`.
+/// [`RiakTerm`](super::RiakTerm) of your own. That removes the value from the messages of `serde` that quote one. A `ValueFault` converts to a `Box<dyn Error>`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ValueFault {
@@ -86,8 +87,8 @@ impl ValueFault {
 
 impl<E: std::error::Error> From<E> for ValueFault {
     fn from(error: E) -> Self {
-        // serde's errors quote unexpected values of any length.
-        Self::new(Excerpt(error).to_string())
+        let message = error.to_string();
+        Self::new(Excerpt(without_quoted_value(&message).unwrap_or(message)).to_string())
     }
 }
 
@@ -194,7 +195,13 @@ mod tests {
     use super::*;
     use crate::typed::{Format, Json};
 
-    /// A key has up to 64 KiB, and serde's errors quote unexpected values.
+    #[test]
+    fn a_converted_error_of_serde_quotes_no_value() {
+        let fault = ValueFault::from(serde_json::from_str::<u32>(r#""ada, expected me""#).unwrap_err());
+        assert_eq!(fault.reason, "invalid type: string, expected u32 at line 1 column 18");
+    }
+
+    /// A key has up to 64 KiB.
     #[test]
     fn errors_about_long_keys_and_values_are_short() {
         let location = Location::new("b", "k".repeat(60_000));

@@ -1,8 +1,8 @@
 //! [`RiakObject`]: a type whose values are objects, and how they become Riak's messages.
 //!
-//! Invariant: an update keeps the indexes, metadata and links of other programs, which the type does not declare.
-//! Of siblings, it keeps those of the newest one.
+//! Invariant: a writer replaces only the indexes and metadata that the type declares.
 
+use std::cell::OnceCell;
 use std::ops::Deref;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
@@ -36,6 +36,14 @@ pub trait RiakObject: Sized + Send + 'static {
 
     /// How siblings are merged.
     const MERGE: MergeRule<Self> = MergeRule::None;
+
+    /// Whether the struct has `merge = newest` beside merges of its members. If siblings differ in data that the type does
+    /// not declare, a write then keeps that of the newest sibling, instead of failing.
+    const NEWEST_MAY_WIN: bool = false;
+
+    /// The names of the fields whose stored values a write drops, although the type does not write or does not read them.
+    /// Their letter case, `_` and `-` are ignored.
+    const DROPPED_FIELDS: &'static [&'static str] = &[];
 
     /// Returns the key.
     fn key(&self) -> &Self::Key;
@@ -75,9 +83,11 @@ pub struct ObjectWriter<'w> {
 /// What the content of an [`ObjectWriter`] is needed for.
 #[derive(Debug)]
 pub(super) enum Purpose<'w> {
-    /// It is stored.
+    /// It is stored as the type encodes it.
     Save,
-    /// A query compares its terms with a range. The value is not encoded, because the format may only be able to read.
+    /// It is stored in place of `siblings`, of which the first is the newest, and keeps their undeclared fields.
+    Replace { siblings: &'w [&'w RpbContent], dropped_fields: &'static [&'static str] },
+    /// Its terms are compared, for example with the range of a query. The value is not encoded, because the format may only be able to read.
     Terms,
     /// A test collects the faults of terms that cannot be read back. A save need not parse its terms.
     Check(&'w mut Vec<ValueFault>),
@@ -88,12 +98,16 @@ impl ObjectWriter<'_> {
     ///
     /// # Errors
     ///
-    /// Fails if the format cannot represent the value.
+    /// Fails if the format cannot represent the value, or if the undeclared fields of the stored value cannot be kept.
     pub fn value<F: Format<T>, T>(&mut self, value: &T) -> Result<(), ValueFault> {
         if matches!(self.purpose, Purpose::Terms) {
             return Ok(());
         }
-        let (bytes, encoding) = F::apply_content_encoding(F::encode(value)?)?;
+        let mut bytes = F::encode(value)?;
+        if let Purpose::Replace { siblings: siblings @ [_, ..], dropped_fields } = self.purpose {
+            bytes = format::write_over::<F, T>(bytes, siblings, dropped_fields)?;
+        }
+        let (bytes, encoding) = F::apply_content_encoding(bytes)?;
         self.content.value = bytes;
         self.content.content_encoding = encoding.map(|name| Blob::from_static(name.as_bytes()));
         self.content.content_type = Some(Blob::from_static(F::CONTENT_TYPE.as_bytes()));
@@ -128,15 +142,24 @@ impl ObjectWriter<'_> {
 /// ignores that of metadata names. Metadata that was written through HTTP also has the name of its header,
 /// `X-Riak-Meta-Source` for `source`.
 fn is_same_name(left: &Blob, right: &Blob) -> bool {
-    const HEADER_PREFIX: &[u8] = b"x-riak-meta-";
     if left == right {
         return true;
     }
-    let [left, right] = [left, right].map(|name| match name.split_at_checked(HEADER_PREFIX.len()) {
-        Some((prefix, rest)) if prefix.eq_ignore_ascii_case(HEADER_PREFIX) => rest,
-        _ => name.as_slice(),
-    });
+    let [left, right] = [left, right].map(without_header_prefix);
     left.len() == right.len() && left.iter().zip(right).all(|(l, r)| to_latin1_lowercase(*l) == to_latin1_lowercase(*r))
+}
+
+/// Returns the same bytes for all names that [refer to the same](is_same_name) index or metadata.
+pub(super) fn comparable_name(name: &Blob) -> Vec<u8> {
+    without_header_prefix(name).iter().copied().map(to_latin1_lowercase).collect()
+}
+
+fn without_header_prefix(name: &Blob) -> &[u8] {
+    const HEADER_PREFIX: &[u8] = b"x-riak-meta-";
+    match name.split_at_checked(HEADER_PREFIX.len()) {
+        Some((prefix, rest)) if prefix.eq_ignore_ascii_case(HEADER_PREFIX) => rest,
+        _ => name,
+    }
 }
 
 /// Converts a byte of an index name as Riak does, which takes the name for Latin-1. That also changes names in UTF-8:
@@ -169,7 +192,22 @@ pub struct ObjectReader<'r> {
     pub(super) bucket: &'r Blob,
     pub(super) key: &'r Blob,
     pub(super) content: &'r RpbContent,
-    pub(super) vclock: Option<&'r VClock>,
+    pub(super) read: Option<&'r Read<'r>>,
+}
+
+/// The clock of a read, and the siblings that the read has found.
+#[derive(Debug)]
+pub(super) struct Read<'r> {
+    vclock: &'r VClock,
+    siblings: &'r [RpbContent],
+    /// The clock for a member with `vclock`. It has a copy of the siblings, which all their values share.
+    member_clock: OnceCell<VClock>,
+}
+
+impl<'r> Read<'r> {
+    pub(super) fn new(vclock: Option<&'r VClock>, siblings: &'r [RpbContent]) -> Option<Self> {
+        vclock.map(|vclock| Self { vclock, siblings, member_clock: OnceCell::new() })
+    }
 }
 
 impl ObjectReader<'_> {
@@ -239,7 +277,9 @@ impl ObjectReader<'_> {
     /// Returns the clock of the read.
     #[must_use]
     pub fn vclock(&self) -> Option<VClock> {
-        self.vclock.map(|clock| clock.with_object(Location::within(self.bucket_type, self.bucket, self.key.clone())))
+        let Read { vclock, siblings, member_clock } = self.read?;
+        let location = || Location::within(self.bucket_type, self.bucket, self.key.clone());
+        Some(member_clock.get_or_init(|| vclock.with_object(location(), siblings)).clone())
     }
 
     /// Returns when the value was written, by the clock of the node that wrote it.

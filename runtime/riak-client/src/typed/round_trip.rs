@@ -17,8 +17,9 @@ use crate::riak_kv::RpbContent;
 
 /// Checks that objects are equal after they are written and read back.
 ///
-/// An object that cannot be read back is refused when it is saved. This function also finds objects that are read back
-/// with other values, and keys that their own type cannot read. If the type of a term or of metadata has an
+/// An object is refused when it is saved if it cannot be read back, or if `serde` shows that it would be read as another
+/// value. This function compares with `==`, so it also finds skipped fields, rounding, variants of an `untagged` enum
+/// that are written alike, and keys that their own type cannot read. If the type of a term or of metadata has an
 /// [order](RiakTerm::order) of its own, it also has to read what it writes, as range queries need. Call this function
 /// in a test with objects of every kind, and with times that have nanoseconds, which some formats round:
 ///
@@ -32,17 +33,17 @@ use crate::riak_kv::RpbContent;
 /// struct Rating {
 ///     #[riak(key)]
 ///     product: String,
+///     #[serde(skip)]
 ///     average: Option<f32>,
 /// }
 ///
 /// let rating = |average| Rating { product: "nuts".into(), average };
-/// check_round_trip([rating(None), rating(Some(4.5))])?;
+/// check_round_trip([rating(None)])?;
 ///
-/// // JSON has no such number.
-/// let fault = check_round_trip([rating(Some(0.0 / 0.0))]).unwrap_err();
+/// let fault = check_round_trip([rating(Some(4.5))]).unwrap_err();
 /// assert_eq!(
 ///     fault.to_string(),
-///     "Rating { product: \"nuts\", average: Some(NaN) } would be read as Rating { product: \"nuts\", average: None }"
+///     "Rating { product: \"nuts\", average: Some(4.5) } would be read as Rating { product: \"nuts\", average: None }"
 /// );
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
@@ -61,8 +62,8 @@ pub fn check_round_trip<T: RiakObject + PartialEq + fmt::Debug>(
         check_term(object.key()).map_err(|fault| fault.of("key"))?;
         let content = stored_content(object)?;
         let (bucket, key) = (Blob::from(T::BUCKET), object.key().to_term());
-        let (bucket_type, vclock) = (None, None);
-        let read = T::read_from(&ObjectReader { bucket_type, bucket: &bucket, key: &key, content: &content, vclock })?;
+        let (bucket_type, read) = (None, None);
+        let read = T::read_from(&ObjectReader { bucket_type, bucket: &bucket, key: &key, content: &content, read })?;
         check_same_terms(&content.indexes, &stored_content(&read)?.indexes)?;
         Ok(read)
     })

@@ -8,7 +8,8 @@ use std::iter;
 use riak_runtime::Blob;
 use riak_runtime::client::{Call, CallError, ServerErrorKind};
 
-use super::object::Purpose;
+use super::object::{Purpose, Read};
+use super::replace::content_replacing;
 use super::{IntoTerm, MergeRule, ObjectError, ObjectWriter, RiakObject, RiakTerm, Typed, ValueFault};
 use super::{newest_value, older_values};
 use crate::object::{BucketCheck, Changed, is_conflict};
@@ -25,13 +26,13 @@ impl<T: RiakObject, C> Typed<T, C> {
         },
     };
 
-    /// Returns the content to store, and the object as it will be read back. Indexes, metadata and links that other
-    /// programs have added to the `current` content are kept.
-    fn encode(&self, object: &T, current: RpbContent) -> Result<(RpbContent, T), ObjectError> {
-        let RpbContent { links, usermeta, indexes, .. } = current;
-        let mut content = RpbContent { links, usermeta, indexes, ..RpbContent::default() };
-        self.write(object, &mut content)?;
-        let read_back = self.decode_as_stored(&object.key().to_term(), &content)?;
+    /// Returns the content to store in place of `stored`, and the object as it will be read back.
+    fn encode(&self, object: &T, stored: &[RpbContent]) -> Result<(RpbContent, T), ObjectError> {
+        let key = object.key().to_term();
+        let content = content_replacing(object, stored, self.undeclared_fields).map_err(|fault| {
+            self.bucket.fault(&key, newest_value(stored).and_then(|newest| newest.content_type.as_ref()), fault)
+        })?;
+        let read_back = self.decode_as_stored(&key, &content)?;
         Ok((content, read_back))
     }
 
@@ -47,25 +48,25 @@ impl<T: RiakObject, C> Typed<T, C> {
     }
 
     /// Returns the content that replaces what a read has found at `location`.
-    fn encode_changed(&self, location: &Location, object: &T, found: Fetched) -> Result<RpbContent, ObjectError> {
+    fn encode_changed(&self, location: &Location, object: &T, found: &Fetched) -> Result<RpbContent, ObjectError> {
         if !object.key().has_term(location.key()) {
             let reason = "an update cannot change the key: while nobody writes the object, `create` it with the \
                           new key, and if that succeeds, delete the old key";
             return Err(self.bucket.fault(location.key(), None, ValueFault::new(reason)));
         }
-        Ok(self.encode(object, newest(found))?.0)
+        Ok(self.encode(object, found.contents())?.0)
     }
 }
 
 impl<T: RiakObject, C: Call> Typed<T, C> {
     /// Stores an object, whether or not its key exists.
     ///
-    /// The present object is read first, and then replaced or, if the type has a merge, merged. A merge can restore
-    /// elements that the program has removed and that the present object still has. To change an object, use
+    /// The present object is read first, and then replaced or, if the type has a merge, merged. Its
+    /// [undeclared fields](Typed#undeclared-fields) are kept. A merge can restore elements that the program has removed and that the present object still has. To change an object, use
     /// [`update`](Self::update); to store many new objects, [`save_blindly`](Self::save_blindly).
     ///
     /// If the object has the clock of a read, in a member with `vclock`, a single call replaces the values that this
-    /// read has found. This also erases the indexes, metadata and links that the type does not declare. Values that were
+    /// read has found; a clock from [`VClock::from_bytes`](crate::VClock::from_bytes) needs another read. Values that were
     /// written since the read stay as siblings. Saving does not update the clock in the object, so read the object again
     /// before you save it once more. The clock is ignored for a copy in another bucket or with another key.
     ///
@@ -82,30 +83,36 @@ impl<T: RiakObject, C: Call> Typed<T, C> {
     pub async fn save(&self, object: &T) -> Result<(), ObjectError> {
         let (objects, location) = (self.bucket.riak.objects(), self.bucket.location_of(object.key().to_term()));
         if let Some(clock) = object.vclock().filter(|clock| clock.may_belong_to(&location)) {
-            let (content, _) = self.encode(object, RpbContent::default())?;
+            let content = match clock.siblings() {
+                Some(stored) => self.encode(object, stored)?.0,
+                None => {
+                    let found = objects.fetch_or_fail(location.get()).await?;
+                    self.encode(object, found.contents())?.0
+                }
+            };
             return Ok(objects.check_and_store(&location, content, clock, Self::BUCKET_CHECK).await?);
         }
-        let (head, check) = match T::MERGE {
-            MergeRule::Function(_) => (None, Self::BUCKET_CHECK),
-            // The present value is replaced, so the response need not contain it.
-            MergeRule::None | MergeRule::Newest => (Some(true), BucketCheck::LastWriteMayWin),
+        let check = match T::MERGE {
+            MergeRule::Function(_) => Self::BUCKET_CHECK,
+            MergeRule::None | MergeRule::Newest => BucketCheck::LastWriteMayWin,
         };
         let change =
-            |found| Ok(Changed { content: Some(self.encode_over(location.key(), object, found)?), result: () });
-        objects.update_fetched(&location, head, check, change).await.map(drop)
+            |found| Ok(Changed { content: Some(self.encode_over(location.key(), object, &found)?), result: () });
+        objects.update_fetched(&location, None, check, change).await.map(drop)
     }
 
     /// Returns the content with which a `save` without a clock replaces what its read has found.
-    fn encode_over(&self, key: &Blob, object: &T, found: Fetched) -> Result<RpbContent, ObjectError> {
-        let MergeRule::Function(merge) = T::MERGE else {
-            self.check_siblings(key, found.contents())?;
-            return Ok(self.encode(object, newest(found))?.0);
-        };
-        let older = self.merge(key, found.contents(), found.vclock())?;
-        let (content, mut merged) = self.encode(object, newest(found))?;
-        let Some(older) = older else { return Ok(content) };
-        merge(&mut merged, older);
-        Ok(self.encode(&merged, content)?.0)
+    fn encode_over(&self, key: &Blob, object: &T, found: &Fetched) -> Result<RpbContent, ObjectError> {
+        self.check_siblings(key, found.contents())?;
+        if let MergeRule::Function(merge) = T::MERGE
+            && let Some(older) = self.merge(key, found.contents(), found.vclock())?
+        {
+            // `T` need not be `Clone`, so the copy to merge into is read back.
+            let (_, mut merged) = self.encode(object, &[])?;
+            merge(&mut merged, older);
+            return Ok(self.encode(&merged, found.contents())?.0);
+        }
+        Ok(self.encode(object, found.contents())?.0)
     }
 
     /// Stores an object in a single call, without a read: as a sibling of the present object, or in its place if the
@@ -145,7 +152,7 @@ impl<T: RiakObject, C: Call> Typed<T, C> {
     /// [`ServerErrorKind::Conflict`]), if a call fails, if the [bucket is refused](Typed), and if the value cannot be
     /// written or could not be read again.
     pub async fn create(&self, object: &T) -> Result<(), ObjectError> {
-        let (content, _) = self.encode(object, RpbContent::default())?;
+        let (content, _) = self.encode(object, &[])?;
         let location = self.bucket.location_of(object.key().to_term());
         match self.bucket.riak.objects().check_and_create(&location, content, Self::BUCKET_CHECK).await {
             Err(error) if error.is(ServerErrorKind::ConditionFailed) && is_conflict(&error) => {
@@ -172,16 +179,14 @@ impl<T: RiakObject, C: Call> Typed<T, C> {
     /// # }
     /// ```
     ///
-    /// Indexes, metadata and links of other programs, which the type does not declare, are kept; of siblings, only those
-    /// of the newest one. Undeclared fields of the value are lost, unless the same struct, variant or message, not just an
-    /// outer one, has a map with `#[serde(flatten)]` or a member for unknown fields.
+    /// Fields, indexes, metadata and links that the type [does not declare](Typed#undeclared-fields) are kept.
     ///
     /// # Errors
     ///
     /// Fails with [`ObjectError::NotFound`] if there is no such object: see
     /// [`update_or_create`](Self::update_or_create). Fails as [`get`](Self::get) and
     /// [`Objects::update`](crate::object::Objects::update) do, if the [bucket is refused](Typed), and if `change` changes
-    /// the key or leaves a value that could not be read again.
+    /// the key, leaves a value that could not be read again, or leaves no certain place for undeclared fields.
     ///
     /// # Panics
     ///
@@ -334,10 +339,11 @@ impl<T: RiakObject, C: Call> Typed<T, C> {
 
     async fn update_from<R>(&self, initial: &T, change: impl Fn(&mut T) -> R) -> Result<Updated<T, R>, ObjectError> {
         let location = self.bucket.location_of(initial.key().to_term());
-        // Each round decodes a new copy from this content.
+        // Each round decodes a new copy from this content. An invalid value is an error only if a round needs it.
         let mut content = RpbContent::default();
-        self.write(initial, &mut content)?;
-        self.update_or_else(&location, || self.decode_as_stored(location.key(), &content), infallible(change)).await
+        let written = self.write(initial, &mut content);
+        let initial = || written.clone().and_then(|()| self.decode_as_stored(location.key(), &content));
+        self.update_or_else(&location, initial, infallible(change)).await
     }
 
     /// Changes an object, or the result of `initial` if there is no object.
@@ -351,7 +357,7 @@ impl<T: RiakObject, C: Call> Typed<T, C> {
             let current = self.merge(location.key(), found.contents(), found.vclock())?;
             let mut object = current.map_or_else(&initial, Ok)?;
             let result = change(&mut object).map_err(ChangeError)?;
-            let content = Some(self.encode_changed(location, &object, found)?);
+            let content = Some(self.encode_changed(location, &object, &found)?);
             object.forget_read();
             Ok(Changed { content, result: Updated { object, result } })
         };
@@ -404,13 +410,14 @@ impl<T: RiakObject, C: Call> Typed<T, C> {
                 return Ok(Changed { content: None, result: None });
             };
             let values = iter::once(newest).chain(older_values(found.contents(), newest));
-            let decoded = values.map(|content| self.decode(location.key(), content, found.vclock()));
+            let read = Read::new(found.vclock(), found.contents());
+            let decoded = values.map(|content| self.decode(location.key(), content, read.as_ref()));
             let mut siblings: Vec<T> = decoded.collect::<Result<_, ObjectError>>()?;
             if siblings.len() == 1 {
                 return Ok(Changed { content: None, result: siblings.pop() });
             }
             let mut merged = merge(siblings);
-            let content = Some(self.encode_changed(location, &merged, found)?);
+            let content = Some(self.encode_changed(location, &merged, &found)?);
             merged.forget_read();
             Ok(Changed { content, result: Some(merged) })
         };
@@ -441,11 +448,6 @@ struct Updated<T, R> {
 
 fn infallible<T, R>(change: impl Fn(&mut T) -> R) -> impl Fn(&mut T) -> Result<R, ObjectError> {
     move |object| Ok(change(object))
-}
-
-/// Returns the newest content, with the indexes, metadata and links of other programs.
-fn newest(found: Fetched) -> RpbContent {
-    found.resolve(&crate::Newest).0.unwrap_or_default()
 }
 
 /// Wraps the error of a change, so that the program's error type need not implement `From<CallError>`.

@@ -1,0 +1,100 @@
+//! Builds the content that replaces the siblings of an object, with all that their type does not declare.
+//!
+//! The value is left to [`format::write_over`](super::format::write_over). This file handles indexes, metadata and links.
+
+use std::collections::{BTreeMap, BTreeSet, HashSet};
+
+use riak_runtime::Blob;
+use riak_runtime::client::Excerpt;
+
+use super::object::{Purpose, comparable_name};
+use super::{MergeRule, ObjectWriter, RiakObject, ValueFault, newest_value, older_values};
+use crate::riak::RpbPair;
+use crate::riak_kv::RpbContent;
+
+/// What a write does with the fields of the stored value that its type does not declare.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(super) enum UndeclaredFields {
+    Keep,
+    Drop,
+}
+
+/// Returns the content to store for `object` in place of `stored`, which a read has found.
+pub(super) fn content_replacing<T: RiakObject>(
+    object: &T,
+    stored: &[RpbContent],
+    fields: UndeclaredFields,
+) -> Result<RpbContent, ValueFault> {
+    let Some(newest) = newest_value(stored) else { return write_over(object, &[], fields) };
+    if stored.len() == 1 || matches!(T::MERGE, MergeRule::Newest) {
+        return write_over(object, &[newest], fields);
+    }
+    match write_over(object, &[vec![newest], older_values(stored, newest)].concat(), fields) {
+        // The program has accepted that data of older siblings is lost.
+        Err(_) if T::NEWEST_MAY_WIN || fields == UndeclaredFields::Drop => write_over(object, &[newest], fields),
+        result => result,
+    }
+}
+
+/// `siblings` are sorted from the newest to the oldest.
+fn write_over<T: RiakObject>(
+    object: &T,
+    siblings: &[&RpbContent],
+    fields: UndeclaredFields,
+) -> Result<RpbContent, ValueFault> {
+    let purpose = match fields {
+        UndeclaredFields::Keep => Purpose::Replace { siblings, dropped_fields: T::DROPPED_FIELDS },
+        UndeclaredFields::Drop => Purpose::Save,
+    };
+    let mut content = siblings.first().map(|newest| without_value(newest)).unwrap_or_default();
+    object.write_to(&mut ObjectWriter { content: &mut content, purpose })?;
+    for older in siblings.iter().skip(1) {
+        // With the object's own terms, an older sibling can differ only in what the type does not declare.
+        let mut older = without_value(older);
+        object.write_to(&mut ObjectWriter { content: &mut older, purpose: Purpose::Terms })?;
+        add_older(&mut content, older)?;
+    }
+    Ok(content)
+}
+
+/// Returns the indexes, metadata and links of a content.
+fn without_value(content: &RpbContent) -> RpbContent {
+    let RpbContent { links, usermeta, indexes, .. } = content;
+    RpbContent { links: links.clone(), usermeta: usermeta.clone(), indexes: indexes.clone(), ..RpbContent::default() }
+}
+
+/// Adds the indexes, metadata and links that only an older sibling has.
+fn add_older(content: &mut RpbContent, older: RpbContent) -> Result<(), ValueFault> {
+    add_older_pairs(&mut content.indexes, older.indexes, "index")?;
+    add_older_pairs(&mut content.usermeta, older.usermeta, "metadata")?;
+    let known: HashSet<_> = content.links.iter().map(|link| (&link.bucket, &link.key, &link.tag)).collect();
+    let mut links = older.links;
+    links.retain(|link| !known.contains(&(&link.bucket, &link.key, &link.tag)));
+    content.links.append(&mut links);
+    Ok(())
+}
+
+/// Fails if both have a name with different values, because only a program that declares the name can merge them.
+fn add_older_pairs(pairs: &mut Vec<RpbPair>, mut older: Vec<RpbPair>, kind: &str) -> Result<(), ValueFault> {
+    let known = values_by_name(pairs);
+    for (name, values) in values_by_name(&older) {
+        if known.get(&name).is_some_and(|known| *known != values) {
+            return Err(ValueFault::new(format!(
+                "not stored, since siblings differ in the {kind} `{}`, which the type does not declare: declare it, or \
+                 keep that of the newest sibling by writing through `dropping_undeclared_fields()`",
+                Excerpt(String::from_utf8_lossy(&name))
+            )));
+        }
+    }
+    older.retain(|pair| !known.contains_key(&comparable_name(&pair.key)));
+    pairs.append(&mut older);
+    Ok(())
+}
+
+fn values_by_name(pairs: &[RpbPair]) -> BTreeMap<Vec<u8>, BTreeSet<Option<&Blob>>> {
+    let mut values = BTreeMap::<_, BTreeSet<_>>::new();
+    for pair in pairs {
+        values.entry(comparable_name(&pair.key)).or_default().insert(pair.value.as_ref());
+    }
+    values
+}

@@ -1,10 +1,12 @@
-//! Compares the CPU time of calls with a `#[derive(RiakObject)]` type to that of the same calls written by hand.
+//! Compares the CPU time of calls with a `#[derive(RiakObject)]` type to that of the same calls written by hand, and
+//! measures what it costs an update to keep undeclared fields.
 //!
 //! `cargo bench -p riak-client --features derive --bench typed` prints the CPU time of the client's thread for each
 //! call, with 64 calls in flight over one connection to a server that sends the same bytes in response to each request.
 //! The variants are measured alternately, so that noise affects all of them equally. The benchmark reads the time from
 //! `/proc`, so it runs only on Linux.
 
+use std::collections::HashMap;
 use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpListener, TcpStream};
 use std::thread;
@@ -13,8 +15,10 @@ use riak_client::client::{Connection, ConnectionConfig};
 use riak_client::frame::{FrameReader, WriteBuffer};
 use riak_client::riak::RpbPair;
 use riak_client::riak_kv::{RpbContent, RpbGetReq, RpbGetResp, RpbPutReq};
-use riak_client::{Coded, Riak, RiakObject};
+use riak_client::typed::{Format, Json, ValueFault};
+use riak_client::{Blob, Coded, Riak, RiakObject, Typed};
 use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
 use tokio::task::JoinSet;
 
 const ROUNDS: u32 = 60;
@@ -75,23 +79,23 @@ async fn put_typed(users: &UserObjects<Connection>, user: &User) {
     users.save_blindly(user).await.expect("a response");
 }
 
-/// Starts a thread that serves one connection, and returns its address.
-fn serve() -> SocketAddr {
+/// Starts a thread that serves one connection, and responds to each get with `stored`. Returns its address.
+fn serve(stored: RpbContent) -> SocketAddr {
     let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
     let address = listener.local_addr().expect("an address");
-    thread::spawn(move || respond(listener.accept().expect("a connection").0));
+    thread::spawn(move || respond(listener.accept().expect("a connection").0, stored));
     address
 }
 
-fn respond(mut socket: TcpStream) {
+fn respond(mut socket: TcpStream, stored: RpbContent) {
     socket.set_nodelay(true).expect("an option");
     let found = RpbGetResp {
-        content: vec![RpbContent { last_mod: Some(1_762_000_000), ..content(&user()) }],
+        content: vec![RpbContent { last_mod: Some(1_762_000_000), ..stored }],
         vclock: Some(vec![0x6b; 40].into()),
         ..RpbGetResp::default()
     };
     let mut frame = WriteBuffer::new();
-    frame.push(RpbGetResp::CODE, &found).expect("it is short");
+    frame.push(RpbGetResp::CODE, &found).expect("a frame");
     let found = frame.to_vec();
     let mut reader = FrameReader::default();
     while let Ok(count @ 1..) = socket.read(reader.spare()) {
@@ -144,12 +148,116 @@ async fn round(riak: &Riak<Connection>, variant: Variant) -> u64 {
     (cpu_time() - start_time) / u64::from(CALLS_IN_FLIGHT * CALLS_PER_TASK)
 }
 
+#[derive(Serialize, Deserialize)]
+struct Order {
+    customer: String,
+    revision: u64,
+    lines: Vec<Line>,
+    stock: HashMap<String, u32>,
+}
+
+#[derive(Serialize, Deserialize)]
+struct Line {
+    product: String,
+    count: u32,
+    cents: u64,
+}
+
+/// JSON without the check of how a value is read back.
+struct UncheckedJson;
+
+impl Format<Order> for UncheckedJson {
+    const CONTENT_TYPE: &'static str = "application/json";
+
+    fn encode(value: &Order) -> Result<Blob, ValueFault> {
+        Ok(serde_json::to_vec(value)?.into())
+    }
+
+    fn decode(bytes: &Blob) -> Result<Order, ValueFault> {
+        Json::decode(bytes)
+    }
+}
+
+#[derive(RiakObject)]
+#[riak(bucket = "orders", merge = newest)]
+struct KeepingOrder(#[riak(key)] usize, #[riak(value)] Order);
+
+/// The baseline, whose updates only decode, encode and decode again.
+#[derive(RiakObject)]
+#[riak(bucket = "orders", merge = newest, format = UncheckedJson)]
+struct ReplacingOrder(#[riak(key)] usize, #[riak(value)] Order);
+
+/// Returns the JSON of an order. `undeclared` is inserted into the order and into each line.
+fn stored_order(lines: usize, stock: usize, undeclared: &str) -> String {
+    let line = |number| format!(r#"{{"product":"product-{number}","count":2,"cents":{number}{undeclared}}}"#);
+    let lines = (0..lines).map(line).collect::<Vec<_>>().join(",");
+    let stock: Value = (0..stock).map(|number| (format!("product-{number}"), json!(number))).collect();
+    format!(r#"{{"customer":"ada@example.com","revision":1,"lines":[{lines}],"stock":{stock}{undeclared}}}"#)
+}
+
+fn add_line(order: &mut Order) {
+    order.revision += 1;
+    order.lines.insert(0, Line { product: "nuts".into(), count: 1, cents: 499 });
+}
+
+/// Makes `count` updates of different keys at the same time. Returns the CPU time for each, in nanoseconds.
+async fn update_round<T: RiakObject<Key = usize>>(
+    orders: &Typed<T, Connection>,
+    count: usize,
+    change: fn(&mut T),
+) -> u64 {
+    let start_time = cpu_time();
+    let updates = (0..count).map(|key| async move { drop(orders.update(key, change).await.expect("an update")) });
+    futures_util::future::join_all(updates).await;
+    (cpu_time() - start_time) / count as u64
+}
+
+async fn compare_updates() {
+    const NOTE: &str = r#","note":"of a newer version""#;
+    let indented = |json: String| format!("{:#}", json.parse::<Value>().expect("JSON"));
+    println!("\n{:<46} {:>12} {:>12} {:>8}", "update", "replacing", "keeping", "ratio");
+    for (name, stored) in [
+        ("3 lines", stored_order(3, 0, "")),
+        ("10,000 lines", stored_order(10_000, 0, "")),
+        ("3 lines, HashMap of 5", stored_order(3, 5, "")),
+        ("HashMap of 10,000", stored_order(0, 10_000, "")),
+        ("3 lines, indented by another program", indented(stored_order(3, 0, ""))),
+        ("10,000 lines, indented by another program", indented(stored_order(10_000, 0, ""))),
+        ("3 lines, each with an undeclared field", stored_order(3, 0, NOTE)),
+        ("1,000 lines, each with an undeclared field", stored_order(1000, 0, NOTE)),
+        ("10,000 lines, each with an undeclared field", stored_order(10_000, 0, NOTE)),
+    ] {
+        let count = if stored.len() < 10_000 { CALLS_IN_FLIGHT as usize } else { 1 };
+        let address = serve(RpbContent::new(stored).with_content_type("application/json"));
+        let riak = Riak::connect_one(address, ConnectionConfig::new()).await.expect("a server");
+        let (replacing, keeping) =
+            (riak.typed::<ReplacingOrder>().dropping_undeclared_fields(), riak.typed::<KeepingOrder>());
+        let mut times = [Vec::new(), Vec::new()];
+        for _ in 0..ROUNDS {
+            times[0].push(update_round(&replacing, count, |order| add_line(&mut order.1)).await);
+            times[1].push(update_round(&keeping, count, |order| add_line(&mut order.1)).await);
+        }
+        let [replacing, keeping] = times.map(median);
+        println!("{name:<46} {replacing:>9} ns {keeping:>9} ns {:>8.3}", ratio(keeping, replacing));
+    }
+}
+
+fn median(mut times: Vec<u64>) -> u64 {
+    times.sort_unstable();
+    times[times.len() / 2]
+}
+
+#[expect(clippy::cast_precision_loss, reason = "these are at most some million nanoseconds")]
+fn ratio(time: u64, baseline: u64) -> f64 {
+    time as f64 / baseline as f64
+}
+
 fn main() {
     // `cargo test --benches` only checks that the program starts.
     if std::env::args().any(|argument| argument == "--test") {
         return;
     }
-    let address = serve();
+    let address = serve(content(&user()));
     let variants = [Variant::GetByHand, Variant::GetTyped, Variant::PutByHand, Variant::PutTyped];
     let mut times = variants.map(|_| Vec::new());
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime");
@@ -161,14 +269,10 @@ fn main() {
             }
         }
     });
-    let [get_by_hand, get_typed, put_by_hand, put_typed] = times.map(|mut times| {
-        times.sort_unstable();
-        times[times.len() / 2]
-    });
+    let [get_by_hand, get_typed, put_by_hand, put_typed] = times.map(median);
     println!("{:<6} {:>12} {:>12} {:>8}", "", "by hand", "typed", "ratio");
     for (name, by_hand, typed) in [("get", get_by_hand, get_typed), ("put", put_by_hand, put_typed)] {
-        #[expect(clippy::cast_precision_loss, reason = "these are some thousand nanoseconds")]
-        let ratio = typed as f64 / by_hand as f64;
-        println!("{name:<6} {by_hand:>9} ns {typed:>9} ns {ratio:>8.3}");
+        println!("{name:<6} {by_hand:>9} ns {typed:>9} ns {:>8.3}", ratio(typed, by_hand));
     }
+    runtime.block_on(compare_updates());
 }

@@ -6,8 +6,10 @@ use flate2::Compression;
 use flate2::read::MultiGzDecoder;
 use flate2::write::GzEncoder;
 use riak_client::riak_kv::RpbContent;
-use riak_client::typed::{Format, Json, ValueFault};
+use riak_client::typed::{Cbor, Format, Json, ValueFault};
 use riak_client::{Blob, Newest, Riak, RiakObject};
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
 
 use crate::connect;
 
@@ -20,14 +22,14 @@ fn gzip(bytes: &[u8]) -> Blob {
 /// JSON that is compressed if it is longer than 20 bytes.
 struct GzipJson;
 
-impl Format<String> for GzipJson {
+impl<T: Serialize + DeserializeOwned> Format<T> for GzipJson {
     const CONTENT_TYPE: &'static str = "application/json";
 
-    fn encode(value: &String) -> Result<Blob, ValueFault> {
+    fn encode(value: &T) -> Result<Blob, ValueFault> {
         Json::encode(value)
     }
 
-    fn decode(bytes: &Blob) -> Result<String, ValueFault> {
+    fn decode(bytes: &Blob) -> Result<T, ValueFault> {
         Json::decode(bytes)
     }
 
@@ -98,6 +100,65 @@ async fn each_write_labels_the_value_with_its_own_encoding() {
     assert_eq!(stored().await, (r#""welcome""#.into(), None));
     pages.update("/", |page| page.text.clone_from(&long_text)).await.unwrap();
     assert_eq!(stored().await, compressed);
+}
+
+#[tokio::test]
+async fn a_compressed_value_keeps_its_undeclared_fields_and_is_checked() {
+    #[derive(Debug, Serialize, Deserialize, RiakObject)]
+    #[riak(bucket = "pages", merge = newest, format = GzipJson)]
+    struct Rated {
+        #[riak(key)]
+        path: String,
+        rating: Option<f64>,
+    }
+
+    let riak = connect().await;
+    let pages = riak.typed::<Rated>();
+    store(&riak, "a", gzip(br#"{"path":"a","rating":1,"note":1.10}"#), Some("gzip")).await;
+    pages.update("a", |page| page.rating = Some(2.5)).await.unwrap();
+    assert!(pages.update("a", |page| page.rating = Some(f64::NAN)).await.is_err());
+    let content = riak.objects().fetch(&pages.location("a")).await.unwrap().resolve(&Newest).0.unwrap();
+    assert_eq!(content.value, gzip(br#"{"path":"a","rating":2.5,"note":1.10}"#));
+}
+
+#[tokio::test]
+async fn a_value_is_converted_to_another_format_only_without_undeclared_fields() {
+    /// Writes CBOR, and also reads JSON.
+    struct Converting;
+
+    impl<T: Serialize + DeserializeOwned> Format<T> for Converting {
+        const CONTENT_TYPE: &'static str = "application/cbor";
+
+        fn reads(_: &str) -> bool {
+            true
+        }
+
+        fn encode(value: &T) -> Result<Blob, ValueFault> {
+            Cbor::encode(value)
+        }
+
+        fn decode(bytes: &Blob) -> Result<T, ValueFault> {
+            Json::decode(bytes).or_else(|_| Cbor::decode(bytes))
+        }
+    }
+
+    #[derive(Debug, Serialize, Deserialize, RiakObject)]
+    #[riak(bucket = "pages", merge = newest, format = Converting)]
+    struct Counted {
+        #[riak(key)]
+        path: String,
+        views: u32,
+    }
+
+    let riak = connect().await;
+    let pages = riak.typed::<Counted>();
+    store(&riak, "a", r#"{"path":"a","views":1}"#.into(), None).await;
+    store(&riak, "b", r#"{"path":"b","views":1,"note":1}"#.into(), None).await;
+    pages.update("a", |_| ()).await.unwrap();
+    let content = riak.objects().fetch(&pages.location("a")).await.unwrap().resolve(&Newest).0.unwrap();
+    assert_eq!(content.value.as_slice(), b"\xa2\x64path\x61a\x65views\x01");
+    let error = pages.update("b", |_| ()).await.unwrap_err().to_string();
+    assert!(error.contains("(`note`), and they cannot be copied into another format"), "{error}");
 }
 
 #[tokio::test]

@@ -1,9 +1,9 @@
-//! The losses and the remedy that "Flattened fields" in `docs/stored-values.md` names.
+//! A flattened map beside other flattened fields: a change is stored, or the update fails.
 
 use std::collections::BTreeMap;
 
 use riak_client::riak_kv::RpbContent;
-use riak_client::{Location, Newest, Riak, RiakObject};
+use riak_client::{Location, Newest, ObjectError, Riak, RiakObject};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
@@ -39,8 +39,15 @@ async fn stored(riak: &Riak) -> Value {
     serde_json::from_slice(&content.value).unwrap()
 }
 
+/// The map also gets the fields of the other flattened member, and would write their old values again.
+#[track_caller]
+fn assert_refused<T>(update: Result<T, ObjectError>) {
+    let error = update.map(drop).unwrap_err().to_string();
+    assert!(error.contains("would read it back as another value") && error.contains("`#[serde(flatten)]`"), "{error}");
+}
+
 #[tokio::test]
-async fn an_update_erases_a_flattened_option_that_cannot_be_read() {
+async fn an_update_keeps_a_flattened_option_that_cannot_be_read() {
     #[derive(Debug, Serialize, Deserialize)]
     struct Address {
         street: String,
@@ -49,7 +56,7 @@ async fn an_update_erases_a_flattened_option_that_cannot_be_read() {
 
     let riak = connect_with(&json!({"visits": 1, "street": "Elm"})).await;
     riak.typed::<User<Option<Address>>>().update("ada", |user| user.visits += 1).await.unwrap();
-    assert_eq!(stored(&riak).await, json!({"visits": 2}));
+    assert_eq!(stored(&riak).await, json!({"visits": 2, "street": "Elm"}));
 }
 
 #[tokio::test]
@@ -72,7 +79,7 @@ async fn a_flattened_struct_of_options_keeps_its_fields_or_fails_the_update() {
 }
 
 #[tokio::test]
-async fn others_undo_the_change_of_an_untagged_enum() {
+async fn the_change_of_an_untagged_enum_beside_others_is_refused() {
     #[derive(Debug, PartialEq, Serialize, Deserialize)]
     #[serde(untagged)]
     enum Untagged {
@@ -81,12 +88,12 @@ async fn others_undo_the_change_of_an_untagged_enum() {
     }
 
     let users = connect_with(&json!({"visits": 1, "a": 1})).await.typed::<User<Untagged>>();
-    users.update("ada", |user| user.flattened = Untagged::B { b: 2 }).await.unwrap();
+    assert_refused(users.update("ada", |user| user.flattened = Untagged::B { b: 2 }).await);
     assert_eq!(users.get("ada").await.unwrap().unwrap().flattened, Untagged::A { a: 1 });
 }
 
 #[tokio::test]
-async fn others_write_the_old_fields_of_an_enum_with_one_untagged_variant() {
+async fn the_change_of_an_enum_with_one_untagged_variant_beside_others_is_refused() {
     #[derive(Debug, PartialEq, Serialize, Deserialize)]
     #[serde(tag = "kind", content = "data")]
     enum PartlyTagged {
@@ -97,16 +104,15 @@ async fn others_write_the_old_fields_of_an_enum_with_one_untagged_variant() {
     }
 
     let users = connect_with(&json!({"visits": 1, "kind": "A", "data": 1})).await.typed::<User<PartlyTagged>>();
-    users.update("ada", |user| user.flattened = PartlyTagged::B(2)).await.unwrap();
-    let read = users.get("ada").await.unwrap().unwrap().flattened;
-    assert_eq!(read, PartlyTagged::Unknown(json!({"kind": "A", "data": 1})));
+    assert_refused(users.update("ada", |user| user.flattened = PartlyTagged::B(2)).await);
+    assert_eq!(users.get("ada").await.unwrap().unwrap().flattened, PartlyTagged::A(1));
 }
 
 #[tokio::test]
-async fn others_undo_the_change_of_a_second_map() {
+async fn the_change_of_a_second_map_beside_others_is_refused() {
     let users = connect_with(&json!({"visits": 1, "a": 1})).await.typed::<User<BTreeMap<String, u32>>>();
     for changed in [BTreeMap::from([("a".into(), 2)]), BTreeMap::new()] {
-        users.update("ada", |user| user.flattened.clone_from(&changed)).await.unwrap();
+        assert_refused(users.update("ada", |user| user.flattened.clone_from(&changed)).await);
         assert_eq!(users.get("ada").await.unwrap().unwrap().flattened, BTreeMap::from([("a".into(), 1)]));
     }
 }
@@ -157,7 +163,7 @@ async fn others_work_beside_an_enum_with_tag_and_content() {
 }
 
 #[tokio::test]
-async fn others_undo_the_change_of_a_flattened_field_only_if_they_come_first() {
+async fn the_change_of_a_flattened_field_is_refused_only_if_others_come_first() {
     #[derive(Debug, PartialEq, Serialize, Deserialize)]
     enum Plain {
         A(u32),
@@ -178,7 +184,7 @@ async fn others_undo_the_change_of_a_flattened_field_only_if_they_come_first() {
 
     let value = json!({"visits": 1, "A": 1});
     let users = connect_with(&value).await.typed::<OthersFirst>();
-    users.update("ada", |user| user.flattened = Plain::B(2)).await.unwrap();
+    assert_refused(users.update("ada", |user| user.flattened = Plain::B(2)).await);
     assert_eq!(users.get("ada").await.unwrap().unwrap().flattened, Plain::A(1));
 
     let users = connect_with(&value).await.typed::<User<Plain>>();
@@ -187,7 +193,7 @@ async fn others_undo_the_change_of_a_flattened_field_only_if_they_come_first() {
 }
 
 #[tokio::test]
-async fn others_in_a_variant_of_a_flattened_enum_bring_back_a_cleared_field() {
+async fn clearing_a_field_that_others_in_a_flattened_variant_also_have_is_refused() {
     #[derive(Debug, Serialize, Deserialize)]
     #[serde(tag = "by")]
     enum Delivery {
@@ -217,7 +223,7 @@ async fn others_in_a_variant_of_a_flattened_enum_bring_back_a_cleared_field() {
 
     let value = json!({"by": "Post", "phone": "555"});
     let riak = connect_with(&value).await;
-    riak.typed::<Customer>().update("ada", |customer| customer.contact.phone = None).await.unwrap();
+    assert_refused(riak.typed::<Customer>().update("ada", |customer| customer.contact.phone = None).await);
     assert_eq!(stored(&riak).await, value);
 }
 
@@ -249,7 +255,7 @@ async fn others_work_in_a_variant_of_a_flattened_enum_without_attributes_or_with
 }
 
 #[tokio::test]
-async fn others_write_the_tag_of_a_struct_twice() {
+async fn an_unchanged_struct_with_a_tag_and_others_keeps_its_bytes() {
     #[derive(Debug, RiakObject, Serialize, Deserialize)]
     #[riak(bucket = "users", merge = newest)]
     #[serde(tag = "kind")]
@@ -270,10 +276,10 @@ async fn others_write_the_tag_of_a_struct_twice() {
     let riak = connect_with(&json!({"kind": "Tagged"})).await;
     riak.typed::<Tagged>().update("ada", |_| ()).await.unwrap();
     let content = riak.objects().fetch(&ada()).await.unwrap().resolve(&Newest).0.unwrap();
-    assert_eq!(content.value, r#"{"kind":"Tagged","kind":"Tagged"}"#);
+    assert_eq!(content.value, r#"{"kind":"Tagged"}"#);
 
     let riak = connect_with(&json!({"visits": 1, "kind": "Flattened", "a": 1})).await;
     riak.typed::<User<Flattened>>().update("ada", |_| ()).await.unwrap();
     let content = riak.objects().fetch(&ada()).await.unwrap().resolve(&Newest).0.unwrap();
-    assert_eq!(content.value, r#"{"visits":1,"kind":"Flattened","a":1,"kind":"Flattened"}"#);
+    assert_eq!(content.value, json!({"visits": 1, "kind": "Flattened", "a": 1}).to_string());
 }

@@ -19,6 +19,7 @@ macro_rules! old_version {
 
             #[derive(Serialize, Deserialize)]
             pub(super) struct User {
+                pub(super) is_active: bool,
                 address: Address,
                 office: Option<Address>,
                 former: Vec<Address>,
@@ -58,7 +59,7 @@ fn new_value(has_nested_fields: bool) -> Value {
         "address": address, "office": address, "former": [address], "named": {"home": address},
         "payment": {"Card": with_new_field(json!({"number": 4}))},
         "delivery": with_new_field(json!({"by": "Post", "days": 2})),
-        "new": "at the top",
+        "is_active": true, "new": "at the top",
     })
 }
 
@@ -75,20 +76,25 @@ macro_rules! others_test {
             new.save(&Stored(1, new_value(true))).await.unwrap();
             riak.typed::<Stored<others_everywhere::User>>().update(1, |_| ()).await.unwrap();
             assert_eq!(new.get(1).await.unwrap().unwrap().1, new_value(true));
-            riak.typed::<Stored<others_at_top::User>>().update(1, |_| ()).await.unwrap();
+            let old = riak.typed::<Stored<others_at_top::User>>();
+            for _ in 0..2 {
+                old.update(1, |user| user.1.is_active ^= true).await.unwrap();
+            }
+            assert_eq!(new.get(1).await.unwrap().unwrap().1, new_value(true));
+            old.dropping_undeclared_fields().update(1, |_| ()).await.unwrap();
             assert_eq!(new.get(1).await.unwrap().unwrap().1, new_value(false));
         }
     )*};
 }
 
 others_test! {
-    each_nested_type_needs_its_own_others_in_json in json;
-    each_nested_type_needs_its_own_others_in_cbor in cbor;
-    each_nested_type_needs_its_own_others_in_msgpack in msgpack;
+    nested_types_keep_new_fields_with_and_without_others_in_json in json;
+    nested_types_keep_new_fields_with_and_without_others_in_cbor in cbor;
+    nested_types_keep_new_fields_with_and_without_others_in_msgpack in msgpack;
 }
 
 #[tokio::test]
-async fn each_nested_message_needs_its_own_unknown_fields() {
+async fn a_change_is_refused_unless_each_nested_message_keeps_its_unknown_fields() {
     #[derive(RiakObject)]
     #[riak(bucket = "users", format = protobuf, merge = newest)]
     struct Stored<T>(#[riak(key)] u64, #[riak(value)] T);
@@ -111,7 +117,13 @@ async fn each_nested_message_needs_its_own_unknown_fields() {
     new.save(&Stored(1, User(Some(NewAddress("Elm".into(), Some(123))), UnknownFields::default()))).await.unwrap();
     riak.typed::<Stored<User<KeepingAddress>>>().update(1, |_| ()).await.unwrap();
     assert_eq!(zip().await, Some(123));
-    riak.typed::<Stored<User<DroppingAddress>>>().update(1, |_| ()).await.unwrap();
+    let dropping = riak.typed::<Stored<User<DroppingAddress>>>();
+    let change = |user: &mut Stored<User<DroppingAddress>>| user.1.0 = Some(DroppingAddress("Oak".into()));
+    dropping.update(1, |_| ()).await.unwrap();
+    let error = dropping.update(1, change).await.map(drop).unwrap_err().to_string();
+    assert!(error.contains("`#[riak(unknown)]`"), "{error}");
+    assert_eq!(zip().await, Some(123));
+    dropping.dropping_undeclared_fields().update(1, change).await.unwrap();
     assert_eq!(zip().await, None);
 }
 

@@ -49,7 +49,7 @@ async fn visit<T: Version>(objects: &Typed<T>) -> T {
 async fn rewrite<T: RiakObject>(objects: &Typed<T>, change: impl Fn(&mut T)) -> Result<(), ObjectError> {
     let keys = objects.list_keys_by_scanning_the_cluster();
     for key in keys.all().await? {
-        match objects.update(&key, &change).await {
+        match objects.dropping_undeclared_fields().update(&key, &change).await {
             Ok(_) | Err(ObjectError::NotFound(_)) => {}
             Err(error) => return Err(error),
         }
@@ -270,7 +270,7 @@ async fn a_variant_is_renamed_and_another_is_added_in_two_steps() {
     }
     // The second step. If the old version still ran, it would fail without a change of the object.
     new.update("ada", |user| user.state = NewState::Refunded).await.unwrap();
-    assert!(old.update("ada", |_| ()).await.unwrap_err().to_string().contains("unknown variant `Refunded`"));
+    assert!(old.update("ada", |_| ()).await.unwrap_err().to_string().contains("`state`: unknown variant, expected"));
     assert_eq!(new.by_state(NewState::Refunded).await.unwrap().len(), 1);
     assert_eq!(stored(&riak).await, (json!({"state": "Refunded"}), vec!["state_bin=Refunded".into()]));
 }
@@ -313,7 +313,7 @@ async fn a_renamed_variant_needs_its_previous_term() {
 }
 
 #[tokio::test]
-async fn an_old_version_stores_a_new_untagged_variant_as_an_old_one_that_fits() {
+async fn an_old_version_keeps_a_new_untagged_variant_that_it_reads_as_an_old_one() {
     #[derive(Debug, Serialize, Deserialize)]
     #[serde(untagged)]
     enum OldContact {
@@ -331,11 +331,8 @@ async fn an_old_version_stores_a_new_untagged_variant_as_an_old_one_that_fits() 
     let riak = connect().await;
     let (new, contact) = (riak.typed::<New>(), Contact::Office { number: 5, extension: 6 });
     new.save(&New { id: "ada".into(), visits: 0, contact }).await.unwrap();
-    // The first step of the upgrade declares the variant.
-    visit(&new).await;
-    assert_eq!(stored(&riak).await.0, json!({"contact": {"number": 5, "extension": 6}}));
     visit(&riak.typed::<Old>()).await;
-    assert_eq!(stored(&riak).await.0, json!({"contact": {"number": 5}}));
+    assert_eq!(stored(&riak).await.0, json!({"contact": {"number": 5, "extension": 6}}));
 }
 
 fn as_text<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::Error> {
@@ -365,21 +362,19 @@ async fn the_type_of_a_field_and_of_its_index_is_changed_after_the_old_version_h
     assert_eq!(stored(&riak).await, (json!({"zip": "89073"}), vec!["zip_bin=89073".into(), "zip_int=89073".into()]));
 }
 
-/// This is why a change of type needs a second field while the old version runs.
 #[tokio::test]
-async fn an_old_version_stores_a_number_in_its_own_type() {
+async fn an_old_version_keeps_a_number_that_it_reads_in_another_type() {
     version!(Old { count: f64, share: f32 });
     version!(New { count: u64, share: f64 });
     let riak = connect().await;
     let new = riak.typed::<New>();
     new.save(&New { id: "ada".into(), visits: 0, count: 5, share: 0.500_000_000_1 }).await.unwrap();
     visit(&riak.typed::<Old>()).await;
-    assert_eq!(stored(&riak).await, (json!({"count": 5.0, "share": 0.5}), vec![]));
-    assert!(new.get("ada").await.is_err());
+    assert_eq!(stored(&riak).await, (json!({"count": 5, "share": 0.500_000_000_1}), vec![]));
 }
 
 /// Declares a test of the five steps from the field `old` to the field `new`. `stored` is the expected value,
-/// indexes and metadata before `old` is cleared, when `old` was last set to 6, and `new` to 7.
+/// indexes and metadata after a `rewrite` that has not cleared `old`, when `old` was last set to 6, and `new` to 7.
 macro_rules! second_field_test {
     ($test:ident, $(#[$old:meta])* old: $old_type:ty, $(#[$new:meta])* new: $new_type:ty, stored: $value:tt, $terms:expr) => {
         #[tokio::test]
@@ -417,14 +412,14 @@ macro_rules! second_field_test {
                 assert_eq!(both.update("ada", copy_to_new).await.unwrap().old, parse(number));
                 assert_eq!(both.update("ada", copy_to_old).await.unwrap().new, parse(number));
             }
-            // From step 3 on, a version without the old field loses nothing, but leaves its index and metadata.
+            // From step 3 on, a version without the old field loses nothing, but leaves the old field stored.
             for number in [None, Some(5)] {
                 new.update("ada", |user| user.new = parse(number)).await.unwrap();
                 assert_eq!(both.update("ada", copy_to_old).await.unwrap().new, parse(number));
                 set_both(Some(6)).await;
                 assert_eq!(visit(&new).await.new, parse(Some(6)));
             }
-            new.update("ada", |user| user.new = parse(Some(7))).await.unwrap();
+            rewrite(&new, |user| user.new = parse(Some(7))).await.unwrap();
             assert_eq!(stored(&riak).await, (json!($value), $terms.map(String::from).to_vec()));
 
             // Step 4 runs beside step 3.
@@ -435,6 +430,7 @@ macro_rules! second_field_test {
             rewrite(&both, clear_old).await.unwrap();
             visit(&new).await;
             both.update("ada", clear_old).await.unwrap();
+            rewrite(&new, |_| ()).await.unwrap();
             assert_eq!(visit(&new).await.new, parse(Some(7)));
             let new_terms = $terms.into_iter().filter(|term| term.starts_with("new")).map(String::from).collect();
             assert_eq!(stored(&riak).await, (json!($value), new_terms));
@@ -503,7 +499,7 @@ async fn rewrite_keeps_the_data_of_older_siblings_only_with_a_merge() {
 }
 
 #[tokio::test]
-async fn only_the_newest_sibling_keeps_its_undeclared_fields_and_indexes() {
+async fn a_flattened_map_without_a_merge_is_that_of_the_newest_sibling() {
     version!(Old { #[riak(merge = union)] tags: BTreeSet<u32>, #[serde(flatten)] others: BTreeMap<String, Value> });
     version!(WithCity { tags: Vec<u32>, #[riak(index)] city: String });
     version!(WithZip { tags: Vec<u32>, #[riak(index)] zip: u32 });
@@ -516,7 +512,7 @@ async fn only_the_newest_sibling_keeps_its_undeclared_fields_and_indexes() {
     let user = visit(&old).await;
     assert_eq!((user.tags, json!(user.others)), ([1, 2].into(), json!({"zip": 89073})));
     let content = riak.objects().fetch(&old.location("ada")).await.unwrap().resolve(&Newest).0.unwrap();
-    assert_eq!(sorted_terms(&content), ["zip_int=89073"]);
+    assert_eq!(sorted_terms(&content), ["city_bin=Ulm", "zip_int=89073"]);
 }
 
 /// Stores a version of a message.
@@ -640,13 +636,14 @@ mod new_variants {
     }
 
     #[tokio::test]
-    async fn an_update_that_drops_unknown_fields_loses_them() {
+    async fn an_update_that_would_drop_them_is_refused() {
         message!(Old: OldGenre, OldMedium(3) {});
-        let lend = |old: &mut Old| {
-            assert_eq!((&old.genre, &old.medium), (&None, &None));
-            old.loans += 1;
-        };
-        assert_eq!(read_after_update(lend).await, (None, None));
+        let riak = connect().await;
+        for (genre, medium) in [(NEW_VALUES.0, None), (None, NEW_VALUES.1)] {
+            riak.typed::<Book<New>>().save(&Book("emma".into(), New { loans: 0, genre, medium })).await.unwrap();
+            let error = riak.typed::<Book<Old>>().update("emma", |book| book.1.loans += 1).await.unwrap_err();
+            assert!(error.to_string().contains("fields or enum values that the type does not declare"), "{error}");
+        }
     }
 
     #[tokio::test]
@@ -690,7 +687,7 @@ mod new_variants {
             #[riak(other)]
             Other(i32),
         }
-        message!(Dropping: OpenGenre, OldMedium(3) {});
+        message!(Dropping: OpenGenre, Medium(3, 4) {});
         message!(Keeping: OpenGenre, OldMedium(3) { #[riak(unknown)] unknown_fields: UnknownFields });
         assert_eq!(read_after_update(|old: &mut Dropping| old.loans += 1).await.0, Some(Genre::Comic));
         let replace = |old: &mut Keeping| old.genre = Some(OpenGenre::Novel);
@@ -714,6 +711,8 @@ async fn a_field_is_removed_in_two_steps() {
     old.save(&Old { id: "ada".into(), visits: 0, fax: "555".into() }).await.unwrap();
     assert_eq!((&*visit(&with_default).await.fax, &*visit(&old).await.fax), ("555", "555"));
     visit(&new).await;
+    assert_eq!(stored(&riak).await.0, json!({"fax": "555"}));
+    rewrite(&new, |_| ()).await.unwrap();
     assert_eq!(stored(&riak).await, (json!({}), vec!["fax_bin=555".into()]));
     // This is why the first step is needed.
     assert!(old.get("ada").await.unwrap_err().to_string().contains("missing field `fax`"));

@@ -199,5 +199,5 @@ async fn only_members_with_skip_are_dropped() {
     riak.objects().store_blindly(&ada(), RpbContent::new(value.to_string())).await.unwrap();
     let updated = riak.typed::<Migrating>().update("ada", |_| ()).await.unwrap();
     assert!(updated.old_fax.is_some() && updated.phone.is_some());
-    assert_eq!(stored(&riak).await.0, json!({"name": "ada", "phone": "kept", "score": 0}));
+    assert_eq!(stored(&riak).await.0, json!({"name": "ada", "phone": "kept"}));
 }

@@ -258,13 +258,18 @@ async fn unreadable_terms_and_values_without_serde_are_refused() {
 }
 
 #[tokio::test]
-async fn an_optional_nan_is_saved_as_none_in_json() {
+async fn an_optional_nan_is_refused_in_json() {
     let riak = connect().await;
     let things = riak.typed::<Thing<Option<f64>>>();
     let thing = Thing { name: "a".into(), content: Some(f64::NAN) };
-    things.save(&thing).await.unwrap();
-    assert_eq!(things.get("a").await.unwrap().unwrap().content, None);
-    assert!(check_round_trip([thing]).unwrap_err().reason.contains("content: None"));
+    for error in [things.save(&thing).await, things.save_blindly(&thing).await, things.create(&thing).await] {
+        let error = error.unwrap_err().to_string();
+        assert!(error.starts_with("default/things/a: `content`: not stored, since its type would read it"), "{error}");
+    }
+    things.save(&Thing { name: "a".into(), content: Some(1.0) }).await.unwrap();
+    assert!(things.update("a", |it| it.content = thing.content).await.is_err());
+    assert_eq!(things.update_or_create(&thing, |_| ()).await.unwrap().content, Some(1.0));
+    assert_eq!(check_round_trip([thing]).unwrap_err().field.unwrap(), "content");
 }
 
 #[test]

@@ -82,7 +82,7 @@ async fn an_error_names_the_object_the_field_and_the_content_type() {
     for (content, expected) in [
         (
             content_of_type("application/json", r#"{"name": "ada", "age": 36, "emails": ["a", 5]}"#),
-            "siblings/users/ada (application/json): `emails[1]`: invalid type: integer `5`, expected a string at line \
+            "siblings/users/ada (application/json): `emails[1]`: invalid type: integer, expected a string at line \
              1 column 44",
         ),
         (
@@ -400,9 +400,9 @@ async fn an_update_keeps_the_fields_after_an_ignored_error() {
 
     let riak = connect().await;
     put(&riak, content_of_type("application/vnd.msgpack", *b"\x82\xa3zip\xa3n/a\xa4note\xa4keep")).await;
-    riak.typed::<Address>().update("ada", |_| ()).await.unwrap();
+    riak.typed::<Address>().update("ada", |it| it.note = it.note.take().map(|note| note + "!")).await.unwrap();
     let stored = stored_content(&riak, "siblings", "users", "ada").await.value;
-    assert_eq!(stored.as_slice(), b"\x82\xa3zip\xc0\xa4note\xa4keep");
+    assert_eq!(stored.as_slice(), b"\x82\xa3zip\xa3n/a\xa4note\xa5keep!");
 }
 
 /// Follows the errors for a struct that derives both `RiakMessage` and `RiakObject`.

@@ -35,6 +35,7 @@ use quote::{quote, quote_spanned};
 use syn::{Generics, parse_quote};
 
 use super::{Member, MergeRule, Object, ObjectPart};
+use crate::attributes::Entry;
 use crate::names::with_span;
 
 impl Object<'_> {
@@ -51,19 +52,36 @@ impl Object<'_> {
         );
         let (write_to, read_from) = (self.write_to_method(), self.read_from_method());
         let (vclock, forget_read, merge) = (self.vclock_method(), self.forget_read_method(), self.merge_constant());
+        let newest_may_win = self.newest_may_win.then(|| {
+            quote!(
+                const NEWEST_MAY_WIN: bool = true;
+            )
+        });
+        let dropped_fields = self.dropped_fields_constant();
         quote! {
             #[automatically_derived]
             impl #parameters #client::typed::RiakObject for #ident #arguments #predicates {
                 #key_type
                 #objects_type
                 const BUCKET: &'static str = #bucket;
-                #bucket_type
+                #bucket_type #newest_may_win #dropped_fields
 
                 fn key(&self) -> &Self::Key { &self.#key }
 
                 #vclock #write_to #read_from #forget_read #merge
             }
         }
+    }
+
+    /// Emits `DROPPED_FIELDS`: each name under which `serde` may have stored a member with `#[riak(skip)]`.
+    fn dropped_fields_constant(&self) -> Option<TokenStream> {
+        let mut names = Vec::new();
+        for member in self.members.iter().filter(|member| member.skip.is_some() && self.value.is_none()) {
+            names.extend(member.serde.get("rename").is_none().then(|| member.name.clone()));
+            let other_names = member.serde.entries().filter(|entry| entry.name == "rename" || entry.name == "alias");
+            names.extend(other_names.flat_map(Entry::texts));
+        }
+        (!names.is_empty()).then(|| quote!(const DROPPED_FIELDS: &'static [&'static str] = &[#(#names),*];))
     }
 
     /// Emits `vclock`, if a member holds the vector clock.

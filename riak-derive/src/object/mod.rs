@@ -107,6 +107,8 @@ struct Object<'i> {
     /// The type that encodes values.
     format: TokenStream,
     merge: MergeRule,
+    /// Whether the struct has `merge = newest`, with or without merges of its members.
+    newest_may_win: bool,
     members: Vec<Member>,
     key: usize,
     /// The member that is the object's value; `None` if the whole type is the value.
@@ -243,6 +245,7 @@ impl<'i> Object<'i> {
             bucket: bucket?,
             bucket_type,
             merge,
+            newest_may_win: attributes.get("merge").is_some_and(Entry::has_value),
             key: key?,
             value: members.iter().position(|member| member.part == ObjectPart::Value),
             members,

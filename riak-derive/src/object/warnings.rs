@@ -3,7 +3,7 @@
 //! | a member | what goes wrong | no warning with |
 //! |--|--|--|
 //! | with `serde`'s `alias` or `rename`, whose index or metadata is named after it | the terms under its old name are lost | `rename = "…"`, or a name at `index` and `meta` |
-//! | with `serde`'s `skip_serializing` or `skip_deserializing`, that is stored only in the value | each update loses its stored value | `skip` |
+//! | with `serde`'s `skip_serializing` or `skip_deserializing`, that is stored only in the value | its value is not stored, or not read back | `skip` |
 //! | whose index has the query `by_key` | it hides the query by key | another name in Rust |
 
 use proc_macro2::TokenStream;
@@ -55,7 +55,7 @@ fn dropped_value(member: &Member) -> Option<TokenStream> {
         return None;
     };
     let text = format!(
-        "`serde` also writes and reads the stored object, so each update erases the stored value of `{}`. To keep the \
+        "`serde` also writes and reads the stored object, so `{}` is not stored, or is not read back. To keep its \
          value, remove `{}`, and use another type for other purposes. Write `#[riak(skip)]` if the value is meant to \
          be dropped",
         member.name, entry.name

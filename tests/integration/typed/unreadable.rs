@@ -127,7 +127,7 @@ async fn refused_save<T: RiakObject>(riak: &Riak, object: T) -> String {
 }
 
 #[derive(Debug, PartialEq, Serialize, Deserialize, RiakObject)]
-#[riak(bucket = "things")]
+#[riak(bucket = "things", merge = newest)]
 struct Thing<T> {
     #[riak(key)]
     name: String,

@@ -13,7 +13,7 @@ mod deprecated_members {
         pub name: String,
         #[serde(skip_serializing)]
         //~^ ERROR: lint expectation
-        //~| NOTE: each update erases the stored value of `hash`
+        //~| NOTE: `hash` is not stored, or is not read back
         pub hash: Option<String>,
         #[deprecated]
         #[serde(alias = "mail")]

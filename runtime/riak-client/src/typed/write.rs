@@ -83,12 +83,9 @@ impl<T: RiakObject, C: Call> Typed<T, C> {
     pub async fn save(&self, object: &T) -> Result<(), ObjectError> {
         let (objects, location) = (self.bucket.riak.objects(), self.bucket.location_of(object.key().to_term()));
         if let Some(clock) = object.vclock().filter(|clock| clock.may_belong_to(&location)) {
-            let content = match clock.siblings() {
-                Some(stored) => self.encode(object, stored)?.0,
-                None => {
-                    let found = objects.fetch_or_fail(location.get()).await?;
-                    self.encode(object, found.contents())?.0
-                }
+            let (content, _) = match clock.siblings() {
+                Some(stored) => self.encode(object, stored)?,
+                None => self.encode(object, objects.fetch_or_fail(location.get()).await?.contents())?,
             };
             return Ok(objects.check_and_store(&location, content, clock, Self::BUCKET_CHECK).await?);
         }

@@ -59,8 +59,8 @@ impl<'v> Prober<'v> {
     ) -> Result<bool, TooManyProbes> {
         let marker = map.notation().short_text(MARKER);
         self.probe(question, Expectation::NoMarker, map, || {
-            let marked = entries.iter().flat_map(|entry| [entry.key.bytes, &marker, entry.key.bytes, &marker]);
-            children_without(map, entries).chain(marked).collect()
+            let twice = entries.iter().flat_map(|entry| [entry.key.bytes, &marker, entry.key.bytes, &marker]);
+            children_without(map, entries).chain(twice).collect()
         })
     }
 

@@ -70,11 +70,11 @@ impl Tracer {
     /// Traces a value in a wrapper that formats leave out, such as `Some`.
     #[inline]
     fn wrapped<T: Serialize + ?Sized>(&mut self, wrapper: impl Hash + Copy, value: &T) -> Result<u64, Error> {
-        let wrapped = hash((wrapper, value.serialize(&mut *self)?));
+        let whole = hash((wrapper, value.serialize(&mut *self)?));
         if let Some(node) = self.last_node() {
-            (node.hash, node.label) = (wrapped, hash((wrapper, node.label)));
+            (node.hash, node.label) = (whole, hash((wrapper, node.label)));
         }
-        Ok(wrapped)
+        Ok(whole)
     }
 
     #[inline]

@@ -48,7 +48,7 @@ fn hashes_of_shared_scalars(elements: &[Item<'_>], others: &[Item<'_>]) -> Vec<u
     let hash_of = |element| {
         let mut sum = 0_u64;
         for_each_scalar(element, 0, &mut |scalar| {
-            sum = sum.wrapping_add(if shared.contains(&scalar) { scalar } else { 0 })
+            sum = sum.wrapping_add(if shared.contains(&scalar) { scalar } else { 0 });
         });
         sum
     };

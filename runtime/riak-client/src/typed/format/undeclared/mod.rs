@@ -29,7 +29,7 @@ use riak_runtime::wire::Ignore;
 
 use self::refusal::Refusal;
 use self::stored::{Stored, simplified_name};
-use super::item::{Item, Notation};
+use super::item::{Entry, Item, Notation};
 use super::probe::Recode;
 use super::{Format, ValueFault, value_bytes};
 use crate::riak_kv::RpbContent;
@@ -157,8 +157,7 @@ impl Overwrite<'_> {
         if !item.entries().any(|entry| is_dropped(entry.key)) {
             return stored.clone();
         }
-        let kept: Vec<_> =
-            item.entries().filter(|entry| !is_dropped(entry.key)).flat_map(|entry| entry.bytes()).collect();
+        let kept: Vec<_> = item.entries().filter(|entry| !is_dropped(entry.key)).flat_map(Entry::bytes).collect();
         item.with_children(&kept).into()
     }
 

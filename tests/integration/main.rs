@@ -11,6 +11,7 @@ mod bulk;
 mod bulk_times;
 #[cfg(feature = "command")]
 mod command;
+mod commit_hooks;
 #[cfg(feature = "command")]
 mod data_file;
 mod data_types;

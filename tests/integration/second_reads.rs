@@ -365,7 +365,7 @@ async fn the_pr_of_a_client_applies_to_the_first_read_only() {
 }
 
 #[tokio::test]
-async fn reads_are_not_repeated_if_their_quorums_are_set_or_they_find_a_tombstone() {
+async fn reads_are_repeated_whatever_their_quorums_unless_they_find_a_tombstone() {
     let (_node, riak) = start().await;
     let calls = FallbackResponses::new(riak.carrier());
     let behind = Riak::over(calls.clone());
@@ -380,7 +380,7 @@ async fn reads_are_not_repeated_if_their_quorums_are_set_or_they_find_a_tombston
         RpbGetReq { sloppy_quorum: Some(false), ..location.get() },
     ] {
         assert_eq!(behind.objects().fetch_as(request.clone()).await.unwrap(), Fetched::NotFound);
-        assert_eq!(calls.take_reads().len(), 1, "{request:?}");
+        assert_eq!(calls.take_reads().len(), 2, "{request:?}");
     }
     for quorums in [Quorums::new().r(2), Quorums::new().r(2).pr(Quorum::ONE)] {
         let behind = behind.with_quorums(quorums);

@@ -103,18 +103,18 @@ async fn a_term_that_differs_from_its_field() {
 #[tokio::test]
 async fn several_terms_in_one_index() {
     user_type!(OneTag { #[serde(skip)] #[riak(index)] tag: Option<String> });
-    user_type!(AllTags { #[serde(skip)] #[riak(index)] tag: Vec<String> });
+    user_type!(AllTags { #[serde(skip)] #[riak(index)] tag: std::collections::BTreeSet<String> });
     let riak = connect().await;
     let original = json("{}", &[("tag_bin", "a"), ("tag_bin", "b")]);
     store(&riak, original.clone()).await;
     let users = riak.typed::<OneTag>();
-    assert_eq!(users.by_tag("a").await.unwrap()[0].tag.as_deref(), Some("b"));
-    users.update("ada", |_| ()).await.unwrap();
-    assert_eq!(stored(&riak).await.indexes, pairs(&[("tag_bin", "b")]));
+    for error in [users.get("ada").await.err().unwrap(), users.update("ada", |_| ()).await.err().unwrap()] {
+        assert!(error.to_string().contains("`tag`: the object has 2 values for it"), "{error}");
+    }
+    assert_eq!(stored(&riak).await, original);
 
-    store(&riak, original.clone()).await;
     let users = riak.typed::<AllTags>();
-    assert_eq!(users.by_tag("a").await.unwrap()[0].tag, ["a", "b"]);
+    assert_eq!(users.by_tag("a").await.unwrap()[0].tag, ["a".to_owned(), "b".to_owned()].into());
     users.update("ada", |_| ()).await.unwrap();
     assert_eq!(stored(&riak).await, original);
 }

@@ -227,7 +227,10 @@ impl Object<'_> {
         let (ident, (_, arguments, _)) = (&self.input.ident, self.input.generics.split_for_impl());
         let value_type = self.value_member().map_or_else(|| quote!(#ident #arguments), |member| member.ty.clone());
         predicates.push(parse_quote!(#format: #client::typed::Format<#value_type>));
-        for Member { ty, part, index, meta, .. } in &self.members {
+        for member @ Member { ty, part, index, meta, .. } in &self.members {
+            if *part == ObjectPart::Field && index.is_some() && meta.is_none() && !self.is_field_of_value(member) {
+                predicates.push(parse_quote!(#ty: #client::typed::UnorderedTerms));
+            }
             if *part == ObjectPart::Key {
                 predicates.push(parse_quote!(#ty: #client::typed::RiakTerm));
             }

@@ -4,6 +4,7 @@
 //! Invariant: unless `serde` skips it, each member is stored in the value, or as key, index or metadata. A member that is
 //! not in the value is read from its key, index or metadata.
 
+mod http_headers;
 mod impls;
 mod merge_rule;
 mod objects_type;
@@ -378,6 +379,14 @@ fn term_name(entry: &Entry, member: &syn::Member, rename: Option<&LitStr>, error
     if entry.name == "index" && !name.is_ascii() {
         let text = "Riak would damage this name, because it lowercases each byte: write one in ASCII, as in \
                     `index = \"email\"`";
+        errors.add_at_span(span, text);
+    }
+    if name.contains(['\r', '\n']) {
+        errors.add_at_span(span, "Riak sends this name as an HTTP header, so it cannot have a line break: remove it");
+    }
+    if entry.name == "meta"
+        && let Some(text) = http_headers::name_error(&name)
+    {
         errors.add_at_span(span, text);
     }
     Some(TermName { name, origin, span })

@@ -8,7 +8,7 @@ use crate::connect;
 
 /// Declares a version of the type whose members outside the value have these attributes.
 macro_rules! version {
-    ($name:ident: $($attributes:tt)*) => {
+    ($name:ident, $years:ty: $($attributes:tt)*) => {
         #[derive(Debug, PartialEq, Serialize, Deserialize, RiakObject)]
         #[riak(bucket = "photos", merge = newest)]
         struct $name {
@@ -19,14 +19,14 @@ macro_rules! version {
             source: Option<String>,
             #[serde(skip)]
             #[riak($($attributes)*)]
-            years: Vec<u32>,
+            years: $years,
         }
     };
 }
 
-version!(InMeta: meta);
-version!(InIndex: index);
-version!(InBoth: index, meta);
+version!(InMeta, Vec<u32>: meta);
+version!(InIndex, std::collections::BTreeSet<u32>: index);
+version!(InBoth, Vec<u32>: index, meta);
 
 /// Returns the indexes and the metadata of the photo 1 as sorted `name=term`.
 async fn stored_terms(riak: &Riak) -> Vec<String> {
@@ -118,4 +118,12 @@ async fn metadata_of_another_type_is_an_error_and_stays_stored() {
     let error = riak.typed::<WithNumber>().update(1, |_| ()).await.unwrap_err();
     assert!(error.to_string().contains("source"), "{error}");
     assert_eq!(stored_terms(&riak).await, ["source=web"]);
+}
+
+#[tokio::test]
+async fn a_list_keeps_its_order_and_duplicates() {
+    let photos = connect().await.typed::<InBoth>();
+    let photo = InBoth { id: 1, source: None, years: vec![9, 7, 9] };
+    photos.save(&photo).await.unwrap();
+    assert_eq!(photos.get(1).await.unwrap(), Some(photo));
 }

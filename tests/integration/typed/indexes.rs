@@ -1,9 +1,10 @@
 //! Typed index queries.
 
-use riak_client::riak::RpbPair;
+use riak_client::riak::{RpbBucketProps, RpbPair};
 use riak_client::riak_kv::{RpbContent, RpbGetReq, RpbGetResp, RpbIndexReq, RpbIndexResp};
 use riak_client::riak_services::{RiakKvIndexAnswer, RiakKvServer, RiakKvService};
-use riak_client::{Blob, Location, Riak, RiakObject};
+use riak_client::typed::Matches;
+use riak_client::{Blob, Inputs, Location, Riak, RiakObject};
 use riak_runtime::server::Failure;
 use riak_testkit::Node;
 use serde::{Deserialize, Serialize};
@@ -170,6 +171,71 @@ async fn a_page_has_an_object_with_siblings_and_many_terms_once() {
     }
     let page = users.by_email(..).page(10).await.unwrap();
     assert!(page.objects == [ada("b.example")]);
+}
+
+#[tokio::test]
+async fn an_object_with_siblings_and_without_a_merge_is_one_error() {
+    #[derive(Serialize, Deserialize, RiakObject)]
+    #[riak(bucket = "seats", bucket_type = "siblings")]
+    struct Seat {
+        #[riak(key)]
+        id: u32,
+        #[riak(index)]
+        price: u32,
+    }
+    async fn outcomes<T>(mut results: Matches<'_, T>) -> Vec<bool> {
+        let mut are_ok = Vec::new();
+        while let Some(result) = results.next().await {
+            are_ok.push(result.is_ok());
+        }
+        are_ok
+    }
+
+    let seats = connect().await.typed::<Seat>();
+    for (id, price) in [(1, 10), (2, 20), (1, 30), (3, 40)] {
+        seats.save_blindly(&Seat { id, price }).await.unwrap();
+    }
+    let all = || seats.by_price(..);
+    assert_eq!(outcomes(all().stream()).await, [false, true, true]);
+    assert_eq!(outcomes(all().with_terms()).await, [false, true, true]);
+    let first = all().page_of_results(2).await.unwrap();
+    assert_eq!(first.objects.iter().map(Result::is_ok).collect::<Vec<_>>(), [false, true]);
+    let rest = || all().after(first.next.clone());
+    assert_eq!(rest().page(2).await.unwrap().objects.len(), 1);
+    assert_eq!(outcomes(rest().stream()).await, [true]);
+    assert_eq!(outcomes(rest().with_terms()).await, [true]);
+}
+
+#[tokio::test]
+async fn a_query_fails_in_a_bucket_type_that_riak_does_not_index() {
+    let node = Node::builder()
+        .bucket_type("once", &RpbBucketProps::default().with_write_once(true))
+        .bucket_type("strong", &RpbBucketProps::default().with_consistent(true));
+    let (_node, riak) = start_and_connect(node).await;
+    for (bucket_type, cause) in [("once", "with `write_once`"), ("strong", "strongly consistent")] {
+        let users = riak.typed::<User>().of_type(bucket_type);
+        users.save_blindly(&user("ada", 36)).await.unwrap();
+        let count = |query| riak.map_reduce_over(Inputs::query(query)).reduce_count_inputs().all::<u32>();
+        for text in [
+            users.by_age(36).await.unwrap_err().to_string(),
+            users.by_age(..).keys().all().await.unwrap_err().to_string(),
+            users.by_age(..).page(5).await.unwrap_err().to_string(),
+            count(users.by_age(36)).await.unwrap_err().to_string(),
+            count(users.by_age(18..)).await.unwrap_err().to_string(),
+        ] {
+            assert!(text.contains(&format!("`age_int` in {bucket_type}/users")) && text.contains(cause), "{text}");
+        }
+        assert_eq!(users.all().await.unwrap(), [user("ada", 36)]);
+        assert_eq!(users.by_key("bob").await.unwrap(), []);
+    }
+}
+
+#[tokio::test]
+async fn get_many_takes_its_keys_as_it_needs_them() {
+    let riak = connect().await;
+    save_users(&riak, 1..=3).await;
+    let mut found = riak.typed::<User>().get_many((1_u64..).map(|number| format!("u{number:03}")));
+    assert_eq!(found.next().await.unwrap().unwrap().age, 1);
 }
 
 /// The query reads at most 64 objects ahead.

@@ -4,6 +4,7 @@ mod encodings;
 mod flattened_fields;
 mod index_and_meta;
 mod indexes;
+mod line_breaks;
 mod lost_updates;
 mod model;
 mod nested_types;

@@ -282,19 +282,19 @@ fn check_round_trip_finds_changed_values() {
         weight: f64,
         #[serde(skip)]
         #[riak(index)]
-        days: Vec<i64>,
+        days: std::collections::BTreeSet<i64>,
         #[serde(skip)]
         #[riak(vclock)]
         clock: Option<VClock>,
     }
 
-    let sample =
-        |days: &[i64]| Sample { name: "a".into(), weight: f64::NAN, days: days.into(), clock: VClock::from_bytes("x") };
+    let sample = |days: &[i64]| Sample {
+        name: "a".into(),
+        weight: f64::NAN,
+        days: days.iter().copied().collect(),
+        clock: VClock::from_bytes("x"),
+    };
     check_round_trip([sample(&[]), sample(&[-5, 9, 10])]).unwrap();
-    for unordered in [[10, 9], [9, 9]] {
-        let fault = check_round_trip([sample(&unordered)]).unwrap_err().to_string();
-        assert!(fault.contains(" would be read as Sample { "), "{fault}");
-    }
     let fault = check_round_trip([Rating { average: f32::NAN, ..rating(0.0) }]).unwrap_err();
     assert_eq!(fault.field.unwrap(), "average");
 }

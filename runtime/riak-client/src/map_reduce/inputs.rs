@@ -199,7 +199,7 @@ impl Inputs {
             max_results: Some(if is_single_term { 1 } else { LISTING_PAGE_SIZE }),
             ..RpbIndexReq::new(bucket.clone(), index.as_str(), IndexQueryType::Range)
         };
-        let mut entries = Riak::over(riak.carrier()).index_pages(request).entries();
+        let mut entries = riak.through(riak.carrier()).index_pages(request).entries();
         if is_single_term {
             // No key can repeat. The first entry only shows that the bucket type is indexed.
             entries.next().await.transpose()?;

@@ -98,9 +98,18 @@ impl<C: Call> Riak<C> {
     ///
     /// An overloaded Riak drops the results of a reduce phase that it cannot pass on, without an error. So a map or link
     /// phase after a reduce phase is refused. A second reduce phase is sent, but has the same risk: let the job end with
-    /// the first one, and do the rest in the program.
+    /// the first one, and do the rest in the program. If you need two, run few jobs at a time, such as 16 on a single node,
+    /// or raise `worker_limit` from 50 with `{riak_pipe, [{worker_limit, 1000}]}` in each node's `advanced.config`.
     ///
-    /// A job reads all objects in its inputs, so use it for reports, not while a user waits.
+    /// Results must be UTF-8, because Riak returns them as JSON: read pictures or CBOR with a query. In a bucket type, a
+    /// job also fails if a reduce phase returns the keys of objects, as `reduce_sort` does if it is the only phase. To get
+    /// the keys, run the job without phases, and read `(String, String, Option<String>, String)`.
+    ///
+    /// A job reads all objects in its inputs, so use it for reports, not while a user waits. Dropping the results stops
+    /// the job.
+    ///
+    /// [`Riak::map_reduce`] sends a job that is already JSON or an Erlang term, such as one with JavaScript for Riak before
+    /// 3.0. It adds no time limit and no checks.
     pub fn map_reduce_over(&self, inputs: Inputs) -> MapReduce<'_, C> {
         MapReduce { riak: self, inputs, phases: Vec::new(), timeout: None, fault: None }
     }

@@ -17,6 +17,7 @@ use serde_json::{Value, json};
 
 use super::erlang_text;
 use crate::riak_kv::RpbMapRedResp;
+use crate::typed::without_quoted_value;
 
 /// The results of a job's last phase, as they arrive: see [`MapReduce::stream`](crate::MapReduce::stream).
 ///
@@ -144,13 +145,13 @@ fn convert_result<T: DeserializeOwned>(phase: usize, value: &Value) -> Result<T,
     Err(MapReduceError::Result { phase, value: value.to_string(), reason })
 }
 
-/// Returns the part of an error of `serde` that is about the type `T`, because the other parts quote the value.
+/// Returns why a result is not a `T`, from the text of `serde`'s error.
 fn reason_without_value<T>(error: &str) -> String {
-    match error.rsplit_once(", expected ") {
-        Some((_, expected)) => format!("expected {expected}"),
-        None if error.starts_with("missing field") => error.to_owned(),
-        None => format!("expected a `{}`", std::any::type_name::<T>()),
+    if error.starts_with("missing field `") {
+        return error.to_owned();
     }
+    // The `Deserialize` impl of any type can quote its input, in any words.
+    without_quoted_value(error).unwrap_or_else(|| format!("expected a `{}`", std::any::type_name::<T>()))
 }
 
 /// Why a job of map-reduce has failed.

@@ -8,7 +8,7 @@
 use riak_runtime::client::{Call, CallError, Excerpt, NotSent, ServerErrorKind};
 
 use super::{BucketCheck, Fetched, Location, Objects, Resolve, TypeKind, backoff, internal};
-use crate::riak_kv::{RpbContent, RpbGetReq, RpbPutReq};
+use crate::riak_kv::{RpbContent, RpbPutReq};
 
 /// The result of a change.
 pub(crate) struct Changed<R> {
@@ -88,7 +88,7 @@ impl<C: Call> Objects<'_, C> {
         change: impl Fn(Option<RpbContent>) -> Result<Option<RpbContent>, E>,
     ) -> Result<Option<RpbContent>, E> {
         let change = move |found: Fetched| Ok(Changed { content: change(found.resolve(resolve).0)?, result: () });
-        self.update_fetched(location, None, check_for(resolve), change).await.map(|changed| changed.content)
+        self.update_fetched(location, check_for(resolve), change).await.map(|changed| changed.content)
     }
 
     /// Does the same as [`Objects::update`] with a change that also has a result. Returns the result of its last run.
@@ -121,20 +121,18 @@ impl<C: Call> Objects<'_, C> {
             let (content, result) = change(found.resolve(resolve).0);
             Ok(Changed { content, result })
         };
-        self.update_fetched(location, None, check_for(resolve), change).await.map(|changed| changed.result)
+        self.update_fetched(location, check_for(resolve), change).await.map(|changed| changed.result)
     }
 
-    /// Makes the rounds of an update, and passes each read to `change`. With `head`, the values are empty.
+    /// Makes the rounds of an update, and passes each read to `change`.
     pub(crate) async fn update_fetched<R, E: From<CallError>>(
         self,
         location: &Location,
-        head: Option<bool>,
         check: BucketCheck,
         change: impl Fn(Fetched) -> Result<Changed<R>, E>,
     ) -> Result<Changed<R>, E> {
         let lock = self.riak.lock_key(location).await?;
-        let get = || RpbGetReq { head, ..location.get() };
-        let (mut found, kind) = lock.reader().objects().fetch_and_check(get(), location, check).await?;
+        let (mut found, kind) = lock.reader().objects().fetch_and_check(location.get(), location, check).await?;
         let (mut pauses, mut conflicts) = (backoff::pauses(), 0);
         loop {
             internal::check_contents(found.contents()).map_err(CallError::from)?;
@@ -156,7 +154,7 @@ impl<C: Call> Objects<'_, C> {
                 Some(_) => return Err(out_of_time(location, conflicts).into()),
                 None => return Err(out_of_rounds(location, conflicts, conflict).into()),
             }
-            found = match lock.reader().objects().fetch_or_fail(get()).await {
+            found = match lock.reader().objects().fetch_or_fail(location.get()).await {
                 Err(error) if lock.limit.is_cause_of(&error) => return Err(out_of_time(location, conflicts).into()),
                 read => read?,
             };

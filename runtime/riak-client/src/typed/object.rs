@@ -3,13 +3,14 @@
 //! Invariant: a writer replaces only the indexes and metadata that the type declares.
 
 use std::cell::OnceCell;
+use std::collections::BTreeSet;
 use std::ops::Deref;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use riak_runtime::Blob;
 
 use super::format::{self, Format};
-use super::term::{RiakTerm, Terms, check_term, read_key};
+use super::term::{RiakTerm, Terms, UnorderedTerms, check_term, has_binary_terms, read_key};
 use super::{MergeRule, Typed, ValueFault};
 use crate::riak::RpbPair;
 use crate::riak_kv::RpbContent;
@@ -89,6 +90,8 @@ pub(super) enum Purpose<'w> {
     Replace { siblings: &'w [&'w RpbContent], dropped_fields: &'static [&'static str] },
     /// Its terms are compared, for example with the range of a query. The value is not encoded, because the format may only be able to read.
     Terms,
+    /// The check for line breaks collects the names of the indexes whose terms are bytes. The value is not encoded.
+    BinaryIndexes(&'w mut Vec<Blob>),
     /// A test collects the faults of terms that cannot be read back. A save need not parse its terms.
     Check(&'w mut Vec<ValueFault>),
 }
@@ -100,7 +103,7 @@ impl ObjectWriter<'_> {
     ///
     /// Fails if the format cannot represent the value, or if the undeclared fields of the stored value cannot be kept.
     pub fn value<F: Format<T>, T>(&mut self, value: &T) -> Result<(), ValueFault> {
-        if matches!(self.purpose, Purpose::Terms) {
+        if matches!(self.purpose, Purpose::Terms | Purpose::BinaryIndexes(_)) {
             return Ok(());
         }
         let mut bytes = F::encode(value)?;
@@ -117,6 +120,9 @@ impl ObjectWriter<'_> {
     /// Writes the terms of an index, in place of its present terms. `name` is given without the suffix `_int` or
     /// `_bin`.
     pub fn index<T: Terms>(&mut self, name: &str, terms: &T) {
+        if let Purpose::BinaryIndexes(names) = &mut self.purpose {
+            return names.extend(has_binary_terms::<T::Term>().then(|| T::Term::KIND.index(name)));
+        }
         self.check_terms(name, terms);
         replace_terms(&mut self.content.indexes, T::Term::KIND.index(name), terms);
     }
@@ -141,7 +147,7 @@ impl ObjectWriter<'_> {
 /// Reports whether two names refer to the same index or metadata. Riak ignores the letter case of index names, and HTTP
 /// ignores that of metadata names. Metadata that was written through HTTP also has the name of its header,
 /// `X-Riak-Meta-Source` for `source`.
-fn is_same_name(left: &Blob, right: &Blob) -> bool {
+pub(super) fn is_same_name(left: &Blob, right: &Blob) -> bool {
     if left == right {
         return true;
     }
@@ -246,7 +252,7 @@ impl ObjectReader<'_> {
     /// # Errors
     ///
     /// Fails if the terms are of another type.
-    pub fn index<T: Terms>(&self, name: &str, field: &str) -> Result<T, ValueFault> {
+    pub fn index<T: UnorderedTerms>(&self, name: &str, field: &str) -> Result<T, ValueFault> {
         read_terms(&self.content.indexes, &T::Term::KIND.index(name), field)
     }
 
@@ -267,10 +273,14 @@ impl ObjectReader<'_> {
     /// Fails if the terms or the metadata that it reads are of another type.
     pub fn index_or_meta<T: Terms>(&self, index: &str, meta: &str, field: &str) -> Result<T, ValueFault> {
         let index = T::Term::KIND.index(index);
-        if self.content.indexes.iter().any(|pair| is_same_name(&pair.key, &index)) {
-            read_terms(&self.content.indexes, &index, field)
-        } else {
+        let in_index: BTreeSet<_> = stored_terms(self.content, &index).collect();
+        let meta_name = meta.into();
+        let in_meta = self.content.usermeta.iter().filter(|pair| is_same_name(&pair.key, &meta_name));
+        // If both have the same values, the metadata also has the order and the duplicates of a `Vec`.
+        if in_index.is_empty() || in_index == in_meta.filter_map(|pair| pair.value.as_ref()).collect() {
             self.meta(meta, field)
+        } else {
+            read_terms(&self.content.indexes, &index, field)
         }
     }
 

@@ -59,16 +59,17 @@ use crate::riak_kv::RpbIndexReq;
 /// - **An object changes during the query.** It is returned with its current value, or left out if it was deleted or has
 ///   left the range. If it moves within the range, Riak can list it twice or not at all. So to change the indexed member,
 ///   first collect all keys.
-/// - **An object has siblings**, for example with the ages 20 and 36. It is returned once if the merged object is in the
-///   range. A stream has it at the place of the first sibling, 20, even if the merged age is 36. A [page](Self::page)
-///   has it at the place of the merged age.
+/// - **An object has siblings**, for example with the ages 20 and 36. Without a merge, it is one
+///   [error](ObjectError::Siblings). Otherwise, it is returned once if the merged object is in the range. A stream has it at
+///   the place of the first sibling, 20, even if the merged age is 36. A [page](Self::page) has it at the place of the
+///   merged age.
 /// - **A merge computes a term that no sibling has**, such as a sum. Riak indexes only what is stored, so that term finds
 ///   the object only after its next update.
 /// - **Another program writes an object without its terms.** Riak lists the object only after its next update.
 ///
 /// Awaiting a query returns all objects in a `Vec`, or the first error. [`stream`](Self::stream) goes on after an object
 /// that is not a `T`. A query of an index fails in a bucket type with `write_once` or strong consistency, because Riak
-/// does not index its objects.
+/// does not index its objects: see [`Riak::index_pages`](crate::Riak::index_pages).
 ///
 /// ```no_run
 /// # use riak_client::{ObjectError, RiakObject};

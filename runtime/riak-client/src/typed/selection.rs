@@ -70,15 +70,8 @@ impl<T: RiakObject, C: Clone> Selection<T, C> {
         if self.was_returned(&candidate) {
             return Ok(None);
         }
-        let Some(object) = self.objects.object_in(candidate.key, &read.response)? else {
-            // The object is deleted.
-            return Ok(None);
-        };
-        // Riak has listed the object, but it may have changed since then, or be listed only for a sibling that has lost
-        // the merge. For example, `by_age(..25)` meets Ada's entry 20, but Ada is 36.
-        if matches!(candidate.compare(&self.objects, &object)?, Match::OutOfRange) {
-            return Ok(None);
-        }
+        // An error takes the place of the object, so it is returned once, too.
+        let Some(result) = self.object_in_range(&candidate, read).transpose() else { return Ok(None) };
 
         // The read has returned the terms of all siblings, so it shows whether the query will meet this object again,
         // provided that the object has not changed since Riak listed it.
@@ -86,7 +79,16 @@ impl<T: RiakObject, C: Clone> Selection<T, C> {
         if has_further_entries && self.keys == Keys::MayRepeat {
             self.returned_keys.insert(candidate.key.clone());
         }
-        Ok(Some(object))
+        result.map(Some)
+    }
+
+    /// Returns the object of a read; `None` if it is deleted, or not in the range.
+    fn object_in_range(&self, candidate: &Candidate<'_>, read: &Read) -> Result<Option<T>, ObjectError> {
+        let Some(object) = self.objects.object_in(candidate.key, &read.response)? else { return Ok(None) };
+        // Riak has listed the object, but it may have changed since then, or be listed only for a sibling that has lost
+        // the merge. For example, `by_age(..25)` meets Ada's entry 20, but Ada is 36.
+        let is_in_range = !matches!(candidate.compare(&self.objects, &object)?, Match::OutOfRange);
+        Ok(is_in_range.then_some(object))
     }
 
     /// Reports whether the object was returned at another entry, by this stream or page or by an earlier page.

@@ -13,7 +13,7 @@
 //! Waiting for the entry 36 could lose Ada: if her newer sibling was written after Riak made its list, that entry never
 //! comes.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
 use riak_runtime::Blob;
 
@@ -32,11 +32,19 @@ pub(super) struct TermSelection<T, C> {
     /// For each returned object with siblings or further entries, by its key, the term of its first result. Other objects
     /// are not remembered, because the query does not meet them again.
     first_results: HashMap<Blob, Blob>,
+    /// The keys of the objects whose error was returned.
+    failed_keys: HashSet<Blob>,
 }
 
 impl<T: RiakObject, C: Clone> TermSelection<T, C> {
     pub(super) fn new(objects: &Typed<T, C>, range: &IndexRange, earlier_pages: EarlierPages) -> Self {
-        Self { objects: objects.clone(), range: range.clone(), earlier_pages, first_results: HashMap::new() }
+        Self {
+            objects: objects.clone(),
+            range: range.clone(),
+            earlier_pages,
+            first_results: HashMap::new(),
+            failed_keys: HashSet::new(),
+        }
     }
 
     /// Returns the result for an entry and the read of its object, if there is one. The reads have to come in the order of
@@ -44,7 +52,16 @@ impl<T: RiakObject, C: Clone> TermSelection<T, C> {
     pub(super) fn select<I: RiakTerm>(&mut self, read: &Read) -> Result<Option<(I, T)>, ObjectError> {
         self.earlier_pages.record_if_first(&read.entry);
         let candidate = Candidate::new(&self.range, read);
-        let Some(object) = self.objects.object_in(candidate.key, &read.response)? else { return Ok(None) };
+        let object = match self.objects.object_in(candidate.key, &read.response) {
+            Ok(Some(object)) => object,
+            Ok(None) => return Ok(None),
+            // The error is about the object, and not about one of its terms, so it is returned once.
+            Err(error) => {
+                let is_on_earlier_page = self.earlier_pages.have_returned(&self.objects, &self.range, &candidate);
+                let is_first = !is_on_earlier_page && self.failed_keys.insert(candidate.key.clone());
+                return if is_first { Err(error) } else { Ok(None) };
+            }
+        };
         let comparison = candidate.compare(&self.objects, &object)?;
         let Some(term) = self.term_of_result(&candidate, comparison) else { return Ok(None) };
         if candidate.has_siblings() || candidate.terms_of_other_entries().next().is_some() {

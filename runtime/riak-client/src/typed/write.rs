@@ -8,6 +8,7 @@ use std::iter;
 use riak_runtime::Blob;
 use riak_runtime::client::{Call, CallError, ServerErrorKind};
 
+use super::line_breaks::check_line_breaks;
 use super::object::{Purpose, Read};
 use super::replace::content_replacing;
 use super::{IntoTerm, MergeRule, ObjectError, ObjectWriter, RiakObject, RiakTerm, Typed, ValueFault};
@@ -26,14 +27,26 @@ impl<T: RiakObject, C> Typed<T, C> {
         },
     };
 
-    /// Returns the content to store in place of `stored`, and the object as it will be read back.
-    fn encode(&self, object: &T, stored: &[RpbContent]) -> Result<(RpbContent, T), ObjectError> {
+    /// Returns the content to store in place of `stored`.
+    fn encode(&self, object: &T, stored: &[RpbContent]) -> Result<RpbContent, ObjectError> {
         let key = object.key().to_term();
         let content = content_replacing(object, stored, self.undeclared_fields).map_err(|fault| {
             self.bucket.fault(&key, newest_value(stored).and_then(|newest| newest.content_type.as_ref()), fault)
         })?;
-        let read_back = self.decode_as_stored(&key, &content)?;
-        Ok((content, read_back))
+        self.check_content(object, &key, &content, stored)?;
+        Ok(content)
+    }
+
+    /// Fails unless `content`, which `object` has written, may be stored in place of `stored`.
+    fn check_content(
+        &self,
+        object: &T,
+        key: &Blob,
+        content: &RpbContent,
+        stored: &[RpbContent],
+    ) -> Result<(), ObjectError> {
+        check_line_breaks(object, content, stored).map_err(|fault| self.bucket.fault(key, None, fault))?;
+        self.decode_as_stored(key, content).map(drop)
     }
 
     fn write(&self, object: &T, content: &mut RpbContent) -> Result<(), ObjectError> {
@@ -54,7 +67,7 @@ impl<T: RiakObject, C> Typed<T, C> {
                           new key, and if that succeeds, delete the old key";
             return Err(self.bucket.fault(location.key(), None, ValueFault::new(reason)));
         }
-        Ok(self.encode(object, found.contents())?.0)
+        self.encode(object, found.contents())
     }
 }
 
@@ -83,7 +96,7 @@ impl<T: RiakObject, C: Call> Typed<T, C> {
     pub async fn save(&self, object: &T) -> Result<(), ObjectError> {
         let (objects, location) = (self.bucket.riak.objects(), self.bucket.location_of(object.key().to_term()));
         if let Some(clock) = object.vclock().filter(|clock| clock.may_belong_to(&location)) {
-            let (content, _) = match clock.siblings() {
+            let content = match clock.siblings() {
                 Some(stored) => self.encode(object, stored)?,
                 None => self.encode(object, objects.fetch_or_fail(location.get()).await?.contents())?,
             };
@@ -95,7 +108,7 @@ impl<T: RiakObject, C: Call> Typed<T, C> {
         };
         let change =
             |found| Ok(Changed { content: Some(self.encode_over(location.key(), object, &found)?), result: () });
-        objects.update_fetched(&location, None, check, change).await.map(drop)
+        objects.update_fetched(&location, check, change).await.map(drop)
     }
 
     /// Returns the content with which a `save` without a clock replaces what its read has found.
@@ -105,11 +118,13 @@ impl<T: RiakObject, C: Call> Typed<T, C> {
             && let Some(older) = self.merge(key, found.contents(), found.vclock())?
         {
             // `T` need not be `Clone`, so the copy to merge into is read back.
-            let (_, mut merged) = self.encode(object, &[])?;
+            let mut copy = RpbContent::default();
+            self.write(object, &mut copy)?;
+            let mut merged = self.decode_as_stored(key, &copy)?;
             merge(&mut merged, older);
-            return Ok(self.encode(&merged, found.contents())?.0);
+            return self.encode(&merged, found.contents());
         }
-        Ok(self.encode(object, found.contents())?.0)
+        self.encode(object, found.contents())
     }
 
     /// Stores an object in a single call, without a read: as a sibling of the present object, or in its place if the
@@ -134,7 +149,7 @@ impl<T: RiakObject, C: Call> Typed<T, C> {
             ..RpbPutReq::default()
         };
         self.write(object, &mut request.content)?;
-        self.decode_as_stored(&key, &request.content)?;
+        self.check_content(object, &key, &request.content, &[])?;
         Ok(self.bucket.riak.objects().put(&request).await?)
     }
 
@@ -149,7 +164,7 @@ impl<T: RiakObject, C: Call> Typed<T, C> {
     /// [`ServerErrorKind::Conflict`]), if a call fails, if the [bucket is refused](Typed), and if the value cannot be
     /// written or could not be read again.
     pub async fn create(&self, object: &T) -> Result<(), ObjectError> {
-        let (content, _) = self.encode(object, &[])?;
+        let content = self.encode(object, &[])?;
         let location = self.bucket.location_of(object.key().to_term());
         match self.bucket.riak.objects().check_and_create(&location, content, Self::BUCKET_CHECK).await {
             Err(error) if error.is(ServerErrorKind::ConditionFailed) && is_conflict(&error) => {
@@ -358,7 +373,7 @@ impl<T: RiakObject, C: Call> Typed<T, C> {
             object.forget_read();
             Ok(Changed { content, result: Updated { object, result } })
         };
-        let changed = self.bucket.riak.objects().update_fetched(location, None, Self::BUCKET_CHECK, round).await;
+        let changed = self.bucket.riak.objects().update_fetched(location, Self::BUCKET_CHECK, round).await;
         changed.map(|changed| changed.result).map_err(|ChangeError(error)| error)
     }
 
@@ -419,7 +434,7 @@ impl<T: RiakObject, C: Call> Typed<T, C> {
             Ok(Changed { content, result: Some(merged) })
         };
         // Only a bucket that keeps siblings returns any, so the bucket needs no check.
-        let changed = self.bucket.riak.objects().update_fetched(location, None, BucketCheck::LastWriteMayWin, round);
+        let changed = self.bucket.riak.objects().update_fetched(location, BucketCheck::LastWriteMayWin, round);
         changed.await.map(|changed| changed.result)
     }
 

@@ -53,7 +53,7 @@ async fn stored(riak: &Riak) -> RpbContent {
 }
 
 #[tokio::test]
-async fn an_update_writes_the_value_and_the_declared_metadata_from_the_type() {
+async fn an_update_keeps_an_unchanged_value_and_writes_the_declared_metadata_from_the_type() {
     user_type!(User { #[riak(meta)] source: String, phone: Option<String> });
     let riak = connect().await;
     let original = RpbContent {
@@ -64,7 +64,7 @@ async fn an_update_writes_the_value_and_the_declared_metadata_from_the_type() {
     };
     store(&riak, original).await;
     riak.typed::<User>().update("ada", |_| ()).await.unwrap();
-    let expected = json(r#"{"source":"web","phone":null}"#, &[]);
+    let expected = json(r#"{"age": 36, "source": "web"}"#, &[]);
     assert_eq!(stored(&riak).await, RpbContent { usermeta: pairs(&[("source", "web")]), ..expected });
 }
 
@@ -199,8 +199,7 @@ async fn indexes_metadata_and_links_that_the_type_does_not_declare() {
     let (with_clock, without_clock) = (riak.typed::<WithClock>(), riak.typed::<WithoutClock>());
     store(&riak, original.clone()).await;
     with_clock.save(&with_clock.get("ada").await.unwrap().unwrap()).await.unwrap();
-    assert_eq!(stored(&riak).await, json("{}", &[]));
-    store(&riak, original.clone()).await;
+    assert_eq!(stored(&riak).await, original);
     without_clock.save_blindly(&WithoutClock { name: "ada".into() }).await.unwrap();
     assert_eq!(stored(&riak).await, json("{}", &[]));
 

@@ -1,10 +1,10 @@
 //! Typed index queries.
 
-use riak_client::riak::{RpbBucketProps, RpbPair};
+use riak_client::riak::{RpbBucketProps, RpbGetBucketReq, RpbPair};
 use riak_client::riak_kv::{RpbContent, RpbGetReq, RpbGetResp, RpbIndexReq, RpbIndexResp};
 use riak_client::riak_services::{RiakKvIndexAnswer, RiakKvServer, RiakKvService};
 use riak_client::typed::Matches;
-use riak_client::{Blob, Inputs, Location, Riak, RiakObject};
+use riak_client::{Blob, Coded, Inputs, Location, Riak, RiakObject};
 use riak_runtime::server::Failure;
 use riak_testkit::Node;
 use serde::{Deserialize, Serialize};
@@ -228,6 +228,17 @@ async fn a_query_fails_in_a_bucket_type_that_riak_does_not_index() {
         assert_eq!(users.all().await.unwrap(), [user("ada", 36)]);
         assert_eq!(users.by_key("bob").await.unwrap(), []);
     }
+}
+
+#[tokio::test]
+async fn without_the_properties_of_its_bucket_type_only_a_query_without_results_fails() {
+    let (node, riak) = start_and_connect(Node::builder().bucket_type("siblings", &RpbBucketProps::default())).await;
+    let users = riak.typed::<User>();
+    users.save_blindly(&user("ada", 36)).await.unwrap();
+    node.fail_next(RpbGetBucketReq::CODE, "Permission denied: User 'app' does not have 'riak_core.get_bucket'", 1);
+    assert_eq!(users.by_age(36).await.unwrap(), [user("ada", 36)]);
+    let error = users.by_age(37).await.unwrap_err().to_string();
+    assert!(error.contains("could not check") && error.contains("riak_core.get_bucket"), "{error}");
 }
 
 #[tokio::test]

@@ -48,7 +48,7 @@
 //! # Features
 //!
 //! - `protoc` (off by default): reads schemas with an installed `protoc` if [`Config::protoc`] is set.
-
+#![doc = include_str!("rare_cases.md")]
 #![forbid(unsafe_code)]
 
 mod boxes;

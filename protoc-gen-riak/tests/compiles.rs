@@ -461,7 +461,7 @@ fn a_missing_feature_is_explained_with_the_setting() {
     }
 }
 
-/// Tests the two runs of `protoc` in "Riak's own files" of `docs/generating.md`.
+/// Tests the two runs of `protoc` in `src/rare_cases.md`.
 #[test]
 fn compiles_with_an_import_of_the_overlay_beside_an_older_release() {
     let scratch = Scratch::new(&Setup { name: "two-runs", ..Setup::PLAIN });
@@ -482,7 +482,7 @@ fn compiles_with_an_import_of_the_overlay_beside_an_older_release() {
     scratch.check(&[]).unwrap_or_else(|error| panic!("{error}"));
 }
 
-/// Tests the lines of "Types of other crates" in `docs/generating.md`.
+/// Tests the example of `Config::extern_path`.
 #[test]
 fn compiles_with_a_shared_timestamp_and_a_derived_type() {
     let scratch = Scratch::new(&Setup { name: "shared", runtime_features: &["derive"], ..Setup::PLAIN });
@@ -507,7 +507,7 @@ fn compiles_with_a_shared_timestamp_and_a_derived_type() {
     scratch.check(&[]).unwrap_or_else(|error| panic!("{error}"));
 }
 
-/// Tests the paragraph on `UuidRef` in `docs/generating.md`.
+/// Tests the paragraph on `UuidRef` in the documentation of `Config::extern_path`.
 #[test]
 fn an_alias_as_borrowed_form_needs_another_field_that_borrows() {
     const ALIAS: &str = "

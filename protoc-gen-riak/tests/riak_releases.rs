@@ -163,7 +163,7 @@ fn an_error_in_an_imported_overlay_names_the_way_with_two_runs() {
     }
 }
 
-/// Tests a paragraph of "Riak's own files" in `docs/generating.md`. `compiles.rs` compiles such code.
+/// Tests a paragraph of "Riak's files with `protoc`" in `src/rare_cases.md`. `compiles.rs` compiles such code.
 #[test]
 fn two_runs_of_protoc_let_a_schema_import_the_overlay() {
     let (release, _) = run(protoc, &old_release().schemas(), OVERLAY);
@@ -258,7 +258,7 @@ fn the_overlay_is_not_advised_if_a_declared_service_uses_one_of_riaks_requests()
     }
 }
 
-/// Tests a sentence of "Message codes" in `docs/generated-code.md`.
+/// Tests a sentence of "Services and message codes" in `docs/generated-code.md`.
 #[test]
 fn the_codes_of_imported_files_stay_in_riak_client() {
     let table = codes_path();

@@ -172,7 +172,7 @@ fn a_bytes_rule_for_a_message_of_another_crate_causes_a_warning() {
     assert_eq!(warnings(".types.Login.none=vec").len(), 1);
 }
 
-/// Tests a sentence of "Riak's own files" in `docs/generating.md`.
+/// Tests a sentence of "Riak's files with `protoc`" in `src/rare_cases.md`.
 #[test]
 fn the_plugin_applies_an_edited_overlay_that_is_passed_like_a_schema() {
     let text = fs::read_to_string(riak_schemas().dir.join("riak_services.proto")).unwrap();

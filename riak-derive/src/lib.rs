@@ -73,6 +73,7 @@ use crate::names::{hide_lifetimes_from_lints, with_path, without_lints_if_deprec
 use crate::reserved_names::with_raw_names;
 
 #[doc = include_str!("docs.md")]
+#[doc = include_str!("from_prost.md")]
 #[proc_macro_derive(RiakMessage, attributes(riak))]
 pub fn riak_message(input: proc_macro::TokenStream) -> proc_macro::TokenStream {
     let impls = |input: &DeriveInput| derive(input, cfg!(feature = "schema"), cfg!(feature = "json"));

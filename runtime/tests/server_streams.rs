@@ -204,7 +204,7 @@ async fn a_stream_is_dropped_when_its_client_resets_the_connection() {
     }
 }
 
-/// How `docs/server.md` lets workers wait for a job.
+/// How `docs/your-own-protocol.md` lets workers wait for a job.
 #[cfg(feature = "client")]
 #[tokio::test]
 async fn a_stream_that_is_abandoned_before_its_first_response_frees_its_connection() {

@@ -19,7 +19,7 @@ const PROGRAMS: [[&str; 3]; 6] = [
     ["../../docs/extending-riak.md", "async fn main", "extending.rs"],
     ["../../docs/extending-riak.md", "With::new", "extending_deadline.rs"],
     ["../../docs/extending-riak.md", "with_service", "extending_test.rs"],
-    ["../../docs/server.md", "struct Forward", "proxy.rs"],
+    ["../../runtime/riak-client/src/server.md", "struct Forward", "proxy.rs"],
     ["../../docs/your-own-protocol.md", "ThermostatService", "thermostat_generated.rs"],
     ["../../docs/your-own-protocol.md", "derive(", "thermostat_derived.rs"],
 ];
@@ -66,16 +66,16 @@ fn readme(out: &Path) -> Result<(), Box<dyn std::error::Error>> {
     Ok(())
 }
 
-/// Does what the build script of `docs/without-riak-client.md` does, and copies the programs of that page.
+/// Generates Riak's messages with setters, and copies the programs that call Riak without `riak-client`.
 fn without_client(out: &Path) -> Result<(), Box<dyn std::error::Error>> {
-    let block = |part| code_block("../../docs/without-riak-client.md", "rust", part);
-    block(r#"Config::new().setters(true).compile(&["riak_services.proto"], &["."])?;"#)?;
+    let block = |part| code_block("../../docs/generated-code.md", "rust", part);
+    let frames = code_block("../../runtime/README.md", "rust", "RpbListKeysReq")?;
     protoc_gen_riak::Config::new().setters(true).out_dir(out).compile(&["riak_services.proto"], &["."])?;
 
     let calls = block("RpbPutReq")?;
     let connects = calls.lines().find(|line| line.contains("Connection::connect")).ok_or("no line connects")?;
     let with_pool = calls.replace(connects, &block("Pool::new")?);
-    for (name, program) in [("calls", calls), ("pool", with_pool), ("frames", block("FrameReader")?)] {
+    for (name, program) in [("calls", calls), ("pool", with_pool), ("frames", frames)] {
         // The programs share the module `generated`, so that it is compiled once.
         let (_, program) = program.split_once("\n}\n").ok_or("the program does not begin with a module")?;
         fs::write(out.join(format!("{name}_program.rs")), for_test(program))?;
@@ -86,7 +86,7 @@ fn without_client(out: &Path) -> Result<(), Box<dyn std::error::Error>> {
 /// Copies the two statements that give a generated client `Checked`, each as an expression that returns the client.
 fn checked_clients(out: &Path) -> Result<(), Box<dyn std::error::Error>> {
     for [page, file] in [
-        ["../../docs/without-riak-client.md", "checked_connection.rs"],
+        ["../../docs/generated-code.md", "checked_connection.rs"],
         ["../../docs/extending-riak.md", "checked_carrier.rs"],
     ] {
         let statement = code_block(page, "rust", "Checked::new")?.replace(r#""127.0.0.1:8087""#, "node.addr()");

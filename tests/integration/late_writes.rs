@@ -1,5 +1,5 @@
 //! A write that has timed out at a frozen node is applied when the node continues, after the writes that followed it.
-//! These are the losses and the remedies that `docs/operating.md` and `docs/client.md` name for a late write.
+//! These are the losses and the remedies that `docs/consistency.md` names for a late write.
 
 use std::fmt::Debug;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -233,9 +233,9 @@ async fn a_late_assignment_replaces_a_later_value_of_a_register() {
     assert_eq!(healthy.get().await.unwrap().unwrap().status, LATE);
 }
 
-// The remaining tests use this copy of the recipe "Keeping the newest object" in `docs/client.md`.
+// The remaining tests use this copy of the recipe "Keeping the newest object" in `docs/consistency.md`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, RiakObject)]
-#[riak(bucket = "parcels", bucket_type = "accounts", merge)]
+#[riak(bucket = "parcels", bucket_type = "siblings", merge)]
 struct Parcel {
     #[riak(key)]
     id: u64,
@@ -312,7 +312,7 @@ impl Scenario {
 
 #[test]
 fn the_recipe_is_the_same_as_in_the_manual() {
-    let (_, section) = include_str!("../../docs/client.md").split_once("### Keeping the newest object").unwrap();
+    let (_, section) = include_str!("../../docs/consistency.md").split_once("### Keeping the newest object").unwrap();
     let type_and_merge = &section[section.find("#[derive(").unwrap()..section.find("async fn").unwrap()];
     let this_file = include_str!("late_writes.rs");
     assert!(this_file.contains(type_and_merge), "this file lacks:\n{type_and_merge}");

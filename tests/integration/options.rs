@@ -1,4 +1,4 @@
-//! The tables in `docs/options.md` list exactly the options that are parsed, except deprecated ones.
+//! The tables in `docs/options.md` and in the documentation of `config` list exactly the options that are parsed.
 
 use riak_client::PARAMETERS;
 
@@ -8,9 +8,12 @@ fn the_page_lists_all_options() {
         let riak_client::config::Parameter { name, unit, default, help, .. } = option;
         format!("| `{name}` | {unit} | {default} | {help} |")
     };
-    let expected: Vec<String> =
-        PARAMETERS.iter().filter(|option| !option.help.starts_with("deprecated")).map(row).collect();
-    let page = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/options.md")).unwrap();
-    let listed: Vec<&str> = page.lines().filter(|line| line.starts_with("| `")).collect();
+    let expected: Vec<String> = PARAMETERS.iter().map(row).collect();
+    let pages = [
+        include_str!("../../docs/options.md"),
+        include_str!("../../runtime/riak-client/src/config/advanced-options.md"),
+    ];
+    let tables = pages.map(|page| page.split("\n\n").find(|block| block.starts_with("| option |")).unwrap());
+    let listed: Vec<&str> = tables.iter().flat_map(|table| table.lines().skip(2)).collect();
     assert_eq!(listed, expected, "the tables should have these rows:\n{}", expected.join("\n"));
 }

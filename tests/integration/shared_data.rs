@@ -1,5 +1,4 @@
-//! The section "Sharing data with other programs" of `docs/from-other-clients.md`, and "What an update keeps" of
-//! `docs/stored-values.md`.
+//! The sections "Sharing data with other programs" and "What a write keeps" of `docs/stored-values.md`.
 //!
 //! Each test shows what the manual warns of, and then follows its advice. Plain requests stand for the other program.
 

@@ -1,4 +1,4 @@
-//! Measures how long calls take if a node stops responding. `docs/timeouts.md` lists the times.
+//! Measures how long calls take if a node stops responding. `docs/options.md` lists the times.
 //!
 //! `cargo run -p riak-measurements --bin unresponsive_nodes` freezes in-memory nodes, and takes four minutes.
 

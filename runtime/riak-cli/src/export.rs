@@ -35,7 +35,7 @@ Examples:
 Objects that are written meanwhile may be exported or not. An object that cannot be exported, such
 as a HyperLogLog, is reported, and the exit code is then 4. After a node was frozen, has lost its data, or was
 replaced without its data, an export can succeed and still lack objects: see
-\"Incomplete listings after a freeze or a lost disk\" in copying.md.")]
+\"Repairing listings\" in operating.md.")]
 pub(crate) struct ExportArgs {
     #[command(flatten)]
     bucket: BucketArgs,

@@ -115,7 +115,7 @@ impl From<InvalidConfig> for Failure {
         Self::Usage(match error {
             InvalidConfig::UnknownParameter { name, suggestion: None } => {
                 let name = excerpt(&name);
-                format!("the URL has no option `{name}`: `riak-cli --help` shows some, and options.md all")
+                format!("the URL has no option `{name}`: `riak-cli --help` shows some, and options.md more")
             }
             error => excerpt(&error.to_string()).into_owned(),
         })

@@ -43,7 +43,7 @@ fn parse_pair(text: &str) -> Result<(String, String), String> {
     let pair = (name.trim().to_owned(), value.trim().to_owned());
     if let name @ ("precommit" | "postcommit" | "chash_keyfun" | "linkfun") = &*pair.0 {
         return Err(format!(
-            "`props` cannot set {name}: use `riak-cli call RpbSetBucketReq`, as in \"Hooks and functions\" of copying.md"
+            "`props` cannot set {name}: use `riak-cli call RpbSetBucketReq`, as in \"Hooks and functions\" of cli.md"
         ));
     }
     // Checked here, so that an invalid property is reported as an error in the arguments.

@@ -1,4 +1,4 @@
-//! Runs the commands of `docs/copying.md` that back up a bucket and restore it.
+//! Runs the commands of `docs/cli.md` that back up a bucket and restore it.
 
 use std::fs;
 use std::path::Path;
@@ -11,7 +11,7 @@ use crate::{Outcome, PROGRAM, node, riak, run};
 
 /// Returns the first block of shell commands in the manual that contains `text`.
 fn commands_with(text: &str) -> String {
-    let page = fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/copying.md")).unwrap();
+    let page = fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/cli.md")).unwrap();
     let mut blocks = page.split("```sh").skip(1).map(|rest| rest.split_once("```").unwrap().0);
     blocks.find(|block| block.contains(text)).unwrap().to_owned()
 }

@@ -100,7 +100,7 @@ async fn a_replacing_import_neither_leaves_nor_makes_a_mixed_key() {
     }
 }
 
-/// The steps of `docs/copying.md` for a key that `export` fails for.
+/// The steps of `docs/cli.md` for a key that `export` fails for.
 async fn check_one_value_is_kept(bucket_type: &str, removed: &str, kept: &str) {
     let node = node().await;
     let client = Riak::connect(node.addr()).await.unwrap();

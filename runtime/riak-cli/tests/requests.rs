@@ -241,7 +241,7 @@ async fn sync_on_write_is_sent_as_a_number_with_the_built_in_schema_and_with_tha
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_request_of_the_manual_sets_hooks_and_functions() {
-    let page = fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/copying.md")).unwrap();
+    let page = fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/cli.md")).unwrap();
     let (_, rest) = page.split_once("call RpbSetBucketReq '").unwrap();
     let (request, _) = rest.split_once('\'').unwrap();
     let node = node().await;

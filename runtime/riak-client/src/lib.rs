@@ -159,6 +159,7 @@ pub use generated::*;
 #[doc(inline)]
 pub use riak_runtime::operation::{self, Retry};
 #[cfg(feature = "server")]
+#[cfg_attr(feature = "client", doc = include_str!("server.md"))]
 pub use riak_runtime::server;
 #[cfg(feature = "tls-no-provider")]
 pub use riak_runtime::tls::{self, TlsConfig};

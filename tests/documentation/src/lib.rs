@@ -23,6 +23,9 @@ mod programs {
     #[doc = include_str!("../../../riak-derive/src/docs.md")]
     mod derived_messages {}
 
+    #[doc = include_str!("../../../riak-derive/src/from_prost.md")]
+    mod derived_from_prost {}
+
     #[doc = include_str!("../../../riak-derive/src/object.md")]
     mod derived_objects {}
 
@@ -41,11 +44,11 @@ mod programs {
     #[doc = include_str!("../../../docs/client.md")]
     mod client {}
 
+    #[doc = include_str!("../../../docs/consistency.md")]
+    mod consistency {}
+
     #[doc = include_str!("../../../docs/data-types.md")]
     mod data_types {}
-
-    #[doc = include_str!("../../../docs/derive.md")]
-    mod derive {}
 
     #[doc = include_str!("../../../docs/extending-riak.md")]
     mod extending_riak {}
@@ -59,29 +62,17 @@ mod programs {
     #[doc = include_str!("../../../docs/generating.md")]
     mod generating {}
 
-    #[doc = include_str!("../../../docs/map-reduce.md")]
-    mod map_reduce {}
-
     #[doc = include_str!("../../../docs/operating.md")]
     mod operating {}
 
     #[doc = include_str!("../../../docs/options.md")]
     mod options {}
 
-    #[doc = include_str!("../../../docs/server.md")]
-    mod server {}
-
     #[doc = include_str!("../../../docs/stored-values.md")]
     mod stored_values {}
 
     #[doc = include_str!("../../../docs/testing.md")]
     mod testing {}
-
-    #[doc = include_str!("../../../docs/upgrading.md")]
-    mod upgrading {}
-
-    #[doc = include_str!("../../../docs/without-riak-client.md")]
-    mod without_riak_client {}
 
     #[doc = include_str!("../../../docs/your-own-protocol.md")]
     mod your_own_protocol {}

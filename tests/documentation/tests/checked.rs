@@ -1,6 +1,6 @@
 //! Runs the two recipes that add `Checked` to a generated client, with other types than those of `riak-client`.
 //!
-//! The build script copies the recipes from `docs/without-riak-client.md` and `docs/extending-riak.md`.
+//! The build script copies the recipes from `docs/generated-code.md` and `docs/extending-riak.md`.
 
 use std::error::Error;
 use std::time::Duration;

@@ -24,6 +24,8 @@ fn pages() -> Vec<(PathBuf, String)> {
     let mut pages: Vec<PathBuf> = fs::read_dir(root.join("docs")).unwrap().map(|entry| entry.unwrap().path()).collect();
     pages.extend(["ARCHITECTURE.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md"].map(|name| root.join(name)));
     pages.extend(["benchmarks", "examples"].map(|folder| root.join(folder).join("README.md")));
+    let rustdoc = ["runtime/riak-client/src/config/advanced-options.md", "riak-derive/src/from_prost.md"];
+    pages.extend(rustdoc.map(|page| root.join(page)));
     let packages =
         ["", "protoc-gen-riak", "protoc-gen-riak/codegen", "riak-derive", "runtime", "runtime/riak-client", "tests"];
     pages.extend(packages.map(|package| root.join(package).join("README.md")));

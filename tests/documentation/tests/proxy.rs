@@ -1,6 +1,6 @@
-//! Tests the proxy of `docs/server.md` under load, between a client and the in-memory node.
+//! Tests the proxy of `riak_client::server` under load, between a client and the in-memory node.
 //!
-//! The build script copies the program from the page.
+//! The build script copies the program from that documentation.
 
 use std::net::SocketAddr;
 
@@ -13,7 +13,7 @@ use riak_testkit::Node;
 use tokio::net::TcpListener;
 use tokio::task::JoinSet;
 
-#[allow(dead_code, reason = "the test does not call the program's `main`")]
+#[allow(dead_code, reason = "the test does not call the program's `serve`")]
 #[allow(clippy::needless_pass_by_value, reason = "`map_err` passes errors by value")]
 mod page {
     include!(concat!(env!("OUT_DIR"), "/proxy.rs"));

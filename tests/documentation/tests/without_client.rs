@@ -1,4 +1,4 @@
-//! Runs the programs of `docs/without-riak-client.md`, which the build script copies from the page.
+//! Runs the programs of `docs/generated-code.md` and `runtime/README.md`, which the build script copies from these pages.
 
 use riak_client::riak_kv::{RpbContent, RpbPutReq};
 

@@ -4,7 +4,7 @@
 //! - A call fails because the client could otherwise return a wrong result.
 //! - A call fails because it reaches a limit of the client, such as the retry budget.
 //!
-//! `docs/operating.md` lists each case in which a result can be wrong. If a call fails, its error gives the reason.
+//! `docs/consistency.md` lists each case in which a result can be wrong. If a call fails, its error gives the reason.
 
 use std::collections::BTreeSet;
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! [`Forwarder`]: a proxy between the client under test and the cluster. Like the proxy in `docs/server.md`, it
+//! [`Forwarder`]: a proxy between the client under test and the cluster. Like the proxy of `riak_client::server`, it
 //! forwards each request through a client of its own.
 
 use std::sync::Arc;

@@ -113,7 +113,7 @@ pub(crate) enum Lifetime {
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) enum Route {
     Direct,
-    /// Through the proxy of `docs/server.md`, which has the list of nodes.
+    /// Through the proxy in the documentation of `riak_client::server`, which has the list of nodes.
     Forwarder,
     /// Through such a proxy that keeps its connection open after it has forwarded the text of a crash.
     OpenForwarder,

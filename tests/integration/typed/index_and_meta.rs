@@ -90,7 +90,6 @@ async fn an_entry_of_the_index_wins_over_the_metadata() {
     assert_eq!(photos.get(1).await.unwrap(), Some(InBoth { id: 1, source: Some("web".into()), years: vec![7] }));
 }
 
-/// The entry of `docs/upgrading.md`, and its remedy.
 #[tokio::test]
 async fn a_program_clears_the_member_only_if_it_declares_the_metadata() {
     let riak = connect().await;

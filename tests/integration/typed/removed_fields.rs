@@ -1,7 +1,9 @@
 //! The indexes and the metadata of fields that a type has lost: updates keep them, and programs remove them by name.
 
+use std::collections::BTreeSet;
+
 use riak_client::riak::RpbPair;
-use riak_client::riak_kv::RpbContent;
+use riak_client::riak_kv::{RpbContent, RpbGetReq};
 use riak_client::{Location, Newest, RiakObject};
 use serde::{Deserialize, Serialize};
 
@@ -29,6 +31,22 @@ struct Person {
     level: String,
 }
 
+#[derive(Clone, Serialize, Deserialize, RiakObject)]
+#[riak(bucket = "people", merge = newest)]
+struct PersonWithOldTerms {
+    #[riak(key)]
+    name: String,
+    #[serde(skip)]
+    #[riak(index)]
+    email: BTreeSet<String>,
+    #[serde(skip)]
+    #[riak(index = "level")]
+    old_level: BTreeSet<u32>,
+    #[serde(skip)]
+    #[riak(meta)]
+    phone: Option<String>,
+}
+
 /// The same steps as in `docs/stored-values.md`.
 #[tokio::test]
 async fn removed_indexes_and_metadata_stay_until_they_are_removed_by_name() {
@@ -50,14 +68,13 @@ async fn removed_indexes_and_metadata_stay_until_they_are_removed_by_name() {
     people.update("ada", |_| ()).await.unwrap();
     assert_eq!(old.by_email("ada@example.com").keys().all().await.unwrap(), ["ada"]);
 
-    let remove = |content: Option<RpbContent>| {
-        let mut content = content?;
-        content.indexes.retain(|index| index.key != "email_bin" && index.key != "level_int");
-        let names = ["phone", "x-riak-meta-phone"];
-        content.usermeta.retain(|meta| !names.iter().any(|name| meta.key.eq_ignore_ascii_case(name.as_bytes())));
-        Some(content)
+    let clear = |person: &mut PersonWithOldTerms| {
+        person.email.clear();
+        person.old_level.clear();
+        person.phone = None;
     };
-    let content = riak.objects().update(&place, &Newest, remove).await.unwrap().unwrap();
+    riak.typed::<PersonWithOldTerms>().update("ada", clear).await.unwrap();
+    let content = riak.kv().get(RpbGetReq::new("people", "ada")).await.unwrap().content.remove(0);
     let mut names: Vec<_> = content.indexes.iter().map(|index| index.key.to_str().unwrap()).collect();
     names.sort_unstable();
     assert_eq!((names, content.usermeta.len()), (vec!["level_bin", "source_bin"], 0));

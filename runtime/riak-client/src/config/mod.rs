@@ -2,6 +2,7 @@
 //!
 //! A configuration is built by methods, or parsed from a URL, whose options [`PARAMETERS`] lists. Invariant: credentials
 //! without TLS are refused here, so that no password is sent in clear text.
+#![doc = include_str!("advanced-options.md")]
 
 #[cfg(feature = "tls-no-provider")]
 mod credentials;

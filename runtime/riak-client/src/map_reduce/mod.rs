@@ -94,7 +94,7 @@ impl<C: Call> Riak<C> {
     ///
     /// **If a node stops during a job, the job can succeed without some objects**, whatever its phases. If you need every
     /// object, use a [query](crate::typed::IndexQuery), and first check for the events that make queries incomplete: see
-    /// "Events in a cluster that make results wrong" in `docs/operating.md`.
+    /// "What Riak can still get wrong" in `docs/consistency.md`.
     ///
     /// An overloaded Riak drops the results of a reduce phase that it cannot pass on, without an error. So a map or link
     /// phase after a reduce phase is refused. A second reduce phase is sent, but has the same risk: let the job end with

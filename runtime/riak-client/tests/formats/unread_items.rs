@@ -200,7 +200,7 @@ fn an_extended_type_reads_the_short_and_the_long_form() {
     assert_eq!(Cbor::encode(&states), Cbor::encode(&stored));
 }
 
-/// The remedy of `docs/upgrading.md`.
+/// The remedy of "Unread elements" in the documentation of `Format`.
 #[test]
 fn a_type_can_ask_to_skip_the_last_element() {
     #[derive(Debug, PartialEq, Serialize, Deserialize)]

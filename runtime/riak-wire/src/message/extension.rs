@@ -23,10 +23,16 @@ use crate::{DecodeError, DecodeLimits, Message};
 /// assert_eq!(PRIORITY.get_or_default(&order)?, 7);
 /// ```
 ///
-/// A value stays encoded until [`get`](Self::get). "Messages" in the manual's page `generated-code.md` says what that
-/// means for decoding and `==`.
+/// A value stays encoded until [`get`](Self::get):
 ///
-/// Custom options get no constant. Nor do the extensions of a message with the option `message_set_wire_format`.
+/// - Decoding does not check it, so a message in an extension can lack a required field. The exception is a `string`
+///   extension outside of proto2 that is generated together with its message: by default, it has to be UTF-8. `get` checks
+///   all values, always with the default limits.
+/// - `==` compares the bytes, in the order in which they were set or read. So two messages with the same values can be
+///   unequal, for example if one was read from JSON. To compare the values, use `get`.
+///
+/// Custom options get no constant. Nor do the extensions of a message with the option `message_set_wire_format`,
+/// which JSON and text leave out.
 pub struct Extension<M, T> {
     tags: &'static [u32],
     read: Read<T>,

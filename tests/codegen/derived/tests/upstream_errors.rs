@@ -224,7 +224,7 @@ impl Service for ForwardTwice {
     async fn call(&self, request: Frame, outbox: &mut Outbox) -> Result<(), Failure> {
         let (operation, second) = (Pay::OPERATION, &self.second);
         let response = frame(&self.first, operation, &request.body).await?;
-        // The statement that docs/server.md shows.
+        // The statement that the documentation of `riak_client::server` shows.
         frame(second, operation, &request.body)
             .await
             .map_err(|error| ErrorReply::new(format!("a call to another server has failed: {error}")))?;

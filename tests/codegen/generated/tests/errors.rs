@@ -105,7 +105,7 @@ async fn an_error_message_may_have_more_fields() {
     assert!(default.server_error().unwrap().message::<Problem>().is_err());
 }
 
-/// The proxy of `docs/server.md`, adapted to `Jobs`.
+/// The proxy in the documentation of `riak_client::server`, adapted to `Jobs`.
 struct Forward(Connection);
 
 impl Service for Forward {

@@ -1,4 +1,4 @@
-//! The section "Derived messages" of `docs/from-prost.md`. Most messages here have both derives.
+//! The section "Coming from prost" in the documentation of `RiakMessage`. Most messages here have both derives.
 
 use std::collections::{BTreeMap, HashMap};
 use std::fmt::Debug;

@@ -72,6 +72,7 @@ use crate::riak_kv::RpbContent;
 /// }
 /// # assert_eq!(Lines::decode(&Lines::encode(&vec![1, 2]).unwrap()).unwrap(), [1, 2]);
 /// ```
+#[doc = include_str!("rare_cases.md")]
 #[diagnostic::on_unimplemented(
     message = "`{T}` cannot be stored as `{Self}`",
     note = "`Json`, `Cbor` and `MessagePack` need `#[derive(Serialize, Deserialize)]` at the type",

@@ -8,6 +8,7 @@ use std::hash::Hash;
 use std::sync::{PoisonError, RwLock};
 use std::time::Duration;
 
+use rapidhash::fast::RandomState;
 use riak_runtime::Blob;
 use riak_runtime::client::{Call, CallError, Excerpt, ServerErrorKind};
 use tokio::time::Instant;
@@ -73,7 +74,7 @@ pub(crate) struct BucketCache {
 }
 
 /// A map that is emptied when it has [`MAX_CACHED`] entries.
-struct BoundedMap<K, V>(RwLock<HashMap<K, V>>);
+struct BoundedMap<K, V>(RwLock<HashMap<K, V, RandomState>>);
 
 impl<K, V> Default for BoundedMap<K, V> {
     fn default() -> Self {

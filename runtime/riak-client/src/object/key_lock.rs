@@ -7,9 +7,10 @@
 
 use std::collections::HashMap;
 use std::hash::BuildHasher;
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
+use rapidhash::fast::RandomState;
 use riak_runtime::client::{Answered, Call, CallError, CancelGuard, Excerpt, FrameStream, NotSent, Outgoing, With};
 use tokio::sync::{Mutex as AsyncMutex, OwnedMutexGuard};
 
@@ -28,28 +29,23 @@ pub(crate) struct KeyLocks(Mutex<LockTable>);
 #[derive(Default)]
 struct LockTable {
     /// The locks, by a random hash of their location. Two keys with the same hash would only wait for each other.
-    locks: HashMap<u64, Weak<AsyncMutex<()>>>,
+    locks: HashMap<u64, Arc<AsyncMutex<()>>, RandomState>,
     /// The number of entries at which those of unused locks are removed. It doubles the number that is then left, so
     /// that the removal takes constant time for each operation.
     max_len: usize,
 }
 
 impl KeyLocks {
-    /// Returns the lock of a key. It exists as long as an operation holds it or waits for it.
+    /// Returns the lock of a key. It stays in the table while an operation holds it or waits for it.
     fn of(&self, location: &Location) -> Arc<AsyncMutex<()>> {
         let LockTable { locks, max_len } = &mut *self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let hash = locks.hasher().hash_one((location.type_name(), location.bucket(), location.key()));
         if locks.len() >= *max_len {
-            locks.retain(|_, lock| lock.strong_count() > 0);
+            locks.retain(|_, lock| Arc::strong_count(lock) > 1);
             *max_len = 2 * locks.len() + 16;
             locks.shrink_to(2 * *max_len);
         }
-        let entry = locks.entry(hash).or_default();
-        entry.upgrade().unwrap_or_else(|| {
-            let lock = Arc::default();
-            *entry = Arc::downgrade(&lock);
-            lock
-        })
+        Arc::clone(locks.entry(hash).or_default())
     }
 }
 
@@ -65,11 +61,10 @@ impl<C: Call> Riak<C> {
     /// Begins an operation on a key, after the earlier operations of this client on that key have ended.
     pub(crate) async fn lock_key(&self, location: &Location) -> Result<KeyLock<'_, C>, CallError> {
         let limit = TimeLimit::of(self.carrier());
-        let lock = self.state.key_locks.of(location);
-        let guard = match Arc::clone(&lock).try_lock_owned() {
+        let guard = match self.state.key_locks.of(location).try_lock_owned() {
             Ok(guard) => guard,
             // Boxed, to keep the future of the common case small.
-            Err(_) => Box::pin(wait_for(lock, location, limit)).await?,
+            Err(_) => Box::pin(wait_for(self.state.key_locks.of(location), location, limit)).await?,
         };
         Ok(KeyLock { riak: self, limit, guard: CancelGuard::new(guard) })
     }

@@ -138,11 +138,11 @@ impl<M: Message, T: Default> Extension<M, T> {
     fn append_undeclared_numbers(&self, field: &[u8], out: &mut Vec<u8>) {
         // Only a list of numbers has a second tag, for packed runs.
         let &[element_tag, packed_tag] = self.tags else { return };
-        let (mut ctx, mut input) = Context::new(field, None, &DecodeLimits::DEFAULT);
+        let (ctx, mut input) = Context::new(field, None, &DecodeLimits::DEFAULT);
         let mut numbers = match input.tag(&ctx) {
             _ if element_tag & 7 != VARINT => return,
             Ok(Some(tag)) if tag == element_tag => input,
-            Ok(Some(tag)) if tag == packed_tag => match input.nested(&mut ctx) {
+            Ok(Some(tag)) if tag == packed_tag => match input.nested(&ctx) {
                 Ok(run) => run,
                 Err(_) => return,
             },

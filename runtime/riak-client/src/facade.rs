@@ -93,7 +93,7 @@ impl Riak {
     /// connections but stays silent, this takes up to `timeout` plus `wait_timeout` to fail: 11 seconds with `timeout=1s`,
     /// and 10 seconds without a `timeout`.
     ///
-    /// Starts [discovery](crate::Discovery) if that is configured.
+    /// Starts [discovery](crate::config::Discovery) if that is configured.
     ///
     /// Takes a [`ClientConfig`](crate::ClientConfig), a URL (`riak://host1,host2?timeout=2s`), `host:port`, or an
     /// address: see [`IntoConfig`].
@@ -135,7 +135,7 @@ impl Riak {
         Ok(())
     }
 
-    /// Creates a client that connects at its first call, which also starts [discovery](crate::Discovery) if that is
+    /// Creates a client that connects at its first call, which also starts [discovery](crate::config::Discovery) if that is
     /// configured.
     ///
     /// # Errors

@@ -7,7 +7,7 @@ use riak_runtime::Blob;
 use crate::riak_dt::MapEntry;
 use crate::riak_dt::map_field::MapFieldType;
 
-/// The fields of a map or of a nested map: see [`Map::fields`](crate::Map::fields).
+/// The fields of a map or of a nested map: see [`Map::fields`](crate::data_type::Map::fields).
 ///
 /// A field is identified by its name and its type. Each method returns `None` if the map has no field of that name and
 /// type.

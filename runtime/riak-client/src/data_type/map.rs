@@ -16,7 +16,7 @@ use crate::riak_dt::{CounterOp, DtOp, MapField, MapOp, MapUpdate as FieldUpdate,
 /// A field is identified by its name and its type: fields with the same name and different types are different fields.
 ///
 /// [`MapUpdate::new`] creates a change without a read, which cannot remove anything at any depth.
-/// [`Map::update`](crate::Map::update) creates a change that is based on a read, and can also remove fields and
+/// [`Map::update`](crate::data_type::Map::update) creates a change that is based on a read, and can also remove fields and
 /// elements:
 ///
 /// ```

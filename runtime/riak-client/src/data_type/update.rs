@@ -38,7 +38,7 @@ impl Update {
 /// A change of a set.
 ///
 /// [`SetUpdate::new`] creates a change without a read, which cannot remove anything.
-/// [`Set::update`](crate::Set::update) creates a change that is based on a read, and can also remove elements:
+/// [`Set::update`](crate::data_type::Set::update) creates a change that is based on a read, and can also remove elements:
 ///
 /// ```compile_fail
 /// riak_client::SetUpdate::new().remove("an element");

@@ -19,7 +19,7 @@ use super::erlang_text;
 use crate::riak_kv::RpbMapRedResp;
 use crate::typed::without_quoted_value;
 
-/// The results of a job's last phase, as they arrive: see [`MapReduce::stream`](crate::MapReduce::stream).
+/// The results of a job's last phase, as they arrive: see [`MapReduce::stream`](crate::map_reduce::MapReduce::stream).
 ///
 /// Dropping them before the end closes their connection, which stops the job.
 #[must_use = "a stream occupies its connection until it is dropped"]
@@ -64,7 +64,7 @@ impl<T: DeserializeOwned> Stream for MapReduceResults<T> {
 
 opaque_debug!(MapReduceResults<T>);
 
-/// The results of a job by phase: see [`MapReduce::by_phase`](crate::MapReduce::by_phase).
+/// The results of a job by phase: see [`MapReduce::by_phase`](crate::map_reduce::MapReduce::by_phase).
 #[derive(Clone, Debug)]
 pub struct PhaseResults(BTreeMap<usize, Vec<Value>>);
 

@@ -5,7 +5,7 @@
 use crate::riak::RpbBucketProps;
 
 /// How a bucket handles values that clients write to one object at the same time. This determines what
-/// [`Objects`](crate::Objects) can promise: see [`Objects::concurrent_writes`](crate::Objects::concurrent_writes).
+/// [`Objects`](crate::object::Objects) can promise: see [`Objects::concurrent_writes`](crate::object::Objects::concurrent_writes).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum ConcurrentWrites {

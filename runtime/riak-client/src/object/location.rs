@@ -71,7 +71,7 @@ impl Location {
 
     /// Returns a request that fetches the object.
     ///
-    /// Options can be added, for [`Objects::fetch_as`](crate::Objects::fetch_as) or [`Riak::kv`](crate::Riak::kv).
+    /// Options can be added, for [`Objects::fetch_as`](crate::object::Objects::fetch_as) or [`Riak::kv`](crate::Riak::kv).
     #[must_use]
     pub fn get(&self) -> RpbGetReq {
         RpbGetReq { r#type: self.bucket_type.clone(), ..RpbGetReq::new(self.bucket.clone(), self.key.clone()) }

@@ -1,6 +1,6 @@
 //! [`VClock`]: the causal context of a read of an object.
 //!
-//! Invariant: a clock is never empty, and never created from a data type's [`Context`](crate::Context), because Riak
+//! Invariant: a clock is never empty, and never created from a data type's [`Context`](crate::data_type::Context), because Riak
 //! would not detect the mistake. Comparisons ignore the object that the clock belongs to.
 
 use std::fmt;
@@ -22,7 +22,7 @@ use crate::riak_kv::RpbContent;
 /// writer's update can be undone, so write each key of such a bucket once.
 ///
 /// A clock that was stored elsewhere is restored by [`VClock::from_bytes`]. A data type's
-/// [`Context`](crate::Context) is not a clock, and is not accepted as one:
+/// [`Context`](crate::data_type::Context) is not a clock, and is not accepted as one:
 ///
 /// ```compile_fail
 /// # async fn example(riak: riak_client::Riak, context: riak_client::data_type::Context) {

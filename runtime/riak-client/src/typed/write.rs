@@ -442,7 +442,7 @@ impl<T: RiakObject, C: Call> Typed<T, C> {
     ///
     /// A change after this method's read survives only if the bucket keeps siblings. In such a bucket, you can also delete
     /// only the values that an earlier read has found: pass the clock of that read to
-    /// [`Objects::delete`](crate::Objects::delete).
+    /// [`Objects::delete`](crate::object::Objects::delete).
     ///
     /// # Errors
     ///

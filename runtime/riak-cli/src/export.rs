@@ -33,8 +33,8 @@ Examples:
   riak-cli export users | riak-cli --url riak://new-1.example.com import
 
 Objects that are written meanwhile may be exported or not. An object that cannot be exported, such
-as a HyperLogLog, is reported, and the exit code is then 4. After a node was frozen, has lost its data, or was
-replaced without its data, an export can succeed and still lack objects: see
+as a HyperLogLog, is reported, and the exit code is then 4. After a node was frozen, has lost its
+data, or has a damaged data file, an export can succeed and still lack objects: see
 \"Repairing listings\" in operating.md.")]
 pub(crate) struct ExportArgs {
     #[command(flatten)]

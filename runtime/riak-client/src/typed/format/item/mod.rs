@@ -45,9 +45,10 @@ pub(super) struct Item<'v> {
     pub(super) kind: Kind,
     /// The elements of an array, or the keys and values of a map in turn.
     pub(super) children: Vec<Self>,
-    /// Ignores the order of maps, white space, and how text and numbers are spelled.
+    /// Ignores the order of maps, white space, and how a key or a single scalar is spelled. The [spelling](Self::spelling)
+    /// of the values in a container counts, so that `[5]` differs from `[5.0]`.
     pub(super) hash: u64,
-    /// Also ignores the order of arrays, which differs between two equal `HashSet`s.
+    /// Ignores all spelling, and also the order of arrays, which differs between two equal `HashSet`s.
     pub(super) unordered_hash: u64,
     /// How many of the first bytes are tags of CBOR.
     tags_len: usize,
@@ -70,26 +71,38 @@ impl<'v> Entry<'v> {
 impl<'v> Item<'v> {
     /// Parses a value; `None` if the bytes are not exactly one item, or if the item is too deep.
     pub(super) fn parse(notation: Notation, bytes: &'v [u8]) -> Option<Self> {
+        Self::parse_all::<true>(notation, bytes)
+    }
+
+    /// Returns the [`hash`](Self::hash) of a value. This is faster than [`parse`](Self::parse), because it keeps no items.
+    pub(super) fn hash_of(notation: Notation, bytes: &'v [u8]) -> Option<u64> {
+        Self::parse_all::<false>(notation, bytes).map(|item| item.hash)
+    }
+
+    fn parse_all<const KEEPS_CHILDREN: bool>(notation: Notation, bytes: &'v [u8]) -> Option<Self> {
         let mut rest = notation.without_byte_order_mark(bytes);
-        let item = Self::parse_next(notation, &mut rest, MAX_DEPTH)?;
+        let item = Self::parse_next::<KEEPS_CHILDREN>(notation, &mut rest, MAX_DEPTH)?;
         notation.skip_separators(&mut rest);
         rest.is_empty().then_some(item)
     }
 
-    fn parse_next(notation: Notation, rest: &mut &'v [u8], levels_left: usize) -> Option<Self> {
+    /// Inlined, so that a scalar needs no call.
+    #[cfg_attr(not(debug_assertions), inline(always))]
+    fn parse_next<const KEEPS_CHILDREN: bool>(
+        notation: Notation,
+        rest: &mut &'v [u8],
+        levels_left: usize,
+    ) -> Option<Self> {
         notation.skip_separators(rest);
         let start = *rest;
         let tags = notation.take_tags(rest);
         let mut children = Vec::new();
         let (kind, mut hashes) = match notation.take_header(rest)? {
-            Header::Scalar(scalar) => {
-                (if scalar == Scalar::Null { Kind::Null } else { Kind::Scalar }, [hash(scalar); 2])
-            }
+            Header::Scalar(Scalar::Null) => (Kind::Null, [hash(Scalar::Null); 2]),
+            Header::Scalar(scalar) => (Kind::Scalar, [hash(scalar); 2]),
             Header::Container { kind, children: len } => {
-                while len.map_or_else(|| !notation.take_end(rest), |len| children.len() < len) {
-                    children.push(Self::parse_next(notation, rest, levels_left.checked_sub(1)?)?);
-                }
-                (kind, container_hashes(kind, &children)?)
+                let levels_left = levels_left.checked_sub(1)?;
+                (kind, Self::parse_children::<KEEPS_CHILDREN>(notation, rest, levels_left, kind, len, &mut children)?)
             }
         };
         if !tags.is_empty() {
@@ -97,6 +110,45 @@ impl<'v> Item<'v> {
         }
         let ([hash, unordered_hash], bytes) = (hashes, &start[..start.len() - rest.len()]);
         Some(Self { bytes, kind, children, hash, unordered_hash, tags_len: tags.len(), notation })
+    }
+
+    /// Parses the inside of a container, and returns the container's `hash` and `unordered_hash`.
+    fn parse_children<const KEEPS_CHILDREN: bool>(
+        notation: Notation,
+        rest: &mut &'v [u8],
+        levels_left: usize,
+        kind: Kind,
+        len: Option<usize>,
+        children: &mut Vec<Self>,
+    ) -> Option<[u64; 2]> {
+        let (mut ordered, mut unordered, mut key, mut count) = (0_u64, 0_u64, None, 0);
+        while len.map_or_else(|| !notation.take_end(rest), |len| count < len) {
+            let child = Self::parse_next::<KEEPS_CHILDREN>(notation, rest, levels_left)?;
+            let value = child.hash.wrapping_add(child.spelling());
+            if kind == Kind::Array {
+                ordered = hash((ordered, value));
+                unordered = unordered.wrapping_add(child.unordered_hash);
+            } else if let Some(key) = key.take() {
+                ordered = ordered.wrapping_add(hash((key, value)));
+                unordered = unordered.wrapping_add(hash((key, child.unordered_hash)));
+            } else {
+                key = Some(child.hash);
+            }
+            count += 1;
+            if KEEPS_CHILDREN {
+                children.push(child);
+            }
+        }
+        key.is_none().then(|| [hash((kind, ordered)), hash((kind, unordered))])
+    }
+
+    /// Returns the length and the first byte of a scalar, which tell an integer from an equal float, and text from bytes.
+    #[inline]
+    fn spelling(&self) -> u64 {
+        match (self.kind, self.bytes) {
+            (Kind::Null | Kind::Scalar, [first, rest @ ..]) => (rest.len() as u64) << 8 | u64::from(*first),
+            _ => 0,
+        }
     }
 
     pub(super) fn notation(&self) -> Notation {
@@ -151,24 +203,6 @@ impl<'v> Item<'v> {
     }
 }
 
-/// Returns [`Item::hash`] and [`Item::unordered_hash`]; `None` if the last key of a map has no value.
-fn container_hashes(kind: Kind, children: &[Item<'_>]) -> Option<[u64; 2]> {
-    let (mut ordered, mut unordered) = (0_u64, 0_u64);
-    if kind == Kind::Map {
-        for entry in children.chunks(2) {
-            let [key, value] = entry else { return None };
-            ordered = ordered.wrapping_add(hash((key.hash, value.hash)));
-            unordered = unordered.wrapping_add(hash((key.hash, value.unordered_hash)));
-        }
-    } else {
-        for element in children {
-            ordered = hash((ordered, element.hash));
-            unordered = unordered.wrapping_add(element.unordered_hash);
-        }
-    }
-    Some([hash((kind, ordered)), hash((kind, unordered))])
-}
-
 /// One level of the path to an item.
 #[derive(Clone, Copy)]
 pub(super) enum Step<'v> {
@@ -198,8 +232,10 @@ mod tests {
     }
 
     #[test]
-    fn hashes_ignore_spelling_and_the_order_of_maps() {
-        assert_eq!(hashes(r#"{"a":5.0,"ä":[1,2]}"#), hashes("\u{feff} { \"\\u00e4\" : [1, 2], \"a\": 5 }\n"));
+    fn hashes_ignore_white_space_and_the_order_of_maps() {
+        let (integer, float) = (hashes("[5]"), hashes("[5.0]"));
+        assert!(integer.0 != float.0 && integer.1 == float.1);
+        assert_eq!(hashes(r#"{"a":5,"ä":[1,2]}"#), hashes("\u{feff} { \"\\u00e4\" : [1, 2], \"a\": 5 }\n"));
         let (ordered, swapped) = (hashes("[1,[2,3]]"), hashes("[[3,2],1]"));
         assert!(ordered.0 != swapped.0 && ordered.1 == swapped.1);
         let values = ["1", r#""1""#, "[]", "{}", "null", "[1]", "[1,1]", "[[1]]", r#"{"a":"b"}"#, r#"{"b":"a"}"#];

@@ -92,7 +92,9 @@ impl Overwrite<'_> {
         for (index, stored) in siblings.iter().enumerate() {
             let stored = self.without_dropped_fields(stored);
             match (self.recode)(&stored) {
-                Some(old) if old != stored => differing.push(Sibling { stored, old, is_newest: index == 0 }),
+                Some(old) if self.has_more_to_keep(&stored, &old, &new) => {
+                    differing.push(Sibling { stored, old, is_newest: index == 0 })
+                }
                 None if (self.is_readable)(&stored) => return Err(Refusal::NotComparable),
                 _ => {}
             }
@@ -119,6 +121,14 @@ impl Overwrite<'_> {
             }
         }
         Ok(new)
+    }
+
+    /// Reports whether `stored` may have something that the new form would lose. White space and the order of keys do not
+    /// count if they are the only difference, and the value has changed: keeping them would take several times as long
+    /// for each value with a `HashMap`.
+    fn has_more_to_keep(&self, stored: &Blob, old: &Blob, new: &Blob) -> bool {
+        let hash = |bytes| Item::hash_of(self.notation, bytes);
+        stored != old && (old == new || hash(stored).is_none_or(|stored| Some(stored) != hash(old)))
     }
 
     /// Returns the new form with the stored parts of one sibling.

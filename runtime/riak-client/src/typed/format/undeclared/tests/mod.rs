@@ -104,6 +104,15 @@ fn unchanged_parts_keep_their_bytes() {
         r#"{"$type":"S","count":2,"share":0.5000000001,"sizes":[5, 1e2],"big":1234567890123456789012.10}"#
     );
 
+    // Without undeclared fields, too.
+    let stored = r#"{"count":1,"share":0.5,"sizes":[5,1.50]}"#;
+    let written = update_bytes::<Json, Sample>(&[stored.into()], |sample| sample.sizes.push(1.0)).unwrap();
+    assert_eq!(written, r#"{"count":1,"share":0.5,"sizes":[5,1.50,1.0]}"#);
+
+    // In `MessagePack`, this integer is as long as a float.
+    let stored = json!({"a": 1_700_000_000_000_u64, "b": 0.5});
+    assert_eq!(update(&stored, |map: &mut BTreeMap<String, f64>| _ = map.remove("b")), Ok(json!({"a": stored["a"]})));
+
     // A map of indefinite length with CBOR's own tag, and an undeclared time.
     let stored = Blob::from(*b"\xd9\xd9\xf7\xbf\x63age\x01\x62at\xc1\x18\x05\xff");
     let written = update_bytes::<Cbor, User>(&[stored], |user| user.age = 2).unwrap();

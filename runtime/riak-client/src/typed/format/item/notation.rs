@@ -161,22 +161,27 @@ impl Notation {
         let len = if is_map { children.len() / 2 } else { children.len() };
         // Writing to a `Vec` cannot fail.
         match self {
-            Self::Json => return write_json_container(is_map, children, out),
+            Self::Json => write_json_container(is_map, children, out),
             #[cfg(feature = "cbor")]
             Self::Cbor => {
                 let header = if is_map { CborHeader::Map(Some(len)) } else { CborHeader::Array(Some(len)) };
                 let _ = Encoder::from(&mut *out).push(header);
+                write_all(children, out);
             }
             #[cfg(feature = "msgpack")]
             Self::MessagePack => {
                 let write_len = if is_map { rmp::encode::write_map_len } else { rmp::encode::write_array_len };
                 let _ = write_len(out, len.try_into().unwrap_or(u32::MAX));
+                write_all(children, out);
             }
         }
-        #[cfg(any(feature = "cbor", feature = "msgpack"))]
-        for child in children {
-            out.extend_from_slice(child.as_ref());
-        }
+    }
+}
+
+#[cfg(any(feature = "cbor", feature = "msgpack"))]
+fn write_all(children: &[impl AsRef<[u8]>], out: &mut Vec<u8>) {
+    for child in children {
+        out.extend_from_slice(child.as_ref());
     }
 }
 

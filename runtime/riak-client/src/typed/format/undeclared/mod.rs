@@ -93,7 +93,7 @@ impl Overwrite<'_> {
             let stored = self.without_dropped_fields(stored);
             match (self.recode)(&stored) {
                 Some(old) if self.has_more_to_keep(&stored, &old, &new) => {
-                    differing.push(Sibling { stored, old, is_newest: index == 0 })
+                    differing.push(Sibling { stored, old, is_newest: index == 0 });
                 }
                 None if (self.is_readable)(&stored) => return Err(Refusal::NotComparable),
                 _ => {}

@@ -6,7 +6,7 @@ use riak_client::PARAMETERS;
 fn the_page_lists_all_options() {
     let row = |option: &riak_client::config::Parameter| {
         let riak_client::config::Parameter { name, unit, default, help, .. } = option;
-        format!("| `{name}` | {unit} | {default} | {help} |")
+        format!("| {name} | {unit} | {default} | {help} |")
     };
     let expected: Vec<String> = PARAMETERS.iter().map(row).collect();
     let pages = [
@@ -14,6 +14,7 @@ fn the_page_lists_all_options() {
         include_str!("../../runtime/riak-client/src/config/advanced-options.md"),
     ];
     let tables = pages.map(|page| page.split("\n\n").find(|block| block.starts_with("| option |")).unwrap());
-    let listed: Vec<&str> = tables.iter().flat_map(|table| table.lines().skip(2)).collect();
+    let rows = tables.iter().flat_map(|table| table.lines().skip(2));
+    let listed: Vec<String> = rows.map(|row| row.replace('`', "")).collect();
     assert_eq!(listed, expected, "the tables should have these rows:\n{}", expected.join("\n"));
 }

@@ -210,9 +210,8 @@ impl<'a> KeepUnknown<'a> for UnknownFields {
         3 * len
     }
 
-    /// A full vector doubles its capacity.
     fn size_of_made(&self, len: usize) -> usize {
-        2 * len
+        self.size_of_kept(len)
     }
 
     fn keep_made(&mut self, field: &[u8]) {
@@ -322,7 +321,8 @@ impl<'a> KeepUnknown<'a> for UnknownFieldsRef<'a> {
     }
 
     fn size_of_made(&self, len: usize) -> usize {
-        let capacity = 2 * len;
+        // A full vector doubles its capacity, and its old and new allocation exist at the same time.
+        let capacity = 3 * len;
         match self.0.as_ref().and_then(|fields| fields.last()) {
             Some(Cow::Owned(_)) => capacity,
             _ => capacity + ENTRY_SIZE + MIN_CAPACITY,

@@ -55,22 +55,15 @@ impl ClusterArgs {
         Ok(config)
     }
 
-    /// Connects to the cluster, and warns about nodes that are or may be outside of it.
+    /// Connects to the cluster, and warns about nodes that are outside of it.
     pub(crate) async fn connect(&self) -> Result<Riak, Failure> {
-        let (riak, membership) = self.connect_to_members().await?;
-        if let Some(doubt) = membership.doubt() {
-            print_message(&format!("riak-cli: {doubt}"));
-        }
-        Ok(riak)
+        Ok(self.connect_to_members().await?.0)
     }
 
-    /// Connects for an export or import, which fails rather than use a node that may be outside of the cluster.
+    /// Connects for an export or import, and records the state of the nodes for the check at its end.
     pub(crate) async fn connect_for_copy(&self) -> Result<(Riak, CopyStart), Failure> {
         let (riak, membership) = self.connect_to_members().await?;
-        match membership.doubt() {
-            Some(doubt) => Err(Failure::Failed(doubt)),
-            None => Ok((riak, membership.begin_copy(self.config()?.connector()?).await)),
-        }
+        Ok((riak, membership.begin_copy(self.config()?.connector()?).await))
     }
 
     async fn connect_to_members(&self) -> Result<(Riak, Membership), Failure> {

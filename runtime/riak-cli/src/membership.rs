@@ -1,15 +1,13 @@
 //! [`Membership`]: whether the nodes that a command calls belong to the cluster.
 //!
 //! A node that has not joined the cluster, has left it, or has lost its data is a cluster of its own. The client sends
-//! no calls to such a node once the members have responded. This module covers the rest: members that are slow or down,
-//! and nodes that turn out to be outside while a copy runs.
+//! no calls to such a node. This module reports these nodes, and finds those that turn out to be outside while a copy runs.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
 use riak_client::client::{Connector, Node, NodeStats, Pool, PoolConfig};
-use riak_client::riak_kv::RpbGetBucketKeyPreflistReq;
 use riak_client::{Blob, CallOptions, Riak};
 use tokio::time::{sleep, timeout};
 
@@ -20,49 +18,25 @@ use crate::outage::max_wait;
 /// How long a command waits for all nodes to name their clusters, so that it can report those that are outside.
 const SHORT_WAIT: Duration = Duration::from_millis(250);
 
-/// How long it waits if the only responses are from a node without peers. The client asks again every five seconds.
-pub(crate) const LONG_WAIT: Duration = Duration::from_secs(7);
-
 const POLL_INTERVAL: Duration = Duration::from_millis(2);
 
 /// The state of the nodes before a command's first request.
 pub(crate) struct Membership {
     nodes: Vec<NodeStats>,
-    /// Whether the calls go to a node without peers, and the cluster of other nodes is unknown.
-    is_doubtful: bool,
 }
 
 impl Membership {
     /// Waits until it is known which nodes belong to the cluster, or until the other nodes count as silent.
     pub(crate) async fn read(riak: &Riak) -> Self {
         let is_expected = |node: &NodeStats| node.is_unconfirmed && node.pool.connect_failures == 0;
-        let may_be_outside =
-            async || riak.stats().nodes.iter().any(|node| node.is_unconfirmed) && has_no_peers(riak).await;
         wait_while_any(riak, SHORT_WAIT, is_expected).await;
-        let mut is_doubtful = may_be_outside().await;
-        if is_doubtful {
-            wait_while_any(riak, LONG_WAIT, is_expected).await;
-            is_doubtful = may_be_outside().await;
-        }
-        Self { nodes: riak.stats().nodes, is_doubtful }
+        Self { nodes: riak.stats().nodes }
     }
 
     /// Returns a message for each node that is outside of the cluster.
     pub(crate) fn outside_nodes(&self) -> impl Iterator<Item = String> {
         let outside = self.nodes.iter().filter(|node| node.is_outside);
         outside.map(|node| format!("{} is outside of the cluster, and is not used", node.node))
-    }
-
-    /// Describes why the calls may go to a node outside of the cluster, if they may.
-    pub(crate) fn doubt(&self) -> Option<String> {
-        self.is_doubtful.then(|| {
-            let used = names(self.nodes.iter().filter(|node| !node.is_unconfirmed && !node.is_outside));
-            let silent = names(self.nodes.iter().filter(|node| node.is_unconfirmed));
-            format!(
-                "{used} has no peers, so it may be outside of the cluster of {silent}, from which there is no \
-                 response: if it is the right node, remove the others from the URL"
-            )
-        })
     }
 
     /// Records the cluster of each node at the start of a copy.
@@ -128,17 +102,6 @@ pub(crate) async fn wait_while_any(riak: &Riak, limit: Duration, condition: impl
         }
     };
     let _ = timeout(limit, wait).await;
-}
-
-/// Reports whether the node that gets the calls is known to be the only node of its cluster.
-async fn has_no_peers(riak: &Riak) -> bool {
-    let riak = riak.with(CallOptions::new().timeout(PING_TIMEOUT));
-    match riak.kv().preflist(RpbGetBucketKeyPreflistReq::new("any", "any")).await.map(|response| response.preflist) {
-        // The list also names the members that are down.
-        Ok(replicas) if replicas.len() > 1 => replicas.iter().all(|replica| replica.node == replicas[0].node),
-        // Needs no permission, but finds only the nodes that are up.
-        _ => riak.replication().membership().await.is_ok_and(|response| response.up_nodes.len() == 1),
-    }
 }
 
 fn names<'n>(nodes: impl Iterator<Item = &'n NodeStats>) -> String {

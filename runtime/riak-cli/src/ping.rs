@@ -1,6 +1,6 @@
 //! `riak-cli ping`: checks each node of the URL.
 
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use riak_client::client::Node;
 use riak_client::config::Discovery;
@@ -10,9 +10,12 @@ use tokio::task::JoinSet;
 
 use crate::cluster::{ClusterArgs, PING_TIMEOUT};
 use crate::failure::{Failure, print_message, with_subject};
-use crate::membership::{LONG_WAIT, Membership, wait_while_any};
+use crate::membership::{Membership, wait_while_any};
 use crate::output::print;
 use crate::text::printable;
+
+/// How long a node may stay unconfirmed. The client asks for its cluster again every five seconds.
+const CONFIRMATION_WAIT: Duration = Duration::from_secs(7);
 
 pub(crate) async fn run(cluster: &ClusterArgs) -> Result<(), Failure> {
     let config = cluster.config()?;
@@ -60,7 +63,7 @@ fn config_for(config: &ClientConfig, nodes: Vec<Node>) -> ClientConfig {
 
 /// Reports whether a node that has responded to a ping is outside of the cluster.
 async fn is_outside(riak: &Riak, node: &Node) -> bool {
-    wait_while_any(riak, LONG_WAIT, |stats| stats.node == *node && stats.is_unconfirmed).await;
+    wait_while_any(riak, CONFIRMATION_WAIT, |stats| stats.node == *node && stats.is_unconfirmed).await;
     riak.stats().nodes.iter().any(|stats| stats.node == *node && stats.is_outside)
 }
 

@@ -2,9 +2,9 @@
 
 use std::io::{self, Read, Write};
 
-use riak_client::client::Call;
+use riak_client::client::{Call, NotSent};
 use riak_client::operation::{Operation, StreamEnd};
-use riak_client::{Blob, Checked, Frame, client};
+use riak_client::{Blob, CallError, Checked, Frame, client};
 use riak_dynamic::arguments::SchemaArgs;
 use riak_dynamic::json::{self, Binary};
 use riak_dynamic::{Protocol, protocol};
@@ -49,6 +49,10 @@ pub(crate) async fn run(cluster: &ClusterArgs, args: CallArgs) -> Result<(), Fai
         .body(code)
         .ok_or_else(|| Failure::Usage(format!("{} has no fields that JSON can set", args.request)))?;
     let body = Blob::from(protocol.encode(message, &fields).map_err(Failure::Usage)?);
+    // The client forwards an encoded body without checking the rules of its schema.
+    if let Some(rule) = operation.broken_rule(&body) {
+        return Err(CallError::from(NotSent::Refused { reason: rule.reason }).into());
+    }
     if protocol::riak().operation(code) == Some(operation) {
         let riak = cluster.connect().await?;
         print_responses(protocol, operation, &body, &Checked::new(riak.carrier())).await

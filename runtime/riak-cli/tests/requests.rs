@@ -88,6 +88,25 @@ async fn an_own_request_with_the_code_of_a_delete_is_refused() {
     assert_eq!(riak(&node, &["get", "b", "k"]).text(), "v");
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn a_request_that_breaks_a_rule_of_the_users_schema_is_refused() {
+    let node = node().await;
+    let directory = tempfile::tempdir().unwrap();
+    let schema = directory.path().join("shop.proto");
+    let text = r#"import "riak_options.proto";
+        message WipeReq { option (riak.code) = 232; optional bytes from = 1; optional bool ranged = 2; }
+        message WipeResp { option (riak.code) = 233; }
+        service Shop {
+          rpc Wipe(WipeReq) returns (WipeResp) {
+            option (riak.operation) = { rule { if_set: "from" needs: "ranged" reason: "set ranged to true" } };
+          }
+        }"#;
+    std::fs::write(&schema, text).unwrap();
+    let call = |fields| riak(&node, &["call", "--proto", schema.to_str().unwrap(), "WipeReq", fields]);
+    call(r#"{"from":"a"}"#).assert_fails(1, "set ranged to true");
+    call(r#"{"from":"a","ranged":true}"#).assert_fails(1, "Unknown message code: 232");
+}
+
 /// Never responds to a query or an `erase_keys`, like a real node if their bucket type does not exist.
 struct Silent;
 

@@ -110,10 +110,12 @@ impl Protocol {
             }
             Type::Float => {
                 let value = float().ok_or_else(|| mismatch("a number"))?;
-                if value.is_finite() && (value as f32).is_infinite() {
+                // Parsed from the digits, because a cast would round a second time.
+                let nearest: f32 = value.to_string().parse().map_err(|_| mismatch("a number"))?;
+                if value.is_finite() && nearest.is_infinite() {
                     return Err(mismatch("a number in the range of a float"));
                 }
-                Raw::Fixed32((value as f32).to_bits())
+                Raw::Fixed32(nearest.to_bits())
             }
             Type::Double => Raw::Fixed64(float().ok_or_else(|| mismatch("a number"))?.to_bits()),
             Type::Bool => Raw::Varint(json.as_bool().ok_or_else(|| mismatch("true or false"))?.into()),
@@ -160,6 +162,7 @@ fn quoted(json: &Json) -> String {
 
 #[cfg(test)]
 mod tests {
+    use riak_codegen::model::{Field, Presence, Type};
     use serde_json::json;
 
     use crate::json::{Binary, object};
@@ -180,6 +183,16 @@ mod tests {
         }
         for wrong in ["", "1.5", "one", "9223372036854775808"] {
             assert!(encode("TsCell", json!({ "sint64_value": wrong })).is_err(), "{wrong}");
+        }
+    }
+
+    #[test]
+    fn a_float_is_rounded_once() {
+        let field = Field::new("score", 1, Type::Float, Presence::Explicit);
+        for value in [json!(7.038_531e-26), json!("7.038531e-26")] {
+            let mut bytes = Vec::new();
+            riak().put_field(&field, &value, &mut bytes).unwrap();
+            assert_eq!(bytes[1..], 0x15ae_43fd_u32.to_le_bytes());
         }
     }
 

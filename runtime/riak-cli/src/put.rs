@@ -245,7 +245,10 @@ fn comparable_media_type(content: &RpbContent) -> Option<String> {
     let (media_type, parameters) = lower_case.split_once(';').unwrap_or((&lower_case, ""));
     let has_other_charset = parameters.contains("charset") && !parameters.contains("utf-8")
         || content.charset.as_ref().is_some_and(|charset| !charset.eq_ignore_ascii_case(b"utf-8"));
-    (content.content_encoding.is_none() && !has_other_charset).then(|| excerpt(media_type.trim()).into_owned())
+    // ASCII means the same in Latin-1 and similar character sets. JSON in UTF-16 has zeros.
+    let is_ascii = content.value.is_ascii() && !content.value.contains(&0);
+    (content.content_encoding.is_none() && (is_ascii || !has_other_charset))
+        .then(|| excerpt(media_type.trim()).into_owned())
 }
 
 /// Says why clients that trust the content type cannot decode the value, if they cannot.
@@ -253,10 +256,13 @@ fn contradiction(content: &RpbContent) -> Option<String> {
     let media_type = comparable_media_type(content)?;
     let is_json_type = media_type.ends_with("/json") || media_type.ends_with("+json");
     let is_text_type = media_type.starts_with("text/");
+    // For example, one line of `application/x-ndjson` is JSON.
+    let may_hold_json =
+        media_type == BYTES || ["json", "yaml", "javascript"].iter().any(|notation| media_type.contains(notation));
     let fault = match (content_type_of(&content.value), json_error(&content.value)) {
         (BYTES, _) if is_json_type || is_text_type => "not UTF-8".to_owned(),
         (_, Some(error)) if is_json_type => format!("not valid JSON ({error})"),
-        (JSON, _) if !is_json_type && !is_text_type && media_type != BYTES => "JSON".to_owned(),
+        (JSON, _) if !is_text_type && !may_hold_json => "JSON".to_owned(),
         _ => return None,
     };
     Some(format!(

@@ -93,6 +93,7 @@ async fn a_value_that_contradicts_the_content_type_is_refused() {
     for (content_type, value, fault) in [
         ("application/json", &b"{age:38}"[..], "not valid JSON (key must be a string"),
         ("Application/LD+JSON; charset=utf-8", b"text", "not valid JSON"),
+        ("application/json; charset=ISO-8859-1", b"{age:38}", "not valid JSON"),
         ("application/json", b"\"\xe4\"", "not UTF-8"),
         ("text/csv", b"\xff\xd8", "not UTF-8"),
         ("application/cbor", br#"{"age":38}"#, "JSON"),
@@ -104,6 +105,21 @@ async fn a_value_that_contradicts_the_content_type_is_refused() {
         put(value, &["--content-type", content_type]).text();
         // The value is unchanged now.
         put(value, &["--index", "age_int=38"]).text();
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_value_that_is_valid_in_the_content_type_is_stored() {
+    let node = node().await;
+    for (content_type, value) in [
+        ("application/x-ndjson", &br#"{"age":38}"#[..]),
+        ("application/yaml", b"[38]"),
+        ("application/javascript", b"[38]"),
+        ("application/json; charset=ISO-8859-1", b"\"\xe4\""),
+        ("application/json; charset=utf-16le", b"3\08\0"),
+    ] {
+        riak(&node, &["put", "b", "k", "37", "--content-type", content_type]).text();
+        riak_with_input(&node, &["put", "b", "k"], value).text();
     }
 }
 

@@ -1512,7 +1512,6 @@ pub struct RpbPutReq {
     /// without symbolic values; 0 asks for none. Releases before 2.2.5 ignore
     /// it, and report success with fewer nodes.
     pub node_confirms: Option<u32>,
-    /// Which replicas write the object to disk before they confirm it: the text
     /// Which replicas write the object to disk before they confirm it; absent
     /// means the bucket's property of this name. OpenRiak 3.4.1 declares the
     /// field; 3.2.3 and the builds of 3.4 from October 2024 ignore it.

@@ -1,5 +1,5 @@
 //! Compares the CPU time of calls with a `#[derive(RiakObject)]` type to that of the same calls written by hand, and
-//! measures what it costs an update to keep undeclared fields.
+//! measures what it costs an update to lock its key, to check its bucket, and to keep undeclared fields.
 //!
 //! `cargo bench -p riak-client --features derive --bench typed` prints the CPU time of the client's thread for each
 //! call, with 64 calls in flight over one connection to a server that sends the same bytes in response to each request.
@@ -9,14 +9,15 @@
 use std::collections::HashMap;
 use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpListener, TcpStream};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::thread;
 
 use riak_client::client::{Connection, ConnectionConfig};
 use riak_client::frame::{FrameReader, WriteBuffer};
-use riak_client::riak::RpbPair;
+use riak_client::riak::{RpbBucketProps, RpbGetBucketReq, RpbGetBucketResp, RpbPair};
 use riak_client::riak_kv::{RpbContent, RpbGetReq, RpbGetResp, RpbPutReq};
 use riak_client::typed::{Format, Json, ValueFault};
-use riak_client::{Blob, Coded, Riak, RiakObject, Typed};
+use riak_client::{Blob, Coded, Location, Riak, RiakObject, Typed};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use tokio::task::JoinSet;
@@ -25,6 +26,9 @@ const ROUNDS: u32 = 60;
 const CALLS_IN_FLIGHT: u32 = 64;
 /// The number of calls that each task makes in a round.
 const CALLS_PER_TASK: u32 = 60;
+
+/// The number of requests that the servers have received.
+static REQUESTS: AtomicU64 = AtomicU64::new(0);
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, RiakObject)]
 #[riak(bucket = "users", bucket_type = "accounts")]
@@ -79,6 +83,24 @@ async fn put_typed(users: &UserObjects<Connection>, user: &User) {
     users.save_blindly(user).await.expect("a response");
 }
 
+/// Reads and writes as an update does, but neither locks the key nor checks the bucket.
+async fn update_by_hand(riak: &Riak<Connection>, location: &Location) {
+    let RpbGetResp { mut content, vclock, .. } = riak.kv().get(location.get()).await.expect("a response");
+    let put = RpbPutReq {
+        r#type: location.bucket_type().cloned(),
+        key: Some(location.key().clone()),
+        vclock,
+        if_not_modified: Some(true),
+        ..RpbPutReq::new(location.bucket().clone(), content.remove(0))
+    };
+    riak.kv().put(&put).await.expect("a response");
+}
+
+async fn update_safely(riak: &Riak<Connection>, location: &Location) {
+    let first = |mut siblings: Vec<RpbContent>| siblings.remove(0);
+    riak.objects().update(location, &first, |found| found).await.expect("a response");
+}
+
 /// Starts a thread that serves one connection, and responds to each get with `stored`. Returns its address.
 fn serve(stored: RpbContent) -> SocketAddr {
     let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
@@ -97,13 +119,22 @@ fn respond(mut socket: TcpStream, stored: RpbContent) {
     let mut frame = WriteBuffer::new();
     frame.push(RpbGetResp::CODE, &found).expect("a frame");
     let found = frame.to_vec();
+    let mut frame = WriteBuffer::new();
+    let keeps_siblings = RpbBucketProps { allow_mult: Some(true), ..RpbBucketProps::default() };
+    frame.push(RpbGetBucketResp::CODE, &RpbGetBucketResp::new(keeps_siblings)).expect("a frame");
+    let props = frame.to_vec();
     let mut reader = FrameReader::default();
     while let Ok(count @ 1..) = socket.read(reader.spare()) {
         reader.advance(count);
         let mut responses = Vec::new();
         while let Ok(Some(frame)) = reader.next_frame() {
-            // The response to a put is empty.
-            responses.extend_from_slice(if frame.code == RpbGetReq::CODE { &found } else { &[0, 0, 0, 1, 12] });
+            REQUESTS.fetch_add(1, Ordering::Relaxed);
+            responses.extend_from_slice(match frame.code {
+                RpbGetReq::CODE => &found,
+                RpbGetBucketReq::CODE => &props,
+                // The response to a put is empty.
+                _ => &[0, 0, 0, 1, 12],
+            });
         }
         if socket.write_all(&responses).is_err() {
             return;
@@ -125,13 +156,16 @@ enum Variant {
     GetTyped,
     PutByHand,
     PutTyped,
+    UpdateByHand,
+    UpdateSafely,
 }
 
 /// Makes the calls of a round. Returns the CPU time for each call, in nanoseconds.
 async fn round(riak: &Riak<Connection>, variant: Variant) -> u64 {
     let start_time = cpu_time();
     let mut tasks = JoinSet::new();
-    for _ in 0..CALLS_IN_FLIGHT {
+    for task in 0..CALLS_IN_FLIGHT {
+        let location = Location::new("users", task.to_string()).of_type("accounts");
         let (riak, users, user) = (riak.clone(), riak.typed::<User>(), user());
         tasks.spawn(async move {
             for _ in 0..CALLS_PER_TASK {
@@ -140,6 +174,8 @@ async fn round(riak: &Riak<Connection>, variant: Variant) -> u64 {
                     Variant::GetTyped => get_typed(&users).await,
                     Variant::PutByHand => put_by_hand(&riak, &user).await,
                     Variant::PutTyped => put_typed(&users, &user).await,
+                    Variant::UpdateByHand => update_by_hand(&riak, &location).await,
+                    Variant::UpdateSafely => update_safely(&riak, &location).await,
                 }
             }
         });
@@ -258,21 +294,37 @@ fn main() {
         return;
     }
     let address = serve(content(&user()));
-    let variants = [Variant::GetByHand, Variant::GetTyped, Variant::PutByHand, Variant::PutTyped];
+    let variants = [
+        Variant::GetByHand,
+        Variant::GetTyped,
+        Variant::PutByHand,
+        Variant::PutTyped,
+        Variant::UpdateByHand,
+        Variant::UpdateSafely,
+    ];
     let mut times = variants.map(|_| Vec::new());
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime");
-    runtime.block_on(async {
+    let requests_of_last_round = runtime.block_on(async {
         let riak = Riak::connect_one(address, ConnectionConfig::new()).await.expect("a server");
         for _ in 0..ROUNDS {
             for (variant, times) in variants.iter().zip(&mut times) {
                 times.push(round(&riak, *variant).await);
             }
         }
+        let before = REQUESTS.load(Ordering::Relaxed);
+        round(&riak, Variant::UpdateSafely).await;
+        REQUESTS.load(Ordering::Relaxed) - before
     });
-    let [get_by_hand, get_typed, put_by_hand, put_typed] = times.map(median);
-    println!("{:<6} {:>12} {:>12} {:>8}", "", "by hand", "typed", "ratio");
-    for (name, by_hand, typed) in [("get", get_by_hand, get_typed), ("put", put_by_hand, put_typed)] {
+    let [get_by_hand, get_typed, put_by_hand, put_typed, update_by_hand, update_safely] = times.map(median);
+    println!("{:<6} {:>12} {:>12} {:>8}", "", "by hand", "client", "ratio");
+    for (name, by_hand, typed) in
+        [("get", get_by_hand, get_typed), ("put", put_by_hand, put_typed), ("update", update_by_hand, update_safely)]
+    {
         println!("{name:<6} {by_hand:>9} ns {typed:>9} ns {:>8.3}", ratio(typed, by_hand));
     }
+    println!(
+        "requests for each update: {:.3}",
+        ratio(requests_of_last_round, (CALLS_IN_FLIGHT * CALLS_PER_TASK).into())
+    );
     runtime.block_on(compare_updates());
 }

@@ -48,7 +48,7 @@ impl Recorded {
     /// Returns the numbers of gets, puts and reads of bucket properties since the last call.
     fn take_counts(&self) -> [usize; 3] {
         let codes = std::mem::take(&mut *self.codes.lock().unwrap());
-        let count = |code| codes.iter().filter(|sent| **sent == code).count();
+        let count = |code| codes.iter().map(|sent| usize::from(*sent == code)).sum();
         [RpbGetReq::CODE, RpbPutReq::CODE, RpbGetBucketReq::CODE].map(count)
     }
 }

@@ -10,7 +10,9 @@ use futures_util::future::join_all;
 use riak_client::client::{Call, Cluster, ConnectionConfig};
 use riak_client::riak::{RpbBucketProps, RpbGetBucketReq, RpbSetBucketReq};
 use riak_client::riak_kv::{RpbContent, RpbGetReq, RpbPutReq};
-use riak_client::{CallError, CallOptions, Coded, Counter, Fetched, Newest, ObjectError, Riak, RiakMap, RiakObject};
+use riak_client::{
+    CallError, CallOptions, Coded, Counter, Fetched, Newest, ObjectError, Riak, RiakMap, RiakObject, VClock,
+};
 use riak_runtime::client::{Answered, FrameStream, Outgoing};
 use riak_testkit::{ConditionalPutMode, Network, Node, NodeBuilder};
 use serde::{Deserialize, Serialize};
@@ -211,6 +213,19 @@ async fn a_cancelled_update_frees_its_key_when_its_put_would_have_timed_out() {
     // Without siblings, this only waits for the key, and reads.
     assert_eq!(tallies.resolve(1, |_| unreachable!()).await.unwrap(), None);
     assert!((1..60).contains(&started.elapsed().as_secs()), "{:?}", started.elapsed());
+}
+
+/// A restored clock does not have the stored value, so this `save` reads first.
+#[tokio::test(start_paused = true)]
+async fn a_save_with_a_restored_clock_has_one_timeout() {
+    let (node, riak) = start_in_memory(with_siblings(), "timeout=1s").await;
+    let tallies = riak.typed::<Tally>();
+    tallies.create(&tally(1, 0)).await.unwrap();
+    let clock = tallies.get(1).await.unwrap().unwrap().clock.and_then(|clock| VClock::from_bytes(clock.as_bytes()));
+    node.set_delay(Duration::from_millis(600));
+    let started = Instant::now();
+    assert!(tallies.save(&Tally { clock, ..tally(1, 1) }).await.unwrap_err().is_timeout());
+    assert!(started.elapsed() <= Duration::from_millis(1010), "{:?}", started.elapsed());
 }
 
 // Several clients.

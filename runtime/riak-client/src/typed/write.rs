@@ -13,6 +13,7 @@ use super::object::{Purpose, Read};
 use super::replace::content_replacing;
 use super::{IntoTerm, MergeRule, ObjectError, ObjectWriter, RiakObject, RiakTerm, Typed, ValueFault};
 use super::{newest_value, older_values};
+use crate::object::time_limit::TimeLimit;
 use crate::object::{BucketCheck, Changed, is_conflict};
 use crate::riak_kv::{RpbContent, RpbPutReq};
 use crate::{Fetched, Location};
@@ -94,13 +95,18 @@ impl<T: RiakObject, C: Call> Typed<T, C> {
     /// Panics as [`Objects::update`](crate::object::Objects::update) does.
     #[doc(alias = "put")]
     pub async fn save(&self, object: &T) -> Result<(), ObjectError> {
-        let (objects, location) = (self.bucket.riak.objects(), self.bucket.location_of(object.key().to_term()));
+        let (riak, location) = (&self.bucket.riak, self.bucket.location_of(object.key().to_term()));
         if let Some(clock) = object.vclock().filter(|clock| clock.may_belong_to(&location)) {
+            let limit = TimeLimit::of(riak.carrier());
             let content = match clock.siblings() {
                 Some(stored) => self.encode(object, stored)?,
-                None => self.encode(object, objects.fetch_or_fail(location.get()).await?.contents())?,
+                None => self.encode(object, riak.objects().fetch_or_fail(location.get()).await?.contents())?,
             };
-            return Ok(objects.check_and_store(&location, content, clock, Self::BUCKET_CHECK).await?);
+            return Ok(limit
+                .apply_to(riak)
+                .objects()
+                .check_and_store(&location, content, clock, Self::BUCKET_CHECK)
+                .await?);
         }
         let check = match T::MERGE {
             MergeRule::Function(_) => Self::BUCKET_CHECK,
@@ -108,7 +114,7 @@ impl<T: RiakObject, C: Call> Typed<T, C> {
         };
         let change =
             |found| Ok(Changed { content: Some(self.encode_over(location.key(), object, &found)?), result: () });
-        objects.update_fetched(&location, check, change).await.map(drop)
+        riak.objects().update_fetched(&location, check, change).await.map(drop)
     }
 
     /// Returns the content with which a `save` without a clock replaces what its read has found.

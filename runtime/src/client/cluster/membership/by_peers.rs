@@ -10,6 +10,9 @@
 //! | no peers | is down  | is down  | unconfirmed, since the members may be down                  |
 //! | no peers | no peers | is down  | inside if 1 and 2 have one name, as addresses of one node   |
 //!
+//! A node that cannot tell is inside, because it waits for a frozen peer or has no request for peers. If the client cannot
+//! see any peers, it trusts its list once most nodes have answered.
+//!
 //! Peers do not tell two clusters of several nodes apart.
 
 use super::Standing;
@@ -24,7 +27,7 @@ pub(super) fn standing_by_peers(node: &Report, all_nodes: &[Report]) -> Standing
         ReportedPeers::HasPeers | ReportedPeers::CannotTell => Standing::Inside,
         ReportedPeers::NoPeers if all_nodes.iter().any(is_reachable_member) => Standing::Outside,
         ReportedPeers::NoPeers if have_most_answered && is_only_node(node, all_nodes) => Standing::Inside,
-        // The user may see the peers of no node, so the client has to trust the list.
+        // The Riak user lacks the permission to list peers, so the configured list is trusted.
         ReportedPeers::Hidden if have_most_answered => Standing::Inside,
         // The servers may have none of the requests for peers. If another node has them, this node is starting.
         ReportedPeers::RequestFailed if have_most_answered && !all_nodes.iter().any(has_shown_peers) => {

@@ -95,6 +95,58 @@ fn sets_maps_ignored_fields_and_nonces_are_no_differences() {
     assert_eq!(refused_fields(&Nonce(Cell::new(0))), [None, None, None]);
 }
 
+/// A number that is stored as `FACTOR` times its value, as with a conversion of units.
+#[derive(Clone, Copy, Serialize, Deserialize)]
+#[serde(from = "f64", into = "f64")]
+struct Scaled<const FACTOR: u32>(f64);
+
+impl<const FACTOR: u32> From<f64> for Scaled<FACTOR> {
+    fn from(stored: f64) -> Self {
+        Self(stored * 0.001)
+    }
+}
+
+impl<const FACTOR: u32> From<Scaled<FACTOR>> for f64 {
+    fn from(value: Scaled<FACTOR>) -> Self {
+        value.0 * Self::from(FACTOR)
+    }
+}
+
+#[test]
+fn rounding_errors_of_floats_are_no_differences() {
+    let values: Vec<_> = (1..500).map(|number| Some(Scaled::<1000>(1.0 / f64::from(number)))).collect();
+    assert_eq!(refused_fields(&values), [None, None, None]);
+    assert_eq!(refused_fields(&report(Scaled::<1001>(0.0), Scaled(1.0))), in_all_formats("rows[1]"));
+}
+
+#[cfg(feature = "rust_decimal")]
+#[test]
+fn the_sign_of_a_decimal_zero_is_no_difference() {
+    assert_eq!(refused_fields(&-rust_decimal::Decimal::new(0, 2)), [None, None, None]);
+}
+
+#[test]
+fn a_set_in_a_text_may_be_read_in_another_order() {
+    #[derive(Clone, Serialize, Deserialize)]
+    #[serde(from = "String", into = "String")]
+    struct Scopes(HashSet<String>);
+
+    impl From<String> for Scopes {
+        fn from(text: String) -> Self {
+            Self(text.split(' ').map(str::to_lowercase).collect())
+        }
+    }
+
+    impl From<Scopes> for String {
+        fn from(scopes: Scopes) -> Self {
+            Vec::from_iter(scopes.0).join(" ")
+        }
+    }
+
+    assert_eq!(refused_fields(&Scopes((0..20).map(|scope| scope.to_string()).collect())), [None, None, None]);
+    assert_eq!(refused_fields(&Scopes(["Admin".to_owned()].into())), in_all_formats(""));
+}
+
 /// Written by `cbor-x` and `@msgpack/msgpack`.
 #[test]
 fn a_typed_array_of_javascript_is_read_correctly_or_not_at_all() {

@@ -70,7 +70,9 @@ impl<'v> Comparison<'v> {
         if written.label != read.label || written.children.len() != read.children.len() {
             return false;
         }
-        if item.kind == Kind::Map {
+        if let (Some(written), Some(read)) = (written.float, read.float) {
+            written.is_close_to(read)
+        } else if item.kind == Kind::Map {
             self.are_same_fields(written, read, item)
         } else {
             self.are_same_elements(written, read, item)

@@ -2,8 +2,8 @@
 //!
 //! For example, JSON has `null` for `None`, `Some(None)` and `Some(NaN)`, and `5` for both `5_u32` and `5_u64`.
 //!
-//! Invariant: equal values have equal hashes. So the order of sequences and maps is ignored, because it differs between
-//! two equal `HashSet`s or `HashMap`s.
+//! Invariant: hashes ignore the order of sequences and maps, because it differs between two equal `HashSet`s or
+//! `HashMap`s. Floats and texts can be equal although their hashes differ: see [`Float::is_close_to`] and [`text_label`].
 
 use std::hash::Hash;
 
@@ -17,10 +17,38 @@ use crate::typed::format::item::hash;
 pub(super) struct Node {
     /// A hash of the whole part.
     pub(super) hash: u64,
-    /// A hash of the part without its children: of its type, and of the name of its struct or variant.
+    /// A hash of the part without its children: of its type, and of the name of its struct or variant. For a scalar other
+    /// than a float, it also covers the value.
     pub(super) label: u64,
+    /// The value, if the part is a float.
+    pub(super) float: Option<Float>,
     pub(super) role: Role,
     pub(super) children: Vec<Self>,
+}
+
+#[derive(Clone, Copy)]
+pub(super) struct Float {
+    value: f64,
+    /// The `EPSILON` of its type.
+    epsilon: f64,
+}
+
+impl Float {
+    /// Reports whether two floats differ only by rounding errors, as after a conversion to a `Decimal` or to another unit
+    /// and back. The tolerance admits a conversion that keeps 15 digits of an `f64`.
+    pub(super) fn is_close_to(self, other: Self) -> bool {
+        (self.value - other.value).abs() <= 32.0 * self.epsilon * self.value.abs().min(other.value.abs())
+    }
+}
+
+/// Returns the label of a text, which ignores two differences between the texts of equal values:
+///
+/// - the order of its bytes, because a `HashSet` can be stored as one text, such as `read write`;
+/// - the sign of a zero, because a `Decimal` writes `-0.00`, and reads it as `0.00`.
+fn text_label(text: &str) -> u64 {
+    let is_zero = |digits: &&str| digits.parse() == Ok(0.0);
+    let text = text.strip_prefix('-').filter(is_zero).unwrap_or(text);
+    hash((Type::Text, text.bytes().map(hash).fold(0, u64::wrapping_add)))
 }
 
 /// What a [`Node`] is in its parent.
@@ -65,6 +93,17 @@ impl Tracer {
             nodes.push(Node { hash, label: hash, ..Node::default() });
         }
         hash
+    }
+
+    #[inline]
+    fn float(&mut self, value: f64, epsilon: f64) -> u64 {
+        let kind = (Type::Float, epsilon.to_bits());
+        // All `NaN`s count as equal, because CBOR does not keep their bits.
+        let whole = self.scalar((kind, if value.is_nan() { f64::NAN } else { value }.to_bits()));
+        if let Some(node) = self.last_node() {
+            (node.label, node.float) = (hash(kind), Some(Float { value, epsilon }));
+        }
+        whole
     }
 
     /// Traces a value in a wrapper that formats leave out, such as `Some`.
@@ -118,7 +157,7 @@ impl Container<'_> {
         let (label, whole) = (self.label, hash((self.label, self.sum)));
         if let Some(nodes) = &mut self.tracer.nodes {
             let children = nodes.split_off(nodes.len() - self.len);
-            nodes.push(Node { hash: whole, label, role: Role::Element, children });
+            nodes.push(Node { hash: whole, label, children, ..Node::default() });
         }
         let Some(variant) = self.variant else { return whole };
         let mut parent = self.tracer.container((Type::Variant, variant), None);
@@ -168,23 +207,30 @@ impl<'t> Serializer for &'t mut Tracer {
     type SerializeStructVariant = Container<'t>;
 
     serialize_scalars! {
-        serialize_bool(bool) => Bool, serialize_char(char) => Char,
-        serialize_str(&str) => Text, serialize_bytes(&[u8]) => Bytes,
+        serialize_bool(bool) => Bool, serialize_char(char) => Char, serialize_bytes(&[u8]) => Bytes,
         serialize_i8(i8) => Signed, serialize_i16(i16) => Signed, serialize_i32(i32) => Signed,
         serialize_i64(i64) => Signed, serialize_i128(i128) => Signed,
         serialize_u8(u8) => Unsigned, serialize_u16(u16) => Unsigned, serialize_u32(u32) => Unsigned,
         serialize_u64(u64) => Unsigned, serialize_u128(u128) => Unsigned,
     }
 
-    // All `NaN`s count as equal, because CBOR does not keep their bits.
+    #[inline]
+    fn serialize_str(self, value: &str) -> Result<u64, Error> {
+        let whole = self.scalar((Type::Text, value));
+        if let Some(node) = self.last_node() {
+            node.label = text_label(value);
+        }
+        Ok(whole)
+    }
+
     #[inline]
     fn serialize_f32(self, value: f32) -> Result<u64, Error> {
-        Ok(self.scalar((Type::Float, size_of::<f32>(), if value.is_nan() { f32::NAN } else { value }.to_bits())))
+        Ok(self.float(value.into(), f32::EPSILON.into()))
     }
 
     #[inline]
     fn serialize_f64(self, value: f64) -> Result<u64, Error> {
-        Ok(self.scalar((Type::Float, size_of::<f64>(), if value.is_nan() { f64::NAN } else { value }.to_bits())))
+        Ok(self.float(value, f64::EPSILON))
     }
 
     #[inline]

@@ -185,7 +185,8 @@ impl Overwrite<'_> {
         // The type can have fields that it writes but does not read.
         let hash_after_read = || hash(&recode(new.bytes)?);
         let expected = hash_after_read();
-        // A type that writes something else each time, such as a nonce, cannot be checked further.
-        expected == hash(&read) || expected != hash_after_read()
+        // A type that writes something else each time, such as a nonce, cannot be checked further. That takes several tries
+        // to notice, because a `HashSet` of two elements in one text has the same order in half of them.
+        expected == hash(&read) || (0..32).any(|_| expected != hash_after_read())
     }
 }

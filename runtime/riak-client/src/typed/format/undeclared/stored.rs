@@ -131,16 +131,23 @@ impl<'v> Stored<'v> {
         unwritten.retain(|entry| !respelled.contains(&entry.key.hash));
         missing.retain(|entry| !respelled.contains(&entry.key.hash));
 
+        // Nulls are not probed: each combination of them is a shape of its own, so a list could need too many probes.
+        let (mut nulls, values): (Vec<_>, Vec<_>) = unwritten.iter().partition(|entry| entry.value.kind == Kind::Null);
         let mut read = Vec::new();
-        self.collect_read_entries(map, &unwritten, &mut read)?;
-        let is_in = |entries: &[Entry<'_>], entry: &Entry<'_>| entries.iter().any(|it| it.key.hash == entry.key.hash);
-        let undeclared = unwritten.iter().filter(|entry| entry.value.kind != Kind::Null && !is_in(&read, entry));
-        let undeclared = undeclared.map(|entry| entry.key).collect();
-        for entry in missing {
-            if let Some(index) = self.find_alias(map, &read, entry)? {
-                let alias = read.remove(index);
-                unwritten.retain(|entry| entry.key.hash != alias.key.hash);
-                renamed.push((alias, entry.key.hash));
+        self.collect_read_entries(map, &values, &mut read)?;
+        let is_undeclared = |key: &&Item<'_>| !read.iter().any(|entry| entry.key.hash == key.hash);
+        let undeclared = values.iter().map(|entry| entry.key).filter(is_undeclared).collect();
+
+        let mut candidates = read;
+        candidates.append(&mut nulls);
+        // One probe usually shows that none of the missing keys has an alias, however many a flattened map has gained.
+        if !candidates.is_empty() && !self.can_add(map, &missing)? {
+            for entry in missing {
+                if let Some(index) = self.find_alias(map, &candidates, entry)? {
+                    let alias = candidates.remove(index);
+                    unwritten.retain(|entry| entry.key.hash != alias.key.hash);
+                    renamed.push((alias, entry.key.hash));
+                }
             }
         }
         by_written_key.extend(renamed.into_iter().map(|(stored, key)| (key, stored)));
@@ -190,6 +197,12 @@ impl<'v> Stored<'v> {
         self.collect_read_entries(map, second, read)
     }
 
+    /// Reports whether the type can read the map with these further entries.
+    fn can_add(&mut self, map: ShapedMap<'v>, entries: &[Entry<'v>]) -> Result<bool, TooManyProbes> {
+        let added: Vec<_> = entries.iter().flat_map(|entry| entry.bytes()).collect();
+        Ok(added.is_empty() || self.prober.can_read(map.question("add", entries), map.item, &[], &added)?)
+    }
+
     /// Returns the position of the candidate that is another name of `written`, a field that the map seems to lack. The
     /// type refuses `written` beside that candidate, and accepts `written` in its place.
     fn find_alias(
@@ -199,7 +212,7 @@ impl<'v> Stored<'v> {
         written: Entry<'v>,
     ) -> Result<Option<usize>, TooManyProbes> {
         let added = written.bytes();
-        if candidates.is_empty() || self.prober.can_read(map.question("add", &[written]), map.item, &[], &added)? {
+        if candidates.is_empty() || self.can_add(map, &[written])? {
             return Ok(None);
         }
         let mut positions: Vec<_> = (0..candidates.len()).collect();

@@ -240,6 +240,19 @@ fn an_alias_leaves_one_name() {
 }
 
 #[test]
+fn a_null_under_an_alias_leaves_one_name() {
+    #[derive(Serialize, Deserialize)]
+    struct Contact {
+        #[serde(alias = "tel")]
+        phone: Option<u32>,
+        fax: Option<u32>,
+    }
+
+    let written = update(&json!({"note": null, "tel": null}), |contact: &mut Contact| contact.phone = Some(1));
+    assert_eq!(written, Ok(json!({"note": null, "tel": 1, "fax": null})));
+}
+
+#[test]
 fn a_key_in_another_spelling_is_stored_once() {
     #[derive(PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
     #[serde(from = "String")]
@@ -323,6 +336,53 @@ fn a_merge_keeps_the_fields_of_older_siblings_or_is_refused() {
 
     assert_refused(merge(&[newest.clone(), json!({"both": 2})], unite), "not stored", "(`both`), and siblings differ");
     assert_refused(merge(&[newest, json!({"former": [{"city": "Ulm", "zip": 1}]})], unite), "`former[0]`", "`zip`");
+}
+
+#[test]
+fn elements_with_any_combination_of_nulls_can_be_changed() {
+    #[derive(Serialize, Deserialize)]
+    struct Row {
+        count: u32,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        note: Option<u32>,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        size: Option<u32>,
+        #[serde(flatten)]
+        others: BTreeMap<String, u32>,
+    }
+
+    let rows =
+        |count| (0..300).map(|at| json!({"count": count, "note": null, "size": null, at.to_string(): 0})).collect();
+    assert_eq!(update(&rows(1), |rows: &mut Vec<Row>| rows.iter_mut().for_each(|row| row.count = 2)), Ok(rows(2)));
+
+    let add_entries = |row: &mut Row| row.others.extend((0..300).map(|at| (at.to_string(), at)));
+    let written = update(&json!({"count": 1, "note": null}), add_entries).unwrap();
+    assert_eq!(written.as_object().unwrap().len(), 302);
+}
+
+#[test]
+fn a_set_in_a_text_does_not_prevent_a_change() {
+    #[derive(Serialize, Deserialize)]
+    struct Token {
+        uses: u32,
+        #[serde(serialize_with = "join", deserialize_with = "split")]
+        scopes: HashSet<char>,
+    }
+
+    fn join<S: serde::Serializer>(scopes: &HashSet<char>, serializer: S) -> Result<S::Ok, S::Error> {
+        String::from_iter(scopes).serialize(serializer)
+    }
+
+    fn split<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<HashSet<char>, D::Error> {
+        Ok(String::deserialize(deserializer)?.chars().collect())
+    }
+
+    // Each set has one of two orders, at random.
+    for _ in 0..100 {
+        let stored = r#"{"uses":1,"scopes":"rw","note":1}"#.into();
+        let written = update_bytes::<Json, Token>(&[stored], |token| token.uses = 2).unwrap();
+        assert!(written.starts_with(br#"{"uses":2"#) && written.ends_with(br#""note":1}"#));
+    }
 }
 
 #[test]

@@ -35,7 +35,7 @@ use quote::{quote, quote_spanned};
 use syn::{Generics, parse_quote};
 
 use super::{Member, MergeRule, Object, ObjectPart};
-use crate::attributes::Entry;
+use crate::attributes::{Attributes, Entry};
 use crate::names::with_span;
 
 impl Object<'_> {
@@ -75,12 +75,19 @@ impl Object<'_> {
 
     /// Emits `DROPPED_FIELDS`: each name under which `serde` may have stored a member with `#[riak(skip)]`.
     fn dropped_fields_constant(&self) -> Option<TokenStream> {
-        let mut names = Vec::new();
-        for member in self.members.iter().filter(|member| member.skip.is_some() && self.value.is_none()) {
-            names.extend(member.serde.get("rename").is_none().then(|| member.name.clone()));
+        let serde = Attributes::of("serde", &self.input.attrs);
+        let cases = serde.get("rename_all").map_or_else(|| vec![String::new()], Entry::texts);
+        let stored_names = |member: &Member| {
             let other_names = member.serde.entries().filter(|entry| entry.name == "rename" || entry.name == "alias");
-            names.extend(other_names.flat_map(Entry::texts));
-        }
+            let mut names: Vec<_> = other_names.flat_map(Entry::texts).collect();
+            if member.serde.get("rename").is_none() {
+                names.extend(cases.iter().map(|case| in_serde_case(&member.name, case)));
+            }
+            names
+        };
+        let kept: Vec<_> = self.members.iter().filter(|member| !member.is_skipped).flat_map(stored_names).collect();
+        let dropped = self.members.iter().filter(|member| member.skip.is_some() && self.value.is_none());
+        let names: Vec<_> = dropped.flat_map(stored_names).filter(|name| !kept.contains(name)).collect();
         (!names.is_empty()).then(|| quote!(const DROPPED_FIELDS: &'static [&'static str] = &[#(#names),*];))
     }
 
@@ -254,5 +261,20 @@ impl Object<'_> {
     /// Reports whether the whole struct is the value, and `serde` does not skip this member of it.
     fn is_field_of_value(&self, member: &Member) -> bool {
         self.value.is_none() && !member.is_skipped
+    }
+}
+
+/// Returns the name of a member as `#[serde(rename_all = case)]` changes it.
+fn in_serde_case(name: &str, case: &str) -> String {
+    let with_first = |word: &str, change: fn(&char) -> char| -> String {
+        word.chars().take(1).map(|first| change(&first)).chain(word.chars().skip(1)).collect()
+    };
+    match case {
+        "UPPERCASE" | "SCREAMING_SNAKE_CASE" => name.to_ascii_uppercase(),
+        "kebab-case" => name.replace('_', "-"),
+        "SCREAMING-KEBAB-CASE" => name.to_ascii_uppercase().replace('_', "-"),
+        "PascalCase" => name.split('_').map(|word| with_first(word, char::to_ascii_uppercase)).collect(),
+        "camelCase" => with_first(&in_serde_case(name, "PascalCase"), char::to_ascii_lowercase),
+        _ => name.to_owned(),
     }
 }

@@ -195,9 +195,9 @@ async fn only_members_with_skip_are_dropped() {
     }
 
     let riak = connect().await;
-    let value = json!({"name": "ada", "oldFax": {"city": "Ulm"}, "telephone": "555", "phone": "kept", "score": 5});
+    let value = json!({"name": "ada", "oldFax": {"city": "Ulm"}, "telephone": "555", "phone": "kept", "score": 5, "old_fax": 1});
     riak.objects().store_blindly(&ada(), RpbContent::new(value.to_string())).await.unwrap();
     let updated = riak.typed::<Migrating>().update("ada", |_| ()).await.unwrap();
     assert!(updated.old_fax.is_some() && updated.phone.is_some());
-    assert_eq!(stored(&riak).await.0, json!({"name": "ada", "phone": "kept"}));
+    assert_eq!(stored(&riak).await.0, json!({"name": "ada", "phone": "kept", "old_fax": 1}));
 }

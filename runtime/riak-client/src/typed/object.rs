@@ -43,7 +43,7 @@ pub trait RiakObject: Sized + Send + 'static {
     const NEWEST_MAY_WIN: bool = false;
 
     /// The names of the fields whose stored values a write drops, although the type does not write or does not read them.
-    /// Their letter case, `_` and `-` are ignored.
+    /// They are the stored names, after `#[serde(rename_all)]`.
     const DROPPED_FIELDS: &'static [&'static str] = &[];
 
     /// Returns the key.

@@ -196,10 +196,15 @@ impl<'v> Item<'v> {
     }
 
     /// Encodes this item with other children in `container`, which is this item or is inside it.
-    pub(super) fn with_children_in(&self, container: &Self, children: &[&[u8]]) -> Vec<u8> {
-        let start = container.bytes.as_ptr().addr() - self.bytes.as_ptr().addr();
+    pub(super) fn with_children_in(&self, container: &Self, children: &[impl AsRef<[u8]>]) -> Vec<u8> {
+        let start = container.address() - self.address();
         let (before, after) = (&self.bytes[..start], &self.bytes[start + container.bytes.len()..]);
         [before, &container.with_children(children), after].concat()
+    }
+
+    /// Returns the address of the first byte, which identifies the item within its value.
+    pub(super) fn address(&self) -> usize {
+        self.bytes.as_ptr().addr()
     }
 }
 

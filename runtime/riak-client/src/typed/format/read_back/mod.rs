@@ -12,7 +12,7 @@ use serde::Serialize;
 
 use self::trace::{Node, Role, Tracer};
 use super::item::{ByHash, Entry, Hashes, Item, Kind, Notation, Pairs, Step, describe_path, hash};
-use super::probe::{Prober, Recode};
+use super::probe::{Prober, Question, Recode};
 use super::{Format, ValueFault};
 
 const REASON: &str = "not stored, since its type would read it back as another value (`Some(None)`, and in JSON \
@@ -117,7 +117,7 @@ impl<'v> Comparison<'v> {
         if self.ignored_fields.contains(&id) || self.is_same_child(Step::Key(entry.key), written, read, entry.value) {
             return true;
         }
-        let is_ignored = self.prober.ignores(id, map, &[entry]).unwrap_or(false);
+        let is_ignored = self.prober.ask(map, Question::Ignores { shape: id, entries: &[entry] }).unwrap_or(false);
         if is_ignored {
             self.ignored_fields.insert(id);
             self.path.truncate(depth);

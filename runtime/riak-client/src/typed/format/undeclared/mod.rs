@@ -28,7 +28,7 @@ use riak_runtime::Blob;
 use riak_runtime::wire::Ignore;
 
 use self::refusal::Refusal;
-use self::stored::{Stored, simplified_name};
+use self::stored::Stored;
 use super::item::{Entry, Item, Notation};
 use super::probe::Recode;
 use super::{Format, ValueFault, value_bytes};
@@ -146,7 +146,14 @@ impl Overwrite<'_> {
                 Some(_) => {}
             }
         }
-        Ok(patch::apply(value, new)?.into())
+        let patched = patch::apply(&mut value, new)?;
+        if value.are_shared_answers_right() {
+            return Ok(patched.into());
+        }
+        match value.undeclared_fields()? {
+            None => Ok(new.bytes.into()),
+            Some(fields) => Err(Refusal::AmbiguousTypes(fields)),
+        }
     }
 
     /// Returns the stored form and the old form.
@@ -158,17 +165,23 @@ impl Overwrite<'_> {
         [&self.notation].into_iter().chain(Notation::ALL).find_map(|&notation| Item::parse(notation, stored))
     }
 
+    /// Removes the fields with the names `dropped`, except for those that the type needs: a flattened struct can have a
+    /// field with the name of a skipped member.
     fn without_dropped_fields(&self, stored: &Blob) -> Blob {
+        let mut result = stored.clone();
         let item = (!self.dropped.is_empty()).then(|| self.parse_stored(stored)).flatten();
-        let Some(item) = item else { return stored.clone() };
-        // The names are those in Rust, which `#[serde(rename_all)]` may have changed.
-        let dropped: Vec<_> = self.dropped.iter().map(|name| simplified_name(name)).collect();
-        let is_dropped = |key: &Item<'_>| key.text().is_some_and(|name| dropped.contains(&simplified_name(&name)));
-        if !item.entries().any(|entry| is_dropped(entry.key)) {
-            return stored.clone();
+        let Some(item) = item else { return result };
+        let mut kept: Vec<_> = item.entries().collect();
+        let names: Vec<_> = item.entries().filter_map(|entry| entry.key.text()).collect();
+        for &name in self.dropped.iter().filter(|&dropped| names.iter().any(|name| name == dropped)) {
+            let others: Vec<_> =
+                kept.iter().copied().filter(|entry| entry.key.text().as_deref() != Some(name)).collect();
+            let shorter = item.with_children(&others.iter().copied().flat_map(Entry::bytes).collect::<Vec<_>>()).into();
+            if (self.is_readable)(&shorter) {
+                (result, kept) = (shorter, others);
+            }
         }
-        let kept: Vec<_> = item.entries().filter(|entry| !is_dropped(entry.key)).flat_map(Entry::bytes).collect();
-        item.with_children(&kept).into()
+        result
     }
 
     /// Reports whether the type reads `result` as it reads the new form.

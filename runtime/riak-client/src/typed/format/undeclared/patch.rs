@@ -17,7 +17,7 @@ use crate::typed::format::item::{ByHash, Entry, Hashes, Item, Kind, Pairs, Step}
 type Bytes<'v> = Cow<'v, [u8]>;
 
 /// Returns the bytes to store in place of `stored`, for a program whose type writes `new`.
-pub(super) fn apply<'v>(stored: Stored<'v>, new: &'v Item<'v>) -> Result<Vec<u8>, Refusal> {
+pub(super) fn apply<'v>(stored: &mut Stored<'v>, new: &'v Item<'v>) -> Result<Vec<u8>, Refusal> {
     let (root, old_root) = (stored.root, stored.old_root);
     let mut patch = Patch {
         stored,
@@ -33,8 +33,8 @@ pub(super) fn apply<'v>(stored: Stored<'v>, new: &'v Item<'v>) -> Result<Vec<u8>
     Ok(bytes.into_owned())
 }
 
-struct Patch<'v> {
-    stored: Stored<'v>,
+struct Patch<'s, 'v> {
+    stored: &'s mut Stored<'v>,
     /// The path to the current item.
     path: Vec<Step<'v>>,
     /// The items that the result lacks, and that may have undeclared fields.
@@ -64,7 +64,7 @@ struct Change<'v> {
     new: &'v Item<'v>,
 }
 
-impl<'v> Patch<'v> {
+impl<'v> Patch<'_, 'v> {
     fn item(&mut self, stored: &'v Item<'v>, old: &'v Item<'v>, new: &'v Item<'v>) -> Result<Bytes<'v>, Refusal> {
         if old.bytes == new.bytes {
             return Ok(stored.bytes.into());
@@ -208,7 +208,7 @@ impl<'v> Patch<'v> {
         let Some(part) = self.part(entry.value, Some(old)) else { return Ok(()) };
         let old_fields = old.entries_by_key();
         let has_unwritten_keys = entry.value.entries().any(|field| !old_fields.contains_key(&field.key.hash));
-        if has_unwritten_keys && !self.stored.can_be_removed(map, entry, old, self.path.len())? {
+        if has_unwritten_keys && !self.stored.can_be_removed(map, entry)? {
             let undeclared = self.stored.fields(entry.value, old.entries())?.undeclared;
             if !undeclared.is_empty() {
                 return Err(Refusal::Changed(Undeclared::new(&self.path, undeclared)));

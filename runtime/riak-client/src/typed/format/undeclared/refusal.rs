@@ -29,6 +29,8 @@ pub(super) enum Refusal {
     ReadDifferently(Undeclared),
     /// The stored value has another notation or charset than the new value.
     OtherNotation(Undeclared),
+    /// Items at the same path have turned out to have different types, as in two variants of an enum.
+    AmbiguousTypes(Undeclared),
     UnknownProtobufFields,
     /// The stored value cannot be parsed or written again, or would need too many probes.
     NotComparable,
@@ -80,6 +82,10 @@ impl From<Refusal> for ValueFault {
             Refusal::SiblingsDiffer(fields) => (fields, "and siblings differ in them"),
             Refusal::ReadDifferently(fields) => (fields, "and with them, the type would not read what it has written"),
             Refusal::OtherNotation(fields) => (fields, "and they cannot be copied into another format or charset"),
+            Refusal::AmbiguousTypes(fields) => (
+                fields,
+                "and the change cannot be located, because variants use one name for fields of different types",
+            ),
             Refusal::UnknownProtobufFields => {
                 return Self::new(format!(
                     "not stored, since the stored message has fields or enum values that the type does not declare: \

@@ -13,7 +13,7 @@ use std::collections::VecDeque;
 use super::elements::{has_unread_elements, identical_elements, origins};
 use super::refusal::Undeclared;
 use crate::typed::format::item::{ByHash, Entry, Hashes, Item, Kind, Pairs, Step, hash};
-use crate::typed::format::probe::{Prober, Recode, TooManyProbes};
+use crate::typed::format::probe::{Prober, Question, Recode, TooManyProbes};
 
 /// With how many elements that differ only in their order an element is compared. The limit keeps the time linear.
 const MAX_CANDIDATES: usize = 32;
@@ -36,24 +36,22 @@ pub(super) struct Fields<'v> {
     pub(super) undeclared: Vec<&'v Item<'v>>,
 }
 
-/// A stored map, and a hash of its keys and of those that its type writes. Maps of the same shape are taken to have the
-/// same type, so that the elements of a list share their probes.
+/// A stored map, and a hash of its keys and of those that its type writes.
 #[derive(Clone, Copy)]
 struct ShapedMap<'v> {
     item: &'v Item<'v>,
     shape: u64,
 }
 
-impl ShapedMap<'_> {
-    fn question(self, topic: &str, entries: &[Entry<'_>]) -> u64 {
-        entries.iter().fold(hash((topic, self.shape)), |question, entry| hash((question, entry.key.hash)))
-    }
-}
-
 impl<'v> Stored<'v> {
     pub(super) fn new(root: &'v Item<'v>, old_root: &'v Item<'v>, recode: Recode<'v>) -> Self {
         let (prober, old_prober) = (Prober::new(root, old_root, recode), Prober::new(old_root, old_root, recode));
         Self { root, old_root, prober, old_prober }
+    }
+
+    /// See [`Prober::are_shared_answers_right`].
+    pub(super) fn are_shared_answers_right(&self) -> bool {
+        self.prober.are_shared_answers_right() && self.old_prober.are_shared_answers_right()
     }
 
     /// Returns the first undeclared fields of the whole value.
@@ -169,12 +167,10 @@ impl<'v> Stored<'v> {
         let missing: ByHash<_> = missing.iter().filter_map(|entry| Some((name(entry)?, entry.key))).collect();
         let (stored, keys): (Vec<_>, Vec<&Item<'_>>) =
             unwritten.iter().filter_map(|entry| Some((*entry, *missing.get(&name(entry)?)?))).unzip();
-        let respelled: Vec<_> =
-            stored.iter().zip(&keys).flat_map(|(entry, key)| [key.bytes, entry.value.bytes]).collect();
-        let question = map.question("respelled", &stored);
+        let (shape, entries) = (map.shape, &stored[..]);
         let are_same_keys = !stored.is_empty()
-            && !self.prober.ignores(question, map.item, &stored)?
-            && self.prober.reads_the_same(question, map.item, &stored, &respelled)?;
+            && !self.prober.ask(map.item, Question::Ignores { shape, entries })?
+            && self.prober.ask(map.item, Question::ReadsTheSameWithKeys { shape, entries, keys: &keys })?;
         Ok(stored.into_iter().zip(keys).filter(|_| are_same_keys).map(|(entry, key)| (entry, key.hash)).collect())
     }
 
@@ -185,7 +181,7 @@ impl<'v> Stored<'v> {
         entries: &[Entry<'v>],
         read: &mut Vec<Entry<'v>>,
     ) -> Result<(), TooManyProbes> {
-        if entries.is_empty() || self.prober.ignores(map.question("ignored", entries), map.item, entries)? {
+        if entries.is_empty() || self.prober.ask(map.item, Question::Ignores { shape: map.shape, entries })? {
             return Ok(());
         }
         if let [entry] = entries {
@@ -199,8 +195,7 @@ impl<'v> Stored<'v> {
 
     /// Reports whether the type can read the map with these further entries.
     fn can_add(&mut self, map: ShapedMap<'v>, entries: &[Entry<'v>]) -> Result<bool, TooManyProbes> {
-        let added: Vec<_> = entries.iter().flat_map(|entry| entry.bytes()).collect();
-        Ok(added.is_empty() || self.prober.can_read(map.question("add", entries), map.item, &[], &added)?)
+        Ok(entries.is_empty() || self.prober.ask(map.item, Question::AcceptsAdded { shape: map.shape, entries })?)
     }
 
     /// Returns the position of the candidate that is another name of `written`, a field that the map seems to lack. The
@@ -211,15 +206,14 @@ impl<'v> Stored<'v> {
         candidates: &[Entry<'v>],
         written: Entry<'v>,
     ) -> Result<Option<usize>, TooManyProbes> {
-        let added = written.bytes();
         if candidates.is_empty() || self.can_add(map, &[written])? {
             return Ok(None);
         }
         let mut positions: Vec<_> = (0..candidates.len()).collect();
         positions.sort_by_key(|&position| candidates[position].value.hash != written.value.hash);
         for position in positions {
-            let question = map.question("replace", &[candidates[position], written]);
-            if self.prober.can_read(question, map.item, &[candidates[position]], &added)? {
+            let question = Question::AcceptsInstead { shape: map.shape, removed: candidates[position], added: written };
+            if self.prober.ask(map.item, question)? {
                 return Ok(Some(position));
             }
         }
@@ -227,18 +221,10 @@ impl<'v> Stored<'v> {
     }
 
     /// Reports whether a program can remove this entry of a stored map: if it is an `Option`, or if the map is no struct.
-    /// Any other field still exists when `skip_serializing_if` leaves it out. `old` is the old form of the entry's value.
-    pub(super) fn can_be_removed(
-        &mut self,
-        map: &Item<'_>,
-        entry: Entry<'_>,
-        old: &Item<'_>,
-        depth: usize,
-    ) -> Result<bool, TooManyProbes> {
-        let question = |topic| hash((topic, depth, old.keys_hash()));
-        let as_null = [entry.key.bytes, map.notation().null()];
-        Ok(self.prober.can_read(question("twice"), map, &[], &entry.bytes())?
-            || self.prober.can_read(question("null"), map, &[entry], &as_null)?)
+    /// Any other field still exists when `skip_serializing_if` leaves it out.
+    pub(super) fn can_be_removed(&mut self, map: &Item<'_>, entry: Entry<'_>) -> Result<bool, TooManyProbes> {
+        Ok(self.prober.ask(map, Question::AcceptsTwice(entry))?
+            || self.prober.ask(map, Question::AcceptsNull(entry))?)
     }
 
     /// Pairs each element of `new`, as the target, with an [equal](Self::is_equal) element of `old`, wherever it has moved.
@@ -267,11 +253,6 @@ impl<'v> Stored<'v> {
 
     /// Reports whether a part of the old form equals another item, apart from the order of maps and sets.
     pub(super) fn is_equal(&mut self, old: &'v Item<'v>, other: &'v Item<'v>) -> Result<bool, TooManyProbes> {
-        self.is_equal_at(old.keys_hash(), old, other)
-    }
-
-    /// `place` is a hash of the keys that lead to `old`.
-    fn is_equal_at(&mut self, place: u64, old: &'v Item<'v>, other: &'v Item<'v>) -> Result<bool, TooManyProbes> {
         if old.hash == other.hash || old.unordered_hash != other.unordered_hash {
             return Ok(old.hash == other.hash);
         }
@@ -279,20 +260,19 @@ impl<'v> Stored<'v> {
         if old.kind == Kind::Map {
             let others = other.entries_by_key();
             let paired = old.entries().filter_map(|old| Some((old, others.get(&old.key.hash)?.value)));
-            children.extend(paired.map(|(old, other)| (old.key.hash, old.value, other)));
+            children.extend(paired.map(|(old, other)| (old.value, other)));
         } else {
             let pairs = self.equal_elements(&old.children, &other.children)?;
             let has_moves = (0..other.children.len()).any(|index| pairs.source_of(index) != Some(index));
-            // Only a set is the same with one of its elements twice.
-            if has_moves && !self.old_prober.reads_the_same(place, old, &[], &[old.children[0].bytes])? {
+            if has_moves && !self.old_prober.ask(old, Question::IsSet)? {
                 return Ok(false);
             }
             let paired =
                 other.children.iter().enumerate().filter_map(|(at, other)| Some((pairs.source_of(at)?, other)));
-            children.extend(paired.map(|(index, other)| (0, &old.children[index], other)));
+            children.extend(paired.map(|(index, other)| (&old.children[index], other)));
         }
-        for (key, old, other) in children {
-            if !self.is_equal_at(hash((place, key)), old, other)? {
+        for (old, other) in children {
+            if !self.is_equal(old, other)? {
                 return Ok(false);
             }
         }
@@ -301,6 +281,6 @@ impl<'v> Stored<'v> {
 }
 
 /// Returns a name in lower case, and without separators.
-pub(super) fn simplified_name(name: &str) -> String {
+fn simplified_name(name: &str) -> String {
     name.chars().filter(|letter| !matches!(letter, '_' | '-')).flat_map(char::to_lowercase).collect()
 }

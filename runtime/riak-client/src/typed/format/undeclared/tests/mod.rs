@@ -1,6 +1,7 @@
 //! Single cases, each in JSON, CBOR and `MessagePack`.
 
 mod model;
+mod similar_parts;
 
 use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};

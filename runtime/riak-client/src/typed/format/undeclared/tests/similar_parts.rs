@@ -1,0 +1,157 @@
+//! Parts of a value that look alike but have different types, so that they must not share the answer of a probe.
+
+use super::*;
+
+const ALPHABET: &str = "abcdefghijklmnopqrstuvwxyz";
+
+/// A collection of letters that is written as an array, and can also be read from a text.
+#[derive(Serialize)]
+struct Letters<C>(C);
+
+type Set = Letters<HashSet<char>>;
+type List = Letters<Vec<char>>;
+
+impl<'de, C: FromIterator<char>> Deserialize<'de> for Letters<C> {
+    fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        #[derive(Deserialize)]
+        #[serde(untagged)]
+        enum Form {
+            Text(String),
+            Array(Vec<char>),
+        }
+
+        Ok(Self(match Form::deserialize(deserializer)? {
+            Form::Text(text) => text.chars().collect(),
+            Form::Array(letters) => letters.into_iter().collect(),
+        }))
+    }
+}
+
+#[test]
+fn a_list_beside_a_set_can_be_reordered() {
+    #[derive(Serialize, Deserialize)]
+    struct Both {
+        set: Set,
+        list: List,
+    }
+
+    let written = update(&json!({"set": ALPHABET, "list": "xy"}), |both: &mut Both| both.list.0.reverse());
+    assert_eq!(written, Ok(json!({"set": ALPHABET, "list": ["y", "x"]})));
+    let written = update(&json!([ALPHABET, "xy"]), |both: &mut (Set, List)| both.1.0.reverse());
+    assert_eq!(written, Ok(json!([ALPHABET, ["y", "x"]])));
+}
+
+#[test]
+fn a_list_in_one_variant_is_not_taken_for_the_set_in_another() {
+    #[derive(Serialize, Deserialize)]
+    #[serde(tag = "kind")]
+    enum Either {
+        Set { letters: Set },
+        List { letters: List },
+    }
+
+    let reverse = |all: &mut Vec<Either>| {
+        if let Either::List { letters } = &mut all[1] {
+            letters.0.reverse();
+        }
+    };
+    let mut stored = json!([{"kind": "Set", "letters": ALPHABET}, {"kind": "List", "letters": "xy"}]);
+    let written = update_bytes::<Json, _>(&[stored.to_string().into()], reverse).unwrap();
+    assert_eq!(serde_json::from_slice::<Value>(&written).unwrap()[1]["letters"], json!(["y", "x"]));
+    stored[1]["note"] = json!(1);
+    assert!(update(&stored, reverse).is_err());
+}
+
+#[test]
+fn a_struct_that_is_left_out_is_not_taken_for_a_removed_option() {
+    #[derive(Serialize, Deserialize)]
+    struct Places {
+        #[serde(skip_serializing_if = "Option::is_none")]
+        work: Option<Address>,
+        #[serde(default, skip_serializing_if = "Address::is_empty")]
+        home: Address,
+    }
+
+    let clear = |places: &mut Places| (places.work, places.home) = (None, address(""));
+    assert_refused(update(&json!({"work": bonn(), "home": ulm()}), clear), "`home`", "`zip`");
+}
+
+#[test]
+fn a_struct_in_one_variant_is_not_taken_for_the_option_in_another() {
+    #[derive(Serialize, Deserialize)]
+    #[serde(tag = "kind")]
+    enum Place {
+        Work {
+            #[serde(skip_serializing_if = "Option::is_none")]
+            at: Option<Address>,
+        },
+        Home {
+            #[serde(default, skip_serializing_if = "Address::is_empty")]
+            at: Address,
+        },
+    }
+
+    let stored = json!([{"kind": "Work", "at": bonn()}, {"kind": "Home", "at": ulm()}]);
+    let clear = |all: &mut Vec<Place>| *all = vec![Place::Work { at: None }, Place::Home { at: address("") }];
+    assert!(update(&stored, clear).is_err());
+}
+
+#[test]
+fn a_field_that_one_struct_reads_can_be_undeclared_in_another() {
+    #[derive(Serialize, Deserialize)]
+    struct Office {
+        city: String,
+        #[serde(default, skip_serializing_if = "String::is_empty")]
+        zip: String,
+    }
+
+    let stored = json!([{"city": "Ulm", "zip": ""}, {"city": "Bonn", "zip": "1"}]);
+    let change = |both: &mut (Office, Address)| (both.0.city, both.1.city) = ("Rom".into(), "Graz".into());
+    assert_refused(update(&stored, change), "`[1]`", "`zip`");
+}
+
+#[test]
+fn the_entries_of_a_map_share_their_probes() {
+    #[derive(Serialize, Deserialize)]
+    struct Member {
+        roles: Set,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        work: Option<Address>,
+    }
+
+    #[derive(Serialize, Deserialize)]
+    struct Team {
+        size: u32,
+        #[serde(flatten)]
+        members: BTreeMap<String, Member>,
+    }
+
+    fn decodes<T: Serialize + DeserializeOwned>(stored: &Value, members: fn(&mut T) -> &mut Members) -> usize {
+        DECODES.set(0);
+        let change = |value: &mut T| members(value).values_mut().for_each(|member| member.work = None);
+        update_bytes::<CountedJson, T>(&[stored.to_string().into()], change).unwrap();
+        DECODES.get()
+    }
+
+    type Members = BTreeMap<String, Member>;
+    let map = |len| (0..len).map(|at: u32| (at.to_string(), json!({"roles": ALPHABET, "work": ulm()}))).collect();
+    assert_eq!(decodes::<Members>(&map(400), |map| map), decodes::<Members>(&map(10), |map| map));
+    let mut team: Value = map(150);
+    team["size"] = json!(150);
+    assert!(decodes::<Team>(&team, |team| &mut team.members) < 150);
+}
+
+#[test]
+fn dropping_a_field_leaves_fields_with_similar_names() {
+    #[derive(Serialize, Deserialize)]
+    struct Account {
+        username: String,
+    }
+
+    let stored = RpbContent::new(r#"{"username":"a","user_name":"b","userName":"c"}"#);
+    // The second list has the name of a required field.
+    for dropped in [&["user_name"][..], &["username", "user_name"]] {
+        let written = write_over::<Json, Account>(r#"{"username":"d"}"#.into(), &[&stored], dropped).unwrap();
+        assert_eq!(written, r#"{"username":"d","userName":"c"}"#);
+    }
+}

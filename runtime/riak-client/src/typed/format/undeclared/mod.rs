@@ -15,6 +15,7 @@
 //! is refused.
 
 mod elements;
+mod moves;
 mod patch;
 mod refusal;
 mod siblings;

@@ -1,15 +1,20 @@
 //! [`apply`]: builds the value to write from the new form, and from the stored bytes of each unchanged part.
 //!
-//! | the program has | the result |
-//! |--|--|
-//! | left an item unchanged, or moved it within its array | has the stored bytes of the item |
-//! | changed the outermost struct | has its undeclared fields |
-//! | changed a nested struct that has undeclared fields itself | is refused: an edit looks like a replacement |
-//! | removed an item with undeclared fields | lacks the item, or is refused if the item may have become another one |
+//! | the program has | example | the result |
+//! |--|--|--|
+//! | left an item unchanged, or moved it within its array | `former.reverse()` | has the stored bytes of the item |
+//! | changed the outermost struct | `age += 1` | has its undeclared fields |
+//! | changed a nested struct that has undeclared fields itself | `home.city = …` | is refused: an edit looks like a replacement |
+//! | removed one of two elements that differ only in undeclared fields | `former.remove(0)` | is refused: either may be meant |
+//! | removed an item with undeclared fields | `work = None` | lacks the item, unless [`MoveDetector`] refuses that |
+//!
+//! The [parent module](super) defines the stored, the old and the new form. Each `patch_…` method takes one item in these
+//! forms, and returns the bytes or the children to write for it.
 
 use std::borrow::Cow;
 
 use super::elements::{has_unread_elements, origins};
+use super::moves::{MoveDetector, Part};
 use super::refusal::{Refusal, Undeclared};
 use super::stored::Stored;
 use crate::typed::format::item::{ByHash, Entry, Hashes, Item, Kind, Pairs, Step};
@@ -19,17 +24,13 @@ type Bytes<'v> = Cow<'v, [u8]>;
 /// Returns the bytes to store in place of `stored`, for a program whose type writes `new`.
 pub(super) fn apply<'v>(stored: &mut Stored<'v>, new: &'v Item<'v>) -> Result<Vec<u8>, Refusal> {
     let (root, old_root) = (stored.root, stored.old_root);
-    let mut patch = Patch {
-        stored,
-        path: Vec::new(),
-        removed: Vec::new(),
-        edited: Vec::new(),
-        edit_results: Hashes::default(),
-        has_new_nested_value: false,
-        uncompared: Some(Vec::new()),
-    };
-    let bytes = patch.item(root, old_root, new)?;
-    patch.check_for_moves()?;
+    let mut patch =
+        Patch { stored, path: Vec::new(), moves: MoveDetector::default(), pass: Pass::Build, copied: Vec::new() };
+    let bytes = patch.patch_item(root, old_root, new)?;
+    if patch.moves.has_removals() {
+        patch.find_additions_in_copied_items()?;
+    }
+    patch.moves.check(patch.stored)?;
     Ok(bytes.into_owned())
 }
 
@@ -37,25 +38,19 @@ struct Patch<'s, 'v> {
     stored: &'s mut Stored<'v>,
     /// The path to the current item.
     path: Vec<Step<'v>>,
-    /// The items that the result lacks, and that may have undeclared fields.
-    removed: Vec<Part<'v>>,
-    /// The nested items that have changed, and that may have undeclared fields in their unchanged children.
-    edited: Vec<Part<'v>>,
-    /// The unordered hashes of the new forms of all nested items that have changed.
-    edit_results: Hashes,
-    /// Whether the new form has a new struct, or a new value in a nested struct.
-    has_new_nested_value: bool,
-    /// The items without undeclared fields whose new form was copied without a comparison, so that
-    /// `has_new_nested_value` does not cover them. `None` while they are compared after all.
-    uncompared: Option<Vec<Change<'v>>>,
+    moves: MoveDetector<'v>,
+    pass: Pass,
+    /// The changed items that have nothing to keep, so that their new form was copied without a look at their children.
+    copied: Vec<Change<'v>>,
 }
 
-/// An item of the stored value.
-struct Part<'v> {
-    path: Vec<Step<'v>>,
-    stored: &'v Item<'v>,
-    /// `None` if the type does not write the item.
-    old: Option<&'v Item<'v>>,
+/// Why the items are walked.
+#[derive(PartialEq)]
+enum Pass {
+    /// To build the result. Items that have nothing to keep are copied, which is faster.
+    Build,
+    /// To find the additions inside the copied items. The result is discarded.
+    FindAdditions,
 }
 
 struct Change<'v> {
@@ -65,7 +60,7 @@ struct Change<'v> {
 }
 
 impl<'v> Patch<'_, 'v> {
-    fn item(&mut self, stored: &'v Item<'v>, old: &'v Item<'v>, new: &'v Item<'v>) -> Result<Bytes<'v>, Refusal> {
+    fn patch_item(&mut self, stored: &'v Item<'v>, old: &'v Item<'v>, new: &'v Item<'v>) -> Result<Bytes<'v>, Refusal> {
         if old.bytes == new.bytes {
             return Ok(stored.bytes.into());
         }
@@ -74,16 +69,18 @@ impl<'v> Patch<'_, 'v> {
         }
         if !self.path.is_empty() {
             if old.unordered_hash != new.unordered_hash {
-                self.edit_results.insert(new.unordered_hash);
-                self.edited.extend(self.part(stored, Some(old)));
+                self.moves.record_edit(Part::new(&self.path, stored, Some(old)), new);
             }
-            if let Some(uncompared) = self.uncompared.as_mut().filter(|_| differ_only_in_order(stored, old)) {
-                uncompared.push(Change { path: self.path.clone(), old, new });
+            if self.pass == Pass::Build && differ_only_in_order(stored, old) {
+                self.copied.push(Change { path: self.path.clone(), old, new });
                 return Ok(new.bytes.into());
             }
         }
-        let children =
-            if new.kind == Kind::Map { self.map(stored, Some(old), new)? } else { self.array(stored, old, new)? };
+        let children = if new.kind == Kind::Map {
+            self.patch_map(stored, Some(old), new)?
+        } else {
+            self.patch_array(stored, old, new)?
+        };
         // The stored tags of CBOR are kept, unless the type writes tags itself.
         Ok(if old.has_tags() || new.has_tags() { new } else { stored }.with_children(&children).into())
     }
@@ -99,22 +96,20 @@ impl<'v> Patch<'_, 'v> {
                 return Err(Refusal::Changed(fields));
             }
         }
-        self.removed.extend(self.part(stored, Some(old)));
+        self.remove(stored, Some(old));
         Ok(self.add(new))
     }
 
     fn add(&mut self, new: &'v Item<'v>) -> Bytes<'v> {
-        let is_in_nested_struct = self.path.iter().skip(1).any(|step| matches!(step, Step::Key(_)));
-        self.has_new_nested_value |= is_in_nested_struct || new.contains_map();
+        self.moves.record_addition(&self.path, new);
         new.bytes.into()
     }
 
-    /// Returns the current item, unless it certainly has no undeclared fields.
-    fn part(&self, stored: &'v Item<'v>, old: Option<&'v Item<'v>>) -> Option<Part<'v>> {
-        let differs = !stored.children.is_empty() && old.is_none_or(|old| old.unordered_hash != stored.unordered_hash);
-        differs.then(|| Part { path: self.path.clone(), stored, old })
+    fn remove(&mut self, stored: &'v Item<'v>, old: Option<&'v Item<'v>>) {
+        self.moves.record_removal(Part::new(&self.path, stored, old));
     }
 
+    /// Runs `action` with `step` appended to the path.
     fn at<R>(&mut self, step: Step<'v>, action: impl FnOnce(&mut Self) -> R) -> R {
         self.path.push(step);
         let result = action(self);
@@ -123,7 +118,7 @@ impl<'v> Patch<'_, 'v> {
     }
 
     /// Returns the keys and values of a map. `old` is `None` if `skip_serializing_if` has left out the map.
-    fn map(
+    fn patch_map(
         &mut self,
         stored: &'v Item<'v>,
         old: Option<&'v Item<'v>>,
@@ -136,7 +131,7 @@ impl<'v> Patch<'_, 'v> {
             && stored.entries().any(|entry| !old_by_key.contains_key(&entry.key.hash))
             && self.stored.is_equal(old, new)?
         {
-            return self.unchanged_struct(stored, &old_by_key, &new_by_key);
+            return self.patch_unchanged_struct(stored, &old_by_key, &new_by_key);
         }
         let old_entries = old.into_iter().flat_map(Item::entries);
         let fields = self.stored.fields(stored, old_entries.clone().chain(new.entries()))?;
@@ -156,7 +151,8 @@ impl<'v> Patch<'_, 'v> {
         for new in new.entries() {
             let entry = fields.by_written_key.get(&new.key.hash);
             let old = old_by_key.get(&new.key.hash).map(|old| old.value);
-            let value = self.at(Step::Key(new.key), |patch| patch.field(entry.map(|it| it.value), old, new.value))?;
+            let value =
+                self.at(Step::Key(new.key), |patch| patch.patch_field(entry.map(|it| it.value), old, new.value))?;
             children.extend([entry.unwrap_or(&new).key.bytes.into(), value]);
         }
         children.extend(trailing.iter().flat_map(|entry| entry.bytes().map(Bytes::from)));
@@ -165,7 +161,7 @@ impl<'v> Patch<'_, 'v> {
 
     /// Returns the children of a struct whose old and new form differ only in the order of its maps and sets. The new
     /// order is applied, because a map such as `IndexMap` keeps it.
-    fn unchanged_struct(
+    fn patch_unchanged_struct(
         &mut self,
         stored: &'v Item<'v>,
         old: &ByHash<Entry<'v>>,
@@ -174,7 +170,7 @@ impl<'v> Patch<'_, 'v> {
         let mut children = Vec::new();
         for Entry { key, value } in stored.entries() {
             let value = match old.get(&key.hash).zip(new.get(&key.hash)) {
-                Some((old, new)) => self.at(Step::Key(key), |patch| patch.item(value, old.value, new.value))?,
+                Some((old, new)) => self.at(Step::Key(key), |patch| patch.patch_item(value, old.value, new.value))?,
                 None => value.bytes.into(),
             };
             children.extend([key.bytes.into(), value]);
@@ -183,19 +179,19 @@ impl<'v> Patch<'_, 'v> {
     }
 
     /// Returns the value for a key of the new form, which the other forms may lack.
-    fn field(
+    fn patch_field(
         &mut self,
         stored: Option<&'v Item<'v>>,
         old: Option<&'v Item<'v>>,
         new: &'v Item<'v>,
     ) -> Result<Bytes<'v>, Refusal> {
         match (stored, old) {
-            (Some(stored), Some(old)) => self.item(stored, old, new),
+            (Some(stored), Some(old)) => self.patch_item(stored, old, new),
             (Some(stored), None) if (stored.kind, new.kind) == (Kind::Map, Kind::Map) => {
-                Ok(new.with_children(&self.map(stored, None, new)?).into())
+                Ok(new.with_children(&self.patch_map(stored, None, new)?).into())
             }
             (Some(stored), None) => {
-                self.removed.extend(self.part(stored, None));
+                self.remove(stored, None);
                 Ok(self.add(new))
             }
             // An unchanged default.
@@ -204,8 +200,10 @@ impl<'v> Patch<'_, 'v> {
         }
     }
 
+    /// Handles a key that the new form lacks. If `skip_serializing_if` has only left out a struct that still exists, the
+    /// struct has changed, and must not have undeclared fields.
     fn remove_entry(&mut self, map: &'v Item<'v>, entry: Entry<'v>, old: &'v Item<'v>) -> Result<(), Refusal> {
-        let Some(part) = self.part(entry.value, Some(old)) else { return Ok(()) };
+        let Some(part) = Part::new(&self.path, entry.value, Some(old)) else { return Ok(()) };
         let old_fields = old.entries_by_key();
         let has_unwritten_keys = entry.value.entries().any(|field| !old_fields.contains_key(&field.key.hash));
         if has_unwritten_keys && !self.stored.can_be_removed(map, entry)? {
@@ -214,11 +212,16 @@ impl<'v> Patch<'_, 'v> {
                 return Err(Refusal::Changed(Undeclared::new(&self.path, undeclared)));
             }
         }
-        self.removed.push(part);
+        self.moves.record_removal(Some(part));
         Ok(())
     }
 
-    fn array(&mut self, stored: &'v Item<'v>, old: &'v Item<'v>, new: &'v Item<'v>) -> Result<Vec<Bytes<'v>>, Refusal> {
+    fn patch_array(
+        &mut self,
+        stored: &'v Item<'v>,
+        old: &'v Item<'v>,
+        new: &'v Item<'v>,
+    ) -> Result<Vec<Bytes<'v>>, Refusal> {
         let origins = origins(&stored.children, &old.children);
         if has_unread_elements(&stored.children, old.children.len(), &origins) {
             let is_unchanged = self.stored.is_equal(old, new)?;
@@ -240,10 +243,10 @@ impl<'v> Patch<'_, 'v> {
         // A different element in the same place may have unchanged children.
         pairs.pair_in_place(|_| true);
         for index in pairs.unpaired_sources() {
-            self.at(Step::Index(index), |patch| patch.removed.extend(patch.part(stored[index], Some(&old[index]))));
+            self.at(Step::Index(index), |patch| patch.remove(stored[index], Some(&old[index])));
         }
         let element = |(position, new)| match pairs.source_of(position) {
-            Some(index) => self.at(Step::Index(index), |patch| patch.item(stored[index], &old[index], new)),
+            Some(index) => self.at(Step::Index(index), |patch| patch.patch_item(stored[index], &old[index], new)),
             None => Ok(self.at(Step::Index(position), |patch| patch.add(new))),
         };
         new.iter().enumerate().map(element).collect()
@@ -287,24 +290,13 @@ impl<'v> Patch<'_, 'v> {
         Ok(())
     }
 
-    /// Fails if an item with undeclared fields may be in another place of the new form, where it would lack them.
-    fn check_for_moves(&mut self) -> Result<(), Refusal> {
-        let mut suspects = std::mem::take(&mut self.edited);
-        // Two entries of a map have been swapped, for example.
-        suspects.retain(|part| part.old.is_some_and(|old| self.edit_results.contains(&old.unordered_hash)));
-        if !self.removed.is_empty() {
-            for Change { path, old, new } in self.uncompared.take().unwrap_or_default() {
-                self.path = path;
-                self.item(old, old, new)?;
-            }
-            if self.has_new_nested_value {
-                suspects.append(&mut self.removed);
-            }
-        }
-        for Part { mut path, stored, old } in suspects {
-            if let Some(fields) = self.stored.undeclared_in(stored, old, &mut path)? {
-                return Err(Refusal::MaybeMoved(fields));
-            }
+    /// Walks the copied items after all, because a removed item may have moved into one of them.
+    fn find_additions_in_copied_items(&mut self) -> Result<(), Refusal> {
+        self.pass = Pass::FindAdditions;
+        for Change { path, old, new } in std::mem::take(&mut self.copied) {
+            self.path = path;
+            // The old form stands in for the stored form, from which it differs only in order.
+            self.patch_item(old, old, new)?;
         }
         Ok(())
     }

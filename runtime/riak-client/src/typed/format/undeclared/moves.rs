@@ -1,0 +1,75 @@
+//! [`MoveDetector`]: decides whether an item with undeclared fields may have moved to a place where it would lack them.
+//!
+//! In the examples, the stored addresses have an undeclared `zip`:
+//!
+//! | change | what the forms show | result |
+//! |--|--|--|
+//! | `work = None` | an item is removed | written |
+//! | `former.extend(work.take())` | an item is removed, and a nested value is new | refused |
+//! | two users in a map are swapped | the old form of an edited item is the new form of another | refused |
+
+use super::refusal::Refusal;
+use super::stored::Stored;
+use crate::typed::format::item::{Hashes, Item, Step};
+
+/// What a patch has removed, edited and added.
+#[derive(Default)]
+pub(super) struct MoveDetector<'v> {
+    /// The items that the result lacks.
+    removed: Vec<Part<'v>>,
+    /// The nested items that have changed. Their unchanged children may have undeclared fields.
+    edited: Vec<Part<'v>>,
+    /// The unordered hashes of the new forms of all nested items that have changed.
+    edit_results: Hashes,
+    /// Whether the new form has a new struct, or a new value in a nested struct.
+    has_new_nested_value: bool,
+}
+
+/// A stored item that may have undeclared fields.
+pub(super) struct Part<'v> {
+    path: Vec<Step<'v>>,
+    stored: &'v Item<'v>,
+    /// `None` if the type does not write the item.
+    old: Option<&'v Item<'v>>,
+}
+
+impl<'v> Part<'v> {
+    /// Returns `None` if the item certainly has no undeclared fields.
+    pub(super) fn new(path: &[Step<'v>], stored: &'v Item<'v>, old: Option<&'v Item<'v>>) -> Option<Self> {
+        let differs = !stored.children.is_empty() && old.is_none_or(|old| old.unordered_hash != stored.unordered_hash);
+        differs.then(|| Self { path: path.to_vec(), stored, old })
+    }
+}
+
+impl<'v> MoveDetector<'v> {
+    pub(super) fn record_removal(&mut self, part: Option<Part<'v>>) {
+        self.removed.extend(part);
+    }
+
+    pub(super) fn record_edit(&mut self, part: Option<Part<'v>>, new: &Item<'_>) {
+        self.edit_results.insert(new.unordered_hash);
+        self.edited.extend(part);
+    }
+
+    pub(super) fn record_addition(&mut self, path: &[Step<'_>], new: &Item<'_>) {
+        let is_in_nested_struct = path.iter().skip(1).any(|step| matches!(step, Step::Key(_)));
+        self.has_new_nested_value |= is_in_nested_struct || new.contains_map();
+    }
+
+    pub(super) fn has_removals(&self) -> bool {
+        !self.removed.is_empty()
+    }
+
+    /// Fails if an item that may have moved has undeclared fields.
+    pub(super) fn check(self, value: &mut Stored<'v>) -> Result<(), Refusal> {
+        let is_swapped = |part: &Part<'_>| part.old.is_some_and(|old| self.edit_results.contains(&old.unordered_hash));
+        let swapped = self.edited.into_iter().filter(is_swapped);
+        let moved = self.removed.into_iter().filter(|_| self.has_new_nested_value);
+        for Part { mut path, stored, old } in swapped.chain(moved) {
+            if let Some(fields) = value.undeclared_in(stored, old, &mut path)? {
+                return Err(Refusal::MaybeMoved(fields));
+            }
+        }
+        Ok(())
+    }
+}

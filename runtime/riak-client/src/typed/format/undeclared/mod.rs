@@ -15,6 +15,7 @@
 //! is refused.
 
 mod elements;
+mod equality;
 mod moves;
 mod patch;
 mod refusal;

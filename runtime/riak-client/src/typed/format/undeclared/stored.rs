@@ -2,28 +2,24 @@
 //!
 //! A stored key that the type does not write is one of these:
 //!
-//! | the key is | example | [`Fields`] has it in |
-//! |--|--|--|
-//! | ignored | a field of a newer version | `undeclared` and `unwritten` |
-//! | another name of a key that the type writes | `#[serde(alias)]`, or a UUID in capitals | `by_written_key` |
-//! | read, but left out | `#[serde(skip_serializing_if)]` | `unwritten` |
+//! | the key is | example | found by | [`Fields`] has it in |
+//! |--|--|--|--|
+//! | another spelling of a written key | a UUID in capitals | `respelled_keys` | `by_written_key` |
+//! | an alias of a written key | `#[serde(alias)]` | `aliases` | `by_written_key` |
+//! | ignored | a field of a newer version | `roles` | `undeclared` and `unwritten` |
+//! | read, but left out | `#[serde(skip_serializing_if)]` | `roles` | `unwritten` |
 
-use std::collections::VecDeque;
-
-use super::elements::{has_unread_elements, identical_elements, origins};
+use super::elements::{has_unread_elements, origins};
 use super::refusal::Undeclared;
-use crate::typed::format::item::{ByHash, Entry, Hashes, Item, Kind, Pairs, Step, hash};
+use crate::typed::format::item::{ByHash, Entry, Hashes, Item, Kind, Step, hash};
 use crate::typed::format::probe::{Prober, Question, Recode, TooManyProbes};
-
-/// With how many elements that differ only in their order an element is compared. The limit keeps the time linear.
-const MAX_CANDIDATES: usize = 32;
 
 /// A stored value, and its old form.
 pub(super) struct Stored<'v> {
     pub(super) root: &'v Item<'v>,
     pub(super) old_root: &'v Item<'v>,
     prober: Prober<'v>,
-    old_prober: Prober<'v>,
+    pub(super) old_prober: Prober<'v>,
 }
 
 /// The entries of a stored map.
@@ -34,6 +30,17 @@ pub(super) struct Fields<'v> {
     pub(super) unwritten: Vec<Entry<'v>>,
     /// The keys of the unwritten entries that the type ignores, except for nulls, which say nothing about their struct.
     pub(super) undeclared: Vec<&'v Item<'v>>,
+}
+
+/// What the type does with a stored key that it does not write.
+#[derive(Clone, Copy, PartialEq)]
+enum KeyRole {
+    Ignored,
+    /// The key is an alias, or its field is left out.
+    Read,
+    /// The value is null. It is not probed, because each combination of nulls is a shape of its own, so that a list could
+    /// need too many probes.
+    Unknown,
 }
 
 /// A stored map, and a hash of its keys and of those that its type writes.
@@ -129,27 +136,50 @@ impl<'v> Stored<'v> {
         unwritten.retain(|entry| !respelled.contains(&entry.key.hash));
         missing.retain(|entry| !respelled.contains(&entry.key.hash));
 
-        // Nulls are not probed: each combination of them is a shape of its own, so a list could need too many probes.
-        let (mut nulls, values): (Vec<_>, Vec<_>) = unwritten.iter().partition(|entry| entry.value.kind == Kind::Null);
-        let mut read = Vec::new();
-        self.collect_read_entries(map, &values, &mut read)?;
-        let is_undeclared = |key: &&Item<'_>| !read.iter().any(|entry| entry.key.hash == key.hash);
-        let undeclared = values.iter().map(|entry| entry.key).filter(is_undeclared).collect();
+        let roles = self.roles(map, &unwritten)?;
+        let with_role =
+            |wanted| unwritten.iter().zip(&roles).filter(move |(_, role)| **role == wanted).map(|(entry, _)| *entry);
+        let undeclared = with_role(KeyRole::Ignored).map(|entry| entry.key).collect();
 
-        let mut candidates = read;
-        candidates.append(&mut nulls);
-        // One probe usually shows that none of the missing keys has an alias, however many a flattened map has gained.
-        if !candidates.is_empty() && !self.can_add(map, &missing)? {
-            for entry in missing {
-                if let Some(index) = self.find_alias(map, &candidates, entry)? {
-                    let alias = candidates.remove(index);
-                    unwritten.retain(|entry| entry.key.hash != alias.key.hash);
-                    renamed.push((alias, entry.key.hash));
-                }
-            }
+        let candidates = with_role(KeyRole::Read).chain(with_role(KeyRole::Unknown)).collect();
+        for (alias, written_key) in self.aliases(map, candidates, &missing)? {
+            unwritten.retain(|entry| entry.key.hash != alias.key.hash);
+            renamed.push((alias, written_key));
         }
         by_written_key.extend(renamed.into_iter().map(|(stored, key)| (key, stored)));
         Ok(Fields { by_written_key, unwritten, undeclared })
+    }
+
+    /// Returns the role of each of the `unwritten` entries.
+    fn roles(&mut self, map: ShapedMap<'v>, unwritten: &[Entry<'v>]) -> Result<Vec<KeyRole>, TooManyProbes> {
+        let not_null: Vec<_> = unwritten.iter().copied().filter(|entry| entry.value.kind != Kind::Null).collect();
+        let mut read = Vec::new();
+        self.collect_read_entries(map, &not_null, &mut read)?;
+        let role = |entry: &Entry<'_>| match entry.value.kind {
+            Kind::Null => KeyRole::Unknown,
+            _ if read.iter().any(|read| read.key.hash == entry.key.hash) => KeyRole::Read,
+            _ => KeyRole::Ignored,
+        };
+        Ok(unwritten.iter().map(role).collect())
+    }
+
+    /// Finds the `candidates` that are aliases of `missing` keys. Returns each with the hash of its written key.
+    fn aliases(
+        &mut self,
+        map: ShapedMap<'v>,
+        mut candidates: Vec<Entry<'v>>,
+        missing: &[Entry<'v>],
+    ) -> Result<Vec<(Entry<'v>, u64)>, TooManyProbes> {
+        let mut aliases = Vec::new();
+        // One probe usually shows that none of the missing keys has an alias, however many a flattened map has gained.
+        if !candidates.is_empty() && !self.can_add(map, missing)? {
+            for &entry in missing {
+                if let Some(index) = self.find_alias(map, &candidates, entry)? {
+                    aliases.push((candidates.remove(index), entry.key.hash));
+                }
+            }
+        }
+        Ok(aliases)
     }
 
     /// Finds the stored keys that the type writes in another letter case or with other separators. Returns each such
@@ -225,58 +255,6 @@ impl<'v> Stored<'v> {
     pub(super) fn can_be_removed(&mut self, map: &Item<'_>, entry: Entry<'_>) -> Result<bool, TooManyProbes> {
         Ok(self.prober.ask(map, Question::AcceptsTwice(entry))?
             || self.prober.ask(map, Question::AcceptsNull(entry))?)
-    }
-
-    /// Pairs each element of `new`, as the target, with an [equal](Self::is_equal) element of `old`, wherever it has moved.
-    /// Otherwise, it is paired with an element that differs only in the order of its arrays, if there is one.
-    pub(super) fn equal_elements(&mut self, old: &'v [Item<'v>], new: &'v [Item<'v>]) -> Result<Pairs, TooManyProbes> {
-        let mut pairs = identical_elements(old, new);
-        let mut candidates = ByHash::<VecDeque<usize>>::default();
-        // Only the order inside an array or a map can differ.
-        for index in pairs.unpaired_sources().filter(|&index| !old[index].children.is_empty()) {
-            candidates.entry(old[index].unordered_hash).or_default().push_back(index);
-        }
-        for target in pairs.unpaired_targets().collect::<Vec<_>>() {
-            let Some(group) = candidates.get_mut(&new[target].unordered_hash).filter(|group| group.len() > 1) else {
-                continue;
-            };
-            for position in 0..group.len().min(MAX_CANDIDATES) {
-                if self.is_equal(&old[group[position]], &new[target])? {
-                    pairs.pair(group.remove(position).map(|source| (source, target)));
-                    break;
-                }
-            }
-        }
-        pairs.pair_equal(|index| old[index].unordered_hash, |index| new[index].unordered_hash);
-        Ok(pairs)
-    }
-
-    /// Reports whether a part of the old form equals another item, apart from the order of maps and sets.
-    pub(super) fn is_equal(&mut self, old: &'v Item<'v>, other: &'v Item<'v>) -> Result<bool, TooManyProbes> {
-        if old.hash == other.hash || old.unordered_hash != other.unordered_hash {
-            return Ok(old.hash == other.hash);
-        }
-        let mut children = Vec::new();
-        if old.kind == Kind::Map {
-            let others = other.entries_by_key();
-            let paired = old.entries().filter_map(|old| Some((old, others.get(&old.key.hash)?.value)));
-            children.extend(paired.map(|(old, other)| (old.value, other)));
-        } else {
-            let pairs = self.equal_elements(&old.children, &other.children)?;
-            let has_moves = (0..other.children.len()).any(|index| pairs.source_of(index) != Some(index));
-            if has_moves && !self.old_prober.ask(old, Question::IsSet)? {
-                return Ok(false);
-            }
-            let paired =
-                other.children.iter().enumerate().filter_map(|(at, other)| Some((pairs.source_of(at)?, other)));
-            children.extend(paired.map(|(index, other)| (&old.children[index], other)));
-        }
-        for (old, other) in children {
-            if !self.is_equal(old, other)? {
-                return Ok(false);
-            }
-        }
-        Ok(true)
     }
 }
 

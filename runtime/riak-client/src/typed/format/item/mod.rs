@@ -3,7 +3,14 @@
 //! An item is a scalar, or an array or a map with all that it contains. It refers to its bytes, so that it can be copied
 //! exactly: a `serde_json::Value` would round numbers.
 //!
-//! Items are compared by hashes of 64 bits, so that comparing all levels of two values takes linear time.
+//! Items are compared by hashes of 64 bits, so that comparing all levels of two values takes linear time:
+//!
+//! | two items differ in | [`Item::hash`] | [`Item::unordered_hash`] |
+//! |--|--|--|
+//! | white space, the order of a map, or the escapes in a key | same | same |
+//! | the spelling of a single scalar: `5` and `5.0` | same | same |
+//! | the spelling of a value in a container: `[5]` and `[5.0]` | different | same |
+//! | the order of an array: `[1,2]` and `[2,1]` | different | same |
 
 mod notation;
 mod pairs;
@@ -55,6 +62,19 @@ pub(super) struct Item<'v> {
     notation: Notation,
 }
 
+/// [`Item::hash`] and [`Item::unordered_hash`], while an item is parsed.
+struct ItemHashes {
+    ordered: u64,
+    unordered: u64,
+}
+
+impl ItemHashes {
+    #[inline]
+    fn of_scalar(hash: u64) -> Self {
+        Self { ordered: hash, unordered: hash }
+    }
+}
+
 /// An entry of a map.
 #[derive(Clone, Copy)]
 pub(super) struct Entry<'v> {
@@ -98,17 +118,18 @@ impl<'v> Item<'v> {
         let tags = notation.take_tags(rest);
         let mut children = Vec::new();
         let (kind, mut hashes) = match notation.take_header(rest)? {
-            Header::Scalar(Scalar::Null) => (Kind::Null, [hash(Scalar::Null); 2]),
-            Header::Scalar(scalar) => (Kind::Scalar, [hash(scalar); 2]),
+            Header::Scalar(Scalar::Null) => (Kind::Null, ItemHashes::of_scalar(hash(Scalar::Null))),
+            Header::Scalar(scalar) => (Kind::Scalar, ItemHashes::of_scalar(hash(scalar))),
             Header::Container { kind, children: len } => {
                 let levels_left = levels_left.checked_sub(1)?;
                 (kind, Self::parse_children::<KEEPS_CHILDREN>(notation, rest, levels_left, kind, len, &mut children)?)
             }
         };
         if !tags.is_empty() {
-            hashes = hashes.map(|untagged| hash((tags, untagged)));
+            hashes = ItemHashes { ordered: hash((tags, hashes.ordered)), unordered: hash((tags, hashes.unordered)) };
         }
-        let ([hash, unordered_hash], bytes) = (hashes, &start[..start.len() - rest.len()]);
+        let ItemHashes { ordered: hash, unordered: unordered_hash } = hashes;
+        let bytes = &start[..start.len() - rest.len()];
         Some(Self { bytes, kind, children, hash, unordered_hash, tags_len: tags.len(), notation })
     }
 
@@ -120,7 +141,7 @@ impl<'v> Item<'v> {
         kind: Kind,
         len: Option<usize>,
         children: &mut Vec<Self>,
-    ) -> Option<[u64; 2]> {
+    ) -> Option<ItemHashes> {
         let (mut ordered, mut unordered, mut key, mut count) = (0_u64, 0_u64, None, 0);
         while len.map_or_else(|| !notation.take_end(rest), |len| count < len) {
             let child = Self::parse_next::<KEEPS_CHILDREN>(notation, rest, levels_left)?;
@@ -139,7 +160,7 @@ impl<'v> Item<'v> {
                 children.push(child);
             }
         }
-        key.is_none().then(|| [hash((kind, ordered)), hash((kind, unordered))])
+        key.is_none().then(|| ItemHashes { ordered: hash((kind, ordered)), unordered: hash((kind, unordered)) })
     }
 
     /// Returns the length and the first byte of a scalar, which tell an integer from an equal float, and text from bytes.

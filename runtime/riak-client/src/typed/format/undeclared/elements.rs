@@ -4,14 +4,28 @@ use crate::typed::format::item::{Hashes, Item, Kind, Pairs, hash};
 
 /// Pairs each element of `old`, as the target, with the stored element that it was read from.
 ///
-/// The positions are not enough, because a set changes the order of its elements.
+/// The positions are not enough, because a set changes the order of its elements. The most certain pass comes first. In
+/// the examples, `x` is undeclared:
+///
+/// | pass | stored | old |
+/// |--|--|--|
+/// | equal in place | `[1, 2]` | `[1, 2]` |
+/// | all extended in place | `[{a:1, x:0}, {a:2, x:0}]` | `[{a:1}, {a:2}]` |
+/// | equal anywhere | `[2, 1]` | `[1, 2]` |
+/// | same shared scalars | `[{a:2, x:0}, {a:1, x:0}]` | `[{a:1}, {a:2}]` |
+/// | the rest in order | `["A"]` | `["a"]` |
 pub(super) fn origins(stored: &[Item<'_>], old: &[Item<'_>]) -> Pairs {
     let mut pairs = Pairs::new(stored.len(), old.len());
+    // Equal in place.
     pairs.pair_in_place(|index| stored[index].unordered_hash == old[index].unordered_hash);
-    if stored.len() > 1 && old.len() == stored.len() && (0..old.len()).all(|index| agree(&stored[index], &old[index])) {
+    // All extended in place. A single element needs only the last pass.
+    if stored.len() > 1 && old.len() == stored.len() && (0..old.len()).all(|index| extends(&stored[index], &old[index]))
+    {
         pairs.pair_in_place(|_| true);
     }
+    // Equal anywhere.
     pairs.pair_equal(|index| stored[index].unordered_hash, |index| old[index].unordered_hash);
+    // Same shared scalars.
     if stored.len() > 1 && pairs.unpaired_targets().next().is_some() {
         let (stored, old) = (hashes_of_shared_scalars(stored, old), hashes_of_shared_scalars(old, stored));
         pairs.pair_in_place(|index| stored[index] == old[index]);
@@ -22,17 +36,17 @@ pub(super) fn origins(stored: &[Item<'_>], old: &[Item<'_>]) -> Pairs {
 }
 
 /// Reports whether `stored` is `old` with more fields. This is the common case, and is found without allocations.
-fn agree(stored: &Item<'_>, old: &Item<'_>) -> bool {
+fn extends(stored: &Item<'_>, old: &Item<'_>) -> bool {
     match (stored.kind, old.kind) {
         _ if stored.unordered_hash == old.unordered_hash => true,
         (Kind::Map, Kind::Map) => {
             let mut stored = stored.entries();
             old.entries()
-                .all(|old| stored.find(|it| it.key.hash == old.key.hash).is_some_and(|it| agree(it.value, old.value)))
+                .all(|old| stored.find(|it| it.key.hash == old.key.hash).is_some_and(|it| extends(it.value, old.value)))
         }
         (Kind::Array, Kind::Array) => {
             stored.children.len() == old.children.len()
-                && stored.children.iter().zip(&old.children).all(|(stored, old)| agree(stored, old))
+                && stored.children.iter().zip(&old.children).all(|(stored, old)| extends(stored, old))
         }
         _ => false,
     }

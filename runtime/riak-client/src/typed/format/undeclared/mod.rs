@@ -90,39 +90,57 @@ struct Sibling {
 
 impl Overwrite<'_> {
     fn run(&self, siblings: &[Blob], new: Blob) -> Result<Blob, Refusal> {
-        let mut differing = Vec::new();
-        for (index, stored) in siblings.iter().enumerate() {
-            let stored = self.without_dropped_fields(stored);
-            match (self.recode)(&stored) {
-                Some(old) if self.has_more_to_keep(&stored, &old, &new) => {
-                    differing.push(Sibling { stored, old, is_newest: index == 0 });
-                }
-                None if (self.is_readable)(&stored) => return Err(Refusal::NotComparable),
-                _ => {}
-            }
-        }
-        if differing.is_empty() {
+        let siblings = self.siblings_to_keep(siblings, &new)?;
+        if siblings.is_empty() {
             return Ok(new);
         }
-        let Some(new_item) = Item::parse(self.notation, &new) else {
-            return Err(Refusal::NotComparable);
-        };
-        let mut result = Cow::Borrowed(&new[..]);
-        for sibling in &differing {
-            let patched = self.patch(sibling, &new_item)?;
-            result = if *result == *new { patched } else { siblings::combine(&result, &patched, &new_item)?.into() };
-        }
+        let new_item = Item::parse(self.notation, &new).ok_or(Refusal::NotComparable)?;
+        let result = self.patch_all(&siblings, &new_item)?;
         if self.is_read_as(&result, &new_item) {
             return Ok(result.into_owned().into());
         }
-        // The type reads one stored part depending on another, as `#[serde(from)]` can.
-        for sibling in &differing {
+        // The type reads one stored part depending on another, as `#[serde(from)]` can, so only the new form is right.
+        self.check_nothing_is_undeclared(&siblings)?;
+        Ok(new)
+    }
+
+    /// Returns the siblings that may have something that the new form would lose.
+    fn siblings_to_keep(&self, siblings: &[Blob], new: &Blob) -> Result<Vec<Sibling>, Refusal> {
+        let mut to_keep = Vec::new();
+        for (index, stored) in siblings.iter().enumerate() {
+            let stored = self.without_dropped_fields(stored);
+            let Some(old) = (self.recode)(&stored) else {
+                let is_of_another_type = !(self.is_readable)(&stored);
+                if is_of_another_type {
+                    continue;
+                }
+                return Err(Refusal::NotComparable);
+            };
+            if self.has_more_to_keep(&stored, &old, new) {
+                to_keep.push(Sibling { stored, old, is_newest: index == 0 });
+            }
+        }
+        Ok(to_keep)
+    }
+
+    /// Returns the new form with the stored parts of all `siblings`.
+    fn patch_all<'n>(&self, siblings: &[Sibling], new: &'n Item<'n>) -> Result<Cow<'n, [u8]>, Refusal> {
+        let mut result = Cow::Borrowed(new.bytes);
+        for sibling in siblings {
+            let patched = self.patch(sibling, new)?;
+            result = if *result == *new.bytes { patched } else { siblings::combine(&result, &patched, new)?.into() };
+        }
+        Ok(result)
+    }
+
+    fn check_nothing_is_undeclared(&self, siblings: &[Sibling]) -> Result<(), Refusal> {
+        for sibling in siblings {
             let (stored, old) = self.parse(sibling)?;
             if let Some(fields) = Stored::new(&stored, &old, self.recode).undeclared_fields()? {
                 return Err(Refusal::ReadDifferently(fields));
             }
         }
-        Ok(new)
+        Ok(())
     }
 
     /// Reports whether `stored` may have something that the new form would lose. White space and the order of keys do not

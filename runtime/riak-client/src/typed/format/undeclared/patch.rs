@@ -240,10 +240,14 @@ impl<'v> Patch<'_, 'v> {
 
         let mut pairs = self.stored.equal_elements(old, new)?;
         self.check_equal_elements(&stored, old, new, &pairs)?;
+        let changed_or_removed: Vec<_> = pairs.unpaired_sources().collect();
         // A different element in the same place may have unchanged children.
         pairs.pair_in_place(|_| true);
-        for index in pairs.unpaired_sources() {
-            self.at(Step::Index(index), |patch| patch.remove(stored[index], Some(&old[index])));
+        // If one of these elements has been removed, it can be any of them: the next one may have taken its place.
+        if pairs.unpaired_sources().next().is_some() {
+            for index in changed_or_removed {
+                self.at(Step::Index(index), |patch| patch.remove(stored[index], Some(&old[index])));
+            }
         }
         let element = |(position, new)| match pairs.source_of(position) {
             Some(index) => self.at(Step::Index(index), |patch| patch.patch_item(stored[index], &old[index], new)),

@@ -187,6 +187,16 @@ fn the_unchanged_children_of_a_changed_element_are_kept() {
 }
 
 #[test]
+fn a_changed_element_does_not_inherit_from_a_removed_one() {
+    let stored = json!([{"age": 1, "home": ulm()}, {"age": 2, "home": {"city": "Ulm"}}]);
+    let change = |users: &mut Vec<User>| {
+        users.remove(0);
+        users[0].age = 3;
+    };
+    assert_refused(update(&stored, change), "`[0].home`", "`zip`");
+}
+
+#[test]
 fn one_of_two_equal_elements_cannot_be_removed() {
     let stored = json!([ulm(), {"city": "Ulm", "zip": 1}, bonn()]);
     assert_refused(update(&stored, |list: &mut Vec<Address>| drop(list.remove(0))), "`[", "`zip`");

@@ -5,8 +5,10 @@
 
 use std::cmp::Ordering;
 
+use percent_encoding::percent_decode;
 use riak_runtime::Blob;
 use riak_runtime::server::ErrorReply;
+use strsim::generic_levenshtein;
 
 use super::fault;
 use crate::bucket::Bucket;
@@ -173,7 +175,7 @@ fn filter(filter: &Term) -> Option<Filter> {
             let [other, most, ..] = arguments else { return None };
             let (other, most) = (text(other)?, most.clone());
             text_filter(move |text| {
-                let distance = i64::try_from(distance(text, &other)).unwrap_or(i64::MAX);
+                let distance = i64::try_from(generic_levenshtein(&text.to_vec(), &other)).unwrap_or(i64::MAX);
                 Term::integer(distance).order(&most).is_le()
             })
         }
@@ -233,36 +235,9 @@ fn text(value: &Term) -> Option<Vec<u8>> {
 
 /// Decodes the first value of a query string.
 fn url_decoded(text: &[u8]) -> Vec<u8> {
-    let mut decoded = Vec::new();
-    let mut rest = text.split(|byte| matches!(byte, b'&' | b';')).next().unwrap_or_default();
-    while let [first, after @ ..] = rest {
-        rest = after;
-        let escaped = after
-            .get(..2)
-            .filter(|_| *first == b'%')
-            .and_then(|digits| u8::from_str_radix(str::from_utf8(digits).ok()?, 16).ok());
-        if let Some(byte) = escaped {
-            decoded.push(byte);
-            rest = &after[2..];
-        } else {
-            decoded.push(if *first == b'+' { b' ' } else { *first });
-        }
-    }
-    decoded
-}
-
-/// Returns the Levenshtein distance of two texts.
-fn distance(one: &[u8], other: &[u8]) -> usize {
-    let mut row: Vec<usize> = (0..=other.len()).collect();
-    for (index, byte) in one.iter().enumerate() {
-        let mut diagonal = std::mem::replace(&mut row[0], index + 1);
-        for (column, candidate) in other.iter().enumerate() {
-            let changed = diagonal + usize::from(byte != candidate);
-            diagonal = row[column + 1];
-            row[column + 1] = changed.min(diagonal + 1).min(row[column] + 1);
-        }
-    }
-    row[other.len()]
+    let value = text.iter().take_while(|byte| !matches!(byte, b'&' | b';'));
+    let with_spaces: Vec<u8> = value.map(|&byte| if byte == b'+' { b' ' } else { byte }).collect();
+    percent_decode(&with_spaces).collect()
 }
 
 #[cfg(test)]

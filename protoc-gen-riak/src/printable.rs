@@ -3,7 +3,7 @@
 //! Errors, warnings and paths quote the text of schemas. Cargo treats each line of a build script's output as an
 //! instruction, and a terminal executes escape sequences, so all such text passes through [`printable`].
 
-use riak_codegen::text::is_unprintable;
+use riak_codegen::text::{is_unprintable, without_middle};
 
 /// Returns a text as a single line, with escapes such as `\n` and `\u{1b}` in place of control characters. Applying it
 /// twice changes nothing more.
@@ -25,19 +25,8 @@ pub(crate) fn shortened(message: &str) -> String {
     const MAX_WORD_LEN: usize = 200;
     const MAX_MESSAGE_LEN: usize = 560;
     // Long names are cut first, so that the sentence around them stays complete.
-    let words: Vec<String> = message.split(' ').map(|word| without_middle(word, MAX_WORD_LEN)).collect();
-    without_middle(&words.join(" "), MAX_MESSAGE_LEN)
-}
-
-/// Replaces the middle of a text by `…` if the text has more than `max_len` bytes.
-fn without_middle(text: &str, max_len: usize) -> String {
-    if text.len() <= max_len {
-        return text.to_owned();
-    }
-    let kept = (max_len - '…'.len_utf8()) / 2;
-    let head_end = (0..=kept).rfind(|&at| text.is_char_boundary(at)).unwrap_or(0);
-    let tail_start = (text.len() - kept..text.len()).find(|&at| text.is_char_boundary(at)).unwrap_or(text.len());
-    format!("{}…{}", &text[..head_end], &text[tail_start..])
+    let words: Vec<_> = message.split(' ').map(|word| without_middle(word, MAX_WORD_LEN)).collect();
+    without_middle(&words.join(" "), MAX_MESSAGE_LEN).into_owned()
 }
 
 #[cfg(test)]

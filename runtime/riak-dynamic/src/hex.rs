@@ -2,6 +2,8 @@
 
 use std::fmt::Write as _;
 
+use riak_codegen::text::without_end;
+
 /// Returns bytes as hexadecimal digits without anything between them.
 #[must_use]
 pub fn to_hex(bytes: &[u8]) -> String {
@@ -51,10 +53,7 @@ fn parse_group(group: &str) -> Result<Vec<u8>, String> {
 /// Shortens a text of more than 20 characters, and appends an ellipsis.
 #[must_use]
 pub fn excerpt(text: &str) -> String {
-    match text.char_indices().nth(20) {
-        Some((end, _)) => format!("{}…", &text[..end]),
-        None => text.to_owned(),
-    }
+    without_end(text, 20)
 }
 
 #[cfg(test)]

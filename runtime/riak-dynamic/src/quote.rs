@@ -2,8 +2,10 @@
 
 use std::borrow::Cow;
 
-/// How many bytes an excerpt has from the beginning of a text, and how many from its end.
-const EXCERPT_PART_LEN: usize = 240;
+use riak_codegen::text::without_middle;
+
+/// The maximum length of an excerpt, in bytes: 240 from each end of a text, and the `…` between them.
+const MAX_EXCERPT_LEN: usize = 483;
 
 /// Shortens a long text to about 500 bytes. The middle is left out, so that an error that quotes a long input keeps the
 /// explanation before and after the input.
@@ -15,12 +17,7 @@ const EXCERPT_PART_LEN: usize = 240;
 /// ```
 #[must_use]
 pub fn excerpt(text: &str) -> Cow<'_, str> {
-    if text.len() <= 2 * EXCERPT_PART_LEN {
-        return text.into();
-    }
-    let start = (0..=EXCERPT_PART_LEN).rev().find_map(|end| text.get(..end));
-    let end = (text.len() - EXCERPT_PART_LEN..).find_map(|start| text.get(start..));
-    format!("{}…{}", start.unwrap_or_default(), end.unwrap_or_default()).into()
+    without_middle(text, MAX_EXCERPT_LEN)
 }
 
 /// Returns the text with which an error of usage quotes an argument, or a value in it: an [`excerpt`], or only `…` if

@@ -6,6 +6,7 @@ use std::fmt::{self, Write as _};
 use std::time::Duration;
 
 use riak_codegen::model::Kind;
+use riak_codegen::text::without_end;
 use riak_dynamic::message::{Message, Value};
 
 /// The maximum number of bytes of a value in the full format. JSON has all bytes.
@@ -101,10 +102,7 @@ pub(crate) fn details(message: &Message<'_>, is_omitted: impl Fn(&str, Kind) -> 
 
 /// Returns as much of a text as fits into a line.
 pub(crate) fn shortened(text: &str) -> String {
-    match text.char_indices().nth(MAX_DETAILS_WIDTH) {
-        Some((end, _)) => format!("{}…", &text[..end]),
-        None => text.to_owned(),
-    }
+    without_end(text, MAX_DETAILS_WIDTH)
 }
 
 /// Writes a message with a line for each field, indented by `depth` steps.

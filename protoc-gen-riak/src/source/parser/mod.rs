@@ -14,6 +14,8 @@ mod ranges;
 mod recovery;
 mod service;
 
+use riak_codegen::text::without_end;
+
 use super::MAX_NAME_LEN;
 use super::ast::{File, Name, Number, Syntax, Visibility};
 use super::comments::{self, Comment, Comments};
@@ -414,11 +416,5 @@ fn limited(name: Name) -> Parsed<Name> {
 
 /// Truncates a token's text for an error message.
 fn truncate_token(text: &str) -> String {
-    const MAX_CHARS: usize = 40;
-    if text.chars().count() <= MAX_CHARS {
-        text.to_owned()
-    } else {
-        let start: String = text.chars().take(MAX_CHARS).collect();
-        format!("{start}…")
-    }
+    without_end(text, 40)
 }

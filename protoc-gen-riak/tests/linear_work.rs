@@ -8,7 +8,7 @@ use std::fmt::Write as _;
 use proc_macro2::TokenStream;
 use protoc_gen_riak::resolve::{Options, resolve};
 use protoc_gen_riak::source::Loaded;
-use riak_codegen::emit::{self, Modules, Part};
+use riak_codegen::emit::{self, Items, Modules, Part};
 
 use crate::source::Files;
 
@@ -28,13 +28,26 @@ fn schema(count: usize, line: impl Fn(usize) -> String) -> Files {
     Files::new(&[("a.proto", format!("syntax = \"proto3\"; import \"riak_options.proto\";\n{}", lines.join("\n")))])
 }
 
+/// Drops the emitted items.
+struct Discard;
+
+impl Items for Discard {
+    fn add(&mut self, _: TokenStream) {}
+
+    fn add_imports(&mut self, _: TokenStream) {}
+
+    fn add_module(&mut self, _: TokenStream, emit: &mut dyn FnMut(&mut dyn Items)) {
+        emit(self);
+    }
+}
+
 /// Emits all modules on this thread, without formatting them.
 fn emit(files: &Files) {
     let Loaded { set, to_generate, .. } = files.load().unwrap();
     let (schema, options) = (resolve(&set, &to_generate, &Options::default()).unwrap().0, emit::Options::default());
     let modules = Modules::new(&schema, &options);
     for part in Part::all(&schema, &options) {
-        modules.emit(part, &mut TokenStream::new());
+        modules.emit(part, &mut Discard);
     }
 }
 

@@ -27,7 +27,6 @@ const METHOD_NAMES: &[&str] = &[
 
 /// A getter or a setter.
 #[derive(Clone, Debug)]
-#[non_exhaustive]
 pub struct Accessor<'m> {
     /// The field that the method reads or sets.
     pub field: &'m Field,

@@ -1,9 +1,6 @@
 //! The modules of the output. Each can be emitted on its own thread, because no module depends on another.
 
-use std::mem;
-
 use proc_macro2::TokenStream;
-use quote::quote;
 
 use super::nesting::Nesting;
 use super::root::ModuleTree;
@@ -108,7 +105,7 @@ impl<'s> Modules<'s> {
 }
 
 /// Receives the items of a module one by one, so that an implementation can print each item, and the tokens of the
-/// whole module are never in memory together. A [`TokenStream`] collects the items.
+/// whole module are never in memory together.
 pub trait Items {
     /// Adds items at the end.
     fn add(&mut self, items: TokenStream);
@@ -119,23 +116,6 @@ pub trait Items {
     /// Adds a module, or the call of a macro with items, at the end. `head` has the tokens before its braces, and `emit`
     /// adds its items.
     fn add_module(&mut self, head: TokenStream, emit: &mut dyn FnMut(&mut dyn Items));
-}
-
-impl Items for TokenStream {
-    fn add(&mut self, items: TokenStream) {
-        self.extend(items);
-    }
-
-    fn add_imports(&mut self, imports: TokenStream) {
-        let items = mem::replace(self, imports);
-        self.extend(items);
-    }
-
-    fn add_module(&mut self, head: TokenStream, emit: &mut dyn FnMut(&mut dyn Items)) {
-        let mut items = TokenStream::new();
-        emit(&mut items);
-        self.extend(quote!(#head { #items }));
-    }
 }
 
 /// Estimates the size of messages, including nested messages.

@@ -270,7 +270,6 @@ pub enum Kind {
 
 /// The owned Rust type of a `bytes` field.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum BytesType {
     /// `riak_runtime::Blob`.
     #[default]

@@ -18,20 +18,19 @@ use riak_codegen::model::Docs;
 pub(crate) struct Locations<'a> {
     file: &'a str,
     by_path: HashMap<&'a [i32], &'a Location>,
-    in_source_order: Vec<&'a Location>,
+    first_statement: Option<&'a Location>,
 }
 
 impl<'a> Locations<'a> {
     pub(crate) fn new(file: &'a FileDescriptorProto) -> Self {
         let mut by_path = HashMap::new();
-        let mut in_source_order = Vec::new();
         for location in &file.source_code_info.location {
             // An option that is set in several statements has the position of the first statement.
             by_path.entry(location.path.as_slice()).or_insert(location);
-            in_source_order.push(location);
         }
-        in_source_order.sort_by_key(|location| (location.span.first(), location.span.get(1)));
-        Self { file: file.name(), by_path, in_source_order }
+        let statements = file.source_code_info.location.iter().filter(|location| !location.path.is_empty());
+        let first_statement = statements.min_by_key(|location| (location.span.first(), location.span.get(1)));
+        Self { file: file.name(), by_path, first_statement }
     }
 
     /// Returns the position of a path, or of the nearest enclosing path.
@@ -85,9 +84,8 @@ impl<'a> Locations<'a> {
             .iter()
             .filter_map(|&number| self.by_path.get(&[number][..]))
             .flat_map(|location| location.leading_comments.iter().chain(&location.leading_detached_comments));
-        let first = self.in_source_order.iter().find(|location| !location.path.is_empty());
         at_statements
-            .chain(first.into_iter().flat_map(|location| &location.leading_detached_comments))
+            .chain(self.first_statement.into_iter().flat_map(|location| &location.leading_detached_comments))
             .find(|comment| !is_license(comment))
             .map(|comment| docs::from_comment(comment))
             .unwrap_or_default()

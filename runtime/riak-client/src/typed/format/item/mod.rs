@@ -202,8 +202,21 @@ impl<'v> Item<'v> {
 
     /// Returns a string or a number as text.
     pub(super) fn text(&self) -> Option<String> {
+        self.scalar()?.text()
+    }
+
+    pub(super) fn is_string(&self) -> bool {
+        matches!(self.scalar(), Some(Scalar::String(_)))
+    }
+
+    /// Reports whether this is null, false, zero or empty, as most defaults are.
+    pub(super) fn is_blank(&self) -> bool {
+        self.scalar().map_or(self.children.is_empty(), |scalar| scalar.is_blank())
+    }
+
+    fn scalar(&self) -> Option<Scalar<'v>> {
         match self.notation.take_header(&mut &self.bytes[self.tags_len..])? {
-            Header::Scalar(scalar) => scalar.text(),
+            Header::Scalar(scalar) => Some(scalar),
             Header::Container { .. } => None,
         }
     }

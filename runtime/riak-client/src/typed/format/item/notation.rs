@@ -58,6 +58,14 @@ impl Scalar<'_> {
         }
     }
 
+    pub(super) fn is_blank(&self) -> bool {
+        match self {
+            // False in the three notations.
+            Self::Other(bytes) => matches!(bytes, [b'f', ..] | [0xf4 | 0xc2]),
+            _ => self.text().is_none_or(|text| text.is_empty() || text.parse() == Ok(0.0)),
+        }
+    }
+
     /// A float without a fraction equals the integer, because JavaScript writes 5.0 as 5.
     #[cfg(any(feature = "cbor", feature = "msgpack"))]
     #[expect(clippy::cast_possible_truncation, reason = "the number is an integer in the range")]

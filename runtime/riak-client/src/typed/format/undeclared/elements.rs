@@ -57,11 +57,11 @@ fn extends(stored: &Item<'_>, old: &Item<'_>) -> bool {
 fn hashes_of_shared_scalars(elements: &[Item<'_>], others: &[Item<'_>]) -> Vec<u64> {
     let mut shared = Hashes::default();
     for other in others {
-        for_each_scalar(other, 0, &mut |scalar| _ = shared.insert(scalar));
+        for_each_scalar(other, 0, &mut |_, scalar| _ = shared.insert(scalar));
     }
     let hash_of = |element| {
         let mut sum = 0_u64;
-        for_each_scalar(element, 0, &mut |scalar| {
+        for_each_scalar(element, 0, &mut |_, scalar| {
             sum = sum.wrapping_add(if shared.contains(&scalar) { scalar } else { 0 });
         });
         sum
@@ -69,13 +69,24 @@ fn hashes_of_shared_scalars(elements: &[Item<'_>], others: &[Item<'_>]) -> Vec<u
     elements.iter().map(hash_of).collect()
 }
 
-/// Calls `visit` with a hash of each scalar and of the keys that lead to it.
-fn for_each_scalar(item: &Item<'_>, keys: u64, visit: &mut dyn FnMut(u64)) {
+/// Calls `visit` with each scalar, and with a hash of the scalar and of the keys that lead to it.
+fn for_each_scalar(item: &Item<'_>, keys: u64, visit: &mut dyn FnMut(&Item<'_>, u64)) {
     match item.kind {
-        Kind::Null | Kind::Scalar => visit(hash((keys, item.hash))),
+        Kind::Null | Kind::Scalar => visit(item, hash((keys, item.hash))),
         Kind::Array => item.children.iter().for_each(|element| for_each_scalar(element, keys, visit)),
         Kind::Map => item.entries().for_each(|entry| for_each_scalar(entry.value, hash((keys, entry.key.hash)), visit)),
     }
+}
+
+/// Returns the hashes of the stored texts that the old form lacks, such as the name of a variant that the type reads
+/// as `#[serde(other)]`.
+pub(super) fn unwritten_texts(stored: &Item<'_>, old: &Item<'_>) -> Hashes {
+    let mut texts = Hashes::default();
+    for_each_scalar(stored, 0, &mut |scalar, _| {
+        texts.extend((scalar.is_string() && !scalar.is_blank()).then_some(scalar.hash));
+    });
+    for_each_scalar(old, 0, &mut |scalar, _| _ = texts.remove(&scalar.hash));
+    texts
 }
 
 /// Reports whether the type has left out a stored element, other than a null or a duplicate in a set.

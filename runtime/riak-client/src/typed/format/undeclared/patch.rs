@@ -13,11 +13,11 @@
 
 use std::borrow::Cow;
 
-use super::elements::{has_unread_elements, origins};
+use super::elements::{has_unread_elements, origins, unwritten_texts};
 use super::moves::{MoveDetector, Part};
 use super::refusal::{Refusal, Undeclared};
 use super::stored::Stored;
-use crate::typed::format::item::{ByHash, Entry, Hashes, Item, Kind, Pairs, Step};
+use crate::typed::format::item::{ByHash, Entry, Hashes, Item, Kind, Pairs, Step, describe_path};
 
 type Bytes<'v> = Cow<'v, [u8]>;
 
@@ -151,12 +151,26 @@ impl<'v> Patch<'_, 'v> {
         for new in new.entries() {
             let entry = fields.by_written_key.get(&new.key.hash);
             let old = old_by_key.get(&new.key.hash).map(|old| old.value);
+            if let Some((&entry, old)) = entry.zip(old).filter(|(_, old)| old.hash == new.value.hash) {
+                self.check_is_read(stored, entry, old)?;
+            }
             let value =
                 self.at(Step::Key(new.key), |patch| patch.patch_field(entry.map(|it| it.value), old, new.value))?;
             children.extend([entry.unwrap_or(&new).key.bytes.into(), value]);
         }
         children.extend(trailing.iter().flat_map(|entry| entry.bytes().map(Bytes::from)));
         Ok(children)
+    }
+
+    /// Fails if a changed nested struct writes the default for a stored `entry` that it does not read. The program may
+    /// have set the field to that default, or may not have touched it.
+    fn check_is_read(&mut self, map: &'v Item<'v>, entry: Entry<'v>, old: &Item<'_>) -> Result<(), Refusal> {
+        let is_reset =
+            !self.path.is_empty() && old.hash != entry.value.hash && old.is_blank() && !entry.value.is_blank();
+        if is_reset && self.stored.ignores(map, entry)? {
+            return Err(Refusal::NotRead(describe_path(&[&self.path[..], &[Step::Key(entry.key)]].concat())));
+        }
+        Ok(())
     }
 
     /// Returns the children of a struct whose old and new form differ only in the order of its maps and sets. The new
@@ -288,6 +302,10 @@ impl<'v> Patch<'_, 'v> {
                     if let Some(fields) = self.at(Step::Index(index), search)? {
                         return Err(Refusal::OneOfEqualElements(fields));
                     }
+                }
+                if unwritten_texts(stored[removed], &old[removed]) != unwritten_texts(stored[kept], &old[kept]) {
+                    let element = self.at(Step::Index(removed), |patch| Undeclared::new(&patch.path, []));
+                    return Err(Refusal::OneOfEqualElements(element));
                 }
             }
         }

@@ -31,6 +31,8 @@ pub(super) enum Refusal {
     OtherNotation(Undeclared),
     /// Items at the same path have turned out to have different types, as in two variants of an enum.
     AmbiguousTypes(Undeclared),
+    /// A nested struct has changed, and writes the default for the stored field at this path, which it does not read.
+    NotRead(Option<String>),
     UnknownProtobufFields,
     /// The stored value cannot be parsed or written again, or would need too many probes.
     NotComparable,
@@ -86,6 +88,12 @@ impl From<Refusal> for ValueFault {
                 fields,
                 "and the change cannot be located, because variants use one name for fields of different types",
             ),
+            Refusal::NotRead(field) => {
+                let reason = "not stored, since the type does not read this field, so its stored value may be outdated: \
+                              replace `skip_deserializing` with `default`, or store what the type writes through \
+                              `dropping_undeclared_fields()`";
+                return Self { field, reason: reason.into() };
+            }
             Refusal::UnknownProtobufFields => {
                 return Self::new(format!(
                     "not stored, since the stored message has fields or enum values that the type does not declare: \

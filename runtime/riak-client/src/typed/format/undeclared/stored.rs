@@ -250,6 +250,12 @@ impl<'v> Stored<'v> {
         Ok(None)
     }
 
+    /// Reports whether the type ignores this entry of a stored map.
+    pub(super) fn ignores(&mut self, map: &Item<'_>, entry: Entry<'_>) -> Result<bool, TooManyProbes> {
+        Ok(!self.prober.ask(map, Question::IsCollection)?
+            && self.prober.ask(map, Question::Ignores { shape: map.keys_hash(), entries: &[entry] })?)
+    }
+
     /// Reports whether a program can remove this entry of a stored map: if it is an `Option`, or if the map is no struct.
     /// Any other field still exists when `skip_serializing_if` leaves it out.
     pub(super) fn can_be_removed(&mut self, map: &Item<'_>, entry: Entry<'_>) -> Result<bool, TooManyProbes> {

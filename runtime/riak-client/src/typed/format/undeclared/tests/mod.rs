@@ -207,6 +207,44 @@ fn one_of_two_equal_elements_cannot_be_removed() {
 }
 
 #[test]
+fn one_of_two_unknown_variants_cannot_be_removed() {
+    #[derive(Serialize, Deserialize)]
+    #[serde(tag = "by")]
+    enum Delivery {
+        Pickup,
+        #[serde(other)]
+        Unknown,
+    }
+
+    let [drone, boat, pickup] = ["Drone", "Boat", "Pickup"].map(|name| json!({"by": name}));
+    let remove_first = |list: &mut Vec<Delivery>| drop(list.remove(0));
+    assert_refused(update(&json!([drone, boat]), remove_first), "`[", "data that the type does not declare");
+    assert_eq!(update(&json!([drone, drone]), remove_first), Ok(json!([drone])));
+    assert_eq!(update(&json!([pickup, drone, boat]), remove_first), Ok(json!([drone, boat])));
+
+    // These differ only in a default, or in the spelling of a number.
+    let stored = json!([{"city": ""}, {}]);
+    assert_eq!(update(&stored, |list: &mut Vec<Address>| drop(list.pop())), Ok(json!([stored[0]])));
+    assert_eq!(update(&json!([0.1, 0.100_000_000_1]), |list: &mut Vec<f32>| _ = list.pop()), Ok(json!([0.1])));
+}
+
+#[test]
+fn a_changed_struct_does_not_keep_a_field_that_it_writes_but_does_not_read() {
+    #[derive(Serialize, Deserialize)]
+    struct Line {
+        count: u32,
+        #[serde(skip_deserializing)]
+        total: f64,
+    }
+
+    let stored = json!([{"count": 1, "total": 2.5}, {"count": 3, "total": 7.5}]);
+    let set = |count, total| move |lines: &mut Vec<Line>| lines[0] = Line { count, total };
+    assert_eq!(update(&stored, set(3, 7.5)), Ok(json!([stored[1], stored[1]])));
+    let error = update(&stored, set(0, 0.0)).unwrap_err();
+    assert!(error.starts_with("`[0].total`") && error.contains("skip_deserializing"), "{error}");
+}
+
+#[test]
 fn the_order_of_a_tuple_is_a_change_and_that_of_a_set_is_not() {
     #[derive(Serialize, Deserialize)]
     struct Tile {

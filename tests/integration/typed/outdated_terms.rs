@@ -1,8 +1,9 @@
-//! Queries of objects whose stored terms do not match their values, because another program has changed only the value.
+//! Queries of objects whose terms could differ from their values, as when another program has changed only the value.
 
-use riak_client::Riak;
 use riak_client::riak::RpbPair;
 use riak_client::riak_kv::RpbContent;
+use riak_client::{Riak, RiakObject};
+use serde::{Deserialize, Serialize, Serializer};
 
 use super::{User, user};
 use crate::connect;
@@ -39,4 +40,31 @@ async fn an_object_with_outdated_terms_is_returned_once_with_the_term_of_its_mem
     let expected = stored.map(|(name, _)| user(name, 37));
     assert_eq!(users.by_age(30..40).await.unwrap(), expected);
     assert_eq!(users.by_age(30..40).with_terms().all().await.unwrap(), expected.map(|user| (37, user)));
+}
+
+#[tokio::test]
+async fn a_member_that_is_rounded_when_it_is_stored_is_found_by_the_value_that_is_read() {
+    #[derive(Debug, PartialEq, Serialize, Deserialize, RiakObject)]
+    #[riak(bucket = "events", bucket_type = "siblings")]
+    struct Event {
+        #[riak(key)]
+        id: u64,
+        #[riak(index)]
+        #[serde(serialize_with = "whole_seconds")]
+        millis: u64,
+    }
+
+    #[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]
+    fn whole_seconds<S: Serializer>(millis: &u64, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_u64(millis / 1000 * 1000)
+    }
+
+    let events = connect().await.typed::<Event>();
+    events.save(&Event { id: 1, millis: 5_100 }).await.unwrap();
+    events.create(&Event { id: 2, millis: 5_200 }).await.unwrap();
+    events.save_blindly(&Event { id: 3, millis: 5_300 }).await.unwrap();
+    events.update_or_create(&Event { id: 4, millis: 0 }, |event| event.millis = 5_400).await.unwrap();
+    let expected = [1, 2, 3, 4].map(|id| Event { id, millis: 5_000 });
+    assert_eq!(events.by_millis(5_000).await.unwrap(), expected);
+    assert_eq!(events.by_millis(..=5_000).await.unwrap(), expected);
 }

@@ -88,7 +88,8 @@ pub(super) enum Purpose<'w> {
     Save,
     /// It is stored in place of `siblings`, of which the first is the newest, and keeps their undeclared fields.
     Replace { siblings: &'w [&'w RpbContent], dropped_fields: &'static [&'static str] },
-    /// Its terms are compared, for example with the range of a query. The value is not encoded, because the format may only be able to read.
+    /// Only its terms are needed, for example to compare them with the range of a query. The value is not encoded,
+    /// because the format may only be able to read.
     Terms,
     /// The check for line breaks collects the names of the indexes whose terms are bytes. The value is not encoded.
     BinaryIndexes(&'w mut Vec<Blob>),

@@ -12,7 +12,6 @@ use super::term::check_term;
 use super::{ObjectReader, ObjectWriter, RiakObject, RiakTerm, ValueFault};
 use crate::RiakMap;
 use crate::data_type::typed::read_back;
-use crate::riak::RpbPair;
 use crate::riak_kv::RpbContent;
 
 /// Checks that objects are equal after they are written and read back.
@@ -53,7 +52,7 @@ use crate::riak_kv::RpbContent;
 ///
 /// # Errors
 ///
-/// Fails with the first object that cannot be written or read, or that comes back with other values or terms.
+/// Fails with the first object that cannot be written or read, or that comes back changed.
 pub fn check_round_trip<T: RiakObject + PartialEq + fmt::Debug>(
     objects: impl IntoIterator<Item = T>,
 ) -> Result<(), ValueFault> {
@@ -63,9 +62,7 @@ pub fn check_round_trip<T: RiakObject + PartialEq + fmt::Debug>(
         let content = stored_content(object)?;
         let (bucket, key) = (Blob::from(T::BUCKET), object.key().to_term());
         let (bucket_type, read) = (None, None);
-        let read = T::read_from(&ObjectReader { bucket_type, bucket: &bucket, key: &key, content: &content, read })?;
-        check_same_terms(&content.indexes, &stored_content(&read)?.indexes)?;
-        Ok(read)
+        T::read_from(&ObjectReader { bucket_type, bucket: &bucket, key: &key, content: &content, read })
     })
 }
 
@@ -84,19 +81,6 @@ fn stored_content(object: &impl RiakObject) -> Result<RpbContent, ValueFault> {
     });
     content.indexes.dedup();
     Ok(content)
-}
-
-/// Checks that a query for a term of the object that was read finds the object that was stored.
-fn check_same_terms(stored: &[RpbPair], read: &[RpbPair]) -> Result<(), ValueFault> {
-    let Some(RpbPair { key: index, value: Some(term), .. }) = read.iter().find(|pair| !stored.contains(pair)) else {
-        return Ok(());
-    };
-    let stored_terms = stored.iter().filter(|pair| pair.key == *index).filter_map(|pair| pair.value.as_ref());
-    Err(ValueFault::new(format!(
-        "the object would be read with the term {term:?}, but the index `{index}` has {:?}, so a query for the value \
-         that was read finds nothing: store the member exactly, or round it before you save it",
-        stored_terms.collect::<Vec<_>>()
-    )))
 }
 
 /// Checks that [maps](macro@crate::RiakMap) are equal after they are written and read back.

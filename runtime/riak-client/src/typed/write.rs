@@ -3,7 +3,7 @@
 //! Invariant: a write that depends on the stored object passes the [check of its bucket](Typed::BUCKET_CHECK), and replaces
 //! siblings only after the type's rule or the program has merged them.
 
-use std::iter;
+use std::{iter, mem};
 
 use riak_runtime::Blob;
 use riak_runtime::client::{Call, CallError, ServerErrorKind};
@@ -31,23 +31,26 @@ impl<T: RiakObject, C> Typed<T, C> {
     /// Returns the content to store in place of `stored`.
     fn encode(&self, object: &T, stored: &[RpbContent]) -> Result<RpbContent, ObjectError> {
         let key = object.key().to_term();
-        let content = content_replacing(object, stored, self.undeclared_fields).map_err(|fault| {
+        let mut content = content_replacing(object, stored, self.undeclared_fields).map_err(|fault| {
             self.bucket.fault(&key, newest_value(stored).and_then(|newest| newest.content_type.as_ref()), fault)
         })?;
-        self.check_content(object, &key, &content, stored)?;
+        self.finish_content(&key, &mut content, stored)?;
         Ok(content)
     }
 
-    /// Fails unless `content`, which `object` has written, may be stored in place of `stored`.
-    fn check_content(
-        &self,
-        object: &T,
-        key: &Blob,
-        content: &RpbContent,
-        stored: &[RpbContent],
-    ) -> Result<(), ObjectError> {
-        check_line_breaks(object, content, stored).map_err(|fault| self.bucket.fault(key, None, fault))?;
-        self.decode_as_stored(key, content).map(drop)
+    /// Gives `content` the terms of the object that will be read back, and fails unless it may replace `stored`.
+    ///
+    /// The terms can differ from those that were written, because a format may round a member, such as a time to
+    /// seconds. A query compares with the member as it is read.
+    fn finish_content(&self, key: &Blob, content: &mut RpbContent, stored: &[RpbContent]) -> Result<(), ObjectError> {
+        let read = self.decode_as_stored(key, content)?;
+        let fault = |fault| self.bucket.fault(key, None, fault);
+        if !content.indexes.is_empty() {
+            let mut terms = RpbContent { indexes: mem::take(&mut content.indexes), ..RpbContent::default() };
+            read.write_to(&mut ObjectWriter { content: &mut terms, purpose: Purpose::Terms }).map_err(fault)?;
+            content.indexes = terms.indexes;
+        }
+        check_line_breaks(&read, content, stored).map_err(fault)
     }
 
     fn write(&self, object: &T, content: &mut RpbContent) -> Result<(), ObjectError> {
@@ -76,8 +79,9 @@ impl<T: RiakObject, C: Call> Typed<T, C> {
     /// Stores an object, whether or not its key exists.
     ///
     /// The present object is read first, and then replaced or, if the type has a merge, merged. Its
-    /// [undeclared fields](Typed#undeclared-fields) are kept. A merge can restore elements that the program has removed and that the present object still has. To change an object, use
-    /// [`update`](Self::update); to store many new objects, [`save_blindly`](Self::save_blindly).
+    /// [undeclared fields](Typed#undeclared-fields) are kept. A merge can restore elements that the program has removed
+    /// and that the present object still has. To change an object, use [`update`](Self::update); to store many new
+    /// objects, [`save_blindly`](Self::save_blindly).
     ///
     /// If the object has the clock of a read, in a member with `vclock`, a single call replaces the values that this
     /// read has found; a clock from [`VClock::from_bytes`](crate::VClock::from_bytes) needs another read. Values that were
@@ -155,7 +159,7 @@ impl<T: RiakObject, C: Call> Typed<T, C> {
             ..RpbPutReq::default()
         };
         self.write(object, &mut request.content)?;
-        self.check_content(object, &key, &request.content, &[])?;
+        self.finish_content(&key, &mut request.content, &[])?;
         Ok(self.bucket.riak.objects().put(&request).await?)
     }
 

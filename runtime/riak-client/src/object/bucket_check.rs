@@ -1,7 +1,7 @@
 //! [`BucketCheck`]: refuses a write in a bucket in which Riak could drop it, and caches the properties that decide this.
 //!
-//! Invariant: a bucket is refused only for properties that were just read, and approved only for properties that were
-//! read within [`APPROVAL_LIFETIME`].
+//! Invariant: a refusal is never cached, and an approval is based only on properties that were read within
+//! [`APPROVAL_LIFETIME`].
 
 use std::collections::HashMap;
 use std::hash::Hash;
@@ -31,7 +31,7 @@ pub(crate) enum BucketCheck {
     LastWriteMayWin,
     /// The bucket has to keep siblings, or be strongly consistent.
     NoLostWrites {
-        /// How the program can say that the last write may win, for the error.
+        /// Advice for the error message: how the program can opt out of this check.
         opt_out: &'static str,
     },
 }
@@ -97,10 +97,10 @@ impl<K: Eq + Hash, V: Copy> BoundedMap<K, V> {
 }
 
 impl BucketCache {
-    /// Returns the result of a check that needs no request; `None` if the properties have to be read.
-    pub(super) fn passed(&self, location: &Location, check: BucketCheck) -> Option<TypeKind> {
+    /// Returns the kind of the bucket type if the cache shows that the bucket passes `check`.
+    pub(super) fn cached_approval(&self, location: &Location, check: BucketCheck) -> Option<TypeKind> {
         match check {
-            BucketCheck::LastWriteMayWin => self.kind_of_type(location),
+            BucketCheck::LastWriteMayWin => self.cached_kind(location),
             BucketCheck::NoLostWrites { .. } => {
                 let approval = self.approvals.get(&bucket_of(location))?;
                 (Instant::now() < approval.expires_at).then_some(approval.kind)
@@ -108,7 +108,7 @@ impl BucketCache {
         }
     }
 
-    fn kind_of_type(&self, location: &Location) -> Option<TypeKind> {
+    fn cached_kind(&self, location: &Location) -> Option<TypeKind> {
         match location.bucket_type() {
             Some(name) if **name != *DEFAULT_TYPE => self.types.get(name),
             _ => Some(TypeKind::Ordinary),
@@ -126,9 +126,9 @@ impl<C: Call> Riak<C> {
         Ok(self.buckets().get_props(RpbGetBucketReq { r#type, ..RpbGetBucketReq::new(bucket) }).await?.props)
     }
 
-    /// Returns the kind of a location's bucket type. Only the first call for a type makes a request.
+    /// Returns the kind of a location's bucket type. Makes a request unless the kind is cached.
     pub(crate) async fn kind_of_type(&self, location: &Location) -> Result<TypeKind, CallError> {
-        if let Some(kind) = self.state.buckets.kind_of_type(location) {
+        if let Some(kind) = self.state.buckets.cached_kind(location) {
             return Ok(kind);
         }
         let kind = match self.props_of_bucket(location).await {
@@ -143,11 +143,11 @@ impl<C: Call> Riak<C> {
 
     /// Checks the bucket of a write, and returns the kind of its type.
     pub(super) async fn check_bucket(&self, location: &Location, check: BucketCheck) -> Result<TypeKind, CallError> {
-        if let Some(kind) = self.state.buckets.passed(location, check) {
+        if let Some(kind) = self.state.buckets.cached_approval(location, check) {
             return Ok(kind);
         }
         let BucketCheck::NoLostWrites { opt_out } = check else {
-            // The kind only selects the condition of the put. With the wrong one, Riak refuses the put.
+            // A failed lookup is ignored, because the kind only selects the put's condition, and Riak refuses a wrong one.
             return Ok(self.kind_of_type(location).await.unwrap_or(TypeKind::Unknown));
         };
         // The lifetime begins before the request, because the program may be paused while the response is under way.

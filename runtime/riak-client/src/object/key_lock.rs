@@ -3,7 +3,7 @@
 //! Riak checks the condition of a put and writes in two steps, so two concurrent updates can both pass the check. Within
 //! one client, this lock prevents that.
 //!
-//! Invariant: a key stays locked while a write that was sent under its lock is awaited, even if the operation was cancelled.
+//! Invariant: a key stays locked while its write is in flight, even if the operation was cancelled.
 
 use std::collections::HashMap;
 use std::hash::BuildHasher;
@@ -30,20 +30,20 @@ pub(crate) struct KeyLocks(Mutex<LockTable>);
 struct LockTable {
     /// The locks, by a random hash of their location. Two keys with the same hash would only wait for each other.
     locks: HashMap<u64, Arc<AsyncMutex<()>>, RandomState>,
-    /// The number of entries at which those of unused locks are removed. It doubles the number that is then left, so
-    /// that the removal takes constant time for each operation.
-    max_len: usize,
+    /// Unused locks are removed when the table reaches this length. It is then set to twice the remaining length, so
+    /// that the cleanup takes amortized constant time.
+    cleanup_len: usize,
 }
 
 impl KeyLocks {
     /// Returns the lock of a key. It stays in the table while an operation holds it or waits for it.
     fn of(&self, location: &Location) -> Arc<AsyncMutex<()>> {
-        let LockTable { locks, max_len } = &mut *self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let LockTable { locks, cleanup_len } = &mut *self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let hash = locks.hasher().hash_one((location.type_name(), location.bucket(), location.key()));
-        if locks.len() >= *max_len {
+        if locks.len() >= *cleanup_len {
             locks.retain(|_, lock| Arc::strong_count(lock) > 1);
-            *max_len = 2 * locks.len() + 16;
-            locks.shrink_to(2 * *max_len);
+            *cleanup_len = 2 * locks.len() + 16;
+            locks.shrink_to(2 * *cleanup_len);
         }
         Arc::clone(locks.entry(hash).or_default())
     }
@@ -54,6 +54,7 @@ pub(crate) struct KeyLock<'c, C> {
     riak: &'c Riak<C>,
     /// The time limit of the operation, which began before it waited for the key.
     pub(crate) limit: TimeLimit,
+    /// Holds the lock. If a write is cancelled, its connection keeps a clone until the response arrives or the call fails.
     guard: CancelGuard,
 }
 
@@ -75,8 +76,8 @@ async fn wait_for(
     location: &Location,
     limit: TimeLimit,
 ) -> Result<OwnedMutexGuard<()>, CallError> {
-    // Under overload, a longer wait would give each operation its turn with no time left. Its put would then time out, and
-    // arrive during the next operation.
+    // Under overload, a longer wait would give each operation the lock just before its deadline. Its put would then time
+    // out, and arrive during the next operation.
     let max_wait = limit.time_left().map_or(MAX_WAIT_WITHOUT_TIMEOUT, |left| left / 2);
     let deadline = tokio::time::Instant::now() + max_wait;
     match tokio::time::timeout_at(deadline, lock.lock_owned()).await {
@@ -113,7 +114,7 @@ impl<C: Call> Call for Guarded<'_, C> {
         self.call.unary(&request.with_cancel_guard(self.guard)).await
     }
 
-    // No write gets a stream of responses.
+    // Needs no guard, because all writes are unary calls.
     async fn stream(&self, request: &Outgoing<'_>) -> Result<FrameStream, CallError> {
         self.call.stream(request).await
     }

@@ -1,7 +1,7 @@
 //! The methods of [`Typed`] that write objects.
 //!
-//! Invariant: a write that depends on the stored object passes the [check of its bucket](Typed::BUCKET_CHECK), and replaces
-//! siblings only after the type's rule or the program has merged them.
+//! Invariant: a write that changes or merges the stored object passes the [check of its bucket](Typed::BUCKET_CHECK).
+//! A write replaces siblings only after the type's rule or the program has merged them.
 
 use std::{iter, mem};
 
@@ -38,7 +38,8 @@ impl<T: RiakObject, C> Typed<T, C> {
         Ok(content)
     }
 
-    /// Gives `content` the terms of the object that will be read back, and fails unless it may replace `stored`.
+    /// Recomputes the index terms of `content` from the object as it will be read back. Fails if `content` cannot be
+    /// decoded, or has a line break that `stored` lacks.
     ///
     /// The terms can differ from those that were written, because a format may round a member, such as a time to
     /// seconds. A query compares with the member as it is read.
@@ -53,7 +54,7 @@ impl<T: RiakObject, C> Typed<T, C> {
         check_line_breaks(&read, content, stored).map_err(fault)
     }
 
-    fn write(&self, object: &T, content: &mut RpbContent) -> Result<(), ObjectError> {
+    fn serialize_into(&self, object: &T, content: &mut RpbContent) -> Result<(), ObjectError> {
         let written = object.write_to(&mut ObjectWriter { content, purpose: Purpose::Save });
         written.map_err(|fault| self.bucket.fault(&object.key().to_term(), content.content_type.as_ref(), fault))
     }
@@ -112,6 +113,7 @@ impl<T: RiakObject, C: Call> Typed<T, C> {
                 .check_and_store(&location, content, clock, Self::BUCKET_CHECK)
                 .await?);
         }
+        // Without a merge, `save` means to replace the object, so a concurrent write may be replaced, too.
         let check = match T::MERGE {
             MergeRule::Function(_) => Self::BUCKET_CHECK,
             MergeRule::None | MergeRule::Newest => BucketCheck::LastWriteMayWin,
@@ -129,7 +131,7 @@ impl<T: RiakObject, C: Call> Typed<T, C> {
         {
             // `T` need not be `Clone`, so the copy to merge into is read back.
             let mut copy = RpbContent::default();
-            self.write(object, &mut copy)?;
+            self.serialize_into(object, &mut copy)?;
             let mut merged = self.decode_as_stored(key, &copy)?;
             merge(&mut merged, older);
             return self.encode(&merged, found.contents());
@@ -158,7 +160,7 @@ impl<T: RiakObject, C: Call> Typed<T, C> {
             key: Some(key.clone()),
             ..RpbPutReq::default()
         };
-        self.write(object, &mut request.content)?;
+        self.serialize_into(object, &mut request.content)?;
         self.finish_content(&key, &mut request.content, &[])?;
         Ok(self.bucket.riak.objects().put(&request).await?)
     }
@@ -208,7 +210,7 @@ impl<T: RiakObject, C: Call> Typed<T, C> {
     /// Fails with [`ObjectError::NotFound`] if there is no such object: see
     /// [`update_or_create`](Self::update_or_create). Fails as [`get`](Self::get) and
     /// [`Objects::update`](crate::object::Objects::update) do, if the [bucket is refused](Typed), and if `change` changes
-    /// the key, leaves a value that could not be read again, or leaves no certain place for undeclared fields.
+    /// the key, leaves a value that could not be read again, or makes it ambiguous where undeclared fields belong.
     ///
     /// # Panics
     ///
@@ -361,9 +363,10 @@ impl<T: RiakObject, C: Call> Typed<T, C> {
 
     async fn update_from<R>(&self, initial: &T, change: impl Fn(&mut T) -> R) -> Result<Updated<T, R>, ObjectError> {
         let location = self.bucket.location_of(initial.key().to_term());
-        // Each round decodes a new copy from this content. An invalid value is an error only if a round needs it.
+        // Each round decodes its own copy, because `T` need not be `Clone`. An invalid `initial` is an error only if the
+        // object does not exist.
         let mut content = RpbContent::default();
-        let written = self.write(initial, &mut content);
+        let written = self.serialize_into(initial, &mut content);
         let initial = || written.clone().and_then(|()| self.decode_as_stored(location.key(), &content));
         self.update_or_else(&location, initial, infallible(change)).await
     }

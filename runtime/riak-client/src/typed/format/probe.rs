@@ -27,8 +27,8 @@ use riak_runtime::Blob;
 
 use super::item::{ByHash, Entry, Hashes, Item, Kind, hash};
 
-/// After this many probes, new questions are shared by all places, because a recursive type or a flattened map can have
-/// any number of places.
+/// After this many probes, a new answer is cached for all places together, because a recursive type or a flattened map
+/// can have any number of places.
 const MAX_PROBES_BY_PLACE: usize = 64;
 
 const MAX_PROBES: usize = MAX_PROBES_BY_PLACE + 256;
@@ -95,6 +95,19 @@ impl Question<'_> {
         hash((discriminant(&self), details))
     }
 
+    /// Reports whether a wrong "yes" would lose data unnoticed, because the write then keeps a stored order or drops a
+    /// struct.
+    fn needs_confirmation(self) -> bool {
+        match self {
+            Self::AcceptsTwice(_) | Self::AcceptsNull(_) | Self::IsSet => true,
+            Self::Ignores { .. }
+            | Self::AcceptsAdded { .. }
+            | Self::AcceptsInstead { .. }
+            | Self::ReadsTheSameWithKeys { .. }
+            | Self::IsCollection => false,
+        }
+    }
+
     fn expectation(self) -> Expectation {
         match self {
             Self::Ignores { .. } => Expectation::NoMarker,
@@ -131,7 +144,7 @@ impl Question<'_> {
 impl Edit {
     /// Returns the children of `container` after this edit. `encode` returns the bytes of a child that stays.
     fn children<'c>(&'c self, container: &'c Item<'c>, encode: impl Fn(&'c Item<'c>) -> Bytes<'c>) -> Vec<Bytes<'c>> {
-        // An array has no removed keys, so it keeps all its chunks.
+        // Each chunk is a key and its value. For an array, `removed` is empty, so all elements are kept.
         let kept = container.children.chunks(2).filter(|entry| !self.removed.contains(&entry[0].hash));
         kept.flatten().map(encode).chain(self.added.iter().map(Bytes::from)).collect()
     }
@@ -147,12 +160,14 @@ pub(super) struct Prober<'v> {
     recode: Recode<'v>,
     /// By the hash of a question and a place.
     answers: ByHash<bool>,
-    /// For the place of each container, the key or index of the first child that a question was about.
+    /// Maps the place of a container to the key or index of its first visited child. All children of a collection use
+    /// that step, so that they have the same place.
     first_steps: ByHash<u64>,
     unconfirmed: Unconfirmed,
 }
 
-/// The questions whose answer "yes" came from another item, and would lose data if it were wrong.
+/// Questions that were answered "yes" from the cache, without a probe of their own item. They are verified later,
+/// because a wrong "yes" would lose data.
 #[derive(Default)]
 struct Unconfirmed {
     /// The modifications that would answer them, by the hash of the address of their container.
@@ -171,18 +186,13 @@ impl<'v> Prober<'v> {
 
     /// Answers a question about `container`, which has to be a part of the value.
     pub(super) fn ask(&mut self, container: &Item<'_>, question: Question<'_>) -> Result<bool, TooManyProbes> {
-        let (subject, needs_confirmation) = match question {
-            Question::AcceptsTwice(entry) | Question::AcceptsNull(entry) => (entry.value, true),
-            Question::IsSet => (container, true),
-            _ => (container, false),
+        let subject = match question {
+            Question::AcceptsTwice(entry) | Question::AcceptsNull(entry) => entry.value,
+            _ => container,
         };
-        let place = self.place_of(subject);
-        let mut key = hash((question.id(), place));
-        if !self.answers.contains_key(&key) && self.answers.len() >= MAX_PROBES_BY_PLACE {
-            key = question.id();
-        }
+        let key = self.cache_key(question, subject);
         let is_first_time =
-            needs_confirmation && self.unconfirmed.asked.insert(hash((question.id(), subject.address())));
+            question.needs_confirmation() && self.unconfirmed.asked.insert(hash((question.id(), subject.address())));
         match self.answers.get(&key) {
             Some(true) if is_first_time => {
                 question.add_to(self.unconfirmed.edits.entry(hash(container.address())).or_default(), container);
@@ -195,12 +205,18 @@ impl<'v> Prober<'v> {
         }
     }
 
-    /// Checks in one probe that each shared "yes" that lets a write keep an order or drop a struct is true for its own
-    /// item. It may be false if two variants of an enum have fields of the same name and of different types.
+    /// Verifies all [`Unconfirmed`] answers in one probe. A cached answer can be wrong if two variants of an enum have
+    /// fields of the same name and of different types.
     pub(super) fn are_shared_answers_right(&self) -> bool {
         let Unconfirmed { edits, expects_same_value, .. } = &self.unconfirmed;
         let expectation = if *expects_same_value { Expectation::SameValue } else { Expectation::Readable };
         edits.is_empty() || self.meets(expectation, with_edits(self.value, edits, &Edit::default()).into_owned())
+    }
+
+    /// Returns the key in `answers` for a question about `subject`.
+    fn cache_key(&mut self, question: Question<'_>, subject: &Item<'_>) -> u64 {
+        let key = hash((question.id(), self.place_of(subject)));
+        if self.answers.contains_key(&key) || self.answers.len() < MAX_PROBES_BY_PLACE { key } else { question.id() }
     }
 
     /// Returns a hash of the place of `item`.

@@ -8,7 +8,7 @@
 //! | two items differ in | [`Item::hash`] | [`Item::unordered_hash`] |
 //! |--|--|--|
 //! | white space, the order of a map, or the escapes in a key | same | same |
-//! | the spelling of a single scalar: `5` and `5.0` | same | same |
+//! | their spelling, if they are scalars: `5` and `5.0` | same | same |
 //! | the spelling of a value in a container: `[5]` and `[5.0]` | different | same |
 //! | the order of an array: `[1,2]` and `[2,1]` | different | same |
 
@@ -23,7 +23,8 @@ pub(super) use self::notation::Notation;
 use self::notation::{Header, Scalar};
 pub(super) use self::pairs::Pairs;
 
-/// Limits the stack. Only skipped items of JSON and enums in `MessagePack` can be deeper and still be decoded.
+/// The maximum depth of nesting, which prevents a stack overflow. The decoders refuse deeper values too, except in
+/// ignored fields of JSON and in enums of `MessagePack`.
 const MAX_DEPTH: usize = 256;
 
 /// A map whose keys are results of [`hash`].
@@ -163,7 +164,7 @@ impl<'v> Item<'v> {
         key.is_none().then(|| ItemHashes { ordered: hash((kind, ordered)), unordered: hash((kind, unordered)) })
     }
 
-    /// Returns the length and the first byte of a scalar, which tell an integer from an equal float, and text from bytes.
+    /// Returns the length and the first byte of a scalar. They distinguish `5` from `5.0`, and text from bytes.
     #[inline]
     fn spelling(&self) -> u64 {
         match (self.kind, self.bytes) {
@@ -229,7 +230,7 @@ impl<'v> Item<'v> {
         bytes
     }
 
-    /// Encodes this item with other children in `container`, which is this item or is inside it.
+    /// Encodes this item with the children of `container` replaced. `container` is this item, or one of its descendants.
     pub(super) fn with_children_in(&self, container: &Self, children: &[impl AsRef<[u8]>]) -> Vec<u8> {
         let start = container.address() - self.address();
         let (before, after) = (&self.bytes[..start], &self.bytes[start + container.bytes.len()..]);

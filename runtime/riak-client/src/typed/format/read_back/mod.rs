@@ -1,9 +1,9 @@
 //! [`check`]: refuses a value that its type would read back as another value.
 //!
 //! Types need no `PartialEq`: the value and the value that is read back are compared by what they pass to a serializer.
-//! So two variants of an `untagged` enum that pass the same, such as `A(String)` and `B(String)`, count as equal.
+//! So two variants of an `untagged` enum that make the same calls, such as `A(String)` and `B(String)`, count as equal.
 //!
-//! Invariant: a field that the type writes but ignores when it reads, as with `skip_deserializing`, may differ.
+//! A field may differ if the type serializes it but does not deserialize it, as with `skip_deserializing`.
 
 mod trace;
 
@@ -21,8 +21,8 @@ const REASON: &str = "not stored, since its type would read it back as another v
 
 /// Returns `bytes`, the encoded `value`, unless they are decoded as another value.
 ///
-/// Bytes that cannot be decoded at all are returned. The client refuses them after it has tried the `decode` of the
-/// program's format, which may read more than `F`.
+/// Bytes that `F` cannot decode pass this check, because the program's own format may still decode them. The client tries
+/// that format later, and refuses the bytes if it fails too.
 pub(super) fn check<F: Format<T>, T: Serialize>(
     value: &T,
     bytes: Blob,
@@ -55,7 +55,7 @@ fn compare(written: &Node, read: &Node, encoded: Option<&Item<'_>>, recode: Reco
 
 struct Comparison<'v> {
     prober: Prober<'v>,
-    /// The fields that are known to be ignored, as hashes of the label of their struct and of their name.
+    /// The fields that are known to be ignored, each as a hash of its struct's label and its own name.
     ignored_fields: Hashes,
     /// The path to the current item. After a difference, it stays at that difference.
     path: Vec<Step<'v>>,
@@ -87,7 +87,7 @@ impl<'v> Comparison<'v> {
             pairs.pair_equal(|index| read[index].hash, |index| written[index].hash);
         }
         pairs.pair_rest();
-        // A type can have a form of its own in a format, such as a tag of CBOR.
+        // The item can have other children than the trace, because a format can encode a type specially, as a CBOR tag.
         item.children.len() == written.len()
             && item.children.iter().enumerate().all(|(index, element)| {
                 let read = pairs.source_of(index).map(|source| &read[source]);
@@ -95,6 +95,7 @@ impl<'v> Comparison<'v> {
             })
     }
 
+    /// Walks the traced fields and the encoded entries together. A skipped field has no entry.
     fn are_same_fields(&mut self, written: &Node, read: &Node, item: &'v Item<'v>) -> bool {
         let name = |node: &Node| match node.role {
             Role::Member(name) | Role::Skipped(name) => name,
@@ -112,6 +113,7 @@ impl<'v> Comparison<'v> {
         })
     }
 
+    /// A field that differs counts as the same if the type ignores it when it reads.
     fn is_same_field(&mut self, id: u64, written: &Node, read: &Node, map: &Item<'_>, entry: Entry<'v>) -> bool {
         let depth = self.path.len();
         if self.ignored_fields.contains(&id) || self.is_same_child(Step::Key(entry.key), written, read, entry.value) {

@@ -2,7 +2,8 @@
 
 use crate::typed::format::item::{Hashes, Item, Kind, Pairs, hash};
 
-/// Pairs each element of `old`, as the target, with the stored element that it was read from.
+/// Pairs each element of `old` with the stored element that it was read from. In the result, `stored` is the source and
+/// `old` is the target.
 ///
 /// The positions are not enough, because a set changes the order of its elements. The most certain pass comes first. In
 /// the examples, `x` is undeclared:
@@ -18,7 +19,7 @@ pub(super) fn origins(stored: &[Item<'_>], old: &[Item<'_>]) -> Pairs {
     let mut pairs = Pairs::new(stored.len(), old.len());
     // Equal in place.
     pairs.pair_in_place(|index| stored[index].unordered_hash == old[index].unordered_hash);
-    // All extended in place. A single element needs only the last pass.
+    // All extended in place. A single element is left to `pair_rest`, which is faster.
     if stored.len() > 1 && old.len() == stored.len() && (0..old.len()).all(|index| extends(&stored[index], &old[index]))
     {
         pairs.pair_in_place(|_| true);
@@ -52,8 +53,8 @@ fn extends(stored: &Item<'_>, old: &Item<'_>) -> bool {
     }
 }
 
-/// Returns for each element a hash of its scalars that one of `others` has in the same field. This leaves out undeclared
-/// fields and defaults, so that the stored and the old form of an element get the same hash.
+/// Returns one hash for each element. A scalar counts only if one of `others` has the same value in the same field. This
+/// leaves out undeclared fields and defaults, so that the stored and the old form of an element get the same hash.
 fn hashes_of_shared_scalars(elements: &[Item<'_>], others: &[Item<'_>]) -> Vec<u64> {
     let mut shared = Hashes::default();
     for other in others {
@@ -100,7 +101,7 @@ pub(super) fn has_unread_elements(stored: &[Item<'_>], old_len: usize, origins: 
 }
 
 /// Pairs each element of `new`, as the target, with an element of `old` that has the same [`Item::hash`], wherever it has
-/// moved. Elements that contain a `HashSet` can be equal without that.
+/// moved. Equal elements that contain a `HashSet` can stay unpaired, because their hashes depend on the set's order.
 pub(super) fn identical_elements(old: &[Item<'_>], new: &[Item<'_>]) -> Pairs {
     let mut pairs = Pairs::new(old.len(), new.len());
     // The unchanged start and end come first, so that an inserted copy of an element is not taken for the original.

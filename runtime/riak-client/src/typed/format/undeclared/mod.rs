@@ -11,8 +11,8 @@
 //! The result is `{"age":37,"note":"x"}`. A stored field that the type ignores, such as `note`, is *undeclared*.
 //!
 //! Invariant: the type reads the result as it reads the new form. An undeclared field stays in its struct. It is dropped
-//! only together with that struct, and only if the struct cannot have been edited or moved instead. Otherwise, the write
-//! is refused.
+//! only if the program has removed that struct, and the removal cannot be mistaken for an edit or a move. Otherwise, the
+//! write is refused.
 
 mod elements;
 mod equality;
@@ -36,6 +36,10 @@ use super::probe::Recode;
 use super::{Format, ValueFault, value_bytes};
 use crate::riak_kv::RpbContent;
 
+/// How often a value is encoded to detect a type whose output varies. Once is not enough: a `HashSet` of two elements
+/// that is serialized as one string has the same order half of the time.
+const VARIATION_CHECKS: usize = 32;
+
 /// Returns the bytes to store in place of `siblings`, of which the first is the newest. `new` is the result of
 /// [`Format::encode`]. The fields of the outermost struct with the names `dropped` are not kept.
 ///
@@ -57,7 +61,8 @@ pub(in crate::typed) fn write_over<F: Format<T>, T>(
     })
 }
 
-/// Fails if a protobuf message would lose fields. Other formats discard no fields of protobuf, and are replaced.
+/// Fails if a protobuf message would lose fields. A value in any other format is replaced, because only the
+/// protobuf decoder reports discarded fields.
 fn write_over_message(
     siblings: &[Blob],
     new: Blob,
@@ -99,7 +104,8 @@ impl Overwrite<'_> {
         if self.is_read_as(&result, &new_item) {
             return Ok(result.into_owned().into());
         }
-        // The type reads one stored part depending on another, as `#[serde(from)]` can, so only the new form is right.
+        // The type reads the result differently, as can happen with `#[serde(from)]`. So the new form is written, unless
+        // that would lose undeclared fields.
         self.check_nothing_is_undeclared(&siblings)?;
         Ok(new)
     }
@@ -160,7 +166,7 @@ impl Overwrite<'_> {
             && (self.notation != Notation::Json || std::str::from_utf8(stored.bytes).is_ok());
         if !(can_be_copied && sibling.is_newest) {
             match value.undeclared_fields()? {
-                // The declared fields of an older sibling are what the merge has made of them.
+                // The sibling has only declared fields, and the new form has their merged values.
                 None => return Ok(new.bytes.into()),
                 Some(fields) if !can_be_copied => return Err(Refusal::OtherNotation(fields)),
                 Some(_) => {}
@@ -204,7 +210,8 @@ impl Overwrite<'_> {
         result
     }
 
-    /// Reports whether the type reads `result` as it reads the new form.
+    /// Reports whether the type reads `result` as it reads the new form. Also true for a type that writes something else
+    /// each time, such as a nonce, because such a type cannot be checked.
     fn is_read_as(&self, result: &[u8], new: &Item<'_>) -> bool {
         let hash = |bytes: &[u8]| Item::parse(self.notation, bytes).map(|item| item.unordered_hash);
         if result == new.bytes || (result.len() == new.bytes.len() && hash(result) == Some(new.unordered_hash)) {
@@ -218,8 +225,7 @@ impl Overwrite<'_> {
         // The type can have fields that it writes but does not read.
         let hash_after_read = || hash(&recode(new.bytes)?);
         let expected = hash_after_read();
-        // A type that writes something else each time, such as a nonce, cannot be checked further. That takes several tries
-        // to notice, because a `HashSet` of two elements in one text has the same order in half of them.
-        expected == hash(&read) || (0..32).any(|_| expected != hash_after_read())
+        let varies_by_itself = || (0..VARIATION_CHECKS).any(|_| expected != hash_after_read());
+        expected == hash(&read) || varies_by_itself()
     }
 }

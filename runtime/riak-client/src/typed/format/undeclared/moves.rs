@@ -1,4 +1,4 @@
-//! [`MoveDetector`]: decides whether an item with undeclared fields may have moved to a place where it would lack them.
+//! [`MoveDetector`]: refuses a write if the program may have moved an item, which would lose its undeclared fields.
 //!
 //! In the examples, the stored addresses have an undeclared `zip`:
 //!
@@ -17,11 +17,13 @@ use crate::typed::format::item::{Hashes, Item, Step};
 pub(super) struct MoveDetector<'v> {
     /// The items that the result lacks.
     removed: Vec<Part<'v>>,
-    /// The nested items that have changed. Their unchanged children may have undeclared fields.
+    /// The nested items that have changed. Two swapped items look like two edits, and the undeclared fields in their
+    /// children would stay at the old path.
     edited: Vec<Part<'v>>,
     /// The unordered hashes of the new forms of all nested items that have changed.
     edit_results: Hashes,
-    /// Whether the new form has a new struct, or a new value in a nested struct.
+    /// Whether the program has added a struct or a map, or has set a field of a nested struct. Any removed item may have
+    /// moved there.
     has_new_nested_value: bool,
 }
 
@@ -52,6 +54,7 @@ impl<'v> MoveDetector<'v> {
     }
 
     pub(super) fn record_addition(&mut self, path: &[Step<'_>], new: &Item<'_>) {
+        // The first step is a field of the outermost struct.
         let is_in_nested_struct = path.iter().skip(1).any(|step| matches!(step, Step::Key(_)));
         self.has_new_nested_value |= is_in_nested_struct || new.contains_map();
     }

@@ -16,7 +16,7 @@ use std::borrow::Cow;
 use super::elements::{has_unread_elements, origins, unwritten_texts};
 use super::moves::{MoveDetector, Part};
 use super::refusal::{Refusal, Undeclared};
-use super::stored::Stored;
+use super::stored::{Fields, Stored};
 use crate::typed::format::item::{ByHash, Entry, Hashes, Item, Kind, Pairs, Step, describe_path};
 
 type Bytes<'v> = Cow<'v, [u8]>;
@@ -67,7 +67,7 @@ impl<'v> Patch<'_, 'v> {
         if stored.kind != old.kind || old.kind != new.kind || !matches!(new.kind, Kind::Array | Kind::Map) {
             return self.replace(stored, old, new);
         }
-        if !self.path.is_empty() {
+        if self.is_nested() {
             if old.unordered_hash != new.unordered_hash {
                 self.moves.record_edit(Part::new(&self.path, stored, Some(old)), new);
             }
@@ -96,17 +96,22 @@ impl<'v> Patch<'_, 'v> {
                 return Err(Refusal::Changed(fields));
             }
         }
-        self.remove(stored, Some(old));
+        self.record_removal(stored, Some(old));
         Ok(self.add(new))
     }
 
+    /// Records an addition, and returns its bytes.
     fn add(&mut self, new: &'v Item<'v>) -> Bytes<'v> {
         self.moves.record_addition(&self.path, new);
         new.bytes.into()
     }
 
-    fn remove(&mut self, stored: &'v Item<'v>, old: Option<&'v Item<'v>>) {
+    fn record_removal(&mut self, stored: &'v Item<'v>, old: Option<&'v Item<'v>>) {
         self.moves.record_removal(Part::new(&self.path, stored, old));
+    }
+
+    fn is_nested(&self) -> bool {
+        !self.path.is_empty()
     }
 
     /// Runs `action` with `step` appended to the path.
@@ -125,7 +130,7 @@ impl<'v> Patch<'_, 'v> {
         new: &'v Item<'v>,
     ) -> Result<Vec<Bytes<'v>>, Refusal> {
         let (old_by_key, new_by_key) = (old.map(Item::entries_by_key).unwrap_or_default(), new.entries_by_key());
-        // Stored keys that the type does not write show that this is a struct, whose order means nothing.
+        // If the type does not write one of the stored keys, this is a struct, whose fields can keep their stored order.
         if let Some(old) = old
             && old.unordered_hash == new.unordered_hash
             && stored.entries().any(|entry| !old_by_key.contains_key(&entry.key.hash))
@@ -133,42 +138,54 @@ impl<'v> Patch<'_, 'v> {
         {
             return self.patch_unchanged_struct(stored, &old_by_key, &new_by_key);
         }
+
         let old_entries = old.into_iter().flat_map(Item::entries);
         let fields = self.stored.fields(stored, old_entries.clone().chain(new.entries()))?;
-        if !self.path.is_empty() && !fields.undeclared.is_empty() {
+        if self.is_nested() && !fields.undeclared.is_empty() {
             return Err(Refusal::Changed(Undeclared::new(&self.path, fields.undeclared)));
         }
-        for old in old_entries.filter(|old| !new_by_key.contains_key(&old.key.hash)) {
-            if let Some(&entry) = fields.by_written_key.get(&old.key.hash) {
-                self.at(Step::Key(entry.key), |patch| patch.remove_entry(stored, entry, old.value))?;
+        for removed in old_entries.filter(|entry| !new_by_key.contains_key(&entry.key.hash)) {
+            if let Some(&entry) = fields.by_written_key.get(&removed.key.hash) {
+                self.at(Step::Key(entry.key), |patch| patch.remove_entry(stored, entry, removed.value))?;
             }
         }
-        // Unwritten entries at the start stay there, because some programs need their `$type` first.
-        let is_same = |(unwritten, entry): &(&Entry<'_>, Entry<'_>)| std::ptr::eq(unwritten.key, entry.key);
-        let (leading, trailing) =
-            fields.unwritten.split_at(fields.unwritten.iter().zip(stored.entries()).take_while(is_same).count());
+        self.patch_changed_map(stored, &fields, &old_by_key, new)
+    }
+
+    /// Returns the entries of the new form, and around them the stored entries that the type does not write.
+    fn patch_changed_map(
+        &mut self,
+        stored: &'v Item<'v>,
+        fields: &Fields<'v>,
+        old: &ByHash<Entry<'v>>,
+        new: &'v Item<'v>,
+    ) -> Result<Vec<Bytes<'v>>, Refusal> {
+        let (leading, trailing) = fields.split_unwritten(stored);
         let mut children: Vec<_> = leading.iter().flat_map(|entry| entry.bytes().map(Bytes::from)).collect();
-        for new in new.entries() {
-            let entry = fields.by_written_key.get(&new.key.hash);
-            let old = old_by_key.get(&new.key.hash).map(|old| old.value);
-            if let Some((&entry, old)) = entry.zip(old).filter(|(_, old)| old.hash == new.value.hash) {
-                self.check_is_read(stored, entry, old)?;
-            }
-            let value =
-                self.at(Step::Key(new.key), |patch| patch.patch_field(entry.map(|it| it.value), old, new.value))?;
-            children.extend([entry.unwrap_or(&new).key.bytes.into(), value]);
+        for Entry { key, value: new_value } in new.entries() {
+            let stored_entry = fields.by_written_key.get(&key.hash).copied();
+            let old_value = old.get(&key.hash).map(|entry| entry.value);
+            let value = self.at(Step::Key(key), |patch| {
+                if let Some(entry) = stored_entry.filter(|_| old_value.is_some_and(|it| it.hash == new_value.hash)) {
+                    patch.check_unchanged_field(stored, entry, new_value)?;
+                }
+                patch.patch_field(stored_entry.map(|entry| entry.value), old_value, new_value)
+            })?;
+            let stored_key = stored_entry.map_or(key, |entry| entry.key);
+            children.extend([stored_key.bytes.into(), value]);
         }
         children.extend(trailing.iter().flat_map(|entry| entry.bytes().map(Bytes::from)));
         Ok(children)
     }
 
-    /// Fails if a changed nested struct writes the default for a stored `entry` that it does not read. The program may
-    /// have set the field to that default, or may not have touched it.
-    fn check_is_read(&mut self, map: &'v Item<'v>, entry: Entry<'v>, old: &Item<'_>) -> Result<(), Refusal> {
-        let is_reset =
-            !self.path.is_empty() && old.hash != entry.value.hash && old.is_blank() && !entry.value.is_blank();
-        if is_reset && self.stored.ignores(map, entry)? {
-            return Err(Refusal::NotRead(describe_path(&[&self.path[..], &[Step::Key(entry.key)]].concat())));
+    /// Fails if a changed nested struct ignores its stored `entry` when it reads, and writes a default for it. A field
+    /// that the program has reset then looks the same as an untouched field.
+    fn check_unchanged_field(&mut self, map: &Item<'_>, entry: Entry<'_>, written: &Item<'_>) -> Result<(), Refusal> {
+        // The path ends with the key of the entry.
+        let is_map_nested = self.path.len() > 1;
+        let is_reset = written.hash != entry.value.hash && written.is_blank() && !entry.value.is_blank();
+        if is_map_nested && is_reset && self.stored.ignores(map, entry)? {
+            return Err(Refusal::NotRead(describe_path(&self.path)));
         }
         Ok(())
     }
@@ -205,7 +222,7 @@ impl<'v> Patch<'_, 'v> {
                 Ok(new.with_children(&self.patch_map(stored, None, new)?).into())
             }
             (Some(stored), None) => {
-                self.remove(stored, None);
+                self.record_removal(stored, None);
                 Ok(self.add(new))
             }
             // An unchanged default.
@@ -214,8 +231,8 @@ impl<'v> Patch<'_, 'v> {
         }
     }
 
-    /// Handles a key that the new form lacks. If `skip_serializing_if` has only left out a struct that still exists, the
-    /// struct has changed, and must not have undeclared fields.
+    /// Handles a key that the new form lacks. A struct that `skip_serializing_if` omits has been edited, not removed, so
+    /// the write is refused if that struct has undeclared fields.
     fn remove_entry(&mut self, map: &'v Item<'v>, entry: Entry<'v>, old: &'v Item<'v>) -> Result<(), Refusal> {
         let Some(part) = Part::new(&self.path, entry.value, Some(old)) else { return Ok(()) };
         let old_fields = old.entries_by_key();
@@ -257,10 +274,11 @@ impl<'v> Patch<'_, 'v> {
         let changed_or_removed: Vec<_> = pairs.unpaired_sources().collect();
         // A different element in the same place may have unchanged children.
         pairs.pair_in_place(|_| true);
-        // If one of these elements has been removed, it can be any of them: the next one may have taken its place.
+        // A removal shifts the later elements, and so looks like an edit. So if an element has been removed, it can be any
+        // of those that have changed.
         if pairs.unpaired_sources().next().is_some() {
             for index in changed_or_removed {
-                self.at(Step::Index(index), |patch| patch.remove(stored[index], Some(&old[index])));
+                self.at(Step::Index(index), |patch| patch.record_removal(stored[index], Some(&old[index])));
             }
         }
         let element = |(position, new)| match pairs.source_of(position) {

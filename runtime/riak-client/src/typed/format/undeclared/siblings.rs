@@ -2,9 +2,9 @@
 //!
 //! | name | what it is | example |
 //! |--|--|--|
-//! | `declared` | what the type writes after the merge | `{"age":2}` |
-//! | `combined` | `declared` with the stored parts of the newer siblings | `{"age":2,"a":1}` |
-//! | `sibling` | `declared` with the stored parts of the next older sibling | `{"age":2,"b":1}` |
+//! | `new` | what the type writes after the merge | `{"age":2}` |
+//! | `combined` | `new` with the stored parts of the newer siblings | `{"age":2,"a":1}` |
+//! | `sibling` | `new` with the stored parts of the next older sibling | `{"age":2,"b":1}` |
 //!
 //! The result is `{"age":2,"a":1,"b":1}`.
 
@@ -14,35 +14,33 @@ use super::elements::origins;
 use super::refusal::{Refusal, Undeclared};
 use crate::typed::format::item::{Item, Kind, Step};
 
-/// Returns `declared` with the undeclared fields of both `combined` and `sibling`. Fails if they have different values in
-/// an undeclared field, because only a program that declares the field can merge it.
-pub(super) fn combine(combined: &[u8], sibling: &[u8], declared: &Item<'_>) -> Result<Vec<u8>, Refusal> {
-    let parse = |bytes| Item::parse(declared.notation(), bytes).ok_or(Refusal::NotComparable);
+/// Returns `new` with the undeclared fields of both `combined` and `sibling`. Fails if these two have different values
+/// in an undeclared field, because only a program that declares the field can merge it.
+pub(super) fn combine(combined: &[u8], sibling: &[u8], new: &Item<'_>) -> Result<Vec<u8>, Refusal> {
+    let parse = |bytes| Item::parse(new.notation(), bytes).ok_or(Refusal::NotComparable);
     let (combined, sibling) = (parse(combined)?, parse(sibling)?);
-    Ok(combine_items(&combined, &sibling, declared, &mut Vec::new())?.into_owned())
+    Ok(combine_items(&combined, &sibling, new, &mut Vec::new())?.into_owned())
 }
 
 fn combine_items<'v>(
     combined: &'v Item<'v>,
     sibling: &'v Item<'v>,
-    declared: &'v Item<'v>,
+    new: &'v Item<'v>,
     path: &mut Vec<Step<'v>>,
 ) -> Result<Cow<'v, [u8]>, Refusal> {
-    // An older scalar is a declared value, which has been merged.
-    if sibling.hash == combined.hash || sibling.unordered_hash == declared.unordered_hash || sibling.children.is_empty()
-    {
+    let has_nothing_undeclared = sibling.children.is_empty() || sibling.unordered_hash == new.unordered_hash;
+    if has_nothing_undeclared || sibling.hash == combined.hash {
         return Ok(combined.bytes.into());
     }
-    if combined.unordered_hash == declared.unordered_hash {
+    if combined.unordered_hash == new.unordered_hash {
         return Ok(sibling.bytes.into());
     }
-    let children = match (combined.kind, sibling.kind, declared.kind) {
-        (Kind::Map, Kind::Map, Kind::Map) => combine_maps(combined, sibling, declared, path)?,
+    let children = match (combined.kind, sibling.kind, new.kind) {
+        (Kind::Map, Kind::Map, Kind::Map) => combine_maps(combined, sibling, new, path)?,
         (Kind::Array, Kind::Array, Kind::Array)
-            if combined.children.len() == declared.children.len()
-                && sibling.children.len() == declared.children.len() =>
+            if combined.children.len() == new.children.len() && sibling.children.len() == new.children.len() =>
         {
-            combine_arrays(&combined.children, &sibling.children, &declared.children, path)?
+            combine_arrays(&combined.children, &sibling.children, &new.children, path)?
         }
         _ => return Err(Refusal::SiblingsDiffer(Undeclared::new(path, []))),
     };
@@ -52,19 +50,17 @@ fn combine_items<'v>(
 fn combine_maps<'v>(
     combined: &'v Item<'v>,
     sibling: &'v Item<'v>,
-    declared: &'v Item<'v>,
+    new: &'v Item<'v>,
     path: &mut Vec<Step<'v>>,
 ) -> Result<Vec<Cow<'v, [u8]>>, Refusal> {
-    let (in_combined, in_sibling, in_declared) =
-        (combined.entries_by_key(), sibling.entries_by_key(), declared.entries_by_key());
+    let (in_combined, in_sibling, in_new) = (combined.entries_by_key(), sibling.entries_by_key(), new.entries_by_key());
     let mut children = Vec::new();
     for entry in combined.entries() {
-        let [sibling, declared] =
-            [&in_sibling, &in_declared].map(|map| map.get(&entry.key.hash).map(|entry| entry.value));
-        let value = match (sibling, declared) {
-            (Some(sibling), Some(declared)) => {
+        let [sibling, new] = [&in_sibling, &in_new].map(|map| map.get(&entry.key.hash).map(|entry| entry.value));
+        let value = match (sibling, new) {
+            (Some(sibling), Some(new)) => {
                 path.push(Step::Key(entry.key));
-                let value = combine_items(entry.value, sibling, declared, path)?;
+                let value = combine_items(entry.value, sibling, new, path)?;
                 path.pop();
                 value
             }
@@ -78,11 +74,8 @@ fn combine_maps<'v>(
         children.extend([entry.key.bytes.into(), value]);
     }
     for entry in sibling.entries().filter(|entry| !in_combined.contains_key(&entry.key.hash)) {
-        // `combined` lacks a declared field if the field has its default, or is stored under an alias.
-        if in_declared
-            .get(&entry.key.hash)
-            .is_none_or(|declared| declared.value.unordered_hash != entry.value.unordered_hash)
-        {
+        // An entry with its declared value is skipped, because `combined` may omit it as a default, or have an alias.
+        if in_new.get(&entry.key.hash).is_none_or(|new| new.value.unordered_hash != entry.value.unordered_hash) {
             children.extend(entry.bytes().map(Cow::from));
         }
     }
@@ -92,17 +85,17 @@ fn combine_maps<'v>(
 fn combine_arrays<'v>(
     combined: &'v [Item<'v>],
     sibling: &'v [Item<'v>],
-    declared: &'v [Item<'v>],
+    new: &'v [Item<'v>],
     path: &mut Vec<Step<'v>>,
 ) -> Result<Vec<Cow<'v, [u8]>>, Refusal> {
-    // An unchanged set has its stored order.
-    let (in_combined, in_sibling) = (origins(combined, declared), origins(sibling, declared));
+    // Paired by content, because an unchanged set keeps its stored order, which can differ from that in `new`.
+    let (in_combined, in_sibling) = (origins(combined, new), origins(sibling, new));
     let mut children = Vec::new();
-    for (index, declared) in declared.iter().enumerate() {
-        let combined = in_combined.source_of(index).map_or(declared, |source| &combined[source]);
-        let sibling = in_sibling.source_of(index).map_or(declared, |source| &sibling[source]);
+    for (index, new) in new.iter().enumerate() {
+        let combined = in_combined.source_of(index).map_or(new, |source| &combined[source]);
+        let sibling = in_sibling.source_of(index).map_or(new, |source| &sibling[source]);
         path.push(Step::Index(index));
-        children.push(combine_items(combined, sibling, declared, path)?);
+        children.push(combine_items(combined, sibling, new, path)?);
         path.pop();
     }
     Ok(children)

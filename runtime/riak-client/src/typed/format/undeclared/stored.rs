@@ -24,12 +24,22 @@ pub(super) struct Stored<'v> {
 
 /// The entries of a stored map.
 pub(super) struct Fields<'v> {
-    /// The stored entry for each key of the old and the new form.
+    /// The stored entries by the hashes of their keys. An alias or a respelled key is also listed under the key that the
+    /// type writes.
     pub(super) by_written_key: ByHash<Entry<'v>>,
-    /// The other entries, in their stored order.
+    /// The entries that neither the old nor the new form has, in their stored order.
     pub(super) unwritten: Vec<Entry<'v>>,
-    /// The keys of the unwritten entries that the type ignores, except for nulls, which say nothing about their struct.
+    /// The keys of the unwritten entries that the type ignores, except for nulls, which count as absent fields.
     pub(super) undeclared: Vec<&'v Item<'v>>,
+}
+
+impl<'v> Fields<'v> {
+    /// Splits the unwritten entries into those at the start of the stored `map`, and the others. The first ones have to
+    /// stay at the start, because some programs need their `$type` there.
+    pub(super) fn split_unwritten(&self, map: &'v Item<'v>) -> (&[Entry<'v>], &[Entry<'v>]) {
+        let is_same = |(unwritten, entry): &(&Entry<'_>, Entry<'_>)| std::ptr::eq(unwritten.key, entry.key);
+        self.unwritten.split_at(self.unwritten.iter().zip(map.entries()).take_while(is_same).count())
+    }
 }
 
 /// What the type does with a stored key that it does not write.
@@ -40,7 +50,7 @@ enum KeyRole {
     Read,
     /// The value is null. It is not probed, because each combination of nulls is a shape of its own, so that a list could
     /// need too many probes.
-    Unknown,
+    NotProbed,
 }
 
 /// A stored map, and a hash of its keys and of those that its type writes.
@@ -116,7 +126,7 @@ impl<'v> Stored<'v> {
         Ok(None)
     }
 
-    /// Sorts the entries of a stored map. `written` are the entries of its old form, and then those of its new form.
+    /// Classifies the entries of a stored map. `written` are the entries of its old form, and then those of its new form.
     pub(super) fn fields(
         &mut self,
         stored: &'v Item<'v>,
@@ -131,6 +141,7 @@ impl<'v> Stored<'v> {
         let shape = written_keys.iter().copied().fold(hash(stored.keys_hash()), u64::wrapping_add);
         let map = ShapedMap { item: stored, shape };
 
+        // Each step explains some of the `unwritten` stored keys, or some of the `missing` written keys.
         let mut renamed = self.respelled_keys(map, &unwritten, &missing)?;
         let respelled: Hashes = renamed.iter().flat_map(|(stored, key)| [stored.key.hash, *key]).collect();
         unwritten.retain(|entry| !respelled.contains(&entry.key.hash));
@@ -141,7 +152,8 @@ impl<'v> Stored<'v> {
             |wanted| unwritten.iter().zip(&roles).filter(move |(_, role)| **role == wanted).map(|(entry, _)| *entry);
         let undeclared = with_role(KeyRole::Ignored).map(|entry| entry.key).collect();
 
-        let candidates = with_role(KeyRole::Read).chain(with_role(KeyRole::Unknown)).collect();
+        // The type reads an alias, so no undeclared key is one.
+        let candidates = with_role(KeyRole::Read).chain(with_role(KeyRole::NotProbed)).collect();
         for (alias, written_key) in self.aliases(map, candidates, &missing)? {
             unwritten.retain(|entry| entry.key.hash != alias.key.hash);
             renamed.push((alias, written_key));
@@ -156,7 +168,7 @@ impl<'v> Stored<'v> {
         let mut read = Vec::new();
         self.collect_read_entries(map, &not_null, &mut read)?;
         let role = |entry: &Entry<'_>| match entry.value.kind {
-            Kind::Null => KeyRole::Unknown,
+            Kind::Null => KeyRole::NotProbed,
             _ if read.iter().any(|read| read.key.hash == entry.key.hash) => KeyRole::Read,
             _ => KeyRole::Ignored,
         };
@@ -171,7 +183,8 @@ impl<'v> Stored<'v> {
         missing: &[Entry<'v>],
     ) -> Result<Vec<(Entry<'v>, u64)>, TooManyProbes> {
         let mut aliases = Vec::new();
-        // One probe usually shows that none of the missing keys has an alias, however many a flattened map has gained.
+        // All missing keys are probed together first, because a flattened map can gain any number of keys, and usually
+        // none has an alias.
         if !candidates.is_empty() && !self.can_add(map, missing)? {
             for &entry in missing {
                 if let Some(index) = self.find_alias(map, &candidates, entry)? {

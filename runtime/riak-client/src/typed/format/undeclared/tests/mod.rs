@@ -217,7 +217,7 @@ fn one_of_two_unknown_variants_cannot_be_removed() {
     }
 
     let [drone, boat, pickup] = ["Drone", "Boat", "Pickup"].map(|name| json!({"by": name}));
-    let remove_first = |list: &mut Vec<Delivery>| drop(list.remove(0));
+    let remove_first = |list: &mut Vec<Delivery>| _ = list.remove(0);
     assert_refused(update(&json!([drone, boat]), remove_first), "`[", "data that the type does not declare");
     assert_eq!(update(&json!([drone, drone]), remove_first), Ok(json!([drone])));
     assert_eq!(update(&json!([pickup, drone, boat]), remove_first), Ok(json!([drone, boat])));

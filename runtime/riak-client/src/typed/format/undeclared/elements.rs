@@ -1,9 +1,8 @@
 //! Pairs the elements of an array in two of its forms: stored and old, or old and new.
 
-use crate::typed::format::item::{Hashes, Item, Kind, Pairs, hash};
+use crate::typed::format::item::{ByHash, Hashes, Item, Kind, Pairs, hash};
 
-/// Pairs each element of `old` with the stored element that it was read from. In the result, `stored` is the source and
-/// `old` is the target.
+/// Pairs each element of `old`, as the target, with the stored element that it was read from.
 ///
 /// The positions are not enough, because a set changes the order of its elements. The most certain pass comes first. In
 /// the examples, `x` is undeclared:
@@ -14,23 +13,28 @@ use crate::typed::format::item::{Hashes, Item, Kind, Pairs, hash};
 /// | all extended in place | `[{a:1, x:0}, {a:2, x:0}]` | `[{a:1}, {a:2}]` |
 /// | equal anywhere | `[2, 1]` | `[1, 2]` |
 /// | same shared scalars | `[{a:2, x:0}, {a:1, x:0}]` | `[{a:1}, {a:2}]` |
+/// | same scalars, without the default `b` that only some store | `[{a:2}, {a:1}, {a:3, b:0}]` | `[{a:1, b:0}, {a:2, b:0}, {a:3, b:0}]` |
 /// | the rest in order | `["A"]` | `["a"]` |
 pub(super) fn origins(stored: &[Item<'_>], old: &[Item<'_>]) -> Pairs {
     let mut pairs = Pairs::new(stored.len(), old.len());
     // Equal in place.
     pairs.pair_in_place(|index| stored[index].unordered_hash == old[index].unordered_hash);
-    // All extended in place. A single element is left to `pair_rest`, which is faster.
+    // All extended in place. A single element needs only the last pass.
     if stored.len() > 1 && old.len() == stored.len() && (0..old.len()).all(|index| extends(&stored[index], &old[index]))
     {
         pairs.pair_in_place(|_| true);
     }
     // Equal anywhere.
     pairs.pair_equal(|index| stored[index].unordered_hash, |index| old[index].unordered_hash);
-    // Same shared scalars.
-    if stored.len() > 1 && pairs.unpaired_targets().next().is_some() {
-        let (stored, old) = (hashes_of_shared_scalars(stored, old), hashes_of_shared_scalars(old, stored));
-        pairs.pair_in_place(|index| stored[index] == old[index]);
-        pairs.pair_equal(|index| stored[index], |index| old[index]);
+    // Same shared scalars, and then only those that both forms have equally often.
+    let filters: [fn(&Occurrences) -> bool; 2] = [|it| it.stored > 0 && it.old > 0, |it| it.stored == it.old];
+    for is_compared in filters {
+        if stored.len() > 1 && pairs.unpaired_targets().next().is_some() {
+            let scalars = select_scalars(stored, old, is_compared);
+            let (stored, old) = (hashes_of_scalars(stored, &scalars), hashes_of_scalars(old, &scalars));
+            pairs.pair_in_place(|index| stored[index] == old[index]);
+            pairs.pair_equal(|index| stored[index], |index| old[index]);
+        }
     }
     pairs.pair_rest();
     pairs
@@ -53,17 +57,32 @@ fn extends(stored: &Item<'_>, old: &Item<'_>) -> bool {
     }
 }
 
-/// Returns one hash for each element. A scalar counts only if one of `others` has the same value in the same field. This
-/// leaves out undeclared fields and defaults, so that the stored and the old form of an element get the same hash.
-fn hashes_of_shared_scalars(elements: &[Item<'_>], others: &[Item<'_>]) -> Vec<u64> {
-    let mut shared = Hashes::default();
-    for other in others {
-        for_each_scalar(other, 0, &mut |_, scalar| _ = shared.insert(scalar));
+/// How often the elements of each form have one scalar in one field.
+#[derive(Default)]
+struct Occurrences {
+    stored: usize,
+    old: usize,
+}
+
+/// Returns the hashes of the scalars that `is_compared` accepts. It leaves out undeclared fields and defaults, so that the
+/// stored and the old form of an element have the same remaining scalars.
+fn select_scalars(stored: &[Item<'_>], old: &[Item<'_>], is_compared: fn(&Occurrences) -> bool) -> Hashes {
+    let mut occurrences = ByHash::<Occurrences>::default();
+    for element in stored {
+        for_each_scalar(element, 0, &mut |_, scalar| occurrences.entry(scalar).or_default().stored += 1);
     }
+    for element in old {
+        for_each_scalar(element, 0, &mut |_, scalar| occurrences.entry(scalar).or_default().old += 1);
+    }
+    occurrences.into_iter().filter(|(_, occurrences)| is_compared(occurrences)).map(|(scalar, _)| scalar).collect()
+}
+
+/// Returns for each element a hash of its scalars that are in `selected`.
+fn hashes_of_scalars(elements: &[Item<'_>], selected: &Hashes) -> Vec<u64> {
     let hash_of = |element| {
         let mut sum = 0_u64;
         for_each_scalar(element, 0, &mut |_, scalar| {
-            sum = sum.wrapping_add(if shared.contains(&scalar) { scalar } else { 0 });
+            sum = sum.wrapping_add(if selected.contains(&scalar) { scalar } else { 0 });
         });
         sum
     };
@@ -101,7 +120,7 @@ pub(super) fn has_unread_elements(stored: &[Item<'_>], old_len: usize, origins: 
 }
 
 /// Pairs each element of `new`, as the target, with an element of `old` that has the same [`Item::hash`], wherever it has
-/// moved. Equal elements that contain a `HashSet` can stay unpaired, because their hashes depend on the set's order.
+/// moved. Elements that contain a `HashSet` can be equal without that.
 pub(super) fn identical_elements(old: &[Item<'_>], new: &[Item<'_>]) -> Pairs {
     let mut pairs = Pairs::new(old.len(), new.len());
     // The unchanged start and end come first, so that an inserted copy of an element is not taken for the original.

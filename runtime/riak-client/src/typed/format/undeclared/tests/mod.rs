@@ -207,6 +207,26 @@ fn one_of_two_equal_elements_cannot_be_removed() {
 }
 
 #[test]
+fn a_set_can_have_elements_with_and_without_a_new_field() {
+    #[derive(PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+    struct Device {
+        name: String,
+        scopes: Vec<u8>,
+        #[serde(default)]
+        is_trusted: bool,
+    }
+
+    let stored = json!([
+        {"name": "c", "scopes": [1, 2], "model": 3},
+        {"name": "b", "scopes": [1], "model": 2},
+        {"name": "a", "scopes": []},
+        {"name": "d", "scopes": [], "is_trusted": false},
+    ]);
+    let remove_first = |devices: &mut BTreeSet<Device>| drop(devices.pop_first());
+    assert_eq!(update(&stored, remove_first), Ok(json!([stored[1], stored[0], stored[3]])));
+}
+
+#[test]
 fn one_of_two_unknown_variants_cannot_be_removed() {
     #[derive(Serialize, Deserialize)]
     #[serde(tag = "by")]

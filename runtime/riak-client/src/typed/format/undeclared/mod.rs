@@ -29,7 +29,8 @@ use std::borrow::Cow;
 use riak_runtime::Blob;
 use riak_runtime::wire::Ignore;
 
-use self::refusal::Refusal;
+use self::patch::Keep;
+use self::refusal::{Refusal, Undeclared};
 use self::stored::Stored;
 use super::item::{Entry, Item, Notation};
 use super::probe::Recode;
@@ -100,14 +101,13 @@ impl Overwrite<'_> {
             return Ok(new);
         }
         let new_item = Item::parse(self.notation, &new).ok_or(Refusal::NotComparable)?;
-        let result = self.patch_all(&siblings, &new_item)?;
-        if self.is_read_as(&result, &new_item) {
-            return Ok(result.into_owned().into());
+        for keep in [Keep::UnchangedParts, Keep::UndeclaredFields] {
+            let result = self.patch_all(&siblings, &new_item, keep)?;
+            if self.is_read_as(&result, &new_item) {
+                return Ok(result.into_owned().into());
+            }
         }
-        // The type reads the result differently, as can happen with `#[serde(from)]`. So the new form is written, unless
-        // that would lose undeclared fields.
-        self.check_nothing_is_undeclared(&siblings)?;
-        Ok(new)
+        Err(self.first_undeclared_fields(&siblings)?.map_or(Refusal::NotComparable, Refusal::ReadDifferently))
     }
 
     /// Returns the siblings that may have something that the new form would lose.
@@ -130,23 +130,23 @@ impl Overwrite<'_> {
     }
 
     /// Returns the new form with the stored parts of all `siblings`.
-    fn patch_all<'n>(&self, siblings: &[Sibling], new: &'n Item<'n>) -> Result<Cow<'n, [u8]>, Refusal> {
+    fn patch_all<'n>(&self, siblings: &[Sibling], new: &'n Item<'n>, keep: Keep) -> Result<Cow<'n, [u8]>, Refusal> {
         let mut result = Cow::Borrowed(new.bytes);
         for sibling in siblings {
-            let patched = self.patch(sibling, new)?;
+            let patched = self.patch(sibling, new, keep)?;
             result = if *result == *new.bytes { patched } else { siblings::combine(&result, &patched, new)?.into() };
         }
         Ok(result)
     }
 
-    fn check_nothing_is_undeclared(&self, siblings: &[Sibling]) -> Result<(), Refusal> {
+    fn first_undeclared_fields(&self, siblings: &[Sibling]) -> Result<Option<Undeclared>, Refusal> {
         for sibling in siblings {
             let (stored, old) = self.parse(sibling)?;
             if let Some(fields) = Stored::new(&stored, &old, self.recode).undeclared_fields()? {
-                return Err(Refusal::ReadDifferently(fields));
+                return Ok(Some(fields));
             }
         }
-        Ok(())
+        Ok(None)
     }
 
     /// Reports whether `stored` may have something that the new form would lose. White space and the order of keys do not
@@ -158,7 +158,7 @@ impl Overwrite<'_> {
     }
 
     /// Returns the new form with the stored parts of one sibling.
-    fn patch<'n>(&self, sibling: &Sibling, new: &'n Item<'n>) -> Result<Cow<'n, [u8]>, Refusal> {
+    fn patch<'n>(&self, sibling: &Sibling, new: &'n Item<'n>, keep: Keep) -> Result<Cow<'n, [u8]>, Refusal> {
         let (stored, old) = self.parse(sibling)?;
         let mut value = Stored::new(&stored, &old, self.recode);
         // A format of the program's own can read another notation or charset than it writes.
@@ -172,7 +172,7 @@ impl Overwrite<'_> {
                 Some(_) => {}
             }
         }
-        let patched = patch::apply(&mut value, new)?;
+        let patched = patch::apply(&mut value, new, keep)?;
         if value.are_shared_answers_right() {
             return Ok(patched.into());
         }

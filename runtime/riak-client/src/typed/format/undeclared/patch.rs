@@ -21,11 +21,21 @@ use crate::typed::format::item::{ByHash, Entry, Hashes, Item, Kind, Pairs, Step,
 
 type Bytes<'v> = Cow<'v, [u8]>;
 
+/// Which stored items a write keeps.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Keep {
+    /// All that the program has not changed.
+    UnchangedParts,
+    /// Only those with undeclared fields. This is for a type that converts an old form, as with `#[serde(from)]`, and
+    /// would misread a mix of the old and the new form.
+    UndeclaredFields,
+}
+
 /// Returns the bytes to store in place of `stored`, for a program whose type writes `new`.
-pub(super) fn apply<'v>(stored: &mut Stored<'v>, new: &'v Item<'v>) -> Result<Vec<u8>, Refusal> {
+pub(super) fn apply<'v>(stored: &mut Stored<'v>, new: &'v Item<'v>, keep: Keep) -> Result<Vec<u8>, Refusal> {
     let (root, old_root) = (stored.root, stored.old_root);
     let mut patch =
-        Patch { stored, path: Vec::new(), moves: MoveDetector::default(), pass: Pass::Build, copied: Vec::new() };
+        Patch { stored, keep, path: Vec::new(), moves: MoveDetector::default(), pass: Pass::Build, copied: Vec::new() };
     let bytes = patch.patch_item(root, old_root, new)?;
     if patch.moves.has_removals() {
         patch.find_additions_in_copied_items()?;
@@ -36,6 +46,7 @@ pub(super) fn apply<'v>(stored: &mut Stored<'v>, new: &'v Item<'v>) -> Result<Ve
 
 struct Patch<'s, 'v> {
     stored: &'s mut Stored<'v>,
+    keep: Keep,
     /// The path to the current item.
     path: Vec<Step<'v>>,
     moves: MoveDetector<'v>,
@@ -61,6 +72,11 @@ struct Change<'v> {
 
 impl<'v> Patch<'_, 'v> {
     fn patch_item(&mut self, stored: &'v Item<'v>, old: &'v Item<'v>, new: &'v Item<'v>) -> Result<Bytes<'v>, Refusal> {
+        if self.keep == Keep::UndeclaredFields
+            && self.stored.undeclared_in(stored, Some(old), &mut self.path)?.is_none()
+        {
+            return Ok(new.bytes.into());
+        }
         if old.bytes == new.bytes {
             return Ok(stored.bytes.into());
         }

@@ -378,6 +378,48 @@ fn fields_under_flatten_tag_and_untagged_are_kept() {
 }
 
 #[test]
+fn a_converted_struct_can_be_changed_beside_undeclared_fields() {
+    #[derive(Clone, Serialize, Deserialize)]
+    #[serde(from = "StoredSize", into = "StoredSize")]
+    struct Size {
+        label: String,
+        millis: u32,
+    }
+
+    #[derive(Serialize, Deserialize)]
+    struct StoredSize {
+        unit: String,
+        label: String,
+        value: u32,
+    }
+
+    impl From<StoredSize> for Size {
+        fn from(StoredSize { unit, label, value }: StoredSize) -> Self {
+            Self { label, millis: if unit == "m" { value * 1000 } else { value } }
+        }
+    }
+
+    impl From<Size> for StoredSize {
+        fn from(Size { label, millis }: Size) -> Self {
+            Self { unit: "mm".into(), label, value: millis }
+        }
+    }
+
+    #[derive(Serialize, Deserialize)]
+    struct Shelf {
+        size: Size,
+    }
+
+    let size = |unit, value| json!({"unit": unit, "label": "wide", "value": value});
+    let written = update(&json!({"size": size("m", 2), "note": "x"}), |shelf: &mut Shelf| shelf.size.millis += 5);
+    assert_eq!(written, Ok(json!({"size": size("mm", 2005), "note": "x"})));
+
+    let stored = json!({"unit": "m", "label": "wide", "value": 2, "note": "x"});
+    let expected = json!({"unit": "mm", "label": "wide", "value": 2005, "note": "x"});
+    assert_eq!(update(&stored, |size: &mut Size| size.millis += 5), Ok(expected));
+}
+
+#[test]
 fn entries_of_a_flattened_map_can_be_changed_and_removed() {
     #[derive(Serialize, Deserialize)]
     struct Open {

@@ -201,3 +201,24 @@ async fn only_members_with_skip_are_dropped() {
     assert!(updated.old_fax.is_some() && updated.phone.is_some());
     assert_eq!(stored(&riak).await.0, json!({"name": "ada", "phone": "kept", "old_fax": 1}));
 }
+
+#[tokio::test]
+async fn the_value_keeps_no_outdated_copy_of_a_member_that_is_read_from_an_index() {
+    #[derive(Serialize, Deserialize, RiakObject)]
+    #[riak(bucket = "users", bucket_type = "siblings")]
+    struct Ticket {
+        #[riak(key)]
+        name: String,
+        #[serde(skip_deserializing)]
+        #[riak(index)]
+        state: String,
+    }
+
+    let riak = connect().await;
+    let tickets = riak.typed::<Ticket>();
+    tickets.save(&Ticket { name: "ada".into(), state: "open".into() }).await.unwrap();
+    tickets.update("ada", |_| ()).await.unwrap();
+    assert_eq!(stored(&riak).await.0, json!({"name": "ada", "state": "open"}));
+    tickets.update("ada", |ticket| ticket.state.clear()).await.unwrap();
+    assert_ne!(stored(&riak).await.0["state"], "open");
+}

@@ -43,7 +43,7 @@ async fn an_object_with_outdated_terms_is_returned_once_with_the_term_of_its_mem
 }
 
 #[tokio::test]
-async fn a_member_that_is_rounded_when_it_is_stored_is_found_by_the_value_that_is_read() {
+async fn a_write_is_refused_if_its_term_is_more_exact_than_the_stored_member() {
     #[derive(Debug, PartialEq, Serialize, Deserialize, RiakObject)]
     #[riak(bucket = "events", bucket_type = "siblings")]
     struct Event {
@@ -60,11 +60,18 @@ async fn a_member_that_is_rounded_when_it_is_stored_is_found_by_the_value_that_i
     }
 
     let events = connect().await.typed::<Event>();
-    events.save(&Event { id: 1, millis: 5_100 }).await.unwrap();
-    events.create(&Event { id: 2, millis: 5_200 }).await.unwrap();
-    events.save_blindly(&Event { id: 3, millis: 5_300 }).await.unwrap();
-    events.update_or_create(&Event { id: 4, millis: 0 }, |event| event.millis = 5_400).await.unwrap();
-    let expected = [1, 2, 3, 4].map(|id| Event { id, millis: 5_000 });
-    assert_eq!(events.by_millis(5_000).await.unwrap(), expected);
-    assert_eq!(events.by_millis(..=5_000).await.unwrap(), expected);
+    let exact = Event { id: 1, millis: 5_100 };
+    for result in [
+        events.save(&exact).await,
+        events.create(&exact).await,
+        events.save_blindly(&exact).await,
+        events.update_or_create(&Event { id: 1, millis: 0 }, |event| event.millis = 5_100).await.map(drop),
+    ] {
+        let error = result.unwrap_err().to_string();
+        assert!(error.contains("`millis_int`: not stored") && error.contains("round it"), "{error}");
+    }
+    assert_eq!(events.get(1).await.unwrap(), None);
+
+    events.save(&Event { id: 1, millis: 5_000 }).await.unwrap();
+    assert_eq!(events.by_millis(5_000).await.unwrap(), [Event { id: 1, millis: 5_000 }]);
 }

@@ -200,7 +200,7 @@ fn check_round_trip_finds_terms_that_cannot_be_read() -> Result<(), Box<dyn Erro
 }
 
 #[test]
-fn check_round_trip_finds_a_time_that_is_rounded() -> Result<(), Box<dyn Error + Send + Sync>> {
+fn check_round_trip_finds_a_term_that_is_more_exact_than_its_value() -> Result<(), Box<dyn Error + Send + Sync>> {
     #[derive(Debug, PartialEq, Serialize, Deserialize, RiakObject)]
     #[riak(bucket = "events")]
     struct Event {
@@ -213,7 +213,7 @@ fn check_round_trip_finds_a_time_that_is_rounded() -> Result<(), Box<dyn Error +
 
     check_round_trip([Event { id: 1, at: time("2026-01-31T12:00:00.123Z") }])?;
     let fault = check_round_trip([Event { id: 1, at: time("2026-01-31T12:00:00.123456Z") }]).unwrap_err();
-    assert!(fault.reason.ends_with("would be read as Event { id: 1, at: 2026-01-31T12:00:00.123Z }"), "{fault}");
+    assert!(fault.to_string().starts_with("`at_bin`: not stored"), "{fault}");
     Ok(())
 }
 

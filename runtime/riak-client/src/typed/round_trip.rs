@@ -1,8 +1,10 @@
-//! [`check_round_trip`]: a test helper that finds values which change when they are stored and read back.
+//! Finds values that change when they are stored and read back: [`check_round_trip`] in tests, and [`check_same_terms`]
+//! in each write.
 //!
 //! Invariant: a value that is read back unchanged is not reported. This includes a `NaN` in a format that supports it,
 //! if the value is printed in the same way each time.
 
+use std::collections::HashSet;
 use std::fmt;
 
 use riak_runtime::Blob;
@@ -52,7 +54,7 @@ use crate::riak_kv::RpbContent;
 ///
 /// # Errors
 ///
-/// Fails with the first object that cannot be written or read, or that comes back changed.
+/// Fails with the first object that cannot be written or read, or that comes back with other values or terms.
 pub fn check_round_trip<T: RiakObject + PartialEq + fmt::Debug>(
     objects: impl IntoIterator<Item = T>,
 ) -> Result<(), ValueFault> {
@@ -62,7 +64,9 @@ pub fn check_round_trip<T: RiakObject + PartialEq + fmt::Debug>(
         let content = stored_content(object)?;
         let (bucket, key) = (Blob::from(T::BUCKET), object.key().to_term());
         let (bucket_type, read) = (None, None);
-        T::read_from(&ObjectReader { bucket_type, bucket: &bucket, key: &key, content: &content, read })
+        let read = T::read_from(&ObjectReader { bucket_type, bucket: &bucket, key: &key, content: &content, read })?;
+        check_same_terms(&read, &content)?;
+        Ok(read)
     })
 }
 
@@ -81,6 +85,26 @@ fn stored_content(object: &impl RiakObject) -> Result<RpbContent, ValueFault> {
     });
     content.indexes.dedup();
     Ok(content)
+}
+
+/// Fails unless `read`, which was decoded from `content`, has the terms of `content`. A query compares with the member as
+/// it is read, so it would miss an object with other terms.
+pub(super) fn check_same_terms(read: &impl RiakObject, content: &RpbContent) -> Result<(), ValueFault> {
+    if content.indexes.is_empty() {
+        return Ok(());
+    }
+    let mut again = RpbContent { indexes: content.indexes.clone(), ..RpbContent::default() };
+    read.write_to(&mut ObjectWriter { content: &mut again, purpose: Purpose::Terms })?;
+    if again.indexes == content.indexes {
+        return Ok(());
+    }
+    // Equal `HashSet`s yield their terms in different orders.
+    let [written, read] = [&content.indexes, &again.indexes]
+        .map(|pairs| pairs.iter().map(|pair| (&pair.key, &pair.value)).collect::<HashSet<_>>());
+    let Some((index, _)) = written.symmetric_difference(&read).next() else { return Ok(()) };
+    let reason = "not stored, since the member of this index would be read back as another value, so queries would miss \
+                  the object: store the member exactly, or round it before you save it";
+    Err(ValueFault::new(reason).of(&index.to_string_lossy()))
 }
 
 /// Checks that [maps](macro@crate::RiakMap) are equal after they are written and read back.

@@ -3,7 +3,7 @@
 //! Invariant: a write that changes or merges the stored object passes the [check of its bucket](Typed::BUCKET_CHECK).
 //! A write replaces siblings only after the type's rule or the program has merged them.
 
-use std::{iter, mem};
+use std::iter;
 
 use riak_runtime::Blob;
 use riak_runtime::client::{Call, CallError, ServerErrorKind};
@@ -11,6 +11,7 @@ use riak_runtime::client::{Call, CallError, ServerErrorKind};
 use super::line_breaks::check_line_breaks;
 use super::object::{Purpose, Read};
 use super::replace::content_replacing;
+use super::round_trip::check_same_terms;
 use super::{IntoTerm, MergeRule, ObjectError, ObjectWriter, RiakObject, RiakTerm, Typed, ValueFault};
 use super::{newest_value, older_values};
 use crate::object::time_limit::TimeLimit;
@@ -31,27 +32,18 @@ impl<T: RiakObject, C> Typed<T, C> {
     /// Returns the content to store in place of `stored`.
     fn encode(&self, object: &T, stored: &[RpbContent]) -> Result<RpbContent, ObjectError> {
         let key = object.key().to_term();
-        let mut content = content_replacing(object, stored, self.undeclared_fields).map_err(|fault| {
+        let content = content_replacing(object, stored, self.undeclared_fields).map_err(|fault| {
             self.bucket.fault(&key, newest_value(stored).and_then(|newest| newest.content_type.as_ref()), fault)
         })?;
-        self.finish_content(&key, &mut content, stored)?;
+        self.check_content(&key, &content, stored)?;
         Ok(content)
     }
 
-    /// Recomputes the index terms of `content` from the object as it will be read back. Fails if `content` cannot be
-    /// decoded, or has a line break that `stored` lacks.
-    ///
-    /// The terms can differ from those that were written, because a format may round a member, such as a time to
-    /// seconds. A query compares with the member as it is read.
-    fn finish_content(&self, key: &Blob, content: &mut RpbContent, stored: &[RpbContent]) -> Result<(), ObjectError> {
+    /// Fails unless `content` can be read back with the same index terms, and adds no line break to those of `stored`.
+    fn check_content(&self, key: &Blob, content: &RpbContent, stored: &[RpbContent]) -> Result<(), ObjectError> {
         let read = self.decode_as_stored(key, content)?;
-        let fault = |fault| self.bucket.fault(key, None, fault);
-        if !content.indexes.is_empty() {
-            let mut terms = RpbContent { indexes: mem::take(&mut content.indexes), ..RpbContent::default() };
-            read.write_to(&mut ObjectWriter { content: &mut terms, purpose: Purpose::Terms }).map_err(fault)?;
-            content.indexes = terms.indexes;
-        }
-        check_line_breaks(&read, content, stored).map_err(fault)
+        let checked = check_line_breaks(&read, content, stored).and_then(|()| check_same_terms(&read, content));
+        checked.map_err(|fault| self.bucket.fault(key, None, fault))
     }
 
     fn serialize_into(&self, object: &T, content: &mut RpbContent) -> Result<(), ObjectError> {
@@ -161,7 +153,7 @@ impl<T: RiakObject, C: Call> Typed<T, C> {
             ..RpbPutReq::default()
         };
         self.serialize_into(object, &mut request.content)?;
-        self.finish_content(&key, &mut request.content, &[])?;
+        self.check_content(&key, &request.content, &[])?;
         Ok(self.bucket.riak.objects().put(&request).await?)
     }
 

@@ -398,6 +398,54 @@ async fn an_empty_node_and_the_last_member_make_no_majority_if_the_user_may_not_
     }
 }
 
+/// Each new installation of Riak has the same name, so that name does not show that two addresses lead to one node.
+#[tokio::test(start_paused = true)]
+async fn empty_nodes_with_the_default_name_make_no_majority() {
+    for (version, build) in BUILDS {
+        let nodes = Nodes::start_with(3, || Node::builder().version(version)).await;
+        let other = Node::builder().version(version).network(&nodes.network).start().await.unwrap();
+        [&nodes.empty, &other].into_iter().for_each(build);
+        nodes.members.iter().for_each(Node::stop);
+        let listed = [nodes.empty.addr(), other.addr(), nodes.members[0].addr()];
+        let riak = Riak::connect(nodes.config(listed, "timeout=1s")).await.unwrap();
+        let error = riak.kv().put(put("k", "v")).await.unwrap_err();
+        assert!(matches!(error.cause(), CallError::NotSent(NotSent::MayBeEmpty)), "{error}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_single_node_with_a_name_of_its_own_gets_calls_at_two_addresses() {
+    for (version, build) in BUILDS {
+        let nodes = Nodes::start_with(1, || Node::builder().version(version).node_name("db@10.0.0.1")).await;
+        build(&nodes.members[0]);
+        let links = nodes.links(0);
+        let listed = [nodes.members[0].addr(), links[0].addr()];
+        write_for_a_while(&Riak::connect(nodes.config(listed, "timeout=1s")).await.unwrap()).await;
+    }
+}
+
+/// The second address stands for a host name, which the client calls again while the node is down.
+#[tokio::test(start_paused = true)]
+async fn a_discovered_single_node_with_the_default_name_gets_calls_after_a_restart() {
+    for (version, build) in BUILDS {
+        let nodes = Nodes::start_with(1, || Node::builder().version(version)).await;
+        let node = &nodes.empty;
+        build(node);
+        let host_name = Proxy::in_network(&nodes.network, node.addr(), 7).unwrap();
+        let riak = Riak::lazy(nodes.config([host_name.addr()], "timeout=1s")).unwrap();
+        riak.carrier().keep_discovering(Arc::new(Dns::new([Address::from(node.addr())])), Duration::from_secs(60));
+        write_for_a_while(&riak).await;
+        node.stop();
+        for _ in 0..10 {
+            riak.kv().put(put("k", "v")).await.unwrap_err();
+        }
+        node.restart().await.unwrap();
+        // Without ids, the two addresses may be two empty nodes, until the next query of DNS removes the host name.
+        sleep(Duration::from_secs(66)).await;
+        write_for_a_while(&riak).await;
+    }
+}
+
 #[tokio::test(start_paused = true)]
 async fn without_ids_an_empty_node_is_recognised_by_its_peers() {
     for (version, build) in BUILDS {

@@ -43,7 +43,8 @@ pub(super) fn standing_by_peers(node: &Report, all_nodes: &[Report]) -> Standing
 /// empty node and the last member, if the user may see only the peers that are up.
 fn is_only_node(node: &Report, all_nodes: &[Report]) -> bool {
     let mut answers = all_nodes.iter().filter(|other| other.has_answered());
-    answers.all(|other| other.peers == ReportedPeers::NoPeers && other.name == node.name)
+    let is_same_node = |other: &Report| node.name.is_some() && other.name == node.name;
+    all_nodes.len() == 1 || answers.all(|other| other.peers == ReportedPeers::NoPeers && is_same_node(other))
 }
 
 /// Reports whether the node has said whether it has peers.

@@ -59,7 +59,7 @@ pub trait Identify: Send {
     /// Asks whether the node's cluster has other nodes.
     fn peers(&mut self) -> Pin<Box<dyn Future<Output = Peers> + Send + '_>>;
 
-    /// Returns the name that the node has last given for itself, if any.
+    /// Returns the name that the node has last given for itself; `None` if other nodes may have the same name.
     fn node_name(&self) -> Option<Blob>;
 }
 

@@ -33,6 +33,7 @@ fn reports(nodes: &str) -> Vec<Report> {
                 _ => ReportedPeers::NotAsked,
             },
             contact_error: word.starts_with('!').then(|| NotSent::Closed.into()),
+            name: Some("one node".into()),
             ..Report::default()
         }
     };

@@ -441,7 +441,11 @@ async fn a_discovered_single_node_with_the_default_name_gets_calls_after_a_resta
         }
         node.restart().await.unwrap();
         // Without ids, the two addresses may be two empty nodes, until the next query of DNS removes the host name.
-        sleep(Duration::from_secs(66)).await;
+        let restarted_at = Instant::now();
+        while riak.kv().put(put("k", "v")).await.is_err() {
+            assert!(restarted_at.elapsed() < Duration::from_secs(70));
+            sleep(Duration::from_secs(1)).await;
+        }
         write_for_a_while(&riak).await;
     }
 }

@@ -514,6 +514,23 @@ async fn an_empty_node_gets_no_writes_while_the_member_is_starting() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn an_empty_node_gets_no_writes_if_all_nodes_start_together_and_it_is_up_first() {
+    for millis in (0..1000).step_by(50) {
+        let nodes = Nodes::start(3).await;
+        nodes.members.iter().chain([&nodes.empty]).for_each(make_starting);
+        let riak = Riak::connect(nodes.config(nodes.all(), "timeout=3s")).await.unwrap();
+        let end_start = async {
+            sleep(Duration::from_millis(millis)).await;
+            nodes.empty.stop_failing();
+            refuse(&nodes.empty, MessageCode::RpbReplGetClusterIdReq);
+        };
+        let (result, ()) = tokio::join!(async { riak.kv().put(put("k", "v")).await }, end_start);
+        assert!(!result.unwrap_err().may_have_been_applied());
+        assert!(nodes.empty.store().is_empty());
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn an_empty_node_that_starts_with_most_members_gets_no_writes() {
     let nodes = Nodes::start(3).await;
     for node in [&nodes.empty, &nodes.members[1], &nodes.members[2]] {

@@ -38,7 +38,11 @@ fn can_give_new_answer(node: &Report) -> bool {
     }
     match node.peers {
         // A node that has shown no peers may since have joined a cluster, or finished starting.
-        ReportedPeers::NotAsked | ReportedPeers::NoPeers | ReportedPeers::RequestFailed | ReportedPeers::Hidden => true,
+        ReportedPeers::NotAsked
+        | ReportedPeers::NoPeers
+        | ReportedPeers::Starting
+        | ReportedPeers::RequestFailed
+        | ReportedPeers::Hidden => true,
         // The node would say the same again.
         ReportedPeers::HasPeers | ReportedPeers::CannotTell => false,
     }

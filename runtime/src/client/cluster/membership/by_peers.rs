@@ -33,9 +33,13 @@ pub(super) fn standing_by_peers(node: &Report, all_nodes: &[Report]) -> Standing
         ReportedPeers::RequestFailed if have_most_answered && !all_nodes.iter().any(has_shown_peers) => {
             Standing::Inside
         }
-        ReportedPeers::NotAsked | ReportedPeers::NoPeers | ReportedPeers::Hidden | ReportedPeers::RequestFailed => {
-            Standing::Unconfirmed
-        }
+        // Of several nodes that start together, an empty one is up first, because it has no data to load.
+        ReportedPeers::Starting if all_nodes.len() == 1 => Standing::Inside,
+        ReportedPeers::NotAsked
+        | ReportedPeers::NoPeers
+        | ReportedPeers::Hidden
+        | ReportedPeers::Starting
+        | ReportedPeers::RequestFailed => Standing::Unconfirmed,
     }
 }
 

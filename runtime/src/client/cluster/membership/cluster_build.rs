@@ -52,7 +52,7 @@ impl Evidence {
     /// A node's *peers* are the other nodes in its cluster. The client asks for them with a second request. A node is
     /// *in contact* if it can be reached, and its last answer is not too old.
     fn of(node: &Report, all_nodes: &[Report]) -> Self {
-        use ReportedPeers::{Hidden, NoPeers, NotAsked, RequestFailed};
+        use ReportedPeers::{Hidden, NoPeers, NotAsked, RequestFailed, Starting};
 
         match (&node.answer, node.peers) {
             // The node has gone down since it named its cluster, and may come back with another build.
@@ -63,7 +63,7 @@ impl Evidence {
             (Answer::Named(_), _) => Self::ProvesIds,
             // The node named a cluster before its restart. It may do so again when it has finished starting, which it
             // would show by serving the request for its peers.
-            (Answer::Refused { vote: Some(_) }, NotAsked | RequestFailed | Hidden) => Self::SuggestsIds,
+            (Answer::Refused { vote: Some(_) }, NotAsked | Starting | RequestFailed | Hidden) => Self::SuggestsIds,
             // The node has always refused, or refuses although it has finished starting. `Unsupported` means that it
             // runs a release from before ids existed.
             (Answer::Refused { .. } | Answer::Unsupported { .. }, _) => Self::SuggestsNoIds,

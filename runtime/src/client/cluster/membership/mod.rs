@@ -79,7 +79,9 @@ pub enum Identity {
 pub enum Peers {
     /// The node names no other node, as an empty node does.
     Absent,
-    /// The node has served no request, probably because it is starting.
+    /// The node has named its release, but does not serve its storage yet.
+    Starting,
+    /// The node has served no request. It may be starting, or may have none of the requests.
     Unanswered,
     /// The user may make no request that would show the node's peers.
     Hidden,

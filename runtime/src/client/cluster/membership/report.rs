@@ -29,7 +29,9 @@ pub(super) enum ReportedPeers {
     /// The client has not asked for them since the node may last have restarted.
     #[default]
     NotAsked,
-    /// The node has served no request, probably because it is starting.
+    /// The node has named its release, but does not serve its storage yet.
+    Starting,
+    /// The node has served no request. It may be starting, or may have none of the requests.
     RequestFailed,
     /// The user may make no request that would show them.
     Hidden,
@@ -42,6 +44,7 @@ pub(super) enum ReportedPeers {
 impl From<Peers> for ReportedPeers {
     fn from(peers: Peers) -> Self {
         match peers {
+            Peers::Starting => Self::Starting,
             Peers::Unanswered => Self::RequestFailed,
             Peers::Hidden => Self::Hidden,
             Peers::Unknown => Self::CannotTell,

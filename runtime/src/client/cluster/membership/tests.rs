@@ -9,11 +9,11 @@ use crate::Blob;
 use crate::client::error::NotSent;
 
 /// Parses a word for each node: `awaited`, `overdue`, `refused`, `old`, or the name of a cluster. `+` or `-` follows if
-/// the node has peers or none, `?` if it does not say, `*` if it may not, and `~` if it does not serve the request. A
-/// node that is down has a `!` in front. `a/refused` has named the cluster `a` before it refused.
+/// the node has peers or none, `?` if it does not say, `*` if it may not, `~` if it does not serve the request, and `^` if
+/// it is starting. A node that is down has a `!` in front. `a/refused` has named the cluster `a` before it refused.
 fn reports(nodes: &str) -> Vec<Report> {
     let report = |word: &str| {
-        let answer = word.trim_matches(['!', '+', '-', '?', '~', '*']);
+        let answer = word.trim_matches(['!', '+', '-', '?', '~', '*', '^']);
         let (vote, answer) = answer.split_once('/').unwrap_or((answer, answer));
         let vote = (vote.len() == 1).then(|| vote.into());
         Report {
@@ -29,6 +29,7 @@ fn reports(nodes: &str) -> Vec<Report> {
                 Some('-') => ReportedPeers::NoPeers,
                 Some('?') => ReportedPeers::CannotTell,
                 Some('*') => ReportedPeers::Hidden,
+                Some('^') => ReportedPeers::Starting,
                 Some('~') => ReportedPeers::RequestFailed,
                 _ => ReportedPeers::NotAsked,
             },
@@ -133,6 +134,8 @@ fn the_first_node_gets_its_standing() {
         ("refused- refused- !awaited", None, Some(Inside)),
         ("refused~ refused+ refused+", None, Some(Unconfirmed)),
         ("refused~ refused~ !awaited", None, Some(Inside)),
+        ("refused^ refused^ !awaited", None, Some(Unconfirmed)),
+        ("refused^", None, Some(Inside)),
     ] {
         let (reports, chosen) = (reports(nodes), chosen.map(Blob::from));
         assert_eq!(
@@ -148,7 +151,7 @@ fn no_decision_waits_for_peers_that_are_not_asked_for() {
     let answers = ["a", "b", "refused", "a/refused", "b/refused", "old", "a/old"];
     let mut others = vec!["awaited".to_owned(), "!awaited".to_owned(), "overdue".to_owned()];
     for answer in answers {
-        for peers in ["", "+", "-", "?", "~", "*"] {
+        for peers in ["", "+", "-", "?", "~", "*", "^"] {
             others.extend([format!("{answer}{peers}"), format!("!{answer}{peers}")]);
         }
     }

@@ -55,7 +55,9 @@ fn judge_during_upgrade(node: &Report, all_nodes: &[Report]) -> Option<Standing>
         // A node without peers is probably empty, unless it is the whole cluster.
         ReportedPeers::NoPeers => Some(standing_by_peers(node, all_nodes)),
         // The node has not served the request for its peers, so nothing shows that it has finished starting.
-        ReportedPeers::NotAsked | ReportedPeers::RequestFailed | ReportedPeers::Hidden => Some(Standing::Unconfirmed),
+        ReportedPeers::NotAsked | ReportedPeers::Starting | ReportedPeers::RequestFailed | ReportedPeers::Hidden => {
+            Some(Standing::Unconfirmed)
+        }
         // The node has never named a cluster, so its peers could be those of another cluster. Or it does not know
         // whether it has peers, as happens while one of them is frozen.
         ReportedPeers::HasPeers | ReportedPeers::CannotTell => None,

@@ -30,7 +30,7 @@ pub(super) fn standing_by_peers(node: &Report, all_nodes: &[Report]) -> Standing
         // The Riak user lacks the permission to list peers, so the configured list is trusted.
         ReportedPeers::Hidden if have_most_answered => Standing::Inside,
         // The servers may have none of the requests for peers. If another node has them, this node is starting.
-        ReportedPeers::RequestFailed if have_most_answered && !all_nodes.iter().any(has_shown_peers) => {
+        ReportedPeers::RequestFailed if have_most_answered && !all_nodes.iter().any(has_requests_for_peers) => {
             Standing::Inside
         }
         // Of several nodes that start together, an empty one is up first, because it has no data to load.
@@ -51,7 +51,7 @@ fn is_only_node(node: &Report, all_nodes: &[Report]) -> bool {
     all_nodes.len() == 1 || answers.all(|other| other.peers == ReportedPeers::NoPeers && is_same_node(other))
 }
 
-/// Reports whether the node has said whether it has peers.
-fn has_shown_peers(node: &Report) -> bool {
-    matches!(node.peers, ReportedPeers::HasPeers | ReportedPeers::NoPeers)
+/// Reports whether the node has said whether it has peers, or will say so after its start.
+fn has_requests_for_peers(node: &Report) -> bool {
+    matches!(node.peers, ReportedPeers::HasPeers | ReportedPeers::NoPeers | ReportedPeers::Starting)
 }

@@ -135,6 +135,7 @@ fn the_first_node_gets_its_standing() {
         ("refused~ refused+ refused+", None, Some(Unconfirmed)),
         ("refused~ refused~ !awaited", None, Some(Inside)),
         ("refused^ refused^ !awaited", None, Some(Unconfirmed)),
+        ("refused~ refused^ refused^", None, Some(Unconfirmed)),
         ("refused^", None, Some(Inside)),
     ] {
         let (reports, chosen) = (reports(nodes), chosen.map(Blob::from));

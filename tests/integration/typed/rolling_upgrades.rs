@@ -647,11 +647,85 @@ mod new_variants {
     }
 
     #[tokio::test]
-    async fn unknown_fields_keep_them_and_override_a_change() {
+    async fn unknown_fields_keep_them() {
         message!(Old: OldGenre, OldMedium(3) { #[riak(unknown)] unknown_fields: UnknownFields });
         assert_eq!(read_after_update(|old: &mut Old| old.loans += 1).await, NEW_VALUES);
-        let replace = |old: &mut Old| (old.genre, old.medium) = (Some(OldGenre::Novel), Some(OldMedium::Paper(300)));
-        assert_eq!(read_after_update(replace).await, NEW_VALUES);
+    }
+
+    #[tokio::test]
+    async fn an_unknown_member_does_not_override_a_change_of_its_oneof() {
+        message!(Old: OldGenre, OldMedium(3) { #[riak(unknown)] unknown_fields: UnknownFields });
+        let (riak, (_, medium)) = (connect().await, NEW_VALUES);
+        let (old, new) = (riak.typed::<Book<Old>>(), riak.typed::<Book<New>>());
+        new.save(&Book("emma".into(), New { loans: 0, genre: None, medium })).await.unwrap();
+        let read_medium = async || new.get("emma").await.unwrap().unwrap().1.medium;
+        let changed = old.update("emma", |book| book.1.medium = Some(OldMedium::Paper(300))).await.unwrap();
+        assert_eq!(read_medium().await, Some(Medium::Paper(300)));
+        // Later writes of the old instance still have the unknown member.
+        old.dropping_undeclared_fields().update("emma", |book| book.1.loans += 1).await.unwrap();
+        assert_eq!(read_medium().await, Some(Medium::Paper(300)));
+        old.save(&changed).await.unwrap();
+        assert_eq!(read_medium().await, Some(Medium::Paper(300)));
+    }
+
+    #[tokio::test]
+    async fn a_change_that_an_unknown_variant_would_override_is_refused() {
+        message!(Old: OldGenre, OldMedium(3) { #[riak(unknown)] unknown_fields: UnknownFields });
+        let (riak, (genre, medium)) = (connect().await, NEW_VALUES);
+        let (old, new) = (riak.typed::<Book<Old>>(), riak.typed::<Book<New>>());
+        new.save(&Book("emma".into(), New { loans: 0, genre, medium })).await.unwrap();
+        let error = old.update("emma", |book| book.1.genre = Some(OldGenre::Novel)).await.unwrap_err();
+        assert!(error.to_string().contains("the field with the number 2"), "{error}");
+        assert_eq!(new.get("emma").await.unwrap().unwrap().1.genre, genre);
+        let replace = |book: &mut Book<Old>| {
+            book.1.genre = Some(OldGenre::Novel);
+            book.1.unknown_fields = UnknownFields::new();
+        };
+        old.update("emma", replace).await.unwrap();
+        assert_eq!(new.get("emma").await.unwrap().unwrap().1.genre, Some(Genre::Novel));
+    }
+
+    #[tokio::test]
+    async fn a_change_wins_in_nested_messages_and_maps_and_a_list_keeps_its_end() {
+        message!(Old: OldGenre, OldMedium(3) { #[riak(unknown)] unknown_fields: UnknownFields });
+        macro_rules! shelf {
+            ($name:ident: $book:ident, $genre:ident) => {
+                #[derive(Debug, Default, RiakMessage)]
+                struct $name {
+                    #[riak(tag = 1)]
+                    books: std::collections::HashMap<u32, $book>,
+                    #[riak(tag = 2, enum)]
+                    genres: std::collections::BTreeMap<u32, $genre>,
+                    #[riak(tag = 3, enum)]
+                    history: Vec<$genre>,
+                    #[riak(unknown)]
+                    unknown_fields: UnknownFields,
+                }
+            };
+        }
+        shelf!(OldShelf: Old, OldGenre);
+        shelf!(NewShelf: New, Genre);
+        let riak = connect().await;
+        let (old, new) = (riak.typed::<Book<OldShelf>>(), riak.typed::<Book<NewShelf>>());
+        let history = vec![Genre::Novel, Genre::Novel, Genre::Comic];
+        let shelf = NewShelf {
+            books: (0..20).map(|loans| (loans, New { loans, genre: None, medium: NEW_VALUES.1 })).collect(),
+            genres: [(1, Genre::Comic), (2, Genre::Comic)].into(),
+            history: history.clone(),
+            ..NewShelf::default()
+        };
+        new.save(&Book("a".into(), shelf)).await.unwrap();
+        let change = |Book(_, shelf): &mut Book<OldShelf>| {
+            shelf.books.get_mut(&7).unwrap().medium = Some(OldMedium::Paper(300));
+            shelf.genres.insert(1, OldGenre::Novel);
+        };
+        old.update("a", change).await.unwrap();
+        let Book(_, shelf) = new.get("a").await.unwrap().unwrap();
+        for key in 0..20 {
+            let medium = if key == 7 { Some(Medium::Paper(300)) } else { NEW_VALUES.1 };
+            assert_eq!((shelf.books[&key].loans, &shelf.books[&key].medium), (key, &medium));
+        }
+        assert_eq!((shelf.genres, shelf.history), ([(1, Genre::Novel), (2, Genre::Comic)].into(), history));
     }
 
     #[test]

@@ -52,6 +52,7 @@ mod reader;
 mod reference;
 mod scalar;
 mod unknown;
+mod unknown_first;
 // Also re-exported at the root, but not hidden here, because rustdoc would then drop links to it from other crates.
 pub mod varint;
 mod writer;
@@ -64,6 +65,8 @@ pub use enumeration::{Enumeration, OpenEnumeration};
 pub use reader::Reader;
 pub(crate) use reader::{decode, decode_part};
 pub use unknown::{UnknownFields, UnknownFieldsRef};
+// For riak-client, which stores messages as the values of objects.
+pub use unknown_first::{AmbiguousEnum, encode_unknown_first};
 pub use writer::Writer;
 pub(crate) use writer::too_long;
 

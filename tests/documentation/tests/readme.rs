@@ -27,7 +27,7 @@ mod client_program {
 #[test]
 fn the_program_with_the_client_prints_what_the_readme_says() {
     let output = TestNode::start().run(client_program::MAIN).concat();
-    assert!(README.contains(&format!("`cargo run` prints `{output}`. The in-memory node")), "{output}");
+    assert!(README.contains(&format!("`cargo run` of the program prints `{output}`.")), "{output}");
 }
 
 /// Runs a program with an empty node, and again after the node has got the object.

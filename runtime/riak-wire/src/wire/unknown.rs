@@ -107,10 +107,6 @@ pub struct Ignore;
 thread_local! {
     /// How many fields [`Ignore`] has discarded on this thread.
     static DISCARDED_FIELDS: Cell<usize> = const { Cell::new(0) };
-    /// How many messages have written unknown fields on this thread.
-    static WRITES: Cell<usize> = const { Cell::new(0) };
-    /// Whether [`UnknownFields::omit_writes`] is running on this thread.
-    static OMITS_WRITES: Cell<bool> = const { Cell::new(false) };
 }
 
 impl Ignore {
@@ -194,29 +190,6 @@ impl UnknownFields {
             None => out,
         }
     }
-
-    /// Returns the result of `encode`, and whether it has written unknown fields.
-    pub(super) fn detect_writes<T>(encode: impl FnOnce() -> T) -> (T, bool) {
-        let before = WRITES.get();
-        (encode(), WRITES.get() != before)
-    }
-
-    /// Runs `encode`, during which messages leave their unknown fields out.
-    ///
-    /// This is not a setting of the [`Writer`], because the writer has to fit into registers.
-    pub(super) fn omit_writes<T>(encode: impl FnOnce() -> T) -> T {
-        /// Restores the previous setting, also if `encode` panics.
-        struct Restore(bool);
-
-        impl Drop for Restore {
-            fn drop(&mut self) {
-                OMITS_WRITES.set(self.0);
-            }
-        }
-
-        let _restore = Restore(OMITS_WRITES.replace(true));
-        encode()
-    }
 }
 
 /// Writes the kept fields. Not inlined, so that most messages, which have no unknown fields, need only a test (measured
@@ -224,10 +197,6 @@ impl UnknownFields {
 #[cold]
 #[inline(never)]
 fn put_kept<'k, 'w>(kept: impl Iterator<Item = &'k [u8]>, out: Writer<'w>) -> Writer<'w> {
-    if OMITS_WRITES.get() {
-        return out;
-    }
-    WRITES.set(WRITES.get().wrapping_add(1));
     kept.fold(out, Writer::raw)
 }
 

@@ -201,6 +201,10 @@ impl<'v> Item<'v> {
         self.kind == Kind::Map || self.children.iter().any(Self::contains_map)
     }
 
+    pub(super) fn contains_array(&self) -> bool {
+        self.kind == Kind::Array || self.children.iter().any(Self::contains_array)
+    }
+
     /// Returns a string or a number as text.
     pub(super) fn text(&self) -> Option<String> {
         self.scalar()?.text()

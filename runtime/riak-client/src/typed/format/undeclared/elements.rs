@@ -1,4 +1,4 @@
-//! Pairs the elements of an array in two of its forms: stored and old, or old and new.
+//! Pairs the elements of an array in its stored and its old form.
 
 use crate::typed::format::item::{ByHash, Hashes, Item, Kind, Pairs, hash};
 
@@ -15,44 +15,75 @@ use crate::typed::format::item::{ByHash, Hashes, Item, Kind, Pairs, hash};
 /// | same shared scalars | `[{a:2, x:0}, {a:1, x:0}]` | `[{a:1}, {a:2}]` |
 /// | same scalars, without the default `b` that only some store | `[{a:2}, {a:1}, {a:3, b:0}]` | `[{a:1, b:0}, {a:2, b:0}, {a:3, b:0}]` |
 /// | the rest in order | `["A"]` | `["a"]` |
-pub(super) fn origins(stored: &[Item<'_>], old: &[Item<'_>]) -> Pairs {
+///
+/// The passes ignore the order of the arrays inside an element, because these may be sets too. But if the array itself
+/// is a set, two of its elements can differ only in such an order, as `{a:[1,2]}` and `{a:[2,1]}` do. So for a set, the
+/// passes first run with the order. `is_set` is called only if the answer matters, because it needs a probe.
+pub(super) fn origins(stored: &[Item<'_>], old: &[Item<'_>], is_set: impl FnOnce() -> bool) -> Pairs {
     let mut pairs = Pairs::new(stored.len(), old.len());
-    // Equal in place.
-    pairs.pair_in_place(|index| stored[index].unordered_hash == old[index].unordered_hash);
-    // All extended in place. A single element needs only the last pass.
-    if stored.len() > 1 && old.len() == stored.len() && (0..old.len()).all(|index| extends(&stored[index], &old[index]))
-    {
-        pairs.pair_in_place(|_| true);
+    let can_order_matter = stored.len() > 1 && old.iter().any(Item::contains_array);
+    if can_order_matter && !are_extended_in_place(stored, old, Order::Compared) && is_set() {
+        run_passes(&mut pairs, stored, old, Order::Compared);
     }
-    // Equal anywhere.
-    pairs.pair_equal(|index| stored[index].unordered_hash, |index| old[index].unordered_hash);
-    // Same shared scalars, and then only those that both forms have equally often.
-    let filters: [fn(&Occurrences) -> bool; 2] = [|it| it.stored > 0 && it.old > 0, |it| it.stored == it.old];
-    for is_compared in filters {
-        if stored.len() > 1 && pairs.unpaired_targets().next().is_some() {
-            let scalars = select_scalars(stored, old, is_compared);
-            let (stored, old) = (hashes_of_scalars(stored, &scalars), hashes_of_scalars(old, &scalars));
-            pairs.pair_in_place(|index| stored[index] == old[index]);
-            pairs.pair_equal(|index| stored[index], |index| old[index]);
-        }
-    }
+    run_passes(&mut pairs, stored, old, Order::Ignored);
     pairs.pair_rest();
     pairs
 }
 
+/// What a pass does with the order of the arrays inside an element.
+#[derive(Clone, Copy, PartialEq)]
+enum Order {
+    Compared,
+    Ignored,
+}
+
+impl Order {
+    fn hash_of(self, item: &Item<'_>) -> u64 {
+        match self {
+            Self::Compared => item.hash,
+            Self::Ignored => item.unordered_hash,
+        }
+    }
+}
+
+/// Runs all passes of [`origins`] but the last.
+fn run_passes(pairs: &mut Pairs, stored: &[Item<'_>], old: &[Item<'_>], order: Order) {
+    // Equal in place.
+    pairs.pair_in_place(|index| order.hash_of(&stored[index]) == order.hash_of(&old[index]));
+    // All extended in place. A single element needs only the last pass.
+    if stored.len() > 1 && are_extended_in_place(stored, old, order) {
+        pairs.pair_in_place(|_| true);
+    }
+    // Equal anywhere.
+    pairs.pair_equal(|index| order.hash_of(&stored[index]), |index| order.hash_of(&old[index]));
+    // Same shared scalars, and then only those that both forms have equally often.
+    let filters: [fn(&Occurrences) -> bool; 2] = [|it| it.stored > 0 && it.old > 0, |it| it.stored == it.old];
+    for is_compared in filters {
+        if stored.len() > 1 && pairs.unpaired_targets().next().is_some() {
+            let scalars = select_scalars(stored, old, order, is_compared);
+            let [stored, old] = [stored, old].map(|elements| hashes_of_scalars(elements, order, &scalars));
+            pairs.pair_in_place(|index| stored[index] == old[index]);
+            pairs.pair_equal(|index| stored[index], |index| old[index]);
+        }
+    }
+}
+
+/// Reports whether each stored element [extends] the old element at its position.
+fn are_extended_in_place(stored: &[Item<'_>], old: &[Item<'_>], order: Order) -> bool {
+    stored.len() == old.len() && stored.iter().zip(old).all(|(stored, old)| extends(stored, old, order))
+}
+
 /// Reports whether `stored` is `old` with more fields. This is the common case, and is found without allocations.
-fn extends(stored: &Item<'_>, old: &Item<'_>) -> bool {
+fn extends(stored: &Item<'_>, old: &Item<'_>, order: Order) -> bool {
     match (stored.kind, old.kind) {
-        _ if stored.unordered_hash == old.unordered_hash => true,
+        _ if order.hash_of(stored) == order.hash_of(old) => true,
         (Kind::Map, Kind::Map) => {
             let mut stored = stored.entries();
-            old.entries()
-                .all(|old| stored.find(|it| it.key.hash == old.key.hash).is_some_and(|it| extends(it.value, old.value)))
+            old.entries().all(|old| {
+                stored.find(|it| it.key.hash == old.key.hash).is_some_and(|it| extends(it.value, old.value, order))
+            })
         }
-        (Kind::Array, Kind::Array) => {
-            stored.children.len() == old.children.len()
-                && stored.children.iter().zip(&old.children).all(|(stored, old)| extends(stored, old))
-        }
+        (Kind::Array, Kind::Array) => are_extended_in_place(&stored.children, &old.children, order),
         _ => false,
     }
 }
@@ -64,24 +95,29 @@ struct Occurrences {
     old: usize,
 }
 
-/// Returns the hashes of the scalars that `is_compared` accepts. It leaves out undeclared fields and defaults, so that the
-/// stored and the old form of an element have the same remaining scalars.
-fn select_scalars(stored: &[Item<'_>], old: &[Item<'_>], is_compared: fn(&Occurrences) -> bool) -> Hashes {
+/// Returns the hashes of the scalars that `is_compared` accepts. The filter leaves out undeclared fields and defaults, so
+/// that the stored and the old form of an element have the same remaining scalars.
+fn select_scalars(
+    stored: &[Item<'_>],
+    old: &[Item<'_>],
+    order: Order,
+    is_compared: fn(&Occurrences) -> bool,
+) -> Hashes {
     let mut occurrences = ByHash::<Occurrences>::default();
     for element in stored {
-        for_each_scalar(element, 0, &mut |_, scalar| occurrences.entry(scalar).or_default().stored += 1);
+        for_each_hash(element, order, |scalar| occurrences.entry(scalar).or_default().stored += 1);
     }
     for element in old {
-        for_each_scalar(element, 0, &mut |_, scalar| occurrences.entry(scalar).or_default().old += 1);
+        for_each_hash(element, order, |scalar| occurrences.entry(scalar).or_default().old += 1);
     }
     occurrences.into_iter().filter(|(_, occurrences)| is_compared(occurrences)).map(|(scalar, _)| scalar).collect()
 }
 
 /// Returns for each element a hash of its scalars that are in `selected`.
-fn hashes_of_scalars(elements: &[Item<'_>], selected: &Hashes) -> Vec<u64> {
+fn hashes_of_scalars(elements: &[Item<'_>], order: Order, selected: &Hashes) -> Vec<u64> {
     let hash_of = |element| {
         let mut sum = 0_u64;
-        for_each_scalar(element, 0, &mut |_, scalar| {
+        for_each_hash(element, order, |scalar| {
             sum = sum.wrapping_add(if selected.contains(&scalar) { scalar } else { 0 });
         });
         sum
@@ -89,12 +125,37 @@ fn hashes_of_scalars(elements: &[Item<'_>], selected: &Hashes) -> Vec<u64> {
     elements.iter().map(hash_of).collect()
 }
 
-/// Calls `visit` with each scalar, and with a hash of the scalar and of the keys that lead to it.
-fn for_each_scalar(item: &Item<'_>, keys: u64, visit: &mut dyn FnMut(&Item<'_>, u64)) {
+/// Calls `visit` with a hash of each scalar and its keys. If the order is compared, also calls it with a hash that includes
+/// the positions, so that the order only tells apart elements that have the same scalars.
+fn for_each_hash(element: &Item<'_>, order: Order, mut visit: impl FnMut(u64)) {
+    for_each_scalar(element, Path::default(), &mut |scalar, path| {
+        visit(hash((path.keys, scalar.hash)));
+        if order == Order::Compared {
+            visit(hash((path.keys, path.positions, scalar.hash)));
+        }
+    });
+}
+
+/// Hashes of the steps that lead to a scalar.
+#[derive(Clone, Copy, Default)]
+struct Path {
+    keys: u64,
+    positions: u64,
+}
+
+fn for_each_scalar(item: &Item<'_>, path: Path, visit: &mut dyn FnMut(&Item<'_>, Path)) {
     match item.kind {
-        Kind::Null | Kind::Scalar => visit(item, hash((keys, item.hash))),
-        Kind::Array => item.children.iter().for_each(|element| for_each_scalar(element, keys, visit)),
-        Kind::Map => item.entries().for_each(|entry| for_each_scalar(entry.value, hash((keys, entry.key.hash)), visit)),
+        Kind::Null | Kind::Scalar => visit(item, path),
+        Kind::Array => {
+            for (index, element) in item.children.iter().enumerate() {
+                for_each_scalar(element, Path { positions: hash((path.positions, index)), ..path }, visit);
+            }
+        }
+        Kind::Map => {
+            for entry in item.entries() {
+                for_each_scalar(entry.value, Path { keys: hash((path.keys, entry.key.hash)), ..path }, visit);
+            }
+        }
     }
 }
 
@@ -102,10 +163,10 @@ fn for_each_scalar(item: &Item<'_>, keys: u64, visit: &mut dyn FnMut(&Item<'_>, 
 /// as `#[serde(other)]`.
 pub(super) fn unwritten_texts(stored: &Item<'_>, old: &Item<'_>) -> Hashes {
     let mut texts = Hashes::default();
-    for_each_scalar(stored, 0, &mut |scalar, _| {
+    for_each_scalar(stored, Path::default(), &mut |scalar, _| {
         texts.extend((scalar.is_string() && !scalar.is_blank()).then_some(scalar.hash));
     });
-    for_each_scalar(old, 0, &mut |scalar, _| _ = texts.remove(&scalar.hash));
+    for_each_scalar(old, Path::default(), &mut |scalar, _| _ = texts.remove(&scalar.hash));
     texts
 }
 
@@ -117,16 +178,4 @@ pub(super) fn has_unread_elements(stored: &[Item<'_>], old_len: usize, origins: 
         let read: Hashes = read.map(|index| stored[index].unordered_hash).collect();
         left_out.any(|index| !read.contains(&stored[index].unordered_hash))
     }
-}
-
-/// Pairs each element of `new`, as the target, with an element of `old` that has the same [`Item::hash`], wherever it has
-/// moved. Elements that contain a `HashSet` can be equal without that.
-pub(super) fn identical_elements(old: &[Item<'_>], new: &[Item<'_>]) -> Pairs {
-    let mut pairs = Pairs::new(old.len(), new.len());
-    // The unchanged start and end come first, so that an inserted copy of an element is not taken for the original.
-    let is_equal = |&(source, target): &(usize, usize)| old[source].hash == new[target].hash;
-    pairs.pair((0..old.len()).zip(0..new.len()).take_while(is_equal));
-    pairs.pair((0..old.len()).rev().zip((0..new.len()).rev()).take_while(is_equal));
-    pairs.pair_equal(|index| old[index].hash, |index| new[index].hash);
-    pairs
 }

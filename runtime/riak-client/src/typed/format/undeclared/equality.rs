@@ -5,22 +5,32 @@
 
 use std::collections::VecDeque;
 
-use super::elements::identical_elements;
 use super::stored::Stored;
 use crate::typed::format::item::{ByHash, Item, Kind, Pairs};
-use crate::typed::format::probe::{Question, TooManyProbes};
+use crate::typed::format::probe::{Question, Recode, TooManyProbes};
 
 /// With how many elements that differ only in their order an element is compared. The limit keeps the time linear.
 const MAX_CANDIDATES: usize = 32;
+
+/// Reports whether two values that the type has written are equal, apart from the order of maps and sets. False if probes
+/// cannot tell.
+pub(super) fn are_equal(one: &Item<'_>, other: &Item<'_>, recode: Recode<'_>) -> bool {
+    let mut value = Stored::new(one, one, recode);
+    value.is_equal(one, other).unwrap_or(false) && value.are_shared_answers_right()
+}
 
 impl<'v> Stored<'v> {
     /// Pairs each element of `new`, as the target, with an [equal](Self::is_equal) element of `old`, wherever it has moved.
     /// Otherwise, it is paired with an element that differs only in the order of its arrays, if there is one.
     pub(super) fn equal_elements(&mut self, old: &'v [Item<'v>], new: &'v [Item<'v>]) -> Result<Pairs, TooManyProbes> {
-        let mut pairs = identical_elements(old, new);
+        let mut pairs = Pairs::new(old.len(), new.len());
+        // The unchanged start and end come first, so that an inserted copy of an element is not taken for the original.
+        let has_same_hash = |&(source, target): &(usize, usize)| old[source].hash == new[target].hash;
+        pairs.pair((0..old.len()).zip(0..new.len()).take_while(has_same_hash));
+        pairs.pair((0..old.len()).rev().zip((0..new.len()).rev()).take_while(has_same_hash));
+        // Equal elements have to keep their order. If they contain a `HashSet`, their hashes would pair them at random.
         let mut candidates = ByHash::<VecDeque<usize>>::default();
-        // Only the order inside an array or a map can differ.
-        for index in pairs.unpaired_sources().filter(|&index| !old[index].children.is_empty()) {
+        for index in pairs.unpaired_sources().filter(|&index| old[index].contains_array()) {
             candidates.entry(old[index].unordered_hash).or_default().push_back(index);
         }
         for target in pairs.unpaired_targets().collect::<Vec<_>>() {
@@ -34,6 +44,7 @@ impl<'v> Stored<'v> {
                 }
             }
         }
+        pairs.pair_equal(|index| old[index].hash, |index| new[index].hash);
         pairs.pair_equal(|index| old[index].unordered_hash, |index| new[index].unordered_hash);
         Ok(pairs)
     }

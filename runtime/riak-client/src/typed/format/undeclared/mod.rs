@@ -29,7 +29,7 @@ use std::borrow::Cow;
 use riak_runtime::Blob;
 use riak_runtime::wire::Ignore;
 
-use self::patch::Keep;
+use self::equality::are_equal;
 use self::refusal::{Refusal, Undeclared};
 use self::stored::Stored;
 use super::item::{Entry, Item, Notation};
@@ -40,6 +40,10 @@ use crate::riak_kv::RpbContent;
 /// How often a value is encoded to detect a type whose output varies. Once is not enough: a `HashSet` of two elements
 /// that is serialized as one string has the same order half of the time.
 const VARIATION_CHECKS: usize = 32;
+
+/// The depths for [`patch::apply`] that a write tries in turn. A type that converts an old form, as with `#[serde(from)]`,
+/// can misread a mix of stored and new parts. Each later attempt mixes fewer levels, and so keeps fewer stored bytes.
+const PATCH_DEPTHS: [usize; 6] = [usize::MAX, 4, 3, 2, 1, 0];
 
 /// Returns the bytes to store in place of `siblings`, of which the first is the newest. `new` is the result of
 /// [`Format::encode`]. The fields of the outermost struct with the names `dropped` are not kept.
@@ -101,8 +105,8 @@ impl Overwrite<'_> {
             return Ok(new);
         }
         let new_item = Item::parse(self.notation, &new).ok_or(Refusal::NotComparable)?;
-        for keep in [Keep::UnchangedParts, Keep::UndeclaredFields] {
-            let result = self.patch_all(&siblings, &new_item, keep)?;
+        for depth in PATCH_DEPTHS {
+            let result = self.patch_all(&siblings, &new_item, depth)?;
             if self.is_read_as(&result, &new_item) {
                 return Ok(result.into_owned().into());
             }
@@ -130,10 +134,10 @@ impl Overwrite<'_> {
     }
 
     /// Returns the new form with the stored parts of all `siblings`.
-    fn patch_all<'n>(&self, siblings: &[Sibling], new: &'n Item<'n>, keep: Keep) -> Result<Cow<'n, [u8]>, Refusal> {
+    fn patch_all<'n>(&self, siblings: &[Sibling], new: &'n Item<'n>, depth: usize) -> Result<Cow<'n, [u8]>, Refusal> {
         let mut result = Cow::Borrowed(new.bytes);
         for sibling in siblings {
-            let patched = self.patch(sibling, new, keep)?;
+            let patched = self.patch(sibling, new, depth)?;
             result = if *result == *new.bytes { patched } else { siblings::combine(&result, &patched, new)?.into() };
         }
         Ok(result)
@@ -158,7 +162,7 @@ impl Overwrite<'_> {
     }
 
     /// Returns the new form with the stored parts of one sibling.
-    fn patch<'n>(&self, sibling: &Sibling, new: &'n Item<'n>, keep: Keep) -> Result<Cow<'n, [u8]>, Refusal> {
+    fn patch<'n>(&self, sibling: &Sibling, new: &'n Item<'n>, depth: usize) -> Result<Cow<'n, [u8]>, Refusal> {
         let (stored, old) = self.parse(sibling)?;
         let mut value = Stored::new(&stored, &old, self.recode);
         // A format of the program's own can read another notation or charset than it writes.
@@ -172,7 +176,7 @@ impl Overwrite<'_> {
                 Some(_) => {}
             }
         }
-        let patched = patch::apply(&mut value, new, keep)?;
+        let patched = patch::apply(&mut value, new, depth)?;
         if value.are_shared_answers_right() {
             return Ok(patched.into());
         }
@@ -213,19 +217,32 @@ impl Overwrite<'_> {
     /// Reports whether the type reads `result` as it reads the new form. Also true for a type that writes something else
     /// each time, such as a nonce, because such a type cannot be checked.
     fn is_read_as(&self, result: &[u8], new: &Item<'_>) -> bool {
-        let hash = |bytes: &[u8]| Item::parse(self.notation, bytes).map(|item| item.unordered_hash);
-        if result == new.bytes || (result.len() == new.bytes.len() && hash(result) == Some(new.unordered_hash)) {
+        if result == new.bytes
+            || (result.len() == new.bytes.len() && Item::hash_of(self.notation, result) == Some(new.hash))
+        {
             return true;
         }
         let recode = |bytes: &[u8]| (self.recode)(&Blob::copy_from_slice(bytes));
         let Some(read) = recode(result) else { return false };
-        if *read == *new.bytes || hash(&read) == Some(new.unordered_hash) {
+        if *read == *new.bytes {
+            return true;
+        }
+        let Some(read) = Item::parse(self.notation, &read) else { return false };
+        if are_equal(new, &read, self.recode) {
             return true;
         }
         // The type can have fields that it writes but does not read.
-        let hash_after_read = || hash(&recode(new.bytes)?);
-        let expected = hash_after_read();
-        let varies_by_itself = || (0..VARIATION_CHECKS).any(|_| expected != hash_after_read());
-        expected == hash(&read) || varies_by_itself()
+        let Some(expected) = recode(new.bytes) else { return false };
+        let Some(expected) = Item::parse(self.notation, &expected) else { return false };
+        // A type that varies only in the order of an array does not explain other differences.
+        let is_only_reordered = read.unordered_hash == expected.unordered_hash;
+        let varies_by_itself = |again: Blob| {
+            Item::parse(self.notation, &again).is_some_and(|again| {
+                again.unordered_hash != expected.unordered_hash
+                    || (is_only_reordered && !are_equal(&expected, &again, self.recode))
+            })
+        };
+        are_equal(&expected, &read, self.recode)
+            || (0..VARIATION_CHECKS).filter_map(|_| recode(new.bytes)).any(varies_by_itself)
     }
 }

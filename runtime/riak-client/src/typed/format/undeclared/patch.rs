@@ -13,7 +13,7 @@
 
 use std::borrow::Cow;
 
-use super::elements::{has_unread_elements, origins, unwritten_texts};
+use super::elements::{has_unread_elements, unwritten_texts};
 use super::moves::{MoveDetector, Part};
 use super::refusal::{Refusal, Undeclared};
 use super::stored::{Fields, Stored};
@@ -21,21 +21,20 @@ use crate::typed::format::item::{ByHash, Entry, Hashes, Item, Kind, Pairs, Step,
 
 type Bytes<'v> = Cow<'v, [u8]>;
 
-/// Which stored items a write keeps.
-#[derive(Clone, Copy, PartialEq)]
-pub(super) enum Keep {
-    /// All that the program has not changed.
-    UnchangedParts,
-    /// Only those with undeclared fields. This is for a type that converts an old form, as with `#[serde(from)]`, and
-    /// would misread a mix of the old and the new form.
-    UndeclaredFields,
-}
-
 /// Returns the bytes to store in place of `stored`, for a program whose type writes `new`.
-pub(super) fn apply<'v>(stored: &mut Stored<'v>, new: &'v Item<'v>, keep: Keep) -> Result<Vec<u8>, Refusal> {
+///
+/// Only items less than `depth` levels below the root become a mix of stored and new parts. A deeper item that has changed
+/// is written in its new form, unless it has undeclared fields.
+pub(super) fn apply<'v>(stored: &mut Stored<'v>, new: &'v Item<'v>, depth: usize) -> Result<Vec<u8>, Refusal> {
     let (root, old_root) = (stored.root, stored.old_root);
-    let mut patch =
-        Patch { stored, keep, path: Vec::new(), moves: MoveDetector::default(), pass: Pass::Build, copied: Vec::new() };
+    let mut patch = Patch {
+        stored,
+        depth,
+        path: Vec::new(),
+        moves: MoveDetector::default(),
+        pass: Pass::Build,
+        copied: Vec::new(),
+    };
     let bytes = patch.patch_item(root, old_root, new)?;
     if patch.moves.has_removals() {
         patch.find_additions_in_copied_items()?;
@@ -46,7 +45,8 @@ pub(super) fn apply<'v>(stored: &mut Stored<'v>, new: &'v Item<'v>, keep: Keep) 
 
 struct Patch<'s, 'v> {
     stored: &'s mut Stored<'v>,
-    keep: Keep,
+    /// See [`apply`].
+    depth: usize,
     /// The path to the current item.
     path: Vec<Step<'v>>,
     moves: MoveDetector<'v>,
@@ -72,12 +72,12 @@ struct Change<'v> {
 
 impl<'v> Patch<'_, 'v> {
     fn patch_item(&mut self, stored: &'v Item<'v>, old: &'v Item<'v>, new: &'v Item<'v>) -> Result<Bytes<'v>, Refusal> {
-        if self.keep == Keep::UndeclaredFields
-            && self.stored.undeclared_in(stored, Some(old), &mut self.path)?.is_none()
-        {
+        let is_unchanged = old.bytes == new.bytes;
+        let is_too_deep = self.path.len() > self.depth || (self.path.len() == self.depth && !is_unchanged);
+        if is_too_deep && self.stored.undeclared_in(stored, Some(old), &mut self.path)?.is_none() {
             return Ok(new.bytes.into());
         }
-        if old.bytes == new.bytes {
+        if is_unchanged {
             return Ok(stored.bytes.into());
         }
         if stored.kind != old.kind || old.kind != new.kind || !matches!(new.kind, Kind::Array | Kind::Map) {
@@ -269,7 +269,7 @@ impl<'v> Patch<'_, 'v> {
         old: &'v Item<'v>,
         new: &'v Item<'v>,
     ) -> Result<Vec<Bytes<'v>>, Refusal> {
-        let origins = origins(&stored.children, &old.children);
+        let origins = self.stored.origins(stored, old);
         if has_unread_elements(&stored.children, old.children.len(), &origins) {
             let is_unchanged = self.stored.is_equal(old, new)?;
             let children = stored.children.iter().map(|element| element.bytes.into());

@@ -89,7 +89,8 @@ fn combine_arrays<'v>(
     path: &mut Vec<Step<'v>>,
 ) -> Result<Vec<Cow<'v, [u8]>>, Refusal> {
     // Paired by content, because an unchanged set keeps its stored order, which can differ from that in `new`.
-    let (in_combined, in_sibling) = (origins(combined, new), origins(sibling, new));
+    // All other arrays have the order of `new`, so they are paired like lists.
+    let [in_combined, in_sibling] = [combined, sibling].map(|stored| origins(stored, new, || false));
     let mut children = Vec::new();
     for (index, new) in new.iter().enumerate() {
         let combined = in_combined.source_of(index).map_or(new, |source| &combined[source]);

@@ -11,7 +11,7 @@
 
 use super::elements::{has_unread_elements, origins};
 use super::refusal::Undeclared;
-use crate::typed::format::item::{ByHash, Entry, Hashes, Item, Kind, Step, hash};
+use crate::typed::format::item::{ByHash, Entry, Hashes, Item, Kind, Pairs, Step, hash};
 use crate::typed::format::probe::{Prober, Question, Recode, TooManyProbes};
 
 /// A stored value, and its old form.
@@ -99,7 +99,7 @@ impl<'v> Stored<'v> {
                 children.extend(entries.map(|(entry, old)| (Step::Key(entry.key), entry.value, old)));
             }
             Some(old) if old.kind == Kind::Array => {
-                let origins = origins(&stored.children, &old.children);
+                let origins = self.origins(stored, old);
                 if has_unread_elements(&stored.children, old.children.len(), &origins) {
                     return Ok(Some(Undeclared::new(path, [])));
                 }
@@ -124,6 +124,11 @@ impl<'v> Stored<'v> {
             }
         }
         Ok(None)
+    }
+
+    /// Returns the [`origins`] of the elements of the array `old`.
+    pub(super) fn origins(&mut self, stored: &Item<'_>, old: &Item<'_>) -> Pairs {
+        origins(&stored.children, &old.children, || self.old_prober.ask(old, Question::IsSet).unwrap_or(false))
     }
 
     /// Classifies the entries of a stored map. `written` are the entries of its old form, and then those of its new form.

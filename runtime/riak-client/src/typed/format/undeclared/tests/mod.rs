@@ -1,6 +1,7 @@
 //! Single cases, each in JSON, CBOR and `MessagePack`.
 
 mod model;
+mod permutations;
 mod similar_parts;
 
 use std::cell::Cell;

@@ -136,9 +136,12 @@ fn the_entries_of_a_map_share_their_probes() {
     type Members = BTreeMap<String, Member>;
     let map = |len| (0..len).map(|at: u32| (at.to_string(), json!({"roles": ALPHABET, "work": ulm()}))).collect();
     assert_eq!(decodes::<Members>(&map(400), |map| map), decodes::<Members>(&map(10), |map| map));
-    let mut team: Value = map(150);
-    team["size"] = json!(150);
-    assert!(decodes::<Team>(&team, |team| &mut team.members) < 150);
+    let decodes_of_team = |len| {
+        let mut team: Value = map(len);
+        team["size"] = json!(len);
+        decodes::<Team>(&team, |team| &mut team.members)
+    };
+    assert_eq!(decodes_of_team(300), decodes_of_team(100));
 }
 
 #[test]
@@ -154,4 +157,48 @@ fn dropping_a_field_leaves_fields_with_similar_names() {
         let written = write_over::<Json, Account>(r#"{"username":"d"}"#.into(), &[&stored], dropped).unwrap();
         assert_eq!(written, r#"{"username":"d","userName":"c"}"#);
     }
+}
+
+#[test]
+fn a_converted_struct_does_not_replace_the_unknown_variant_beside_it() {
+    /// Version 1 stored euros, and version 2 stores cents.
+    #[derive(Deserialize)]
+    struct StoredPrice {
+        version: u8,
+        amount: u32,
+    }
+
+    #[derive(Serialize, Deserialize)]
+    #[serde(from = "StoredPrice")]
+    struct Price {
+        version: u8,
+        amount: u32,
+    }
+
+    impl From<StoredPrice> for Price {
+        fn from(StoredPrice { version, amount }: StoredPrice) -> Self {
+            Self { version: 2, amount: if version == 1 { amount * 100 } else { amount } }
+        }
+    }
+
+    #[derive(Serialize, Deserialize)]
+    enum State {
+        Open,
+        #[serde(other)]
+        Other,
+    }
+
+    #[derive(Serialize, Deserialize)]
+    struct Order {
+        price: Price,
+        state: State,
+    }
+
+    let stored = json!({"price": {"version": 1, "amount": 2}, "state": "Paid"});
+    let expected = json!({"price": {"version": 2, "amount": 205}, "state": "Paid"});
+    assert_eq!(update(&stored, |order: &mut Order| order.price.amount += 5), Ok(expected.clone()));
+    let written = update(&json!({"orders": [stored]}), |all: &mut BTreeMap<String, Vec<Order>>| {
+        all.get_mut("orders").unwrap()[0].price.amount += 5;
+    });
+    assert_eq!(written, Ok(json!({"orders": [expected]})));
 }

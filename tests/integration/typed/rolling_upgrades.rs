@@ -669,20 +669,10 @@ mod new_variants {
     }
 
     #[tokio::test]
-    async fn a_change_that_an_unknown_variant_would_override_is_refused() {
+    async fn an_unknown_variant_does_not_override_a_change_of_its_enum() {
         message!(Old: OldGenre, OldMedium(3) { #[riak(unknown)] unknown_fields: UnknownFields });
-        let (riak, (genre, medium)) = (connect().await, NEW_VALUES);
-        let (old, new) = (riak.typed::<Book<Old>>(), riak.typed::<Book<New>>());
-        new.save(&Book("emma".into(), New { loans: 0, genre, medium })).await.unwrap();
-        let error = old.update("emma", |book| book.1.genre = Some(OldGenre::Novel)).await.unwrap_err();
-        assert!(error.to_string().contains("the field with the number 2"), "{error}");
-        assert_eq!(new.get("emma").await.unwrap().unwrap().1.genre, genre);
-        let replace = |book: &mut Book<Old>| {
-            book.1.genre = Some(OldGenre::Novel);
-            book.1.unknown_fields = UnknownFields::new();
-        };
-        old.update("emma", replace).await.unwrap();
-        assert_eq!(new.get("emma").await.unwrap().unwrap().1.genre, Some(Genre::Novel));
+        let read = read_after_update(|old: &mut Old| old.genre = Some(OldGenre::Novel)).await;
+        assert_eq!(read, (Some(Genre::Novel), NEW_VALUES.1));
     }
 
     #[tokio::test]
@@ -707,7 +697,7 @@ mod new_variants {
         shelf!(NewShelf: New, Genre);
         let riak = connect().await;
         let (old, new) = (riak.typed::<Book<OldShelf>>(), riak.typed::<Book<NewShelf>>());
-        let history = vec![Genre::Novel, Genre::Novel, Genre::Comic];
+        let history = vec![Genre::Novel, Genre::Comic];
         let shelf = NewShelf {
             books: (0..20).map(|loans| (loans, New { loans, genre: None, medium: NEW_VALUES.1 })).collect(),
             genres: [(1, Genre::Comic), (2, Genre::Comic)].into(),

@@ -3,7 +3,8 @@
 //! Invariant: a number that a closed enum does not know is kept among the unknown fields, under the field's own tag,
 //! and is not replaced by a value.
 
-use super::{Context, Int32, KeepUnknown, Reader, Reads, VARINT, Writer, Writes, growth};
+use super::unknown_first::report_unknown_field;
+use super::{Context, Int32, KeepUnknown, Reader, Reads, VARINT, Writer, Writes, growth, tag_len};
 use crate::error::DecodeError;
 use crate::varint;
 
@@ -160,6 +161,22 @@ fn keep_number<'a>(
     Ok(())
 }
 
+/// Like [`keep_number`], for a field with a single value, which the kept number can override.
+#[cold]
+#[inline(never)]
+fn keep_single_number<'a>(
+    tag: u32,
+    number: i32,
+    unknown: &mut impl KeepUnknown<'a>,
+    input: &Reader<'a>,
+    ctx: &mut Context<'a>,
+) -> Result<(), DecodeError> {
+    // The address is used only for input that this codec has written, whose varints have their shortest encoding.
+    let field_len = tag_len(tag) + varint::len(i64::from(number).cast_unsigned());
+    report_unknown_field(input.address().wrapping_sub(field_len));
+    keep_number(tag, number, unknown, input, ctx)
+}
+
 /// Reads a closed enum's value; `None` if the enum does not know the number, which is then added to the unknown fields.
 /// `tag` is the tag of the field.
 ///
@@ -169,6 +186,22 @@ fn keep_number<'a>(
 #[doc(hidden)]
 #[inline]
 pub fn read_closed<'a, E: Enumeration>(
+    tag: u32,
+    unknown: &mut impl KeepUnknown<'a>,
+    input: &mut Reader<'a>,
+    ctx: &mut Context<'a>,
+) -> Result<Option<E>, DecodeError> {
+    let number = read_number(input, ctx)?;
+    let value = E::from_number(number);
+    if value.is_none() {
+        keep_single_number(tag, number, unknown, input, ctx)?;
+    }
+    Ok(value)
+}
+
+/// Like [`read_closed`], for an element of a list.
+#[inline]
+fn read_closed_element<'a, E: Enumeration>(
     tag: u32,
     unknown: &mut impl KeepUnknown<'a>,
     input: &mut Reader<'a>,
@@ -205,7 +238,7 @@ pub fn read_required_closed<'a, E: Enumeration>(
     Ok(value)
 }
 
-/// Like [`keep_number`], for a required field. With two calls in place of this one, the decoder would save `number` for
+/// Like [`keep_single_number`], for a required field. With two calls in place of this one, the decoder would save `number` for
 /// the second call even if the enum knows it.
 #[cold]
 #[inline(never)]
@@ -218,7 +251,7 @@ fn keep_required_number<'a>(
     field: &'static str,
 ) -> Result<(), DecodeError> {
     ctx.note_undeclared(field, number);
-    keep_number(tag, number, unknown, input, ctx)
+    keep_single_number(tag, number, unknown, input, ctx)
 }
 
 /// Reads a value of a repeated closed enum, and all values that follow it with the same tag.
@@ -238,7 +271,7 @@ pub fn read_repeated_closed<'a, E: Enumeration>(
     input.by_value(|mut input| {
         loop {
             growth::reserve_one(values, &input, ctx)?;
-            values.extend(read_closed::<E>(tag, unknown, &mut input, ctx)?);
+            values.extend(read_closed_element::<E>(tag, unknown, &mut input, ctx)?);
             if !input.take_tag(tag) {
                 return Ok(input);
             }
@@ -264,7 +297,7 @@ pub fn read_packed_closed<'a, E: Enumeration>(
         let mut run = input.nested(ctx)?;
         while run.remaining() > 0 {
             growth::reserve_one(values, &run, ctx)?;
-            values.extend(read_closed::<E>(tag & !7 | VARINT, unknown, &mut run, ctx)?);
+            values.extend(read_closed_element::<E>(tag & !7 | VARINT, unknown, &mut run, ctx)?);
         }
         Ok(input)
     })

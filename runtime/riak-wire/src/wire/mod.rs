@@ -66,7 +66,7 @@ pub use reader::Reader;
 pub(crate) use reader::{decode, decode_part};
 pub use unknown::{UnknownFields, UnknownFieldsRef};
 // For riak-client, which stores messages as the values of objects.
-pub use unknown_first::{AmbiguousEnum, encode_unknown_first};
+pub use unknown_first::encode_unknown_first;
 pub use writer::Writer;
 pub(crate) use writer::too_long;
 

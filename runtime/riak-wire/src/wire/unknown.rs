@@ -8,6 +8,7 @@ use std::cell::Cell;
 use std::fmt;
 use std::hash::{Hash, Hasher};
 
+use super::unknown_first::report_unknown_field;
 use super::{Context, Reader, Reads, Text, Writer};
 use crate::error::DecodeError;
 use crate::{Decode, Message, debug};
@@ -76,6 +77,7 @@ pub(super) fn keep<'a>(
         ctx.charge(ENTRY_SIZE, &input)?;
         ctx.charge_copy(field, kept)?;
     }
+    report_unknown_field(field.as_ptr().addr());
     unknown.keep(field);
     Ok(input)
 }

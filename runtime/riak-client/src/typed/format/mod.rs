@@ -21,7 +21,7 @@ mod undeclared;
 use std::borrow::Cow;
 
 use riak_runtime::client::Excerpt;
-use riak_runtime::wire::{AmbiguousEnum, encode_unknown_first};
+use riak_runtime::wire::encode_unknown_first;
 use riak_runtime::{Blob, DecodeErrorKind, Owned};
 use serde::de::DeserializeOwned;
 use serde::ser::Serialize;
@@ -331,11 +331,12 @@ impl<T: Serialize + DeserializeOwned> Format<T> for Json {
 /// A protobuf message, generated or derived by this project: `application/x-protobuf`.
 ///
 /// If a stored message has fields or enum values that its type does not declare, a write that changes it fails, unless
-/// that message has a member for unknown fields. Unknown fields are stored before the declared ones, so that an unknown
-/// member of a oneof does not override the member that the program has set.
+/// that message has a member for unknown fields.
 ///
-/// A write fails if a closed enum has a declared value beside a stored value that it does not declare. In a list, the
-/// undeclared values move to the end instead, unless the list is not packed and has a single declared value.
+/// Unknown fields are stored before the declared ones, so that an undeclared value does not override the value that the
+/// program gives its enum, oneof or map entry. The undeclared value stays stored, so newer programs read it again if this
+/// program clears the field. In a list, undeclared values of an enum move to the end. A message in an extension or an
+/// `Any` is stored as the program has encoded it, with its unknown fields last.
 ///
 /// The field marked `#[riak(value)]` holds the message, and another field holds the key:
 ///
@@ -365,13 +366,7 @@ impl<T: Owned> Format<T> for Protobuf {
     }
 
     fn encode(value: &T) -> Result<Blob, ValueFault> {
-        encode_unknown_first(value).map(Blob::from).map_err(|AmbiguousEnum { field_number }| {
-            ValueFault::new(format!(
-                "not stored, since the field with the number {field_number}, in this message or a nested one, has both a \
-                 value that its enum declares and a stored value that it does not, so a newer program would read \
-                 another value: declare the stored value, or clear the unknown fields of that message"
-            ))
-        })
+        Ok(encode_unknown_first(value).into())
     }
 
     fn decode(bytes: &Blob) -> Result<T, ValueFault> {

@@ -68,7 +68,7 @@ async fn a_write_is_refused_if_its_term_is_more_exact_than_the_stored_member() {
         events.update_or_create(&Event { id: 1, millis: 0 }, |event| event.millis = 5_100).await.map(drop),
     ] {
         let error = result.unwrap_err().to_string();
-        assert!(error.contains("`millis_int`: not stored") && error.contains("round it"), "{error}");
+        assert!(error.contains("`millis_int`: not stored") && error.contains("round or normalize it"), "{error}");
     }
     assert_eq!(events.get(1).await.unwrap(), None);
 

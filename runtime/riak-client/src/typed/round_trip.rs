@@ -103,7 +103,7 @@ pub(super) fn check_same_terms(read: &impl RiakObject, content: &RpbContent) -> 
         .map(|pairs| pairs.iter().map(|pair| (&pair.key, &pair.value)).collect::<HashSet<_>>());
     let Some((index, _)) = written.symmetric_difference(&read).next() else { return Ok(()) };
     let reason = "not stored, since the member of this index would be read back as another value, so queries would miss \
-                  the object: store the member exactly, or round it before you save it";
+                  the object: store the member exactly, or round or normalize it before you save it";
     Err(ValueFault::new(reason).of(&index.to_string_lossy()))
 }
 

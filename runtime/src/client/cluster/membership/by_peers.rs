@@ -10,6 +10,8 @@
 //! | no peers | is down  | is down  | unconfirmed, since the members may be down                  |
 //! | no peers | no peers | is down  | inside if 1 and 2 have one name, as addresses of one node   |
 //!
+//! Riak's default name does not count as a name, because all nodes that nobody has configured have it.
+//!
 //! A node that cannot tell is inside, because it waits for a frozen peer or has no request for peers. If the client cannot
 //! see any peers, it trusts its list once most nodes have answered.
 //!
@@ -33,7 +35,7 @@ pub(super) fn standing_by_peers(node: &Report, all_nodes: &[Report]) -> Standing
         ReportedPeers::RequestFailed if have_most_answered && !all_nodes.iter().any(has_requests_for_peers) => {
             Standing::Inside
         }
-        // Of several nodes that start together, an empty one is up first, because it has no data to load.
+        // Only a single node is trusted: of several that start together, an empty one is up first, because it loads no data.
         ReportedPeers::Starting if all_nodes.len() == 1 => Standing::Inside,
         ReportedPeers::NotAsked
         | ReportedPeers::NoPeers

@@ -18,16 +18,22 @@ use crate::typed::format::item::{ByHash, Hashes, Item, Kind, Pairs, hash};
 ///
 /// The passes ignore the order of the arrays inside an element, because these may be sets too. But if the array itself
 /// is a set, two of its elements can differ only in such an order, as `{a:[1,2]}` and `{a:[2,1]}` do. So for a set, the
-/// passes first run with the order. `is_set` is called only if the answer matters, because it needs a probe.
+/// passes first compare the order. `is_set` is called only if the answer matters, because it needs a probe.
 pub(super) fn origins(stored: &[Item<'_>], old: &[Item<'_>], is_set: impl FnOnce() -> bool) -> Pairs {
     let mut pairs = Pairs::new(stored.len(), old.len());
-    let can_order_matter = stored.len() > 1 && old.iter().any(Item::contains_array);
-    if can_order_matter && !are_extended_in_place(stored, old, Order::Compared) && is_set() {
+    let has_arrays = stored.len() > 1 && old.iter().any(Item::contains_array);
+    if has_arrays && !are_extended_in_place(stored, old, Order::Compared) && has_permutations(old) && is_set() {
         run_passes(&mut pairs, stored, old, Order::Compared);
     }
     run_passes(&mut pairs, stored, old, Order::Ignored);
     pairs.pair_rest();
     pairs
+}
+
+/// Reports whether two elements have the same scalars under the same keys.
+fn has_permutations(elements: &[Item<'_>]) -> bool {
+    let mut seen = Hashes::default();
+    elements.iter().any(|element| !seen.insert(hash_of_scalars(element, Order::Ignored, |_| true)))
 }
 
 /// What a pass does with the order of the arrays inside an element.
@@ -47,7 +53,7 @@ impl Order {
 }
 
 /// Runs all passes of [`origins`] but the last.
-fn run_passes(pairs: &mut Pairs, stored: &[Item<'_>], old: &[Item<'_>], order: Order) {
+fn run_passes<'v>(pairs: &mut Pairs, stored: &[Item<'v>], old: &[Item<'v>], order: Order) {
     // Equal in place.
     pairs.pair_in_place(|index| order.hash_of(&stored[index]) == order.hash_of(&old[index]));
     // All extended in place. A single element needs only the last pass.
@@ -56,12 +62,14 @@ fn run_passes(pairs: &mut Pairs, stored: &[Item<'_>], old: &[Item<'_>], order: O
     }
     // Equal anywhere.
     pairs.pair_equal(|index| order.hash_of(&stored[index]), |index| order.hash_of(&old[index]));
-    // Same shared scalars, and then only those that both forms have equally often.
+    // Same shared scalars, and then only the scalars that occur equally often in both forms.
     let filters: [fn(&Occurrences) -> bool; 2] = [|it| it.stored > 0 && it.old > 0, |it| it.stored == it.old];
     for is_compared in filters {
         if stored.len() > 1 && pairs.unpaired_targets().next().is_some() {
             let scalars = select_scalars(stored, old, order, is_compared);
-            let [stored, old] = [stored, old].map(|elements| hashes_of_scalars(elements, order, &scalars));
+            let hash_of = |element| hash_of_scalars(element, order, |scalar| scalars.contains(&scalar));
+            let (stored, old): (Vec<_>, Vec<_>) =
+                (stored.iter().map(hash_of).collect(), old.iter().map(hash_of).collect());
             pairs.pair_in_place(|index| stored[index] == old[index]);
             pairs.pair_equal(|index| stored[index], |index| old[index]);
         }
@@ -113,16 +121,11 @@ fn select_scalars(
     occurrences.into_iter().filter(|(_, occurrences)| is_compared(occurrences)).map(|(scalar, _)| scalar).collect()
 }
 
-/// Returns for each element a hash of its scalars that are in `selected`.
-fn hashes_of_scalars(elements: &[Item<'_>], order: Order, selected: &Hashes) -> Vec<u64> {
-    let hash_of = |element| {
-        let mut sum = 0_u64;
-        for_each_hash(element, order, |scalar| {
-            sum = sum.wrapping_add(if selected.contains(&scalar) { scalar } else { 0 });
-        });
-        sum
-    };
-    elements.iter().map(hash_of).collect()
+/// Returns a hash of the selected scalars of an element.
+fn hash_of_scalars(element: &Item<'_>, order: Order, is_selected: impl Fn(u64) -> bool) -> u64 {
+    let mut sum = 0_u64;
+    for_each_hash(element, order, |scalar| sum = sum.wrapping_add(if is_selected(scalar) { scalar } else { 0 }));
+    sum
 }
 
 /// Calls `visit` with a hash of each scalar and its keys. If the order is compared, also calls it with a hash that includes

@@ -6,11 +6,12 @@
 use std::collections::VecDeque;
 
 use super::stored::Stored;
-use crate::typed::format::item::{ByHash, Item, Kind, Pairs};
+use crate::typed::format::item::{ByHash, Item, Kind, Pairs, hash};
 use crate::typed::format::probe::{Question, Recode, TooManyProbes};
 
-/// With how many elements that differ only in their order an element is compared. The limit keeps the time linear.
-const MAX_CANDIDATES: usize = 32;
+/// The maximum number of candidates that an element is compared with, among those that differ from it only in the order of
+/// their arrays. The limit keeps the time linear.
+pub(super) const MAX_CANDIDATES: usize = 32;
 
 /// Reports whether two values that the type has written are equal, apart from the order of maps and sets. False if probes
 /// cannot tell.
@@ -21,22 +22,18 @@ pub(super) fn are_equal(one: &Item<'_>, other: &Item<'_>, recode: Recode<'_>) ->
 
 impl<'v> Stored<'v> {
     /// Pairs each element of `new`, as the target, with an [equal](Self::is_equal) element of `old`, wherever it has moved.
-    /// Otherwise, it is paired with an element that differs only in the order of its arrays, if there is one.
     pub(super) fn equal_elements(&mut self, old: &'v [Item<'v>], new: &'v [Item<'v>]) -> Result<Pairs, TooManyProbes> {
         let mut pairs = Pairs::new(old.len(), new.len());
         // The unchanged start and end come first, so that an inserted copy of an element is not taken for the original.
-        let has_same_hash = |&(source, target): &(usize, usize)| old[source].hash == new[target].hash;
-        pairs.pair((0..old.len()).zip(0..new.len()).take_while(has_same_hash));
-        pairs.pair((0..old.len()).rev().zip((0..new.len()).rev()).take_while(has_same_hash));
+        self.pair_while_equal(&mut pairs, old.iter().enumerate().zip(new.iter().enumerate()))?;
+        self.pair_while_equal(&mut pairs, old.iter().enumerate().rev().zip(new.iter().enumerate().rev()))?;
         // Equal elements have to keep their order. If they contain a `HashSet`, their hashes would pair them at random.
         let mut candidates = ByHash::<VecDeque<usize>>::default();
         for index in pairs.unpaired_sources().filter(|&index| old[index].contains_array()) {
             candidates.entry(old[index].unordered_hash).or_default().push_back(index);
         }
         for target in pairs.unpaired_targets().collect::<Vec<_>>() {
-            let Some(group) = candidates.get_mut(&new[target].unordered_hash).filter(|group| group.len() > 1) else {
-                continue;
-            };
+            let Some(group) = candidates.get_mut(&new[target].unordered_hash) else { continue };
             for position in 0..group.len().min(MAX_CANDIDATES) {
                 if self.is_equal(&old[group[position]], &new[target])? {
                     pairs.pair(group.remove(position).map(|source| (source, target)));
@@ -45,8 +42,22 @@ impl<'v> Stored<'v> {
             }
         }
         pairs.pair_equal(|index| old[index].hash, |index| new[index].hash);
-        pairs.pair_equal(|index| old[index].unordered_hash, |index| new[index].unordered_hash);
         Ok(pairs)
+    }
+
+    /// Pairs each old element with the new element beside it, until two differ. Each comes with its position.
+    fn pair_while_equal(
+        &mut self,
+        pairs: &mut Pairs,
+        elements: impl Iterator<Item = ((usize, &'v Item<'v>), (usize, &'v Item<'v>))>,
+    ) -> Result<(), TooManyProbes> {
+        for ((source, old), (target, new)) in elements {
+            if !self.is_equal(old, new)? {
+                break;
+            }
+            pairs.pair([(source, target)]);
+        }
+        Ok(())
     }
 
     /// Reports whether a part of the old form equals another item, apart from the order of maps and sets.
@@ -54,26 +65,28 @@ impl<'v> Stored<'v> {
         if old.hash == other.hash || old.unordered_hash != other.unordered_hash {
             return Ok(old.hash == other.hash);
         }
-        let mut children = Vec::new();
+        let key = hash((old.address(), other.address()));
+        if let Some(&is_equal) = self.comparisons.get(&key) {
+            return Ok(is_equal);
+        }
+        let is_equal = self.have_equal_children(old, other)?;
+        self.comparisons.insert(key, is_equal);
+        Ok(is_equal)
+    }
+
+    /// Compares two containers that have the same [`Item::unordered_hash`].
+    fn have_equal_children(&mut self, old: &'v Item<'v>, other: &'v Item<'v>) -> Result<bool, TooManyProbes> {
         if old.kind == Kind::Map {
             let others = other.entries_by_key();
-            let paired = old.entries().filter_map(|old| Some((old, others.get(&old.key.hash)?.value)));
-            children.extend(paired.map(|(old, other)| (old.value, other)));
-        } else {
-            let pairs = self.equal_elements(&old.children, &other.children)?;
-            let has_moves = (0..other.children.len()).any(|index| pairs.source_of(index) != Some(index));
-            if has_moves && !self.old_prober.ask(old, Question::IsSet)? {
-                return Ok(false);
+            for (old, other) in old.entries().filter_map(|old| Some((old.value, others.get(&old.key.hash)?.value))) {
+                if !self.is_equal(old, other)? {
+                    return Ok(false);
+                }
             }
-            let paired =
-                other.children.iter().enumerate().filter_map(|(at, other)| Some((pairs.source_of(at)?, other)));
-            children.extend(paired.map(|(index, other)| (&old.children[index], other)));
+            return Ok(true);
         }
-        for (old, other) in children {
-            if !self.is_equal(old, other)? {
-                return Ok(false);
-            }
-        }
-        Ok(true)
+        let pairs = self.equal_elements(&old.children, &other.children)?;
+        let has_moves = (0..other.children.len()).any(|index| pairs.source_of(index) != Some(index));
+        Ok(pairs.unpaired_targets().next().is_none() && (!has_moves || self.old_prober.ask(old, Question::IsSet)?))
     }
 }

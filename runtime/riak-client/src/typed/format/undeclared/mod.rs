@@ -43,7 +43,7 @@ const VARIATION_CHECKS: usize = 32;
 
 /// The depths for [`patch::apply`] that a write tries in turn. A type that converts an old form, as with `#[serde(from)]`,
 /// can misread a mix of stored and new parts. Each later attempt mixes fewer levels, and so keeps fewer stored bytes.
-const PATCH_DEPTHS: [usize; 6] = [usize::MAX, 4, 3, 2, 1, 0];
+const PATCH_DEPTHS: [usize; 6] = [patch::ALL_LEVELS, 4, 3, 2, 1, 0];
 
 /// Returns the bytes to store in place of `siblings`, of which the first is the newest. `new` is the result of
 /// [`Format::encode`]. The fields of the outermost struct with the names `dropped` are not kept.
@@ -138,7 +138,11 @@ impl Overwrite<'_> {
         let mut result = Cow::Borrowed(new.bytes);
         for sibling in siblings {
             let patched = self.patch(sibling, new, depth)?;
-            result = if *result == *new.bytes { patched } else { siblings::combine(&result, &patched, new)?.into() };
+            result = if *result == *new.bytes {
+                patched
+            } else {
+                siblings::combine(&result, &patched, new, self.recode)?.into()
+            };
         }
         Ok(result)
     }

@@ -8,9 +8,10 @@
 //! | `former.extend(work.take())` | an item is removed, and a nested value is new | refused |
 //! | two users in a map are swapped | the old form of an edited item is the new form of another | refused |
 
-use super::refusal::Refusal;
+use super::refusal::{Refusal, Undeclared};
 use super::stored::Stored;
 use crate::typed::format::item::{Hashes, Item, Step};
+use crate::typed::format::probe::TooManyProbes;
 
 /// What a patch has removed, edited and added.
 #[derive(Default)]
@@ -61,6 +62,16 @@ impl<'v> MoveDetector<'v> {
 
     pub(super) fn has_removals(&self) -> bool {
         !self.removed.is_empty()
+    }
+
+    /// Returns the first undeclared fields that the removed items have.
+    pub(super) fn removed_fields(&self, value: &mut Stored<'v>) -> Result<Option<Undeclared>, TooManyProbes> {
+        for Part { path, stored, old } in &self.removed {
+            if let Some(fields) = value.undeclared_in(stored, *old, &mut path.clone())? {
+                return Ok(Some(fields));
+            }
+        }
+        Ok(None)
     }
 
     /// Fails if an item that may have moved has undeclared fields.

@@ -14,12 +14,16 @@
 use std::borrow::Cow;
 
 use super::elements::{has_unread_elements, unwritten_texts};
+use super::equality::MAX_CANDIDATES;
 use super::moves::{MoveDetector, Part};
 use super::refusal::{Refusal, Undeclared};
 use super::stored::{Fields, Stored};
 use crate::typed::format::item::{ByHash, Entry, Hashes, Item, Kind, Pairs, Step, describe_path};
 
 type Bytes<'v> = Cow<'v, [u8]>;
+
+/// The depth of the first attempt to [`apply`] a change.
+pub(super) const ALL_LEVELS: usize = usize::MAX;
 
 /// Returns the bytes to store in place of `stored`, for a program whose type writes `new`.
 ///
@@ -38,6 +42,13 @@ pub(super) fn apply<'v>(stored: &mut Stored<'v>, new: &'v Item<'v>, depth: usize
     let bytes = patch.patch_item(root, old_root, new)?;
     if patch.moves.has_removals() {
         patch.find_additions_in_copied_items()?;
+    }
+    // An earlier attempt has been misread. The cause may be a wrong guess among the elements of a set, and then the removed
+    // element is another one.
+    if depth != ALL_LEVELS
+        && let Some(fields) = patch.moves.removed_fields(patch.stored)?
+    {
+        return Err(Refusal::ReadDifferently(fields));
     }
     patch.moves.check(patch.stored)?;
     Ok(bytes.into_owned())
@@ -312,18 +323,20 @@ impl<'v> Patch<'_, 'v> {
         new: &'v [Item<'v>],
         pairs: &Pairs,
     ) -> Result<(), Refusal> {
-        // The positions of the remaining elements, by the hash that they share with an element without a partner.
+        // The positions of the remaining elements, by each hash that they share with an element without a partner.
+        let hashes = |index: usize| [old[index].hash, old[index].unordered_hash];
         let mut remaining: ByHash<Vec<usize>> =
-            pairs.unpaired_sources().map(|index| (old[index].unordered_hash, Vec::new())).collect();
+            pairs.unpaired_sources().flat_map(hashes).map(|hash| (hash, Vec::new())).collect();
         for index in (0..new.len()).filter_map(|position| pairs.source_of(position)) {
-            if let Some(group) = remaining.get_mut(&old[index].unordered_hash) {
-                group.push(index);
+            for hash in hashes(index) {
+                remaining.entry(hash).and_modify(|group| group.push(index));
             }
         }
         // Each stored form is compared once, so that many identical elements take linear time.
         let mut compared = Hashes::default();
         for removed in pairs.unpaired_sources().filter(|&index| compared.insert(stored[index].hash)) {
-            for &kept in &remaining[&old[removed].unordered_hash] {
+            let [identical, similar] = hashes(removed).map(|hash| &remaining[&hash]);
+            for &kept in identical.iter().chain(similar.iter().take(MAX_CANDIDATES)) {
                 if stored[kept].unordered_hash == stored[removed].unordered_hash
                     || !self.stored.is_equal(&old[removed], &old[kept])?
                 {

@@ -13,20 +13,29 @@ use std::borrow::Cow;
 use super::elements::origins;
 use super::refusal::{Refusal, Undeclared};
 use crate::typed::format::item::{Item, Kind, Step};
+use crate::typed::format::probe::{Prober, Question, Recode};
 
 /// Returns `new` with the undeclared fields of both `combined` and `sibling`. Fails if these two have different values
 /// in an undeclared field, because only a program that declares the field can merge it.
-pub(super) fn combine(combined: &[u8], sibling: &[u8], new: &Item<'_>) -> Result<Vec<u8>, Refusal> {
+pub(super) fn combine(combined: &[u8], sibling: &[u8], new: &Item<'_>, recode: Recode<'_>) -> Result<Vec<u8>, Refusal> {
     let parse = |bytes| Item::parse(new.notation(), bytes).ok_or(Refusal::NotComparable);
     let (combined, sibling) = (parse(combined)?, parse(sibling)?);
-    Ok(combine_items(&combined, &sibling, new, &mut Vec::new())?.into_owned())
+    let mut walk = Walk { path: Vec::new(), prober: Prober::new(new, new, recode) };
+    Ok(combine_items(&combined, &sibling, new, &mut walk)?.into_owned())
+}
+
+/// The state of a walk through the new form.
+struct Walk<'v> {
+    /// The path to the current item.
+    path: Vec<Step<'v>>,
+    prober: Prober<'v>,
 }
 
 fn combine_items<'v>(
     combined: &'v Item<'v>,
     sibling: &'v Item<'v>,
     new: &'v Item<'v>,
-    path: &mut Vec<Step<'v>>,
+    walk: &mut Walk<'v>,
 ) -> Result<Cow<'v, [u8]>, Refusal> {
     let has_nothing_undeclared = sibling.children.is_empty() || sibling.unordered_hash == new.unordered_hash;
     if has_nothing_undeclared || sibling.hash == combined.hash {
@@ -36,13 +45,13 @@ fn combine_items<'v>(
         return Ok(sibling.bytes.into());
     }
     let children = match (combined.kind, sibling.kind, new.kind) {
-        (Kind::Map, Kind::Map, Kind::Map) => combine_maps(combined, sibling, new, path)?,
+        (Kind::Map, Kind::Map, Kind::Map) => combine_maps(combined, sibling, new, walk)?,
         (Kind::Array, Kind::Array, Kind::Array)
             if combined.children.len() == new.children.len() && sibling.children.len() == new.children.len() =>
         {
-            combine_arrays(&combined.children, &sibling.children, &new.children, path)?
+            combine_arrays(&combined.children, &sibling.children, new, walk)?
         }
-        _ => return Err(Refusal::SiblingsDiffer(Undeclared::new(path, []))),
+        _ => return Err(Refusal::SiblingsDiffer(Undeclared::new(&walk.path, []))),
     };
     Ok(combined.with_children(&children).into())
 }
@@ -51,7 +60,7 @@ fn combine_maps<'v>(
     combined: &'v Item<'v>,
     sibling: &'v Item<'v>,
     new: &'v Item<'v>,
-    path: &mut Vec<Step<'v>>,
+    walk: &mut Walk<'v>,
 ) -> Result<Vec<Cow<'v, [u8]>>, Refusal> {
     let (in_combined, in_sibling, in_new) = (combined.entries_by_key(), sibling.entries_by_key(), new.entries_by_key());
     let mut children = Vec::new();
@@ -59,15 +68,15 @@ fn combine_maps<'v>(
         let [sibling, new] = [&in_sibling, &in_new].map(|map| map.get(&entry.key.hash).map(|entry| entry.value));
         let value = match (sibling, new) {
             (Some(sibling), Some(new)) => {
-                path.push(Step::Key(entry.key));
-                let value = combine_items(entry.value, sibling, new, path)?;
-                path.pop();
+                walk.path.push(Step::Key(entry.key));
+                let value = combine_items(entry.value, sibling, new, walk)?;
+                walk.path.pop();
                 value
             }
             // A null counts as absent, because that is how a newer type writes a field that nobody has set.
             (Some(sibling), None) if entry.value.kind == Kind::Null => sibling.bytes.into(),
             (Some(sibling), None) if sibling.kind != Kind::Null && sibling.hash != entry.value.hash => {
-                return Err(Refusal::SiblingsDiffer(Undeclared::new(path, [entry.key])));
+                return Err(Refusal::SiblingsDiffer(Undeclared::new(&walk.path, [entry.key])));
             }
             _ => entry.value.bytes.into(),
         };
@@ -85,19 +94,19 @@ fn combine_maps<'v>(
 fn combine_arrays<'v>(
     combined: &'v [Item<'v>],
     sibling: &'v [Item<'v>],
-    new: &'v [Item<'v>],
-    path: &mut Vec<Step<'v>>,
+    new: &'v Item<'v>,
+    walk: &mut Walk<'v>,
 ) -> Result<Vec<Cow<'v, [u8]>>, Refusal> {
     // Paired by content, because an unchanged set keeps its stored order, which can differ from that in `new`.
-    // All other arrays have the order of `new`, so they are paired like lists.
-    let [in_combined, in_sibling] = [combined, sibling].map(|stored| origins(stored, new, || false));
+    let mut is_set = || walk.prober.ask(new, Question::IsSet).unwrap_or(false);
+    let [in_combined, in_sibling] = [combined, sibling].map(|stored| origins(stored, &new.children, &mut is_set));
     let mut children = Vec::new();
-    for (index, new) in new.iter().enumerate() {
+    for (index, new) in new.children.iter().enumerate() {
         let combined = in_combined.source_of(index).map_or(new, |source| &combined[source]);
         let sibling = in_sibling.source_of(index).map_or(new, |source| &sibling[source]);
-        path.push(Step::Index(index));
-        children.push(combine_items(combined, sibling, new, path)?);
-        path.pop();
+        walk.path.push(Step::Index(index));
+        children.push(combine_items(combined, sibling, new, walk)?);
+        walk.path.pop();
     }
     Ok(children)
 }

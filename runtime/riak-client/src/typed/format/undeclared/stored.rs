@@ -20,6 +20,9 @@ pub(super) struct Stored<'v> {
     pub(super) old_root: &'v Item<'v>,
     prober: Prober<'v>,
     pub(super) old_prober: Prober<'v>,
+    /// The results of [`Stored::is_equal`], by a hash of the two addresses. Without this cache, each level of a tree would
+    /// compare the levels below it again.
+    pub(super) comparisons: ByHash<bool>,
 }
 
 /// The entries of a stored map.
@@ -63,7 +66,7 @@ struct ShapedMap<'v> {
 impl<'v> Stored<'v> {
     pub(super) fn new(root: &'v Item<'v>, old_root: &'v Item<'v>, recode: Recode<'v>) -> Self {
         let (prober, old_prober) = (Prober::new(root, old_root, recode), Prober::new(old_root, old_root, recode));
-        Self { root, old_root, prober, old_prober }
+        Self { root, old_root, prober, old_prober, comparisons: ByHash::default() }
     }
 
     /// See [`Prober::are_shared_answers_right`].

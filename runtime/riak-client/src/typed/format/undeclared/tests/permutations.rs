@@ -1,4 +1,5 @@
-//! Elements that differ only in the order of their arrays, which a write must not take for each other.
+//! Similar elements, such as those that differ only in the order of their arrays, which a write must not take for each
+//! other.
 
 use fastrand::Rng;
 
@@ -19,6 +20,11 @@ struct NumberedRoute {
     night: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     number: Option<u32>,
+}
+
+#[derive(Serialize, Deserialize)]
+struct Team {
+    members: HashSet<u32>,
 }
 
 /// Returns some of the permutations of three stops. Some lack `night`, and some have a `number`.
@@ -79,11 +85,6 @@ fn a_wrong_pairing_is_not_stored() {
 
 #[test]
 fn equal_elements_of_a_list_keep_their_fields_whatever_the_order_of_their_sets() {
-    #[derive(Serialize, Deserialize)]
-    struct Team {
-        members: HashSet<u32>,
-    }
-
     let stored = json!([{"members": [1, 2], "name": "a"}, {"members": [2, 1], "name": "b"}]);
     for _ in 0..100 {
         let add = |teams: &mut BTreeMap<String, Vec<Team>>| drop(teams.insert("new".into(), Vec::new()));
@@ -91,4 +92,66 @@ fn equal_elements_of_a_list_keep_their_fields_whatever_the_order_of_their_sets()
         let written: Value = serde_json::from_slice(&written).unwrap();
         assert_eq!([&written["old"][0]["name"], &written["old"][1]["name"]], ["a", "b"]);
     }
+}
+
+#[test]
+fn an_element_of_a_set_does_not_lose_its_fields_to_a_guess() {
+    #[derive(PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+    struct Tag {
+        #[serde(alias = "label")]
+        name: String,
+    }
+
+    // The old form has no scalar in common with the stored form, and has another order.
+    let stored = json!([{"label": "b"}, {"label": "a", "color": 1}]);
+    assert_refused(update(&stored, |tags: &mut BTreeSet<Tag>| drop(tags.pop_last())), "`[1]`", "`color`");
+}
+
+#[test]
+fn an_element_that_becomes_equal_to_another_does_not_get_its_fields() {
+    let stored = json!([{"members": [0]}, {"members": [0, 1], "name": "b"}]);
+    for _ in 0..100 {
+        let join = |teams: &mut Vec<Team>| assert!(teams[0].members.insert(1));
+        let written = update_bytes::<Json, _>(&[stored.to_string().into()], join).unwrap();
+        let written: Value = serde_json::from_slice(&written).unwrap();
+        assert_eq!([&written[0]["name"], &written[1]["name"]], [&Value::Null, &json!("b")]);
+    }
+}
+
+#[test]
+fn an_edit_is_not_taken_for_a_move_of_a_similar_element() {
+    #[derive(Serialize, Deserialize)]
+    struct Trip {
+        stops: Vec<u32>,
+        home: Address,
+    }
+
+    let trip = |stops: &[u32], zip: u32| json!({"stops": stops, "home": {"city": "Ulm", "zip": zip}});
+    let edit = |trips: &mut Vec<Trip>| (trips[0].stops, trips[1].stops) = (vec![1, 2, 3], vec![2, 1]);
+    assert_refused(update(&json!([trip(&[1, 2], 1), trip(&[2, 1, 3], 2)]), edit), "`[0].home`", "`zip`");
+}
+
+#[test]
+fn a_merge_keeps_the_fields_of_each_element_of_a_set() {
+    let [there, back] = [[1, 2], [2, 1]].map(|stops| json!({"stops": stops, "night": false, "number": stops[0]}));
+    let siblings = [json!([back, there]), json!([there])].map(|sibling| Blob::from(sibling.to_string()));
+    for _ in 0..100 {
+        let written = update_bytes::<Json, HashSet<Route>>(&siblings, |_| ()).unwrap();
+        assert_eq!(<Json as Format<HashSet<NumberedRoute>>>::decode(&written), Json::decode(&siblings[0]));
+    }
+}
+
+#[test]
+fn a_deep_tree_with_sets_can_be_updated() {
+    #[derive(Serialize, Deserialize)]
+    struct Tree {
+        id: u32,
+        members: HashSet<u32>,
+        children: Vec<Tree>,
+    }
+
+    let node = |id, children| json!({"id": id, "members": [1, 2, 3, 4], "children": children, "note": id});
+    let stored = (1..40).fold(node(0, json!([])), |tree, id| node(id, json!([node(100 + id, json!([])), tree])));
+    let written = update_bytes::<Json, Tree>(&[stored.to_string().into()], |tree| tree.id += 1).unwrap();
+    assert_eq!(written.to_string_lossy().matches("note").count(), 79);
 }

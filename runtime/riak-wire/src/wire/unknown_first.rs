@@ -1,7 +1,7 @@
 //! [`encode_unknown_first`]: encodes a message so that its unknown fields do not override its declared fields.
 //!
 //! A message writes its unknown fields last, and a decoder keeps the last value of an enum or a oneof. So if a program
-//! sets such a field, and does not declare its previous value, a program with a newer schema still reads the previous value.
+//! sets such a field while the unknown fields hold an earlier value, a program with a newer schema reads the earlier value.
 //!
 //! Messages do not describe their fields at run time. So the encoded message is decoded again, and the decoder reports the
 //! addresses of the unknown fields.
@@ -37,7 +37,7 @@ pub fn encode_unknown_first<M: Owned>(message: &M) -> Vec<u8> {
 /// Called by the decoder with the address of an unknown field's tag.
 #[inline]
 pub(super) fn report_unknown_field(address: usize) {
-    // Fails only while the thread ends.
+    // `try_with` fails only during the destruction of thread-locals.
     let _ = REPORTED.try_with(|reported| reported.borrow_mut().as_mut().map(|reported| reported.push(address)));
 }
 

@@ -135,7 +135,7 @@ impl fmt::Display for NotSent {
             Self::MayBeEmpty => write!(
                 f,
                 "the node may be empty, because it shows no other node in its cluster, and is no majority of the list: \
-                 start the other nodes, or if this one is the whole cluster, list it once and without `discover`; a member \
+                 start the other nodes, or for a cluster of one node, list one address and leave out `discover`; a member \
                  can show its peers if the user has the permission riak_kv.get_preflist on the bucket riak-client; {ADVICE_ABOUT_CHECK}"
             ),
             Self::Refused { reason } => f.write_str(reason),

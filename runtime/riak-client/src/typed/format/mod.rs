@@ -335,8 +335,8 @@ impl<T: Serialize + DeserializeOwned> Format<T> for Json {
 ///
 /// Unknown fields are stored before the declared ones, so that an undeclared value does not override the value that the
 /// program gives its enum, oneof or map entry. The undeclared value stays stored, so newer programs read it again if this
-/// program clears the field. In a list, undeclared values of an enum move to the end. A message in an extension or an
-/// `Any` is stored as the program has encoded it, with its unknown fields last.
+/// program clears the field. In a list, undeclared values of an enum move to the end. A message in an extension, in an
+/// `Any`, or in a field with `with` is stored as the program has encoded it, with its unknown fields last.
 ///
 /// The field marked `#[riak(value)]` holds the message, and another field holds the key:
 ///

@@ -10,7 +10,7 @@
 //! | no peers | is down  | is down  | unconfirmed, since the members may be down                  |
 //! | no peers | no peers | is down  | inside if 1 and 2 have one name, as addresses of one node   |
 //!
-//! Riak's default name does not count as a name, because all nodes that nobody has configured have it.
+//! Riak's default node name is ignored, because all unconfigured nodes share it.
 //!
 //! A node that cannot tell is inside, because it waits for a frozen peer or has no request for peers. If the client cannot
 //! see any peers, it trusts its list once most nodes have answered.

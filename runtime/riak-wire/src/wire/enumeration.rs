@@ -161,7 +161,7 @@ fn keep_number<'a>(
     Ok(())
 }
 
-/// Like [`keep_number`], for a field with a single value, which the kept number can override.
+/// Like [`keep_number`], for a singular field. Also reports the field, because the kept number could override its value.
 #[cold]
 #[inline(never)]
 fn keep_single_number<'a>(
@@ -175,6 +175,21 @@ fn keep_single_number<'a>(
     let field_len = tag_len(tag) + varint::len(i64::from(number).cast_unsigned());
     report_unknown_field(input.address().wrapping_sub(field_len));
     keep_number(tag, number, unknown, input, ctx)
+}
+
+/// Reads a closed enum's value. If the enum does not know the number, passes it to `keep` and returns `None`.
+#[inline]
+fn read_or_keep<'a, E: Enumeration>(
+    input: &mut Reader<'a>,
+    ctx: &mut Context<'a>,
+    keep: impl FnOnce(i32, &Reader<'a>, &mut Context<'a>) -> Result<(), DecodeError>,
+) -> Result<Option<E>, DecodeError> {
+    let number = read_number(input, ctx)?;
+    let value = E::from_number(number);
+    if value.is_none() {
+        keep(number, input, ctx)?;
+    }
+    Ok(value)
 }
 
 /// Reads a closed enum's value; `None` if the enum does not know the number, which is then added to the unknown fields.
@@ -191,12 +206,7 @@ pub fn read_closed<'a, E: Enumeration>(
     input: &mut Reader<'a>,
     ctx: &mut Context<'a>,
 ) -> Result<Option<E>, DecodeError> {
-    let number = read_number(input, ctx)?;
-    let value = E::from_number(number);
-    if value.is_none() {
-        keep_single_number(tag, number, unknown, input, ctx)?;
-    }
-    Ok(value)
+    read_or_keep(input, ctx, |number, input, ctx| keep_single_number(tag, number, unknown, input, ctx))
 }
 
 /// Like [`read_closed`], for an element of a list.
@@ -207,12 +217,7 @@ fn read_closed_element<'a, E: Enumeration>(
     input: &mut Reader<'a>,
     ctx: &mut Context<'a>,
 ) -> Result<Option<E>, DecodeError> {
-    let number = read_number(input, ctx)?;
-    let value = E::from_number(number);
-    if value.is_none() {
-        keep_number(tag, number, unknown, input, ctx)?;
-    }
-    Ok(value)
+    read_or_keep(input, ctx, |number, input, ctx| keep_number(tag, number, unknown, input, ctx))
 }
 
 /// Like [`read_closed`], for the required field with the full name `field`. If the field stays missing because the enum
@@ -230,16 +235,11 @@ pub fn read_required_closed<'a, E: Enumeration>(
     input: &mut Reader<'a>,
     ctx: &mut Context<'a>,
 ) -> Result<Option<E>, DecodeError> {
-    let number = read_number(input, ctx)?;
-    let value = E::from_number(number);
-    if value.is_none() {
-        keep_required_number(tag, number, unknown, input, ctx, field)?;
-    }
-    Ok(value)
+    read_or_keep(input, ctx, |number, input, ctx| keep_required_number(tag, number, unknown, input, ctx, field))
 }
 
-/// Like [`keep_single_number`], for a required field. With two calls in place of this one, the decoder would save `number` for
-/// the second call even if the enum knows it.
+/// Like [`keep_single_number`], for a required field. A single function, because two calls would make the decoder spill
+/// `number` on the hot path.
 #[cold]
 #[inline(never)]
 fn keep_required_number<'a>(

@@ -136,7 +136,8 @@ impl fmt::Display for NotSent {
                 f,
                 "the node may be empty, because it shows no other node in its cluster, and is no majority of the list: \
                  start the other nodes, or for a cluster of one node, list one address and leave out `discover`; a member \
-                 can show its peers if the user has the permission riak_kv.get_preflist on the bucket riak-client; {ADVICE_ABOUT_CHECK}"
+                 can show its peers if the user has the permission riak_kv.get_preflist on the bucket riak-client; \
+                 {ADVICE_ABOUT_CHECK}"
             ),
             Self::Refused { reason } => f.write_str(reason),
             Self::NoNodes => f.write_str("the cluster has no nodes: name at least one"),

@@ -197,12 +197,9 @@ impl<'v> Item<'v> {
         self.entries().map(|entry| entry.key.hash).fold(0, u64::wrapping_add)
     }
 
-    pub(super) fn contains_map(&self) -> bool {
-        self.kind == Kind::Map || self.children.iter().any(Self::contains_map)
-    }
-
-    pub(super) fn contains_array(&self) -> bool {
-        self.kind == Kind::Array || self.children.iter().any(Self::contains_array)
+    /// Reports whether this item or one of its descendants has this kind.
+    pub(super) fn contains(&self, kind: Kind) -> bool {
+        self.kind == kind || self.children.iter().any(|child| child.contains(kind))
     }
 
     /// Returns a string or a number as text.

@@ -21,7 +21,7 @@ use crate::typed::format::item::{ByHash, Hashes, Item, Kind, Pairs, hash};
 /// passes first compare the order. `is_set` is called only if the answer matters, because it needs a probe.
 pub(super) fn origins(stored: &[Item<'_>], old: &[Item<'_>], is_set: impl FnOnce() -> bool) -> Pairs {
     let mut pairs = Pairs::new(stored.len(), old.len());
-    let has_arrays = stored.len() > 1 && old.iter().any(Item::contains_array);
+    let has_arrays = stored.len() > 1 && old.iter().any(|element| element.contains(Kind::Array));
     if has_arrays && !are_extended_in_place(stored, old, Order::Compared) && has_permutations(old) && is_set() {
         run_passes(&mut pairs, stored, old, Order::Compared);
     }
@@ -128,10 +128,10 @@ fn hash_of_scalars(element: &Item<'_>, order: Order, is_selected: impl Fn(u64) -
     sum
 }
 
-/// Calls `visit` with a hash of each scalar and its keys. If the order is compared, also calls it with a hash that includes
-/// the positions, so that the order only tells apart elements that have the same scalars.
+/// Calls `visit` with a hash of each scalar and its keys. With [`Order::Compared`], a second hash adds the scalar's
+/// positions. Both are needed, because an inner set that is stored in another order matches only by the first hash.
 fn for_each_hash(element: &Item<'_>, order: Order, mut visit: impl FnMut(u64)) {
-    for_each_scalar(element, Path::default(), &mut |scalar, path| {
+    for_each_scalar(element, PathHashes::default(), &mut |scalar, path| {
         visit(hash((path.keys, scalar.hash)));
         if order == Order::Compared {
             visit(hash((path.keys, path.positions, scalar.hash)));
@@ -141,22 +141,22 @@ fn for_each_hash(element: &Item<'_>, order: Order, mut visit: impl FnMut(u64)) {
 
 /// Hashes of the steps that lead to a scalar.
 #[derive(Clone, Copy, Default)]
-struct Path {
+struct PathHashes {
     keys: u64,
     positions: u64,
 }
 
-fn for_each_scalar(item: &Item<'_>, path: Path, visit: &mut dyn FnMut(&Item<'_>, Path)) {
+fn for_each_scalar(item: &Item<'_>, path: PathHashes, visit: &mut dyn FnMut(&Item<'_>, PathHashes)) {
     match item.kind {
         Kind::Null | Kind::Scalar => visit(item, path),
         Kind::Array => {
             for (index, element) in item.children.iter().enumerate() {
-                for_each_scalar(element, Path { positions: hash((path.positions, index)), ..path }, visit);
+                for_each_scalar(element, PathHashes { positions: hash((path.positions, index)), ..path }, visit);
             }
         }
         Kind::Map => {
             for entry in item.entries() {
-                for_each_scalar(entry.value, Path { keys: hash((path.keys, entry.key.hash)), ..path }, visit);
+                for_each_scalar(entry.value, PathHashes { keys: hash((path.keys, entry.key.hash)), ..path }, visit);
             }
         }
     }
@@ -166,10 +166,10 @@ fn for_each_scalar(item: &Item<'_>, path: Path, visit: &mut dyn FnMut(&Item<'_>,
 /// as `#[serde(other)]`.
 pub(super) fn unwritten_texts(stored: &Item<'_>, old: &Item<'_>) -> Hashes {
     let mut texts = Hashes::default();
-    for_each_scalar(stored, Path::default(), &mut |scalar, _| {
+    for_each_scalar(stored, PathHashes::default(), &mut |scalar, _| {
         texts.extend((scalar.is_string() && !scalar.is_blank()).then_some(scalar.hash));
     });
-    for_each_scalar(old, Path::default(), &mut |scalar, _| _ = texts.remove(&scalar.hash));
+    for_each_scalar(old, PathHashes::default(), &mut |scalar, _| _ = texts.remove(&scalar.hash));
     texts
 }
 

@@ -29,7 +29,7 @@ impl<'v> Stored<'v> {
         self.pair_while_equal(&mut pairs, old.iter().enumerate().rev().zip(new.iter().enumerate().rev()))?;
         // Equal elements have to keep their order. If they contain a `HashSet`, their hashes would pair them at random.
         let mut candidates = ByHash::<VecDeque<usize>>::default();
-        for index in pairs.unpaired_sources().filter(|&index| old[index].contains_array()) {
+        for index in pairs.unpaired_sources().filter(|&index| old[index].contains(Kind::Array)) {
             candidates.entry(old[index].unordered_hash).or_default().push_back(index);
         }
         for target in pairs.unpaired_targets().collect::<Vec<_>>() {
@@ -45,7 +45,7 @@ impl<'v> Stored<'v> {
         Ok(pairs)
     }
 
-    /// Pairs each old element with the new element beside it, until two differ. Each comes with its position.
+    /// Pairs the enumerated old and new `elements`, and stops at the first two that differ.
     fn pair_while_equal(
         &mut self,
         pairs: &mut Pairs,

@@ -10,7 +10,7 @@
 
 use super::refusal::{Refusal, Undeclared};
 use super::stored::Stored;
-use crate::typed::format::item::{Hashes, Item, Step};
+use crate::typed::format::item::{Hashes, Item, Kind, Step};
 use crate::typed::format::probe::TooManyProbes;
 
 /// What a patch has removed, edited and added.
@@ -57,7 +57,7 @@ impl<'v> MoveDetector<'v> {
     pub(super) fn record_addition(&mut self, path: &[Step<'_>], new: &Item<'_>) {
         // The first step is a field of the outermost struct.
         let is_in_nested_struct = path.iter().skip(1).any(|step| matches!(step, Step::Key(_)));
-        self.has_new_nested_value |= is_in_nested_struct || new.contains_map();
+        self.has_new_nested_value |= is_in_nested_struct || new.contains(Kind::Map);
     }
 
     pub(super) fn has_removals(&self) -> bool {
@@ -66,24 +66,26 @@ impl<'v> MoveDetector<'v> {
 
     /// Returns the first undeclared fields that the removed items have.
     pub(super) fn removed_fields(&self, value: &mut Stored<'v>) -> Result<Option<Undeclared>, TooManyProbes> {
-        for Part { path, stored, old } in &self.removed {
-            if let Some(fields) = value.undeclared_in(stored, *old, &mut path.clone())? {
-                return Ok(Some(fields));
-            }
-        }
-        Ok(None)
+        first_undeclared_fields(&self.removed, value)
     }
 
     /// Fails if an item that may have moved has undeclared fields.
-    pub(super) fn check(self, value: &mut Stored<'v>) -> Result<(), Refusal> {
-        let is_swapped = |part: &Part<'_>| part.old.is_some_and(|old| self.edit_results.contains(&old.unordered_hash));
-        let swapped = self.edited.into_iter().filter(is_swapped);
-        let moved = self.removed.into_iter().filter(|_| self.has_new_nested_value);
-        for Part { mut path, stored, old } in swapped.chain(moved) {
-            if let Some(fields) = value.undeclared_in(stored, old, &mut path)? {
-                return Err(Refusal::MaybeMoved(fields));
-            }
-        }
-        Ok(())
+    pub(super) fn check(&self, value: &mut Stored<'v>) -> Result<(), Refusal> {
+        let is_swapped = |part: &&Part<'_>| part.old.is_some_and(|old| self.edit_results.contains(&old.unordered_hash));
+        let swapped = self.edited.iter().filter(is_swapped);
+        let moved = self.removed.iter().filter(|_| self.has_new_nested_value);
+        first_undeclared_fields(swapped.chain(moved), value)?.map_or(Ok(()), |fields| Err(Refusal::MaybeMoved(fields)))
     }
+}
+
+fn first_undeclared_fields<'p, 'v: 'p>(
+    parts: impl IntoIterator<Item = &'p Part<'v>>,
+    value: &mut Stored<'v>,
+) -> Result<Option<Undeclared>, TooManyProbes> {
+    for Part { path, stored, old } in parts {
+        if let Some(fields) = value.undeclared_in(stored, *old, &mut path.clone())? {
+            return Ok(Some(fields));
+        }
+    }
+    Ok(None)
 }

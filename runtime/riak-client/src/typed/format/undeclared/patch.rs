@@ -27,8 +27,8 @@ pub(super) const ALL_LEVELS: usize = usize::MAX;
 
 /// Returns the bytes to store in place of `stored`, for a program whose type writes `new`.
 ///
-/// Only items less than `depth` levels below the root become a mix of stored and new parts. A deeper item that has changed
-/// is written in its new form, unless it has undeclared fields.
+/// Only items less than `depth` levels below the root become a mix of stored and new parts. An item at `depth` keeps its
+/// stored bytes if it is unchanged. Otherwise it is written in its new form, unless it has undeclared fields.
 pub(super) fn apply<'v>(stored: &mut Stored<'v>, new: &'v Item<'v>, depth: usize) -> Result<Vec<u8>, Refusal> {
     let (root, old_root) = (stored.root, stored.old_root);
     let mut patch = Patch {
@@ -43,8 +43,8 @@ pub(super) fn apply<'v>(stored: &mut Stored<'v>, new: &'v Item<'v>, depth: usize
     if patch.moves.has_removals() {
         patch.find_additions_in_copied_items()?;
     }
-    // An earlier attempt has been misread. The cause may be a wrong guess among the elements of a set, and then the removed
-    // element is another one.
+    // A limited depth means that the type has misread the first attempt. That attempt may have paired the elements of a set
+    // wrongly, so an element that looks removed may be one that the program has kept.
     if depth != ALL_LEVELS
         && let Some(fields) = patch.moves.removed_fields(patch.stored)?
     {
@@ -375,5 +375,5 @@ impl<'v> Patch<'_, 'v> {
 /// has nothing to keep when it changes.
 fn differ_only_in_order(stored: &Item<'_>, old: &Item<'_>) -> bool {
     stored.bytes.len() == old.bytes.len()
-        && (stored.hash == old.hash || (stored.unordered_hash == old.unordered_hash && !stored.contains_map()))
+        && (stored.hash == old.hash || (stored.unordered_hash == old.unordered_hash && !stored.contains(Kind::Map)))
 }

@@ -301,9 +301,8 @@ impl<'v> Patch<'_, 'v> {
         let changed_or_removed: Vec<_> = pairs.unpaired_sources().collect();
         // A different element in the same place may have unchanged children.
         pairs.pair_in_place(|_| true);
-        // A removal shifts the later elements, and so looks like an edit. So if an element has been removed, it can be any
-        // of those that have changed.
-        if pairs.unpaired_sources().next().is_some() {
+        // A removal or an insertion shifts the later elements, so a changed element may not be the one in its place.
+        if pairs.unpaired_sources().next().is_some() || pairs.unpaired_targets().next().is_some() {
             for index in changed_or_removed {
                 self.at(Step::Index(index), |patch| patch.record_removal(stored[index], Some(&old[index])));
             }

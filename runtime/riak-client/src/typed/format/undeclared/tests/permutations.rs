@@ -155,3 +155,19 @@ fn a_deep_tree_with_sets_can_be_updated() {
     let written = update_bytes::<Json, Tree>(&[stored.to_string().into()], |tree| tree.id += 1).unwrap();
     assert_eq!(written.to_string_lossy().matches("note").count(), 79);
 }
+
+#[test]
+fn an_inserted_element_does_not_get_the_nested_fields_of_a_changed_element() {
+    #[derive(Serialize, Deserialize)]
+    struct Parcel {
+        id: u32,
+        weight: u32,
+        to: Address,
+    }
+
+    let change = |parcels: &mut Vec<Parcel>| {
+        parcels[0].weight += 1;
+        parcels.insert(0, Parcel { id: 9, weight: 1, to: address("Ulm") });
+    };
+    assert_refused(update(&json!([{"id": 1, "weight": 1, "to": ulm()}]), change), "`[0].to`", "`zip`");
+}

@@ -246,6 +246,8 @@ async fn nodes_are_discovered_by_membership_or_by_dns() {
         tokio::time::sleep(Duration::from_millis(2)).await;
     }
     riak.server().ping().await.unwrap();
+    // A new client, because periodic discovery could change the list between the following calls.
+    let riak = Riak::connect(third.addr()).await.unwrap();
     let name = Dns::new([NodeAddress::new("localhost", second.addr().port())]);
     riak.carrier().discover(&name).await.unwrap();
     assert!(riak.carrier().nodes().contains(&NodeAddress::from(second.addr())));

@@ -21,7 +21,7 @@ impl Columns {
     /// The order of Riak's table, which has no header.
     pub(super) const USUAL: Self = Self { code: 0, name: 1, file: Some(2) };
 
-    /// Returns the order that a header declares, or the reason why it is ambiguous.
+    /// Returns the order that a header declares, or the reason why it is ambiguous or incomplete.
     pub(super) fn of_header(header: &Record<'_>, body: &[&Record<'_>]) -> Result<Self, &'static str> {
         let [code] = titled(header, CODE_TITLES)[..] else {
             return Err("several columns may have the codes: give only one of them the title code");
@@ -35,8 +35,14 @@ impl Columns {
             let others = (0..header.cells.len()).filter(|column| *column != code && !taken.contains(column));
             names = others.filter(may_have_names).take(2).collect();
         }
-        let [name] = names[..] else {
-            return Err("it is unclear which column has the names of the messages: give only that one the title name");
+        let name = match names[..] {
+            [name] => name,
+            [] => return Err("the column with the names of the messages is missing: add it, with the title name"),
+            _ => {
+                return Err(
+                    "it is unclear which column has the names of the messages: give only that one the title name",
+                );
+            }
         };
         // As in Riak's table, the files follow the codes and the names, unless that column is about the messages.
         let is_usual = (code, name) == (0, 1) && !titled(header, &["message", "messagetype"]).contains(&2);

@@ -3,7 +3,8 @@
 //! `records` splits the text into cells, `columns` reads the header, and `reading` reads the rows with one separator.
 //! This module chooses the separator.
 //!
-//! Invariant: a table has no duplicate codes or names. A line that can mean two different rows is an error.
+//! Invariant: a table has no duplicate codes or names, and one spelling of each file. A line that can mean two different
+//! rows is an error.
 
 mod columns;
 mod reading;
@@ -35,7 +36,10 @@ pub(crate) struct CodeRow {
     pub(crate) name: String,
     /// The name of the schema file without `.proto`, if the row has one.
     pub(crate) file: Option<String>,
+    /// The location of the name.
     pub(crate) location: SourceLocation,
+    /// The location of the cell with the file, if the row has one.
+    file_location: Option<SourceLocation>,
 }
 
 impl CodeTable {
@@ -48,8 +52,9 @@ impl CodeTable {
     ///
     /// # Errors
     ///
-    /// Returns an error for each line that is not a row or is ambiguous, and for each duplicate code or name. If the
-    /// file has neither a header nor a row, only its first line is reported.
+    /// Returns an error for each line that is not a row or is ambiguous, for each duplicate code or name, and for each
+    /// file that other rows write in another case. If the file has neither a header nor a row, only its first line is
+    /// reported.
     pub fn parse(file: &str, text: &str) -> Result<Self, Diagnostics> {
         Self::default().extended(file, text)
     }
@@ -64,6 +69,7 @@ impl CodeTable {
         let Reading { rows, mut errors, .. } = best.expect("there are separators");
         self.rows.extend(rows);
         errors.extend(duplicates(&self.rows));
+        errors.extend(files_in_another_case(&self.rows));
         if errors.is_empty() { Ok(self) } else { Err(Diagnostics::sorted(errors, [file])) }
     }
 }
@@ -95,4 +101,29 @@ fn duplicates(rows: &[CodeRow]) -> Vec<Diagnostic> {
         }
     }
     errors
+}
+
+/// Returns an error for each row whose file differs only in case from the spelling that most rows have. The file decides
+/// the client and the names of its methods, so two spellings would split the client.
+fn files_in_another_case(rows: &[CodeRow]) -> Vec<Diagnostic> {
+    let cells: Vec<_> = rows.iter().filter_map(|row| row.file.as_deref().zip(row.file_location.as_ref())).collect();
+    let mut counts: HashMap<&str, usize> = HashMap::new();
+    for (file, _) in &cells {
+        *counts.entry(file).or_default() += 1;
+    }
+    let folded = |file: &str| file.to_lowercase().trim_end_matches(".proto").to_owned();
+    let mut usual_cells = HashMap::new();
+    for &(file, location) in &cells {
+        let usual = usual_cells.entry(folded(file)).or_insert((file, location));
+        if counts[file] > counts[usual.0] {
+            *usual = (file, location);
+        }
+    }
+    let error = |&(file, location): &(&str, &SourceLocation)| {
+        let (usual, usual_location) = usual_cells[&folded(file)];
+        let other = usual_location.short();
+        let text = format!("the file is \"{file}\" here, and \"{usual}\" in another row ({other}): use one spelling");
+        (file != usual).then(|| diagnostic(location, text))
+    };
+    cells.iter().filter_map(error).collect()
 }

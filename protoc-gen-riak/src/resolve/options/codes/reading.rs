@@ -110,12 +110,16 @@ impl<'t> Reading<'t> {
         // A remark may follow the last cell after another separator, as in `1,A,shop;new`.
         let file = columns.file.and_then(|column| record.cell(column).split(SEPARATORS.map(char::from)).next());
         let file = file.map(str::trim_end).filter(|file| !file.is_empty());
-        let (line, column) = record.position(columns.name);
+        let location = |column| {
+            let (line, column) = record.position(column);
+            SourceLocation { file: self.file.to_owned(), line, column }
+        };
         Ok(CodeRow {
             code,
             name: name.to_owned(),
             file: file.map(|file| file.strip_suffix(".proto").unwrap_or(file).to_owned()),
-            location: SourceLocation { file: self.file.to_owned(), line, column },
+            location: location(columns.name),
+            file_location: file.and(columns.file).map(location),
         })
     }
 

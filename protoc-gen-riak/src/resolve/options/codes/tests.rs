@@ -154,6 +154,26 @@ fn without_the_title_name_only_one_column_may_have_names() {
 }
 
 #[test]
+fn a_missing_column_of_names_is_reported() {
+    for text in ["code,file\n1,acme\n", "code;file;note\n1;acme;Ping\n", "code,purpose\n1,reads an object\n"] {
+        assert_error(text, "c.csv:1:1: the column with the names of the messages is missing");
+    }
+}
+
+#[test]
+fn a_file_in_another_case_is_reported_at_its_cell() {
+    let expected = "the file is \"ACME\" here, and \"acme\" in another row";
+    assert_error("1,A,acme\n2,B,ACME\n3,C,acme.proto\n", &format!("c.csv:2:5: {expected}"));
+    assert_error("file,name,code\nACME,A,1\nacme,B,2\nacme,C,3\n", &format!("c.csv:2:1: {expected}"));
+    assert_error("1,A,acme\n2,B,acme.PROTO\n", "c.csv:2:5: the file is \"acme.PROTO\" here");
+    assert_rows(&["1,A,ACME\n2,B,ACME\n3,C,shop\n4,D\n"], &["1 A ACME", "2 B ACME", "3 C shop", "4 D -"]);
+
+    let first = CodeTable::parse("first.csv", "1,A,acme\n2,B,acme\n").unwrap();
+    let errors = first.extended("second.csv", "3,C,ACME\n").unwrap_err().to_string();
+    assert!(errors.starts_with(&format!("second.csv:1:5: {expected} (first.csv:1")), "{errors}");
+}
+
+#[test]
 fn a_note_may_contain_anything_that_csv_allows() {
     let texts = [
         "name;note;code\nA;replaces 17,18;232\n",

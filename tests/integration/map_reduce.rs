@@ -175,9 +175,11 @@ async fn results_have_the_requested_type() {
 
     let ages = || riak.map_reduce_over(Inputs::bucket("ages")).map_object_value().reduce_string_to_integer();
     assert_eq!(ages().all::<i64>().await.unwrap().iter().sum::<i64>(), 162);
-    let mut sum = ages().reduce_sum().timeout(Duration::from_secs(60)).stream::<i64>().await.unwrap();
-    assert_eq!(sum.next().await.unwrap().unwrap(), 162);
-    assert!(sum.next().await.is_none());
+    // This argument turns the setting `mapred_always_prereduce` off.
+    let values = riak.map_reduce_over(Inputs::bucket("ages")).map_object_value().arg(json!({"do_prereduce": false}));
+    let mut count = values.reduce_count_inputs().timeout(Duration::from_secs(60)).stream::<u64>().await.unwrap();
+    assert_eq!(count.next().await.unwrap().unwrap(), 3);
+    assert!(count.next().await.is_none());
 
     let friends = riak.map_reduce_over(Inputs::keys([Location::new("people", "ada")])).link("_", "friend");
     assert_eq!(friends.reduce_count_inputs().all::<u64>().await.unwrap(), [2]);
@@ -235,6 +237,9 @@ async fn errors_explain_invalid_jobs() {
         (riak.map_reduce_over(Inputs::index("people", "total_bin", Decimal::TWO..=Decimal::TEN)), "cannot select"),
         (all().reduce_set_union().map_object_value(), "follows a reduce phase"),
         (all().reduce_identity().link("_", "_"), "follows a reduce phase"),
+        (all().map_object_value().reduce_string_to_integer().reduce_sum(), "reduce its results in the program"),
+        (all().reduce_identity().keep().reduce_count_inputs(), "reduce its results in the program"),
+        (all().map_object_value().arg(json!({"do_prereduce": true})).reduce_count_inputs(), "with `do_prereduce`"),
         (all().keep(), "`keep` applies to a phase"),
         (all().map_object_value().arg(std::collections::BTreeMap::from([((), 1)])), "an argument is no JSON"),
     ] {

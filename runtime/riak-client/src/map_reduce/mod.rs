@@ -50,6 +50,13 @@ struct Phase {
     members: Value,
 }
 
+impl Phase {
+    /// Reports whether Riak would reduce the results of this phase on each node, before it passes them to the next phase.
+    fn has_prereduce(&self) -> bool {
+        self.kind == PhaseKind::Map && self.members["arg"]["do_prereduce"] == true
+    }
+}
+
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum PhaseKind {
     Map,
@@ -72,8 +79,8 @@ impl<C: Call> Riak<C> {
     /// Begins a map-reduce job over these inputs. Riak runs its Erlang functions on the nodes that store the objects.
     /// `OpenRiak` 4.0 is to remove map-reduce: see "Releases of Riak" in `docs/operating.md`.
     ///
-    /// ```no_run
-    /// # async fn example(riak: riak_client::Riak) -> Result<(), riak_client::MapReduceError> {
+    /// ```
+    /// # riak_rustdoc::run(async |riak| {
     /// use riak_client::Inputs;
     ///
     /// // Prints the sum of the objects' values, which are numbers of bytes.
@@ -84,8 +91,7 @@ impl<C: Call> Riak<C> {
     ///     .all()
     ///     .await?;
     /// println!("about {} bytes", bytes.iter().sum::<i64>());
-    /// # Ok(())
-    /// # }
+    /// # Ok(()) });
     /// ```
     ///
     /// Each phase gets the results of the phase before it; the caller gets the results of the last phase. A job without
@@ -96,10 +102,10 @@ impl<C: Call> Riak<C> {
     /// object, use a [query](crate::typed::IndexQuery), and first check for the events that make queries incomplete: see
     /// "What Riak can still get wrong" in `docs/consistency.md`.
     ///
-    /// An overloaded Riak drops the results of a reduce phase that it cannot pass on, without an error. So a map or link
-    /// phase after a reduce phase is refused. A second reduce phase is sent, but has the same risk: let the job end with
-    /// the first one, and do the rest in the program. If you need two, run few jobs at a time, such as 16 on a single node,
-    /// or raise `worker_limit` from 50 with `{riak_pipe, [{worker_limit, 1000}]}` in each node's `advanced.config`.
+    /// An overloaded Riak drops the results of a reduce phase that it cannot pass on, without an error. So any phase
+    /// after a reduce phase is refused, and so is the argument `do_prereduce` of a map phase, which adds a reduce phase.
+    /// The setting `mapred_always_prereduce` of `riak_kv` adds that phase to all jobs, and the client cannot detect it:
+    /// leave it off in each node's `advanced.config`, as it is by default.
     ///
     /// Results must be UTF-8, because Riak returns them as JSON: read pictures or CBOR with a query. In a bucket type, a
     /// job also fails if a reduce phase returns the keys of objects, as `reduce_sort` does if it is the only phase. To get
@@ -145,7 +151,8 @@ impl<C: Call> MapReduce<'_, C> {
         reduce reduce_count_inputs;
         /// Adds a phase that turns text into whole numbers.
         reduce reduce_string_to_integer;
-        /// Adds a phase that returns the sum of all numbers.
+        /// Adds a phase that returns the sum of all numbers. The values of objects are text, so add those up in the program,
+        /// as in the example of [`Riak::map_reduce_over`].
         reduce reduce_sum;
         /// Adds a phase for inputs that are Erlang lists of pairs of a name and a number. Returns the sum of the
         /// numbers for each name.
@@ -194,6 +201,10 @@ impl<C: Call> MapReduce<'_, C> {
                 "under load, Riak loses the inputs of a map or link phase that follows a reduce phase, without an \
                  error: end the job before that phase, and run a second job over `Inputs::keys`",
             ),
+            (PhaseKind::Reduce, PhaseKind::Reduce) => Some(
+                "under load, Riak loses the inputs of a reduce phase that follows a reduce phase, without an error: end \
+                 the job with the first one, and reduce its results in the program",
+            ),
             (PhaseKind::Link, PhaseKind::Map | PhaseKind::Link) if self.inputs.has_bucket_type() => Some(
                 "links have no bucket type, so Riak would read other objects in the default type: end the job with \
                  `link`, and run a second job over `Inputs::keys(…).of_type(…)`",
@@ -202,7 +213,8 @@ impl<C: Call> MapReduce<'_, C> {
         }
     }
 
-    /// Sets the argument of the last phase's function.
+    /// Sets the argument of the last phase's function. A map phase with `{"do_prereduce": true}` is refused: see
+    /// [`Riak::map_reduce_over`].
     pub fn arg(self, argument: impl Serialize) -> Self {
         let argument = serde_json::to_value(argument);
         self.member("arg", argument.map_err(|error| format!("an argument is no JSON: {error}")))
@@ -250,8 +262,8 @@ impl<C: Call> MapReduce<'_, C> {
 
     /// Runs the job, and returns the results of the last phase as they arrive. See [`MapReduce::all`] for their type.
     ///
-    /// ```no_run
-    /// # async fn example(riak: riak_client::Riak) -> Result<(), riak_client::MapReduceError> {
+    /// ```
+    /// # riak_rustdoc::run(async |riak| {
     /// use riak_client::{Inputs, Location};
     ///
     /// let users = Inputs::keys(["ada", "alan"].map(|name| Location::new("users", name)));
@@ -259,8 +271,7 @@ impl<C: Call> MapReduce<'_, C> {
     /// while let Some(value) = values.next().await {
     ///     println!("{}", value?);
     /// }
-    /// # Ok(())
-    /// # }
+    /// # Ok(()) });
     /// ```
     ///
     /// # Errors
@@ -273,8 +284,8 @@ impl<C: Call> MapReduce<'_, C> {
 
     /// Runs the job, and returns the results of all phases that are [kept](MapReduce::keep), and of the last phase.
     ///
-    /// ```no_run
-    /// # async fn example(riak: riak_client::Riak) -> Result<(), riak_client::MapReduceError> {
+    /// ```
+    /// # riak_rustdoc::run(async |riak| {
     /// use riak_client::Inputs;
     ///
     /// let results = riak
@@ -285,9 +296,7 @@ impl<C: Call> MapReduce<'_, C> {
     ///     .by_phase()
     ///     .await?;
     /// let (users, count) = (results.of::<String>(0)?, results.of::<u64>(1)?);
-    /// # let _ = (users, count);
-    /// # Ok(())
-    /// # }
+    /// # Ok(()) });
     /// ```
     ///
     /// # Errors
@@ -318,6 +327,11 @@ impl<C: Call> MapReduce<'_, C> {
     fn job(&self) -> Result<Value, MapReduceError> {
         if let Some(fault) = &self.fault {
             return Err(MapReduceError::Job(fault.clone()));
+        }
+        if self.phases.iter().any(Phase::has_prereduce) {
+            let reason = "under load, Riak loses the results of a map phase with `do_prereduce`, without an error: remove \
+                          it from the argument";
+            return Err(MapReduceError::Job(reason.to_owned()));
         }
         let inputs = self.inputs.to_json().map_err(MapReduceError::Job)?;
         let phases = self.phases.iter().map(|phase| json!({ phase.kind.name(): phase.members }));

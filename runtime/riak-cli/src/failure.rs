@@ -87,7 +87,9 @@ impl From<CallError> for Failure {
 pub(crate) fn error_text(error: &CallError) -> String {
     match error.server_error().map(ServerError::kind) {
         Some(ServerErrorKind::TooManySiblings) => {
-            format!("{error}; `riak-cli get --json` shows them, and `riak-cli put` stores one value in their place")
+            format!(
+                "{error}; `riak-cli get --json` shows them, and `riak-cli put --vclock` stores one value in their place"
+            )
         }
         _ => error.to_string(),
     }

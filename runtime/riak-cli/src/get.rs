@@ -43,8 +43,8 @@ pub(crate) async fn run(cluster: &ClusterArgs, args: GetArgs) -> Result<(), Fail
     let mut undeleted = values.iter().filter(|value| !value.deleted);
     let (Some(value), None) = (undeleted.next(), undeleted.next()) else {
         return Err(Failure::Failed(format!(
-            "{name} has {} siblings, values that were written at the same time: --json shows them, and `riak-cli put` \
-             replaces them all",
+            "{name} has {} siblings, values that were written at the same time: --json shows them, and `riak-cli put \
+             --vclock` replaces them all",
             values.len()
         )));
     };

@@ -97,8 +97,37 @@ pub(crate) async fn run(cluster: &ClusterArgs, args: ImportArgs) -> Result<(), F
     }
 }
 
-/// Says why the JSON `value` that begins in this line is not an object.
-fn describe_invalid_line(line: usize, value: &[u8], error: &serde_json::Error) -> String {
+/// What a line of the input is meant to be, even if it is invalid.
+#[derive(Clone, Copy, PartialEq)]
+enum LineKind {
+    /// An [`ExportMark::Export`].
+    First,
+    Object,
+    /// An [`ExportMark::End`].
+    Last,
+}
+
+impl LineKind {
+    /// Decides by the first word, so that damaged quotes and braces make no difference.
+    fn of(value: &[u8]) -> Self {
+        let mut words = value.split(|byte| !byte.is_ascii_alphanumeric()).filter(|word| !word.is_empty());
+        match words.next() {
+            Some(word) if word.eq_ignore_ascii_case(b"export") => Self::First,
+            Some(word) if word.eq_ignore_ascii_case(b"end") => Self::Last,
+            _ => Self::Object,
+        }
+    }
+}
+
+/// Parses the first or the last line of an export.
+fn parse_mark(value: &[u8]) -> serde_json::Result<ExportMark> {
+    // The parser of an enum says only "expected value" for a trailing comma.
+    serde_json::from_slice::<Json>(value)?;
+    serde_json::from_slice(value)
+}
+
+/// Says what is wrong with the JSON `value` that begins in this line.
+fn describe_invalid_line(line: usize, value: &[u8], kind: LineKind, error: &serde_json::Error) -> String {
     if let Some(fault) = input::encoding_fault(value) {
         return format!("line {line}: {fault}");
     }
@@ -106,7 +135,12 @@ fn describe_invalid_line(line: usize, value: &[u8], error: &serde_json::Error) -
         return format!("line {line}: this is a JSON array, not an object: {}", how_to_pipe("jq -c '.[]'"));
     }
     let column = if error.line() == 1 { format!(", column {}", error.column()) } else { String::new() };
-    format!("line {line}{column}: {}", excerpt(&text::json_error(error)))
+    let fault = match kind {
+        LineKind::First => format!("the first line of the export is damaged: {}", text::parser_message(error)),
+        LineKind::Object => text::json_error(error),
+        LineKind::Last => format!("the last line of the export is damaged: {}", text::parser_message(error)),
+    };
+    format!("line {line}{column}: {}", excerpt(&fault))
 }
 
 struct Import<'s> {
@@ -141,6 +175,15 @@ struct InputCounts {
 }
 
 impl InputCounts {
+    /// Counts a line that was reported as invalid, so that it is not also reported as missing.
+    fn add_invalid(&mut self, kind: LineKind) {
+        match kind {
+            LineKind::First => self.exports += 1,
+            LineKind::Object => self.objects += 1,
+            LineKind::Last => self.ended_exports += 1,
+        }
+    }
+
     /// Describes what is missing from the input, if anything.
     fn fault(&self) -> Option<String> {
         let Self { objects, exports, ended_exports, exported_objects } = self;
@@ -194,7 +237,7 @@ impl Import<'_> {
                 continue;
             }
             follows_invalid_line = false;
-            let error = match serde_json::from_slice(&value) {
+            let object_error = match serde_json::from_slice(&value) {
                 Ok(object) => {
                     counts.objects += 1;
                     self.start_write(object, value.len()).await?;
@@ -202,27 +245,30 @@ impl Import<'_> {
                 }
                 Err(error) => error,
             };
-            match serde_json::from_slice(&value) {
+            let kind = LineKind::of(&value);
+            let error = match parse_mark(&value) {
                 Ok(ExportMark::Export { bucket_type, props, .. }) => {
                     counts.exports += 1;
                     let target_type = self.target.bucket_type(bucket_type.as_ref().map(|name| &name.0));
                     self.type_props.extend(target_type.map(|name| (name.clone(), props)));
+                    continue;
                 }
                 Ok(ExportMark::End { objects }) => {
                     counts.ended_exports += 1;
                     counts.exported_objects = counts.exported_objects.saturating_add(objects);
+                    continue;
                 }
-                Err(_) if error.is_eof() && !value.ends_with(b"\n") => {
-                    self.is_incomplete = true;
-                    self.progress.print_above(&format!("riak-cli: line {line} is cut off"));
-                }
-                Err(_) => {
-                    follows_invalid_line = true;
-                    // An object that failed is not also reported as missing.
-                    counts.objects += 1;
-                    self.progress.report_failure(&describe_invalid_line(line, &value, &error))?;
-                }
+                Err(_) if kind == LineKind::Object => object_error,
+                Err(mark_error) => mark_error,
+            };
+            if error.is_eof() && !value.ends_with(b"\n") {
+                self.is_incomplete = true;
+                self.progress.print_above(&format!("riak-cli: line {line} is cut off"));
+                continue;
             }
+            follows_invalid_line = true;
+            counts.add_invalid(kind);
+            self.progress.report_failure(&describe_invalid_line(line, &value, kind, &error))?;
         }
         if is_empty {
             return Err(Failure::Partial("the input is empty: did the export fail?".to_owned()));

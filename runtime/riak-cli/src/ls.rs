@@ -14,6 +14,7 @@ use crate::keys::{NameStream, ScanArg, all_keys, index_keys, index_request};
 use crate::location::{BucketArgs, TypeArg};
 use crate::outage::repeat_read;
 use crate::progress::Visibility;
+use crate::siblings::keys_with_siblings;
 use crate::text;
 
 /// List the buckets of a bucket type, or the keys of a bucket, one a line
@@ -26,6 +27,7 @@ Examples:
   riak-cli ls users --index email_bin=ada@example.com
   riak-cli ls users --index name_bin=a..c --range   text with two dots needs --range or --exact
   riak-cli ls files --index path_bin=src/../lib --exact
+  riak-cli ls -t accounts users --siblings
 
 An open range includes all terms of up to 512 bits: it ends at -10^155 or 10^155, or at 64 bytes of 0xff. For terms \
 beyond that, write both ends.
@@ -46,6 +48,9 @@ pub(crate) struct LsArgs {
     /// Take TERM for a range of texts, FIRST..LAST
     #[arg(long, requires = "index", conflicts_with = "exact")]
     range: bool,
+    /// List only keys with siblings, values that were written at the same time; this reads the metadata of each object
+    #[arg(long, requires = "bucket")]
+    siblings: bool,
     #[command(flatten)]
     scan: ScanArg,
 }
@@ -153,12 +158,13 @@ pub(crate) async fn run(cluster: &ClusterArgs, args: LsArgs) -> Result<(), Failu
         None => buckets(&riak, args.bucket_type, args.scan).await?,
         Some(bucket) => {
             let bucket = BucketArgs { bucket, bucket_type: args.bucket_type };
-            match index {
+            let keys = match index {
                 Some(IndexArg { index, range }) => {
                     index_keys(&riak, index_request(&bucket, index, range)).err_into().boxed()
                 }
                 None => all_keys(&riak, &bucket, args.scan, Visibility::Shown).await?,
-            }
+            };
+            if args.siblings { keys_with_siblings(&riak, bucket, keys) } else { keys }
         }
     };
     let mut out = BufWriter::new(io::stdout().lock());

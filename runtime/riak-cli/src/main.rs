@@ -33,6 +33,7 @@ mod ping;
 mod progress;
 mod props;
 mod put;
+mod siblings;
 mod store;
 mod target;
 mod text;

@@ -1,12 +1,13 @@
 //! `riak-cli put`: stores a value.
 
 use std::cell::Cell;
+use std::collections::BTreeSet;
 use std::io::{self, IsTerminal, Read};
 
 use riak_client::object::ConcurrentWrites;
 use riak_client::riak::RpbPair;
 use riak_client::riak_kv::{RpbContent, RpbGetReq, RpbPutReq};
-use riak_client::{Blob, CallError, Location, Newest, Riak, ServerErrorKind, VClock};
+use riak_client::{Blob, CallError, Location, Newest, Resolve, Riak, ServerErrorKind, VClock};
 use riak_dynamic::quote::excerpt;
 
 use crate::bucket_type::is_for_data_types;
@@ -21,7 +22,7 @@ use crate::text;
 const JSON: &str = "application/json";
 const BYTES: &str = "application/octet-stream";
 
-/// Store a value; the indexes and the metadata that the object has stay
+/// Store a value; the metadata that the object has stays
 #[derive(clap::Args)]
 #[command(after_help = "\
 Examples:
@@ -30,9 +31,12 @@ Examples:
 
 To change a value that others may write as well, pass the clock of the read:
   object=$(riak-cli get -t siblings users ada --json)
-  riak-cli put -t siblings users ada '{\"age\":38}' --vclock \"$(jq -c .vclock <<< \"$object\")\"
+  riak-cli put -t siblings users ada '{\"age\":38}' --index age_int=38 \\
+      --vclock \"$(jq -c .vclock <<< \"$object\")\"
 
-If the object has siblings, the value replaces them all, and the metadata of the newest stays.")]
+If the value changes, name each index of the object again, or add --keep-indexes or --drop-indexes.
+
+To replace siblings, pass --vclock or --force. The metadata of the newest sibling stays.")]
 pub(crate) struct PutArgs {
     #[command(flatten)]
     object: ObjectArgs,
@@ -42,6 +46,12 @@ pub(crate) struct PutArgs {
     /// Set the terms of a secondary index, whose name ends in _int or _bin; without a term, remove it
     #[arg(long = "index", value_name = "NAME=TERM", value_parser = parse_index)]
     indexes: Vec<(Blob, Option<Blob>)>,
+    /// Keep the indexes that --index does not name, even if the value changes
+    #[arg(long)]
+    keep_indexes: bool,
+    /// Remove the indexes that --index does not name
+    #[arg(long, conflicts_with = "keep_indexes")]
+    drop_indexes: bool,
     /// The content type, such as text/csv; by default that of the existing object, or else application/json, text/plain
     /// or application/octet-stream, depending on the value
     #[arg(long, value_name = "TYPE")]
@@ -56,6 +66,9 @@ pub(crate) struct PutArgs {
     charset: Option<String>,
     #[command(flatten)]
     clock: ClockArg,
+    /// Replace all siblings, even those that you have not read
+    #[arg(long, conflicts_with = "vclock")]
+    force: bool,
 }
 
 /// Returns the name of an index, and its term; `None` removes the index.
@@ -91,7 +104,7 @@ pub(crate) async fn run(cluster: &ClusterArgs, args: PutArgs) -> Result<(), Fail
     };
     match &args.clock.vclock {
         Some(clock) => put_if_unchanged(&riak, &location, clock, change).await?,
-        None => drop(riak.objects().try_update(&location, &Newest, |old| change(old).map(Some)).await?),
+        None => put_without_clock(&riak, &location, args.force, change).await?,
     }
     notices.take().iter().for_each(|notice| print_message(&format!("riak-cli: {notice}")));
     Ok(())
@@ -104,6 +117,44 @@ async fn is_data_type(riak: &Riak, location: &Location) -> Result<bool, CallErro
     }
     let found = riak.objects().fetch_or_fail(RpbGetReq { head: Some(true), ..location.get() }).await?;
     Ok(object::siblings(found).iter().any(Sibling::is_data_type))
+}
+
+/// Replaces the value that the object has now. Replaces siblings only with `force`.
+async fn put_without_clock(
+    riak: &Riak,
+    location: &Location,
+    force: bool,
+    change: impl Fn(Option<RpbContent>) -> Result<RpbContent, Failure>,
+) -> Result<(), Failure> {
+    // Checked in each round of the update, because siblings can arise after any earlier read.
+    let resolver = CountingNewest::default();
+    let update = riak.objects().try_update(location, &resolver, |old| match resolver.sibling_count.take() {
+        Some(count) if !force => Err(Failure::Usage(format!(
+            "{} has {count} siblings, values that were written at the same time, which this put would destroy: read \
+             them with `get --json`, and pass its --vclock, or add --force",
+            object_name(location)
+        ))),
+        _ => change(old).map(Some),
+    });
+    update.await.map(drop)
+}
+
+/// Resolves siblings as [`Newest`] does, and counts them.
+#[derive(Default)]
+struct CountingNewest {
+    /// `None` if no siblings were resolved.
+    sibling_count: Cell<Option<usize>>,
+}
+
+impl Resolve for CountingNewest {
+    fn resolve(&self, siblings: Vec<RpbContent>) -> RpbContent {
+        self.sibling_count.set(Some(siblings.len()));
+        Newest.resolve(siblings)
+    }
+
+    fn accepts_lost_writes(&self) -> bool {
+        Newest.accepts_lost_writes()
+    }
 }
 
 /// Replaces the values that the read with this clock has found, unless the object has changed since.
@@ -154,11 +205,15 @@ impl PutArgs {
                 *label = (!name.is_empty()).then(|| name.clone().into());
             }
         }
-        content.indexes.retain(|pair| !self.indexes.iter().any(|(name, _)| *name == pair.key));
+        content.indexes.retain(|pair| !self.drop_indexes && !self.names_index(&pair.key));
         for (name, term) in self.indexes.iter().filter(|(_, term)| term.is_some()) {
             content.indexes.push(RpbPair { value: term.clone(), ..RpbPair::new(name.clone()) });
         }
         content
+    }
+
+    fn names_index(&self, index: &Blob) -> bool {
+        self.indexes.iter().any(|(name, _)| name == index)
     }
 
     /// Says why `new` must not replace `old`, if it must not. What the object has already is never a reason.
@@ -171,8 +226,24 @@ impl PutArgs {
         if Sibling::from(new.clone()).is_data_type() {
             return Some("Riak reserves this content type for its data types: choose another one".to_owned());
         }
+        if new.value == old.value {
+            return None;
+        }
         let is_type_kept = self.content_type.is_none() && old.content_type.is_some();
-        contradiction(new).filter(|_| is_type_kept && new.value != old.value)
+        contradiction(new).filter(|_| is_type_kept).or_else(|| self.stale_indexes(new))
+    }
+
+    /// Says which indexes of a changed value still have the terms of the old value, unless the user wants to keep them.
+    fn stale_indexes(&self, new: &RpbContent) -> Option<String> {
+        let stale = new.indexes.iter().filter(|pair| !self.keep_indexes && !self.names_index(&pair.key));
+        let names: BTreeSet<_> = stale.map(|pair| text::printable(&pair.key)).collect();
+        (!names.is_empty()).then(|| {
+            format!(
+                "the value changes, but the terms of {} would still be those of the old value: name each index again with \
+                 --index NAME=TERM, or add --keep-indexes or --drop-indexes",
+                excerpt(&Vec::from_iter(names).join(", "))
+            )
+        })
     }
 
     /// Returns what the user may not expect of a put that replaces `old` by `new`.

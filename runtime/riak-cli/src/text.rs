@@ -67,6 +67,11 @@ pub(crate) fn json_error(error: &serde_json::Error) -> String {
     if error.is_syntax() || error.is_eof() {
         return format!("this is {}", json::refusal(error));
     }
+    parser_message(error)
+}
+
+/// Like [`json_error`], but also names the fault of a text that is not valid JSON, such as a trailing comma.
+pub(crate) fn parser_message(error: &serde_json::Error) -> String {
     let text = error.to_string();
     let text = text.trim_end_matches(&format!(" at line {} column {}", error.line(), error.column()));
     let Some((text, expected)) = text.rsplit_once("expected ") else { return text.to_owned() };

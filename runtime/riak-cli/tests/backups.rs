@@ -1,4 +1,4 @@
-//! Runs the commands of `docs/cli.md` that back up a bucket and restore it.
+//! Runs the commands of `docs/cli.md` that back up a bucket and restore it, and its script that changes a value.
 
 use std::fs;
 use std::path::Path;
@@ -58,4 +58,22 @@ async fn a_failed_backup_leaves_the_previous_backup_whole() {
     let import = commands_with("import <").replace("riak://new-1.example.com", &format!("'{}'", target.url()));
     run_script(&source, dir, &format!("dir=users-1\n{import}")).text();
     assert_eq!(riak(&target, &["get", "users", "ada"]).text(), "good");
+}
+
+/// `jq` is a stub, because a machine may lack it. The stub relies on the compact output of `get --json`.
+#[tokio::test(flavor = "multi_thread")]
+async fn the_script_that_changes_a_value_also_changes_its_index() {
+    const JQ: &str = r#"jq() {
+        case "$*" in
+            *'.age += 1'*) echo '{"age":38}' ;;
+            .age) tr -dc 0-9 ;;
+            '-c .vclock') sed 's/.*"vclock":\(.*\)}$/\1/' ;;
+        esac
+    }"#;
+    let node = Node::builder().bucket_type("siblings", &<_>::default()).start().await.unwrap();
+    riak(&node, &["put", "-t", "siblings", "users", "ada", r#"{"age":37}"#, "--index", "age_int=37"]).text();
+    run_script(&node, &std::env::temp_dir(), &format!("{JQ}\n{}", commands_with("--vclock"))).text();
+    for (index, keys) in [("age_int=37", ""), ("age_int=38", "ada\n")] {
+        assert_eq!(riak(&node, &["ls", "-t", "siblings", "users", "--index", index]).text(), keys);
+    }
 }

@@ -24,12 +24,13 @@ async fn a_write_after_the_read_is_not_destroyed() {
         let ada = |command, args: &[&str]| on_ada(&node, bucket_type, command, args);
         ada("put", &["first", "--index", "age_int=37"]).text();
         let old = clock(&node, bucket_type);
-        ada("put", &["in between"]).text();
+        ada("put", &["in between", "--keep-indexes"]).text();
         ada("put", &["late", "--vclock", &old]).assert_fails(5, "users/ada was changed or deleted");
         ada("delete", &["--vclock", &old]).assert_fails(5, "users/ada was changed or deleted");
         assert_eq!(ada("get", &[]).text(), "in between");
 
-        ada("put", &["again", "--vclock", &clock(&node, bucket_type)]).text();
+        ada("put", &["again", "--vclock", &clock(&node, bucket_type)]).assert_fails(2, "the terms of age_int");
+        ada("put", &["again", "--keep-indexes", "--vclock", &clock(&node, bucket_type)]).text();
         assert_eq!(ada("get", &[]).text(), "again");
         assert!(ada("get", &["--json"]).text().contains("age_int"));
 
@@ -52,6 +53,21 @@ async fn a_write_after_the_commands_own_read_is_not_destroyed() {
     node.open();
     put.join().unwrap().assert_fails(5, "was changed");
     assert_eq!(on_ada(&node, "accounts", "get", &[]).text(), "in between");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn siblings_that_arise_during_a_put_are_not_destroyed() {
+    let node = GatedNode::start(MessageCode::RpbPutReq).await;
+    on_ada(&node, "accounts", "put", &["first"]).text();
+    let put = command(&node, &["put", "-t", "accounts", "users", "ada", "late"]);
+    node.hold_after(0);
+    let put = std::thread::spawn(move || run(put, b""));
+    until(async || node.is_holding() || put.is_finished()).await;
+    let client = Riak::connect(node.backend().addr()).await.unwrap();
+    let ada = Location::new("users", "ada").of_type("accounts");
+    client.objects().store_blindly(&ada, RpbContent::new("other")).await.unwrap();
+    node.open();
+    put.join().unwrap().assert_fails(2, "has 2 siblings");
 }
 
 #[tokio::test(flavor = "multi_thread")]

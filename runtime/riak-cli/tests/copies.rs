@@ -80,7 +80,7 @@ async fn a_copy_has_all_values_and_metadata() {
     let second_import = riak_with_input(&copy, &["import"], &exported.stdout);
     assert!(second_import.stderr.contains("objects written: 0, left as they are: 3"), "{}", second_import.stderr);
     assert_eq!(objects_by_key(riak(&copy, &EXPORT_ARGS).text()), objects_by_key(exported.text()));
-    riak(&copy, &["put", "-t", "accounts", "users", "siblings", "changed"]).text();
+    riak(&copy, &["put", "-t", "accounts", "users", "siblings", "changed", "--force"]).text();
     assert_eq!(riak_with_input(&copy, &["import"], &exported.stdout).code, 0);
     assert_eq!(riak(&copy, &["get", "-t", "accounts", "users", "siblings"]).text(), "changed");
     assert_eq!(riak_with_input(&copy, &["import", "--replace"], &exported.stdout).code, 0);
@@ -92,7 +92,7 @@ async fn an_export_is_restored_under_another_name() {
     let node = node().await;
     store_examples(&node).await;
     let exported = riak(&node, &EXPORT_ARGS);
-    riak(&node, &["put", "-t", "accounts", "users", "full", "changed"]).text();
+    riak(&node, &["put", "-t", "accounts", "users", "full", "changed", "--keep-indexes"]).text();
     riak_with_input(&node, &["import", "--replace", "--bucket", "restored"], &exported.stdout).text();
     let restored = riak(&node, &["export", "-t", "accounts", "restored"]).text().replace("restored", "users");
     assert_eq!(objects_by_key(&restored), objects_by_key(exported.text()));

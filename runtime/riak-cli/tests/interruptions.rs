@@ -388,7 +388,7 @@ async fn existing_objects_are_found_while_nodes_are_down() {
     assert!(imported.stderr.contains("objects written: 0, left as they are: 48"), "{}", imported.stderr);
     for key in 0..12 {
         let key = key.to_string();
-        riak(&cluster[0], &["put", "users", &key, "newer"]).text();
+        riak(&cluster[0], &["put", "users", &key, "newer", "--keep-indexes"]).text();
         let shown = riak(&cluster[0], &["get", "users", &key, "--json"]);
         assert!(shown.text().contains(r#""indexes":[["age_int","37"]]"#), "{}", shown.text());
     }

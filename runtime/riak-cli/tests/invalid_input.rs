@@ -128,3 +128,35 @@ async fn errors_quote_only_an_excerpt_of_long_input() {
         check(riak_with_input(&node, &["import"], line.as_bytes()));
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_damaged_first_or_last_line_of_an_export_is_named() {
+    const FIRST: &str = r#"{"export":{"bucket":"b"}}"#;
+    const OBJECT: &str = r#"{"bucket":"b","key":"k","values":[{"value":"v"}]}"#;
+    const LAST: &str = r#"{"end":{"objects":1}}"#;
+    for (first, last, fault) in [
+        (r#"{"export":{"bucket":"b"}},"#, LAST, "trailing characters"),
+        (r#"{"export":{"bucket":"b",}}"#, LAST, "trailing comma"),
+        (r#"{"export":{"buckt":"b"}}"#, LAST, "unknown field `buckt`"),
+        (FIRST, r#"{"end":{"objects":1},}"#, "trailing comma"),
+        (FIRST, r#"{"end":{"objects":"1"}}"#, r#"string "1", expected a whole number"#),
+        (FIRST, "{end:{objects:1}}", "key must be a string"),
+        (FIRST, r#"{"end":{}}"#, "missing field `objects`"),
+    ] {
+        let node = node().await;
+        let outcome = riak_with_input(&node, &["import"], format!("{first}\n{OBJECT}\n{last}\n").as_bytes());
+        outcome.assert_fails(4, fault);
+        let (line, subject) = if last == LAST { (1, "first") } else { (3, "last") };
+        assert!(outcome.stderr.starts_with(&format!("riak-cli: line {line}, column ")), "{}", outcome.stderr);
+        outcome.assert_fails(4, &format!("the {subject} line of the export is damaged"));
+        assert!(!outcome.stderr.contains("cut off"), "{}", outcome.stderr);
+        assert_eq!(riak(&node, &["get", "b", "k"]).text(), "v");
+    }
+
+    // A damaged first line hides neither a missing object nor a missing end.
+    let node = node().await;
+    let import = |input: String| riak_with_input(&node, &["import"], input.as_bytes());
+    import(format!("{FIRST},\n{LAST}\n")).assert_fails(4, "the input has 0 of 1 exported objects");
+    import(format!("{FIRST},\n{OBJECT}\n")).assert_fails(4, "an export was cut off");
+    import(format!("{FIRST}\n{OBJECT}\n{}", &LAST[..12])).assert_fails(4, "line 3 is cut off");
+}

@@ -50,7 +50,7 @@ async fn a_copy_and_a_put_keep_empty_and_absent_parts() {
         riak_with_input(&copy, &["import"], exported.text().as_bytes()).text();
         assert_kept(2).await;
     }
-    riak(&copy, &["put", "-t", "accounts", "users", "ada", "changed"]).text();
+    riak(&copy, &["put", "-t", "accounts", "users", "ada", "changed", "--force"]).text();
     assert_kept(1).await;
     // Released commits can read these forms.
     assert!(exported.text().contains(r#"["name","",{"base64":""}]"#), "{}", exported.text());

@@ -1,6 +1,7 @@
 //! Tests of `ls` and `props`.
 
-use riak_client::riak::{RpbBucketProps, RpbGetBucketReq, RpbGetBucketResp, RpbSetBucketReq};
+use riak_client::riak::{RpbBucketProps, RpbGetBucketReq, RpbGetBucketResp, RpbPair, RpbSetBucketReq};
+use riak_client::riak_kv::{RpbContent, RpbPutReq};
 use riak_client::riak_services::{RiakBucketServer, RiakBucketService, RpbSetBucketResp};
 use riak_client::server::Failure;
 use riak_client::{MessageCode, Riak};
@@ -25,7 +26,7 @@ async fn with_keys(node: Node) -> Node {
     let client = Riak::connect(node.addr()).await.unwrap();
     for key in KEYS {
         let location = riak_client::Location::new("users", key);
-        client.objects().store_blindly(&location, riak_client::riak_kv::RpbContent::new(key)).await.unwrap();
+        client.objects().store_blindly(&location, RpbContent::new(key)).await.unwrap();
     }
     node
 }
@@ -339,4 +340,53 @@ async fn open_ranges_include_terms_of_512_bits() {
         riak(&node, &["put", "hashes", key, "x", "--index", &term]).text();
         assert_eq!(riak(&node, &["ls", "hashes", "--index", range, "--range"]).text(), format!("{key}\n"));
     }
+}
+
+/// Stores 100 objects in `accounts/users`, with their number as key and as `n_int`. Every tenth has two values.
+fn with_siblings(node: Node) -> Node {
+    for number in 0..100 {
+        let index = RpbPair { value: Some(number.to_string().into()), ..RpbPair::new("n_int") };
+        for value in &["one", "other"][..if number % 10 == 0 { 2 } else { 1 }] {
+            let content = RpbContent { indexes: vec![index.clone()], ..RpbContent::new(*value) };
+            let put = RpbPutReq::new("users", content).with_type("accounts").with_key(format!("{number:02}"));
+            node.store().put(&put).unwrap();
+        }
+    }
+    node
+}
+
+fn keys_with_siblings(node: &Node, args: &[&str]) -> Vec<String> {
+    let listed = riak(node, &[&["ls", "-t", "accounts", "users", "--siblings"], args].concat());
+    let mut keys: Vec<String> = listed.text().lines().map(str::to_owned).collect();
+    keys.sort();
+    keys
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn only_keys_with_siblings_are_listed() {
+    let all = ["00", "10", "20", "30", "40", "50", "60", "70", "80", "90"];
+    assert_eq!(keys_with_siblings(&without_indexes(with_siblings(node().await)), &["--scan"]), all);
+    let node = with_siblings(node().await);
+    assert_eq!(keys_with_siblings(&node, &[]), all);
+    assert_eq!(keys_with_siblings(&node, &["--index", "n_int=15..30"]), ["20", "30"]);
+
+    // Neither resolved siblings, nor a deleted object, nor one value beside a tombstone are listed.
+    riak(&node, &["put", "-t", "accounts", "users", "00", "both", "--force", "--keep-indexes"]).text();
+    riak(&node, &["delete", "-t", "accounts", "users", "10"]).text();
+    let tombstone = RpbContent { deleted: Some(true), ..RpbContent::new("") };
+    node.store().put(&RpbPutReq::new("users", tombstone).with_type("accounts").with_key("01")).unwrap();
+    assert!(riak(&node, &["get", "-t", "accounts", "users", "01", "--json"]).text().contains(r#""deleted":true"#));
+    assert_eq!(keys_with_siblings(&node, &[]), all[2..]);
+    riak(&node, &["ls", "--siblings"]).assert_fails(2, "BUCKET");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_object_that_cannot_be_read_is_not_taken_for_one_without_siblings() {
+    let node = with_siblings(node().await);
+    let args = ["ls", "-t", "accounts", "users", "--siblings", "--index", "n_int=10"];
+    // More failures than the client retries.
+    node.fail_next(MessageCode::RpbGetReq, "overload", 5);
+    assert_eq!(riak(&node, &args).text(), "10\n");
+    node.fail_next(MessageCode::RpbGetReq, "Permission denied", usize::MAX);
+    riak(&node, &args).assert_fails(1, "accounts/users/10");
 }

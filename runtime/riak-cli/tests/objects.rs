@@ -43,7 +43,7 @@ async fn a_put_keeps_indexes_and_metadata() {
     let put = |args: &[&str]| assert_eq!(riak(&node, &[&["put", "users", "ada"], args].concat()).text(), "");
     put(&[r#"{"age":37}"#, "--index", "age_int=37", "--index", "email_bin=a@b.c", "--index", "email_bin=d@e.f"]);
     // Riak ignores the case of index names.
-    put(&["38", "--index", "Age_INT=38"]);
+    put(&["38", "--index", "Age_INT=38", "--keep-indexes"]);
     let content = || async {
         let riak = Riak::connect(node.addr()).await.unwrap();
         riak.kv().get(RpbGetReq::new("users", "ada")).await.unwrap().content.remove(0)
@@ -54,10 +54,34 @@ async fn a_put_keeps_indexes_and_metadata() {
         found.indexes.iter().map(|pair| format!("{}={}", pair.key, pair.value.as_ref().unwrap())).collect();
     terms.sort();
     assert_eq!(terms, ["age_int=38", "email_bin=a@b.c", "email_bin=d@e.f"]);
-    put(&["a,b", "--index", "email_bin=", "--content-type", "text/csv"]);
+    put(&["a,b", "--keep-indexes", "--index", "email_bin=", "--content-type", "text/csv"]);
     let found = content().await;
     assert_eq!((found.indexes.len(), found.content_type), (1, Some("text/csv".into())));
     riak(&node, &["put", "users", "ada", "x", "--index", "age=38"]).assert_fails(2, "age_int");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_new_value_needs_a_decision_about_each_index() {
+    let node = node().await;
+    let put = |args: &[&str]| riak(&node, &[&["put", "users", "ada"], args].concat());
+    let stored = || {
+        let object: Value = riak(&node, &["get", "users", "ada", "--json"]).text().parse().unwrap();
+        (object["values"][0]["value"].clone(), object["values"][0]["indexes"].clone())
+    };
+    put(&["37", "--index", "age_int=37", "--index", "tag_bin=a", "--index", "tag_bin=b"]).text();
+    let before = stored();
+    put(&["38"]).assert_fails(2, "the terms of age_int, tag_bin would still be those of the old value");
+    put(&["38", "--index", "age_int=38"]).assert_fails(2, "the terms of tag_bin would");
+    put(&["38", "--keep-indexes", "--drop-indexes"]).assert_fails(2, "cannot be used with");
+    put(&["37"]).text();
+    assert_eq!(stored(), before);
+
+    put(&["38", "--index", "age_int=38", "--index", "tag_bin="]).text();
+    assert_eq!(stored(), (json!("38"), json!([["age_int", "38"]])));
+    put(&["39", "--drop-indexes", "--index", "tag_bin=c"]).text();
+    assert_eq!(stored(), (json!("39"), json!([["tag_bin", "c"]])));
+    put(&["39", "--drop-indexes"]).text();
+    assert_eq!(stored(), (json!("39"), Value::Null));
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -105,6 +129,7 @@ async fn a_value_that_contradicts_the_content_type_is_refused() {
         put(value, &["--content-type", content_type]).text();
         // The value is unchanged now.
         put(value, &["--index", "age_int=38"]).text();
+        riak(&node, &["delete", "b", "k"]).text();
     }
 }
 
@@ -142,7 +167,7 @@ async fn only_an_import_adds_a_line_break_to_terms_and_metadata() {
     let sibling = json!({"value": "old", "content_type": "a\nb", "indexes": [["name_bin", "a\r\nb"]], "metadata": [["m", "a\nb"]]});
     let line = json!({"bucket": "b", "key": "k", "values": [sibling]});
     riak_with_input(&node, &["import"], line.to_string().as_bytes()).text();
-    put(&[]).text();
+    put(&["--keep-indexes"]).text();
     put(&["--index", "name_bin=a\r\nb"]).text();
     let stored: Value = riak(&node, &["get", "b", "k", "--json"]).text().parse().unwrap();
     for member in ["content_type", "indexes", "metadata"] {
@@ -156,7 +181,7 @@ async fn the_encoding_stays_as_long_as_the_value_is_unchanged() {
     let client = Riak::connect(node.addr()).await.unwrap();
     // Returns the labels of the stored value, and the messages of the command.
     let put = async |value: &[u8], args: &[&str]| {
-        let outcome = riak_with_input(&node, &[&["put", "gz", "b"], args].concat(), value);
+        let outcome = riak_with_input(&node, &[&["put", "gz", "b", "--keep-indexes"], args].concat(), value);
         outcome.text();
         let found = client.kv().get(RpbGetReq::new("gz", "b")).await.unwrap().content.remove(0);
         let labels = [found.content_type, found.content_encoding, found.charset];
@@ -190,7 +215,18 @@ async fn siblings_are_shown_and_replaced() {
         shown["values"].as_array().unwrap().iter().map(|value| value["value"].as_str().unwrap()).collect();
     values.sort_unstable();
     assert_eq!(values, ["one", "other"]);
-    assert_eq!(riak(&node, &["put", "-t", "accounts", "users", "ada", "both"]).text(), "");
+    let put = |args: &[&str]| riak(&node, &[&["put", "-t", "accounts", "users", "ada"], args].concat());
+    // The value of the newest sibling would destroy the other one, too.
+    for value in ["both", "other"] {
+        put(&[value])
+            .assert_fails(2, "has 2 siblings, values that were written at the same time, which this put would");
+    }
+    assert_eq!(
+        riak(&node, &["get", "-t", "accounts", "users", "ada", "--json"]).text().parse::<Value>().unwrap(),
+        shown
+    );
+    put(&["both", "--force", "--vclock", &shown["vclock"].to_string()]).assert_fails(2, "cannot be used with");
+    assert_eq!(put(&["both", "--force"]).text(), "");
     assert_eq!(riak(&node, &["get", "-t", "accounts", "users", "ada"]).text(), "both");
 }
 

@@ -214,6 +214,7 @@ async fn a_map_whose_reader_expects_each_field() {
     struct Bare {
         name: String,
         city: String,
+        #[riak(last_write_wins)]
         age: u32,
         visits: Counter,
         active: bool,
@@ -222,6 +223,7 @@ async fn a_map_whose_reader_expects_each_field() {
     #[derive(Default, RiakMap)]
     struct Optional {
         city: Option<String>,
+        #[riak(last_write_wins)]
         age: Option<u32>,
         visits: Option<Counter>,
     }

@@ -55,14 +55,18 @@ struct Item {
     /// How many were ever added, minus those that were removed.
     added: Counter,
     /// How many of them are in orders that were deleted from [`Cart::orders`].
+    #[riak(last_write_wins)]
     ordered: i64,
+    #[riak(last_write_wins)]
     cents: u64,
 }
 
 #[derive(Default, RiakMap)]
 struct Ordered {
     /// The value of [`Item::added`] when the order was made.
+    #[riak(last_write_wins)]
     added: i64,
+    #[riak(last_write_wins)]
     cents: u64,
 }
 

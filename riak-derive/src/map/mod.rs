@@ -59,8 +59,12 @@ pub(crate) fn derive(input: &DeriveInput) -> TokenStream {
         };
         let ty = member.ty;
         let method = Ident::new(if member.is_optional { "optional" } else { "value" }, Span::call_site());
-        if !member.is_optional && !depends_on_parameter(ty, &input.generics) {
-            checks.extend(default_check(ty, &input.generics, &client));
+        let assertions = assertions(member, &input.generics, &client);
+        if depends_on_parameter(ty, &input.generics) {
+            // A `const` item cannot name a parameter. This block is evaluated for each instance of the struct.
+            changes.push(quote!(const { #assertions }));
+        } else {
+            checks.extend(with_static(quote!(const _: () = { #assertions };), &input.generics));
         }
         reads.push(quote!(#ident: #client::data_type::MapFields::#method::<#ty>(fields, #field)?));
         let value = if member.is_optional { quote!(self.#ident.as_ref()) } else { quote!(&self.#ident) };
@@ -114,6 +118,8 @@ struct Member<'i> {
     /// The type of the value, without `Option`.
     ty: &'i Type,
     is_optional: bool,
+    /// Whether the user accepts that concurrent changes of the member's integers overwrite each other.
+    last_write_wins: bool,
 }
 
 /// Reads the members, and records an error for each member that a map cannot contain.
@@ -138,15 +144,23 @@ fn members<'i>(input: &'i DeriveInput, errors: &mut Errors) -> Vec<Member<'i>> {
         if let Some(renamed) = renamed.filter(|_| is_skipped) {
             errors.add(renamed, "a member with `skip` has no name in the map: remove one of the two");
         }
-        if attributes.flag("stored", errors) && is_skipped {
-            let text = "a member with `skip` is not stored: remove one of the two";
-            errors.add(&attributes.get("stored"), text);
+        let last_write_wins = attributes.flag("last_write_wins", errors);
+        for (name, is_set) in [("stored", attributes.flag("stored", errors)), ("last_write_wins", last_write_wins)] {
+            if is_set && is_skipped {
+                errors.add(&attributes.get(name), "a member with `skip` is not stored: remove one of the two");
+            }
         }
         let renamed = renamed.and_then(|entry| errors.handle(entry.string("rename = \"lastVisit\"")));
         let name = renamed.as_ref().map_or_else(|| ident.unraw().to_string(), syn::LitStr::value);
         let inner = option_argument(&field.ty).filter(|_| !is_skipped);
         let ty = inner.unwrap_or(&field.ty);
-        let member = Member { ident, field: (!is_skipped).then(|| name.clone()), ty, is_optional: inner.is_some() };
+        let member = Member {
+            ident,
+            field: (!is_skipped).then(|| name.clone()),
+            ty,
+            is_optional: inner.is_some(),
+            last_write_wins,
+        };
         if !is_skipped {
             if let Some(other) = names.insert(name, ident) {
                 let text = format!("`{other}` already has this name in the map: rename one of the two");
@@ -194,17 +208,30 @@ fn option_argument(ty: &Type) -> Option<&Type> {
     }
 }
 
-/// Emits a check that a field that a map lacks can be read as the default of the member's type.
-fn default_check(ty: &Type, generics: &Generics, client: &TokenStream) -> TokenStream {
-    let name = quote!(#ty).to_string().replace(' ', "");
-    let error = format!(
-        "a map may lack this field, and `{name}` has no default for it: write `Option<{name}>`, or set `DEFAULT_IS_NOTHING` in a hand-written impl"
-    );
+/// Emits the statements that check the constants of a member's type at compile time.
+fn assertions(member: &Member<'_>, generics: &Generics, client: &TokenStream) -> TokenStream {
+    let Member { ident, ty, .. } = member;
     // Use the span of the user's type, so that the compiler reports the error there.
     let span = ty.span().resolved_at(Span::call_site());
-    let ty = with_static(quote!(#ty), generics);
-    // The text is not the format string, because a type may contain braces, as in `Code<{ 1 + 1 }>`.
-    quote_spanned!(span=> const _: () = ::core::assert!(<#ty as #client::typed::MapValue>::DEFAULT_IS_NOTHING, "{}", #error);)
+    let map_value = quote_spanned!(span=> <#ty as #client::typed::MapValue>);
+    let mut assertions = TokenStream::new();
+    // The errors are not format strings, because a type may contain braces, as in `Code<{ 1 + 1 }>`.
+    if !member.is_optional && !depends_on_parameter(ty, generics) {
+        let name = quote!(#ty).to_string().replace(' ', "");
+        let error = format!(
+            "a map may lack this field, and `{name}` has no default for it: write `Option<{name}>`, or set `DEFAULT_IS_NOTHING` in a hand-written impl"
+        );
+        assertions.extend(quote_spanned!(span=> ::core::assert!(#map_value::DEFAULT_IS_NOTHING, "{}", #error);));
+    }
+    if !member.last_write_wins {
+        let error = format!(
+            "`{ident}` stores integers in registers, where one of two concurrent changes, such as `+= 1`, is lost: write \
+             `#[riak(last_write_wins)]` before it if the last write may win. To count, use a `Counter` with a new field \
+             name, because stored maps have a register with this name"
+        );
+        assertions.extend(quote_spanned!(span=> ::core::assert!(!#map_value::HAS_INTEGER_REGISTERS, "{}", #error);));
+    }
+    assertions
 }
 
 /// Returns the bounds of a generic struct, for the members whose types depend on a parameter.

@@ -59,6 +59,7 @@ macro_rules! declarations {
 
             #[derive(Clone, Debug, Default, PartialEq, RiakMap)]
             struct Totals<$lifetime> {
+                #[riak(last_write_wins)]
                 $name: $path::Count,
                 #[riak(skip)]
                 label: &$lifetime str,

@@ -214,6 +214,7 @@ mod strict {
         struct Cart<T> {
             items: BTreeMap<Id, Counter>,
             codes: BTreeSet<Code>,
+            #[riak(last_write_wins)]
             note: Option<T>,
         }
 

@@ -270,6 +270,7 @@ fn a_raw_lifetime_is_the_same_as_its_plain_form() {
 fn a_map_may_contain_itself_with_the_plain_form_of_its_raw_lifetime() {
     #[derive(Debug, Default, PartialEq, riak_client::RiakMap)]
     struct Folder<'r#a, T> {
+        #[riak(last_write_wins)]
         value: T,
         children: std::collections::BTreeMap<String, Folder<'a, T>>,
         #[riak(skip)]

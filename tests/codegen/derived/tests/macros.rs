@@ -63,6 +63,7 @@ macro_rules! map {
         #[derive(Default, RiakMap)]
         struct $name {
             bytes: Vec<$byte>,
+            #[riak(last_write_wins)]
             floor: $floor,
         }
     };

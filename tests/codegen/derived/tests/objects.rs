@@ -209,6 +209,7 @@ mod deprecated_items {
         #[deprecated]
         name: String,
         #[deprecated]
+        #[riak(last_write_wins)]
         age: Option<u32>,
     }
 

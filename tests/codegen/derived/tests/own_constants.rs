@@ -103,6 +103,7 @@ macro_rules! declare_and_test {
         #[derive(Clone, Debug, Default, PartialEq, RiakMap)]
         #[riak(bucket_type = "carts")]
         struct Cart {
+            #[riak(last_write_wins)]
             owner: Id,
             codes: BTreeSet<Code>,
         }
@@ -137,8 +138,8 @@ macro_rules! with_names_of_constants {
     ($add:ident: $($ty:ty),*) => {$(
         $add! {
             $ty: NAME BEHIND BUCKET BUCKET_TYPE CODE CONTENT_TYPE DECLARATION DECLARED_VALUES DEFAULT_IS_NOTHING
-            DESCRIPTION FIELD FIELDS FLAGS KIND LEAST MARKS MEMBERS MERGE NUMBERS OPERATION ORDER SEVERAL
-            ONEOF_0_TAGS TABLE TYPE
+            DESCRIPTION FIELD FIELDS FLAGS HAS_INTEGER_REGISTERS KIND LEAST MARKS MEMBERS MERGE NUMBERS OPERATION
+            ORDER SEVERAL ONEOF_0_TAGS TABLE TYPE
         }
     )*};
 }

@@ -94,6 +94,7 @@ fn a_macro_may_begin_a_where_clause_with_such_a_type() {
             where
                 $code: Send,
             {
+                #[riak(last_write_wins)]
                 code: $code,
             }
 

@@ -35,6 +35,7 @@ pub struct Address {
     #[serde(default = "ground", with = "floors")]
     //~^ ERROR: this lint expectation is unfulfilled
     //~| ERROR: this lint expectation is unfulfilled
+    #[riak(last_write_wins)]
     pub floor: i32,
 }
 
@@ -66,6 +67,7 @@ pub struct Profile {
     pub session: u64,
     #[serde(rename = "lastVisit")]
     #[riak(rename = "lastVisit")]
+    #[riak(last_write_wins)]
     pub last_visit: u64,
     #[serde(rename = "type", default)]
     pub r#type: String,

@@ -50,6 +50,7 @@ struct Profile {
     previous: Option<Address>,
     //~^ ERROR: `Address` cannot be a field of a Riak map
     //~| E0277
+    //~| E0277
 }
 
 struct Text;

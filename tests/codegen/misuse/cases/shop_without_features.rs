@@ -33,6 +33,7 @@ struct Cart {
     owner: Option<Uuid>,
     //~^ ERROR: `Uuid` cannot be a field of a Riak map
     //~| E0277
+    //~| E0277
     items: BTreeMap<Uuid, Counter>,
     //~^ ERROR: `BTreeMap<Uuid, riak_client::Counter>` cannot be a field of a Riak map
     //~| E0277

@@ -10,8 +10,6 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 /// A counter in a map. Concurrent increments are all applied.
 ///
-/// A plain number, such as a `u32`, is stored as a register, where the last write wins.
-///
 /// ```
 /// use riak_client::Counter;
 ///

@@ -17,7 +17,7 @@ use crate::data_type::MapFields;
 use crate::riak_dt::map_field::MapFieldType;
 use crate::riak_dt::map_update::FlagOp;
 use crate::riak_dt::{CounterOp, MapEntry, MapUpdate, SetOp};
-use crate::typed::{ValueFault, unparsable};
+use crate::typed::{TermKind, ValueFault, unparsable};
 
 /// A type that a field of a map can have.
 ///
@@ -42,6 +42,10 @@ pub trait MapValue: Sized {
 
     /// Whether a field that a map lacks may read as the type's `Default`: see [`RiakTerm::DEFAULT_IS_NOTHING`].
     const DEFAULT_IS_NOTHING: bool = false;
+
+    /// Whether the type stores integers in registers, where one of two concurrent increments is lost. A member of such a
+    /// type needs `#[riak(last_write_wins)]`. False for a derived struct, because its derive has checked its members.
+    const HAS_INTEGER_REGISTERS: bool = false;
 
     /// Reads a stored field.
     ///
@@ -74,6 +78,7 @@ impl MapValue for Counter {
 impl<T: RiakTerm> MapValue for T {
     const TYPE: MapFieldType = T::FIELD;
     const DEFAULT_IS_NOTHING: bool = T::DEFAULT_IS_NOTHING;
+    const HAS_INTEGER_REGISTERS: bool = matches!(T::KIND, TermKind::Integer);
 
     fn read(stored: &MapEntry) -> Result<Self, ValueFault> {
         match T::FIELD {
@@ -181,6 +186,7 @@ macro_rules! maps {
         impl<$($generics)*> MapValue for $map {
             const TYPE: MapFieldType = MapFieldType::Map;
             const DEFAULT_IS_NOTHING: bool = true;
+            const HAS_INTEGER_REGISTERS: bool = V::HAS_INTEGER_REGISTERS;
 
             fn read(stored: &MapEntry) -> Result<Self, ValueFault> {
                 let (entries, others): (Vec<_>, Vec<_>) =

@@ -45,6 +45,7 @@ async fn two_copies_of_a_counter_add_up_unless_they_are_registers() {
     #[derive(Default, RiakMap)]
     struct Cart {
         added: Counter,
+        #[riak(last_write_wins)]
         registers: BTreeMap<u32, i64>,
         counters: BTreeMap<u32, Counter>,
     }

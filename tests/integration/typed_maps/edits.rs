@@ -101,6 +101,7 @@ async fn edits_keep_the_fields_and_forms_of_other_clients() {
     #[derive(Default, RiakMap)]
     struct Numbers {
         #[riak(rename = "theCount")]
+        #[riak(last_write_wins)]
         count: u32,
         odd: std::collections::HashSet<i64>,
         names: BTreeMap<u8, String>,

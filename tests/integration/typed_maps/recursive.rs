@@ -13,6 +13,7 @@ use crate::{another_client, block_on, connect};
 
 #[derive(Clone, Debug, Default, PartialEq, RiakMap)]
 struct Folder<T> {
+    #[riak(last_write_wins)]
     note: T,
     children: BTreeMap<String, Folder<T>>,
 }
@@ -44,6 +45,7 @@ async fn concurrent_edits_of_a_tree_are_merged() {
 async fn keys_and_hashers_may_be_parameters() {
     #[derive(Clone, Default, RiakMap)]
     struct Tree<A, B, S> {
+        #[riak(last_write_wins)]
         size: u32,
         groups: Option<std::collections::BTreeMap<A, HashMap<B, Self, S>>>,
     }
@@ -61,6 +63,7 @@ async fn a_member_may_name_the_lifetime_of_the_struct() {
         #[riak(skip)]
         source: &'a str,
         /// The type declares a lifetime of its own.
+        #[riak(last_write_wins)]
         length: <for<'x> fn(&'x str) as Measure>::Output,
         parts: BTreeMap<String, Section<'a>>,
     }
@@ -139,6 +142,7 @@ async fn a_member_that_only_names_the_type_keeps_its_bound() {
 async fn another_type_named_hash_map_keeps_its_bound() {
     #[derive(Clone, Debug, Default, PartialEq, RiakMap)]
     struct Page<T> {
+        #[riak(last_write_wins)]
         title: T,
         links: other::HashMap<u8, Self>,
     }
@@ -153,6 +157,7 @@ async fn another_type_named_hash_map_keeps_its_bound() {
 async fn a_hash_map_in_the_users_module_collections_keeps_its_bound() {
     #[derive(Clone, Debug, Default, PartialEq, RiakMap)]
     struct Page<T> {
+        #[riak(last_write_wins)]
         title: T,
         links: self::collections::HashMap<u8, Self>,
         backlinks: collections::HashMap<u8, Self>,

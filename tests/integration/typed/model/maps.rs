@@ -31,6 +31,7 @@ struct Cart {
 
 #[derive(Clone, Debug, Default, PartialEq, RiakMap)]
 struct Line {
+    #[riak(last_write_wins)]
     cents: u32,
     count: Counter,
 }

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use crate::echo::in_process::InProcess;
 use crate::echo::{self, *};
+use crate::reserved_addr::ReservedAddr;
 use riak_runtime::client::{
     self, CallError, CallExt, Connection, ConnectionConfig, ConnectionError, Node, NotSent, Pool, PoolConfig, Responses,
 };
@@ -193,9 +194,8 @@ async fn calls_can_be_made_with_encoded_bodies() {
 
 #[tokio::test]
 async fn a_failed_connect_names_the_address() {
-    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let address = listener.local_addr().unwrap();
-    drop(listener);
+    let down = ReservedAddr::new().unwrap();
+    let address = down.addr();
     let error = Connection::connect(address).await.unwrap_err();
     let ConnectionError::Unreachable(unreachable) = &error else { panic!("{error:?}") };
     assert_eq!(unreachable.address, address);

@@ -12,6 +12,10 @@ mod faulty_server;
 mod load;
 #[cfg(feature = "server")]
 mod raw;
+#[cfg(feature = "server")]
+#[allow(unreachable_pub, reason = "the type is public in riak-testkit")]
+#[path = "../../tests/src/reserved_addr.rs"]
+mod reserved_addr;
 #[cfg(any(feature = "tls-no-provider", all(feature = "server", feature = "tracing")))]
 mod subscriber;
 

@@ -11,6 +11,7 @@ use std::time::Duration;
 
 use crate::echo::in_process::InProcess;
 use crate::echo::*;
+use crate::reserved_addr::ReservedAddr;
 use crate::subscriber::record;
 use metrics::{
     Counter, CounterFn, Gauge, Histogram, HistogramFn, Key, KeyName, Metadata, Recorder, SharedString, Unit,
@@ -74,7 +75,8 @@ async fn a_span_records_operation_node_and_outcome() {
 /// In a log without spans, a failed attempt whose retry succeeded appears only as an event.
 #[tokio::test]
 async fn a_failed_attempt_is_an_event_that_quotes_no_request() {
-    let closed_address = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap().local_addr().unwrap();
+    let down = ReservedAddr::new().unwrap();
+    let closed_address = down.addr();
     let (cluster, _) = cluster().await;
     let config = ClusterConfig::new().retry(RetryConfig::new().max_attempts(1));
     let unreachable = Cluster::new([closed_address.into()], Arc::new(TcpConnector::default()), config);
@@ -255,7 +257,8 @@ async fn metrics_count_attempts_by_their_outcome() {
 /// A request that never reaches a node does not count as traffic.
 #[tokio::test]
 async fn unsent_requests_do_not_count_as_bytes_sent() {
-    let closed_address = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap().local_addr().unwrap();
+    let down = ReservedAddr::new().unwrap();
+    let closed_address = down.addr();
     let cluster = Cluster::new([closed_address.into()], Arc::new(TcpConnector::default()), ClusterConfig::new());
     let sums = MetricSums::default();
     let guard = metrics::set_default_local_recorder(&sums);

@@ -13,11 +13,13 @@ use riak_runtime::client::{CallExt, Cluster, Node};
 use riak_runtime::server::{
     ErrorReply, Failure, Replies, Server, ServerConfig, ServerHandle, StreamHandler, in_process, streaming, unary,
 };
-use tokio::net::{TcpListener, TcpSocket};
+use tokio::net::TcpListener;
 use tokio::sync::mpsc::Sender;
 use tokio::sync::watch;
 use tokio::task::{JoinHandle, JoinSet};
 use tokio::time::{Instant, sleep};
+
+use crate::reserved_addr::ReservedAddr;
 
 /// Listens at an address, once an earlier server has released it.
 async fn bind(address: SocketAddr) -> TcpListener {
@@ -67,11 +69,8 @@ fn serve_numbers(listener: TcpListener) -> (ServerHandle, JoinHandle<()>) {
 /// Starts a server late, and restarts it with this outage, while each caller makes one call after another. The first
 /// caller reads streams. `client` returns the client of a caller.
 async fn restart_while_calling(caller_count: u32, outage: Duration, mut client: impl FnMut(SocketAddr) -> Cluster) {
-    // Reserves the port without listening.
-    let socket = TcpSocket::new_v4().unwrap();
-    socket.set_reuseaddr(cfg!(unix)).unwrap();
-    socket.bind(([127, 0, 0, 1], 0).into()).unwrap();
-    let address = socket.local_addr().unwrap();
+    let reserved = ReservedAddr::new().unwrap();
+    let address = reserved.addr();
     // The callers that have got a response since the last start.
     let successful_callers = watch::Sender::new(BTreeSet::new());
     let mut callers = JoinSet::new();
@@ -98,7 +97,7 @@ async fn restart_while_calling(caller_count: u32, outage: Duration, mut client: 
         }
     };
     sleep(outage).await;
-    let mut server = serve_numbers(socket.listen(1024).unwrap());
+    let mut server = serve_numbers(bind(address).await);
     for _ in 0..4 {
         wait_for_all_callers().await;
         server.0.shut_down();

@@ -12,7 +12,7 @@ use riak_client::riak_services::{RpbPingReq, RpbPingResp};
 use riak_client::{CallError, CallOptions, ClientConfig, NotSent, Quorums, Riak, ServerErrorKind};
 use riak_runtime::client::{Discover, DiscoverError, Discovering, Dns};
 use riak_runtime::server::{Server, Service, unary};
-use riak_testkit::{Network, Node};
+use riak_testkit::{Network, Node, ReservedAddr};
 
 use crate::in_memory::start_in_memory;
 use crate::index_pages::put;
@@ -170,7 +170,8 @@ async fn streams_dropped_half_way_leave_the_pool_intact() {
 /// cover. A client that used only these addresses would lose all nodes.
 #[tokio::test]
 async fn unreachable_nodes_are_not_added() {
-    let unused_address = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap().local_addr().unwrap();
+    let down = ReservedAddr::new().unwrap();
+    let unused_address = down.addr();
     let node = Node::builder().with_service(reporting(&[unused_address; 2])).start().await.unwrap();
     let config = ClientConfig::new([NodeAddress::from(node.addr())]);
     let riak = Riak::connect(&config).await.unwrap();

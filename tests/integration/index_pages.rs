@@ -8,7 +8,7 @@ use riak_client::riak_kv::rpb_index_req::IndexQueryType;
 use riak_client::riak_kv::{RpbContent, RpbIndexReq, RpbIndexResp, RpbPutReq};
 use riak_runtime::Blob;
 use riak_runtime::server::{Service, unary};
-use riak_testkit::Node;
+use riak_testkit::{Node, ReservedAddr};
 
 use crate::in_memory::start_in_memory;
 use crate::{connect, start_and_connect};
@@ -162,7 +162,8 @@ async fn pages_follow_one_another_to_the_end() {
 
 #[tokio::test]
 async fn an_error_between_pages_loses_no_page() {
-    let (node, riak) = start_and_connect(Node::builder()).await;
+    let reserved = ReservedAddr::new().unwrap();
+    let (node, riak) = start_and_connect(Node::builder().bind(reserved.addr())).await;
     let (address, store) = (node.addr(), node.store().clone());
     riak.bulk().put_many((0..30).map(put)).all().await;
     let all = RpbIndexReq {

@@ -14,7 +14,7 @@ use riak_client::{Message, MessageCode, Riak};
 use riak_runtime::operation::ErrorFrame;
 use riak_runtime::server::{ErrorReply, Failure, Outbox, ServerConfig, Service};
 use riak_runtime::{Blob, Frame};
-use riak_testkit::{Node, Store};
+use riak_testkit::{Node, ReservedAddr, Store};
 use tokio::net::TcpStream;
 
 use crate::replay::peer::Peer;
@@ -98,7 +98,8 @@ async fn client_ids_belong_to_their_connection() {
 #[tokio::test]
 async fn nodes_on_one_store_look_like_a_cluster() {
     let store = Store::new();
-    let one = Node::builder().store(store.clone()).node_name("one@x").start().await.unwrap();
+    let reserved = ReservedAddr::new().unwrap();
+    let one = Node::builder().bind(reserved.addr()).store(store.clone()).node_name("one@x").start().await.unwrap();
     let two = Node::builder().store(store.clone()).node_name("two@x").start().await.unwrap();
     let riak = Riak::connect(one.addr()).await.unwrap();
     riak.kv().put(&put("k", "v")).await.unwrap();
@@ -116,7 +117,8 @@ async fn nodes_on_one_store_look_like_a_cluster() {
 async fn shutting_down_or_dropping_a_node_closes_all_its_connections() {
     // The grace period is the time in which a client may close its side.
     let config = ServerConfig::new().grace(Duration::from_millis(100));
-    let node = Node::builder().server_config(config).start().await.unwrap();
+    let reserved = ReservedAddr::new().unwrap();
+    let node = Node::builder().bind(reserved.addr()).server_config(config).start().await.unwrap();
     let addr = node.addr();
     let idle = Connection::connect(addr).await.unwrap();
     assert!(Riak::over(idle).server().ping().await.is_ok());
@@ -136,7 +138,8 @@ async fn shutting_down_or_dropping_a_node_closes_all_its_connections() {
 
 #[tokio::test]
 async fn a_dropped_node_can_be_replaced_at_once() {
-    let mut node = Node::start().await.unwrap();
+    let reserved = ReservedAddr::new().unwrap();
+    let mut node = Node::builder().bind(reserved.addr()).start().await.unwrap();
     node.store().put(&put("k", "v")).unwrap();
     let riak = Riak::connect(node.addr()).await.unwrap();
     for _ in 0..20 {
@@ -148,6 +151,28 @@ async fn a_dropped_node_can_be_replaced_at_once() {
     }
     let error = Node::builder().bind(node.addr()).start().await.unwrap_err();
     assert_eq!(error.kind(), std::io::ErrorKind::AddrInUse);
+}
+
+/// Linux chooses among 7,000 ports for such listeners, so without a reservation, about 14 of them would get one of these.
+#[cfg(target_os = "linux")]
+#[tokio::test]
+async fn no_listener_gets_a_reserved_port_or_that_of_a_stopped_node() {
+    let (node, cluster) = (Node::start().await.unwrap(), Node::builder().nodes(3).start().await.unwrap());
+    let reserved = ReservedAddr::new().unwrap();
+    let error = TcpStream::connect(reserved.addr()).await.unwrap_err();
+    assert_eq!(error.kind(), std::io::ErrorKind::ConnectionRefused);
+    let mut addresses = vec![reserved.addr()];
+    for node in cluster.iter().chain([&node]) {
+        node.stop();
+        addresses.push(node.addr());
+    }
+    for _ in 0..20_000 {
+        // Lets the tasks of the stopped nodes end.
+        tokio::task::yield_now().await;
+        let chosen = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+        assert!(!addresses.contains(&chosen), "{chosen}");
+    }
+    node.restart().await.unwrap();
 }
 
 #[tokio::test]

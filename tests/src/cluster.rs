@@ -172,20 +172,21 @@ impl<S: Service> ClusterBuilder<S> {
         let (mut listeners, mut peers) = (Vec::new(), Vec::new());
         // An existing store has a fixed number of nodes.
         for number in 0..store.nodes() {
-            let listener = transport.listen(nth_addr(bind, number)?).await?;
+            let (listener, reserved_addr) = transport.listen_and_reserve(nth_addr(bind, number)?).await?;
             let addr = match advertised {
                 Some(first) => nth_addr(first, number)?,
                 None => listener.local_addr()?,
             };
             peers.push(Peer { name: nth_name(&name, number + 1), addr });
-            listeners.push(listener);
+            listeners.push((listener, reserved_addr));
         }
         let peers: Arc<[Peer]> = peers.into();
-        let launch = |(number, listener)| {
+        let launch = |(number, (listener, reserved_addr))| {
             let node_info = NodeInfo { version: version.clone(), nodes: Arc::clone(&peers), number };
             Node::launch(
                 transport.clone(),
                 listener,
+                reserved_addr,
                 store.of_node(number),
                 node_info,
                 server.clone(),

@@ -150,6 +150,7 @@ mod parts;
 mod proxy;
 mod quorum;
 mod refusal;
+mod reserved_addr;
 mod ring;
 mod running_server;
 #[cfg(any(feature = "tls", feature = "tls-ring"))]
@@ -170,6 +171,7 @@ pub use network::Network;
 pub use node::{NoService, Node, NodeBuilder};
 pub use proxy::{Faults, Proxy};
 pub use refusal::{IndexFault, Refusal};
+pub use reserved_addr::ReservedAddr;
 #[cfg(any(feature = "tls", feature = "tls-ring"))]
 pub use secured::{SecuredNode, Security};
 pub use store::{Store, StoredObject};

@@ -21,6 +21,7 @@ use crate::conditional::ConditionalPutMode;
 use crate::crdt::CrdtKind;
 use crate::failures::{FailingService, Failures};
 use crate::network::Network;
+use crate::reserved_addr::ReservedAddr;
 use crate::running_server::RunningServer;
 use crate::services::{NodeInfo, Peer, connection};
 use crate::socket::{Listener, Transport};
@@ -35,6 +36,7 @@ const MAX_FRAME_LEN: usize = 128 * 1024 * 1024;
 /// It ends with the tokio runtime that it was started in, and every `#[tokio::test]` has its own runtime. It runs until
 /// it is [stopped](Node::stop), [shut down](Node::shutdown), or dropped, which closes its connections like a crash.
 /// Another node can then replace it, with the same address ([`NodeBuilder::bind`]) and data ([`NodeBuilder::store`]).
+/// A [`ReservedAddr`] keeps other tests from getting that address in between.
 ///
 /// ```
 /// use std::time::Duration;
@@ -62,6 +64,7 @@ const MAX_FRAME_LEN: usize = 128 * 1024 * 1024;
 pub struct Node {
     transport: Transport,
     addr: SocketAddr,
+    _reserved_addr: Option<ReservedAddr>,
     store: Store,
     failures: Failures,
     launcher: Launcher,
@@ -251,7 +254,7 @@ impl Node {
     }
 
     /// Stops the node like a crash: its connections are closed, and its port refuses new ones. Its data stays in its
-    /// [`Store`].
+    /// [`Store`]. A loopback port that the system has chosen stays [reserved](ReservedAddr) until the node is dropped.
     pub fn stop(&self) {
         self.store.set_health(Health::Stopped);
         drop(self.running().take());
@@ -311,6 +314,7 @@ impl Node {
     pub(crate) fn launch<S: Service>(
         transport: Transport,
         listener: Listener,
+        reserved_addr: Option<ReservedAddr>,
         store: Store,
         node_info: NodeInfo,
         config: ServerConfig,
@@ -330,7 +334,7 @@ impl Node {
         let running = Mutex::new(Some((launcher.0)(listener)));
         // The node that used this store before may have been stopped.
         store.set_health(Health::Up);
-        Ok(Self { transport, addr, store, failures, launcher, running })
+        Ok(Self { transport, addr, _reserved_addr: reserved_addr, store, failures, launcher, running })
     }
 }
 
@@ -615,11 +619,11 @@ impl<S: Service> NodeBuilder<S> {
             crate::data_file::attach(&store, path).await?;
         }
         // Listens only after the data is loaded, so that the first client that connects gets responses.
-        let listener = self.transport.listen(self.bind).await?;
+        let (listener, reserved_addr) = self.transport.listen_and_reserve(self.bind).await?;
         let addr = self.advertised.map_or_else(|| listener.local_addr(), Ok)?;
         let nodes = [Peer { name: self.name, addr }].into();
         let node_info = NodeInfo { version: self.version, nodes, number: 0 };
-        Node::launch(self.transport, listener, store, node_info, self.server, Arc::new(self.service))
+        Node::launch(self.transport, listener, reserved_addr, store, node_info, self.server, Arc::new(self.service))
     }
 }
 

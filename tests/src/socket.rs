@@ -9,6 +9,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::time::sleep;
 
 use crate::network::{MemoryListener, Network};
+use crate::reserved_addr::ReservedAddr;
 
 /// How often, and at which intervals, a node tries to get its port.
 const BIND_ATTEMPTS: u32 = 20;
@@ -25,6 +26,15 @@ pub(crate) enum Transport {
 }
 
 impl Transport {
+    /// Listens on the address of a new node. If the system chooses a loopback port, also reserves that port, so that no other
+    /// test gets it while the node is stopped. A [`Network`] never chooses a port twice.
+    pub(crate) async fn listen_and_reserve(&self, addr: SocketAddr) -> io::Result<(Listener, Option<ReservedAddr>)> {
+        let needs_reservation = matches!(self, Self::Tcp) && addr.port() == 0 && addr.ip().is_loopback();
+        let reserved = needs_reservation.then(|| ReservedAddr::with_ip(addr.ip())).transpose()?;
+        let listener = self.listen(reserved.as_ref().map_or(addr, ReservedAddr::addr)).await?;
+        Ok((listener, reserved))
+    }
+
     /// Listens on an address. Retries for a moment, because a node that was just dropped may not have closed its socket
     /// yet.
     pub(crate) async fn listen(&self, addr: SocketAddr) -> io::Result<Listener> {

@@ -6,7 +6,7 @@ use std::net::{SocketAddr, TcpListener};
 use std::process::{Command, Stdio};
 use std::{fs, thread};
 
-use riak_testkit::{SecuredNode, Security};
+use riak_testkit::{ReservedAddr, SecuredNode, Security};
 
 use crate::{PROGRAM, command, node, riak, riak_with_input, run};
 
@@ -16,10 +16,8 @@ async fn a_ping_checks_each_node() {
     let pinged = riak(&node, &["ping"]);
     let text = pinged.text();
     assert!(text.starts_with(&node.addr().to_string()) && text.ends_with(" ms\n"), "{text}");
-    // No process listens on the port of a stopped node.
-    let stopped = crate::node().await;
-    let address = stopped.addr();
-    stopped.shutdown().await;
+    let down = ReservedAddr::new().unwrap();
+    let address = down.addr();
     let url = format!("riak://{},{address}", node.addr());
     let pinged = riak(&node, &["ping", "--url", &url]);
     assert_eq!((pinged.code, String::from_utf8_lossy(&pinged.stdout).lines().count()), (4, 1), "{}", pinged.stderr);

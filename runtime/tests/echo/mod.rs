@@ -290,8 +290,14 @@ impl Drop for HandlerGuard {
 
 /// Serves a service on a socket of its own until the runtime ends.
 pub async fn serve(config: ServerConfig, service: impl Service) -> (SocketAddr, ServerHandle, JoinHandle<()>) {
-    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let address = listener.local_addr().unwrap();
+    let reserved = crate::reserved_addr::ReservedAddr::new().unwrap();
+    let address = reserved.addr();
+    let listener = TcpListener::bind(address).await.unwrap();
+    // Keeps the address until the test's runtime ends, because tests connect to it after a shutdown.
+    tokio::spawn(async move {
+        std::future::pending::<()>().await;
+        drop(reserved);
+    });
     let server = Server::new(config);
     let handle = server.handle();
     // Boxed, so that tokio's code for tasks is compiled once, not for each service.

@@ -52,9 +52,9 @@ async fn listen(address: SocketAddr) -> TcpListener {
 #[tokio::test]
 async fn the_client_follows_a_server_that_was_restarted() {
     let target = watch::Sender::new(20.0);
-    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let address = listener.local_addr().unwrap();
-    let server = generated_code::serve(listener, &target);
+    let reserved = riak_testkit::ReservedAddr::new().unwrap();
+    let address = reserved.addr();
+    let server = generated_code::serve(listen(address).await, &target);
 
     let (sender, mut targets) = mpsc::channel(16);
     let following = generated_code::follow_address(address, sender);

@@ -9,7 +9,8 @@ use riak_runtime::client::{
     BreakerConfig, BreakerState, CallError, CallOptions, Cluster, ClusterConfig, Connecting, ConnectionConfig,
     ConnectionError, Connector, Node, NotSent, Pool, PoolConfig, RetryConfig, ServerError, TcpConnector,
 };
-use tokio::net::{TcpListener, TcpSocket};
+use riak_testkit::ReservedAddr;
+use tokio::net::TcpListener;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
 
@@ -103,13 +104,12 @@ async fn connects_to_the_only_node_are_limited_for_any_number_of_callers() {
 /// for the node.
 #[tokio::test]
 async fn connecting_waits_for_a_node_that_starts_in_time() {
-    let socket = TcpSocket::new_v4().unwrap();
-    socket.bind("127.0.0.1:0".parse().unwrap()).unwrap();
-    let url = format!("riak://{}?timeout=30s", socket.local_addr().unwrap());
+    let reserved = ReservedAddr::new().unwrap();
+    let url = format!("riak://{}?timeout=30s", reserved.addr());
     let connecting = tokio::spawn(async move { Riak::connect(url).await });
     sleep(ms(500)).await;
     let [server] = Server::start();
-    server.listen(socket.listen(16).unwrap());
+    server.listen(TcpListener::bind(reserved.addr()).await.unwrap());
     connecting.await.unwrap().unwrap().kv().get(get()).await.unwrap();
 }
 

@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 
 use riak_client::riak_kv::{RpbContent, RpbGetReq, RpbListKeysReq, RpbPutReq};
 use riak_client::{DataType, Location, Riak, Update};
-use riak_testkit::Node;
+use riak_testkit::{Node, ReservedAddr};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 
@@ -198,10 +198,8 @@ async fn requests_without_a_response_are_printed_with_the_side_that_closed() {
 
 #[tokio::test]
 async fn a_node_that_cannot_be_reached_is_reported() {
-    // Nothing listens on the port of a client. A dropped listener still accepts connections while a process that another
-    // test is starting has a copy of it.
-    let socket = TcpStream::connect(start_echo_server().await).await.unwrap();
-    let mut inspect = ServerProcess::start_inspect(socket.local_addr().unwrap(), &[]);
+    let down = ReservedAddr::new().unwrap();
+    let mut inspect = ServerProcess::start_inspect(down.addr(), &[]);
     let mut client = TcpStream::connect(inspect.addr).await.unwrap();
     assert_eq!(client.read(&mut [0]).await.unwrap_or(0), 0);
     inspect.read_until(&["the node cannot be reached"]);

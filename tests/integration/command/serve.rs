@@ -7,7 +7,8 @@ use std::time::{Duration, Instant};
 use riak_client::riak::RpbGetBucketTypeReq;
 use riak_client::riak_kv::{RpbContent, RpbGetReq, RpbPutReq};
 use riak_client::{Location, Riak, ServerErrorKind};
-use tokio::net::{TcpSocket, TcpStream};
+use riak_testkit::ReservedAddr;
+use tokio::net::TcpStream;
 
 use super::{PROGRAM, ServerProcess, outcome};
 use crate::put;
@@ -135,11 +136,8 @@ async fn a_node_that_reads_its_data_accepts_no_connections() {
     let file = tempfile::NamedTempFile::new().unwrap().into_temp_path();
     let data = file.to_str().unwrap();
     let _first = ServerProcess::start_node(&["--data", data]);
-    // Keeps other tests from getting the port. On Linux, the node can bind it nevertheless.
-    let reserved = TcpSocket::new_v4().unwrap();
-    reserved.set_reuseaddr(true).unwrap();
-    reserved.bind(([127, 0, 0, 1], 0).into()).unwrap();
-    let free = reserved.local_addr().unwrap();
+    let reserved = ReservedAddr::new().unwrap();
+    let free = reserved.addr();
     for latency in ["0ms", "1ms"] {
         let args = ["--data", data, "--latency", latency, "--port", &free.port().to_string()];
         let mut waiting = Command::new(PROGRAM).args(args).stderr(Stdio::null()).spawn().unwrap();

@@ -9,6 +9,7 @@ use riak_runtime::RiakMessage;
 use riak_runtime::client::{CallError, CallExt, Cluster};
 use riak_runtime::server::{Server, ServerHandle, unary};
 use riak_runtime::tls::{TlsConfig, TlsError};
+use riak_testkit::ReservedAddr;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::{JoinHandle, JoinSet};
 use tokio::time::{Instant, sleep};
@@ -47,10 +48,6 @@ impl Files {
     }
 }
 
-async fn free_address() -> SocketAddr {
-    TcpListener::bind("127.0.0.1:0").await.unwrap().local_addr().unwrap()
-}
-
 /// Serves additions at an address, once an earlier server has released it.
 async fn serve(server: Server, address: SocketAddr) -> (ServerHandle, JoinHandle<()>) {
     let listener = loop {
@@ -82,7 +79,8 @@ fn assert_tls_error(error: &CallError, is_expected: impl Fn(&TlsError) -> bool) 
 async fn no_call_fails_while_the_server_restarts() {
     let authority = Authority::new();
     let files = Files::write("restarted-service", &authority.sign(for_localhost));
-    let address = free_address().await;
+    let reserved = ReservedAddr::new().unwrap();
+    let address = reserved.addr();
     let cluster = connect(address, &TlsConfig::new().ca_pem(authority.pem()));
     let mut callers = JoinSet::new();
     for _ in 0..8 {
@@ -108,7 +106,8 @@ async fn no_call_fails_while_the_server_restarts() {
 #[tokio::test]
 async fn clients_refuse_servers_that_they_do_not_trust() {
     let (authority, other) = (Authority::new(), Authority::new());
-    let address = free_address().await;
+    let reserved = ReservedAddr::new().unwrap();
+    let address = reserved.addr();
     serve(Files::write("service", &authority.sign(for_localhost)).server(), address).await;
     let error = add(&connect(address, &TlsConfig::new().ca_pem(other.pem()))).await.unwrap_err();
     assert_tls_error(&error, |error| *error == TlsError::UnknownIssuer);
@@ -122,7 +121,8 @@ async fn a_server_can_require_certificates_of_its_clients() {
     let files = Files::write("mutual-service", &authority.sign(for_localhost));
     let ca = Path::new(env!("CARGO_TARGET_TMPDIR")).join("mutual-ca.pem");
     fs::write(&ca, authority.pem()).unwrap();
-    let address = free_address().await;
+    let reserved = ReservedAddr::new().unwrap();
+    let address = reserved.addr();
     serve(Server::default().mutual_tls(&files.0, &files.1, &ca).unwrap(), address).await;
 
     let tls = TlsConfig::new().ca_file(&ca);
@@ -141,7 +141,8 @@ async fn a_server_refuses_a_client_certificate_of_version_1() {
     // The client's certificate is self-signed, so the server trusts its issuer.
     let ca = Path::new(env!("CARGO_TARGET_TMPDIR")).join("version-1-ca.pem");
     fs::write(&ca, authority.pem() + VERSION_1).unwrap();
-    let address = free_address().await;
+    let reserved = ReservedAddr::new().unwrap();
+    let address = reserved.addr();
     serve(Server::default().mutual_tls(&files.0, &files.1, &ca).unwrap(), address).await;
 
     let tls = TlsConfig::new().ca_pem(authority.pem());
@@ -154,7 +155,8 @@ async fn a_server_refuses_a_client_certificate_of_version_1() {
 async fn a_renewed_certificate_is_used_for_the_next_connection() {
     let (old, new) = (Authority::new(), Authority::new());
     let files = Files::write("renewed-service", &old.sign(for_localhost));
-    let address = free_address().await;
+    let reserved = ReservedAddr::new().unwrap();
+    let address = reserved.addr();
     serve(files.server(), address).await;
     let trusts_new = TlsConfig::new().ca_pem(new.pem());
     assert_eq!(add(&connect(address, &TlsConfig::new().ca_pem(old.pem()))).await.unwrap(), 3);
@@ -178,7 +180,8 @@ async fn a_server_without_a_usable_certificate_does_not_start() {
 #[tokio::test]
 async fn a_client_without_tls_is_told_so() {
     let authority = Authority::new();
-    let address = free_address().await;
+    let reserved = ReservedAddr::new().unwrap();
+    let address = reserved.addr();
     serve(Files::write("plainly-called-service", &authority.sign(for_localhost)).server(), address).await;
     let error = add(&Cluster::lazy(address).unwrap()).await.unwrap_err().to_string();
     assert!(error.contains("TLS from the first byte: use TLS, as with Cluster::lazy_tls"), "{error}");

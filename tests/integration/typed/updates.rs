@@ -33,7 +33,8 @@ fn number_of_updates() -> u32 {
 async fn no_update_is_lost_where_siblings_are_kept() {
     let mode = ConditionalPutMode::ApiOnly { gap: Duration::from_micros(200) };
     let node = Node::builder().bucket_type("siblings", &RpbBucketProps::default());
-    let node = node.conditional_put_mode(mode).start().await.unwrap();
+    let reserved = riak_testkit::ReservedAddr::new().unwrap();
+    let node = node.conditional_put_mode(mode).bind(reserved.addr()).start().await.unwrap();
     let (address, store) = (node.addr(), node.store().clone());
     let proxy = Proxy::start(address, 1).await.unwrap();
     proxy.set_faults(Faults::new().cut(5000).stall(2000).delay(5000));

@@ -48,11 +48,11 @@ async fn send_http_request(node: &Node) -> io::Result<[u8; 4]> {
 /// time: no call ever gets the response to another call. Dropping the last clone closes the connections;
 /// [`Riak::close`] waits for calls in flight.
 ///
-/// ```no_run
+/// ```
 /// use riak_client::riak_kv::RpbGetReq;
 /// use riak_client::{Riak, ServerErrorKind};
 ///
-/// # async fn example() -> Result<(), Box<dyn std::error::Error>> {
+/// # riak_rustdoc::run(async |_| { use riak_rustdoc::Riak;
 /// let riak = Riak::connect("127.0.0.1:8087").await?;
 /// let request = RpbGetReq::new("users", "alice").with_type("accounts");
 /// match riak.kv().get(&request).await {
@@ -61,8 +61,7 @@ async fn send_http_request(node: &Node) -> io::Result<[u8; 4]> {
 ///     Err(error) => return Err(error.into()),
 /// }
 /// riak.close().await;
-/// # Ok(())
-/// # }
+/// # Ok(()) });
 /// ```
 #[derive(Clone)]
 pub struct Riak<C = Cluster> {

@@ -43,17 +43,16 @@ const MIN_TIME_LIMIT: Duration = Duration::from_secs(12);
 /// addresses such as `127.0.0.1`, Riak's default, unless the client already calls a node at a loopback address: on
 /// another machine, they would lead to another server.
 ///
-/// ```no_run
+/// ```
 /// use std::sync::Arc;
 /// use std::time::Duration;
 /// use riak_client::Riak;
 /// use riak_client::config::Membership;
 ///
-/// # async fn example() -> Result<(), Box<dyn std::error::Error>> {
+/// # riak_rustdoc::run(async |_| { use riak_rustdoc::Riak;
 /// let riak = Riak::connect("riak-1.example.com").await?;
 /// riak.carrier().keep_discovering(Arc::new(Membership), Duration::from_secs(60));
-/// # Ok(())
-/// # }
+/// # Ok(()) });
 /// ```
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Membership;

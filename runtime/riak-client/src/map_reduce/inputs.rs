@@ -89,17 +89,17 @@ impl Inputs {
 
     /// Selects the objects of a query, with its bucket, bucket type and range.
     ///
-    /// ```no_run
+    /// ```
     /// # use std::time::SystemTime;
-    /// # use riak_client::{Inputs, MapReduceError, Riak, RiakObject};
+    /// # use riak_client::{Inputs, RiakObject};
     /// # #[derive(serde::Serialize, serde::Deserialize, RiakObject)]
     /// # #[riak(bucket = "orders")]
     /// # struct Order { #[riak(key)] id: u64, #[riak(index)] placed: SystemTime }
-    /// # async fn example(riak: Riak, from: SystemTime, to: SystemTime) -> Result<(), MapReduceError> {
+    /// # riak_rustdoc::run(async |riak| {
+    /// # let (from, to) = (SystemTime::UNIX_EPOCH, SystemTime::now());
     /// let placed = Inputs::query(riak.typed::<Order>().by_placed(from..=to));
     /// let count: Vec<u64> = riak.map_reduce_over(placed).reduce_count_inputs().all().await?;
-    /// # Ok(())
-    /// # }
+    /// # Ok(()) });
     /// ```
     ///
     /// Each object is an input once, as [`index`](Self::index) describes. Only Riak's index decides, as for

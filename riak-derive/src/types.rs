@@ -364,6 +364,16 @@ pub(crate) fn has_fractions(ty: &syn::Type) -> bool {
         || last_segment(ungroup(ty)).is_some_and(|last| arguments(last).into_iter().any(has_fractions))
 }
 
+/// Reports whether a type is a tuple, or a container of tuples.
+pub(crate) fn has_tuple(ty: &syn::Type) -> bool {
+    let is_container = |name: &syn::Ident| {
+        ["Option", "Vec", "BTreeSet", "HashSet", "Latest", "MergeSet"].iter().any(|container| name == container)
+    };
+    matches!(ungroup(ty), syn::Type::Tuple(_))
+        || last_segment(ungroup(ty))
+            .is_some_and(|last| is_container(&last.ident) && arguments(last).into_iter().any(has_tuple))
+}
+
 fn is_byte(ty: &syn::Type) -> bool {
     is_named(ty, "u8")
 }

@@ -139,7 +139,7 @@ async fn the_next_page_of_another_customer_is_the_first_page() {
     for id in 0..9 {
         let customer = ["ada", "carl", "zoe"][id as usize % 3].to_owned();
         orders
-            .save(&Order { id, newest: format!("{customer}/{:020}", u64::MAX - u64::from(id)), customer })
+            .replace(&Order { id, newest: format!("{customer}/{:020}", u64::MAX - u64::from(id)), customer })
             .await
             .unwrap();
     }

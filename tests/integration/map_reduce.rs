@@ -267,7 +267,7 @@ async fn a_result_that_is_not_utf_8_is_explained() {
     }
 
     let riak = connect_to_people().await;
-    riak.typed::<Packed>().save(&Packed { name: "ada".into(), age: 36 }).await.unwrap();
+    riak.typed::<Packed>().replace(&Packed { name: "ada".into(), age: 36 }).await.unwrap();
     let picture = RpbContent { content_type: Some("image/png".into()), ..RpbContent::new([0x89, b'P']) };
     riak.objects().store_blindly(&Location::new("pictures", "ada"), picture).await.unwrap();
     riak.objects().store_blindly(&Location::new("bytes", [0xff]), RpbContent::new("x")).await.unwrap();

@@ -202,7 +202,7 @@ async fn set_price(
     Path(name): Path<String>,
     Json(Price { cents }): Json<Price>,
 ) -> Result<(), Failure> {
-    riak.typed::<Product>().save(&Product { name, cents }).await?;
+    riak.typed::<Product>().replace(&Product { name, cents }).await?;
     Ok(())
 }
 
@@ -254,7 +254,7 @@ async fn order(
     let cart = cart.get().await?.unwrap_or_default();
     let order = cart.orders.get(&number).ok_or(Failure(StatusCode::NOT_FOUND))?;
     let order = Order { id: format!("{customer}-{number}"), customer, lines: cart.lines(number, order) };
-    riak.typed::<Order>().save(&order).await?;
+    riak.typed::<Order>().replace(&order).await?;
     Ok(Json(order))
 }
 

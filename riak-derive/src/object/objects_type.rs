@@ -20,8 +20,10 @@ use quote::{quote, quote_spanned};
 use syn::ext::IdentExt;
 use syn::{Generics, parse_quote};
 
+use super::computed_index::ComputedIndex;
 use super::{Member, Object, objects_name, unused_name};
 use crate::names::with_span;
+use crate::types::has_tuple;
 
 /// The parts from which the code of `UserObjects` is put together.
 pub(super) struct ObjectsType<'o> {
@@ -34,6 +36,55 @@ pub(super) struct ObjectsType<'o> {
     transport: Ident,
     /// The generics of `UserObjects`: `<C = Cluster>`, or `<T, C = Cluster>`.
     generics: Generics,
+}
+
+/// An index for which a query method is emitted.
+struct Query {
+    /// The name has the span of the attribute, so that editors jump from a call to the attribute.
+    method: Ident,
+    index_name: String,
+    /// The type that has the terms of one object.
+    ty: TokenStream,
+    /// Where the compiler reports if that type cannot be indexed.
+    span: Span,
+    argument: Argument,
+}
+
+/// What the argument of a query method selects.
+#[derive(Clone, Copy)]
+pub(super) enum Argument {
+    /// Whole terms.
+    Terms,
+    /// The first parts of a tuple.
+    Parts,
+    /// The only part of a tuple, such as `Reverse(updated_at)`.
+    OnlyPart,
+}
+
+impl Argument {
+    pub(super) fn for_type(ty: &TokenStream) -> Self {
+        if syn::parse2(ty.clone()).is_ok_and(|ty| has_tuple(&ty)) { Self::Parts } else { Self::Terms }
+    }
+}
+
+impl Query {
+    fn of_member(member: &Member) -> Option<Self> {
+        let (Member { ty, span, .. }, index) = (member, member.index.as_ref()?);
+        let method = Ident::new(&member.query_method_name()?, index.span.resolved_at(Span::call_site()));
+        Some(Self {
+            method,
+            index_name: index.name.clone(),
+            ty: ty.clone(),
+            span: *span,
+            argument: Argument::for_type(ty),
+        })
+    }
+
+    fn of_computed(index: &ComputedIndex, object: &Object<'_>) -> Self {
+        let (ty, argument) = (index.ty(&object.members, &object.client), index.argument());
+        let method = Ident::new(&index.query_method_name(), index.span);
+        Self { method, index_name: index.name.clone(), ty, span: index.span, argument }
+    }
 }
 
 impl<'o> ObjectsType<'o> {
@@ -100,10 +151,12 @@ impl<'o> ObjectsType<'o> {
         }
     }
 
-    /// Emits the impl with the query methods, or `None` if no member has an index.
+    /// Emits the impl with the query methods, or `None` if the type has no index.
     pub(super) fn queries_impl(&self) -> Option<TokenStream> {
         let Self { object: object @ Object { client, members, .. }, name, transport, generics, .. } = self;
-        let methods: TokenStream = members.iter().filter_map(|member| self.query_method(member)).collect();
+        let computed = object.computed_indexes.iter().map(|index| Query::of_computed(index, object));
+        let queries = members.iter().filter_map(Query::of_member).chain(computed);
+        let methods: TokenStream = queries.map(|query| self.query_method(&query)).collect();
         let (parameters, arguments, _) = generics.split_for_impl();
         // A query reads objects, so it needs the same bounds as the impl of `RiakObject`.
         let mut predicates = object.generics_with_bounds().make_where_clause().clone();
@@ -111,27 +164,35 @@ impl<'o> ObjectsType<'o> {
         (!methods.is_empty()).then(|| quote!(impl #parameters #name #arguments #predicates { #methods }))
     }
 
-    /// Emits a method such as `by_email`, or `None` if the member has no index.
-    fn query_method(&self, member: &Member) -> Option<TokenStream> {
+    /// Emits a method such as `by_email`.
+    fn query_method(&self, Query { method, index_name, ty, span, argument }: &Query) -> TokenStream {
         let Self { object: Object { input, client, .. }, user_type, transport, .. } = self;
-        let (Member { ty, span, .. }, index) = (member, member.index.as_ref()?);
-        // The name has the span of the attribute, so that editors jump from a call to the attribute.
-        let method = Ident::new(&member.query_method_name()?, index.span.resolved_at(Span::call_site()));
         // A type parameter instead of `impl TermRange`, because clippy's `impl_trait_in_params` also applies to derived code.
         let range_type = unused_name(input, 'R');
-        // The rest has the span of the member's type, so that the compiler reports there if that cannot be indexed.
-        let (client, vis, index_name) = (with_span(*span, client), &input.vis, &index.name);
+        let (client, vis) = (with_span(*span, client), &input.vis);
         // The type of one entry of the index: `String` for a `String`, and also for a `Vec<String>`.
         let term = quote_spanned!(*span=> <#ty as #client::typed::Terms>::Term);
-        let doc = format!(" Queries the index `{index_name}` for a term, or for a range of terms.");
-        Some(quote_spanned! {*span=>
-            #[doc = #doc]
-            #vis fn #method<#range_type: #client::typed::TermRange<#term>>(
-                &self,
-                range: #range_type,
-            ) -> #client::typed::IndexQuery<#user_type, #term, #transport> {
-                self.0.index::<#ty>(#index_name, range)
+        let (range, parts) = (quote_spanned!(*span=> range), quote_spanned!(*span=> #client::typed::Parts));
+        let (selector_type, selector, selects) = match argument {
+            Argument::Terms => (quote!(#range_type), range.clone(), "a term, or for a range of terms"),
+            Argument::Parts => (
+                quote!(#parts<#range_type>),
+                quote!(#parts(#range)),
+                "a tuple of its first parts, of which the last can be a range",
+            ),
+            Argument::OnlyPart => {
+                (quote!(#parts<(#range_type,)>), quote!(#parts((#range,))), "a value, or for a range of values")
             }
-        })
+        };
+        let doc = format!(" Queries the index `{index_name}` for {selects}.");
+        quote_spanned! {*span=>
+            #[doc = #doc]
+            #vis fn #method<#range_type>(&self, #range: #range_type) -> #client::typed::IndexQuery<#user_type, #term, #transport>
+            where
+                #selector_type: #client::typed::TermRange<#term>,
+            {
+                self.0.index::<#ty>(#index_name, #selector)
+            }
+        }
     }
 }

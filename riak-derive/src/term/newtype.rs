@@ -85,6 +85,7 @@ impl<'i> Newtype<'i> {
         quote! {
             const KIND: #client::typed::TermKind = #member_impl::KIND;
             const DEFAULT_IS_NOTHING: bool = #member_impl::DEFAULT_IS_NOTHING;
+            const SHAPE: #client::typed::TermShape = #member_impl::SHAPE;
             #(#order_functions)*
             #conversions
         }

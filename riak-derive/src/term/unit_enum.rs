@@ -24,6 +24,7 @@ pub(super) fn impl_items(data: &DataEnum, rule: RenameRule, client: &TokenStream
     let reason = format!("the stored text is none of {term_list}");
     quote! {
         const DEFAULT_IS_NOTHING: bool = true;
+        const SHAPE: #client::typed::TermShape = #client::typed::TermShape::Variant;
 
         #order_function
 

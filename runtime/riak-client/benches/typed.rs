@@ -1,12 +1,12 @@
 //! Compares the CPU time of calls with a `#[derive(RiakObject)]` type to that of the same calls written by hand, and
-//! measures what it costs an update to lock its key, to check its bucket, and to keep undeclared fields.
+//! measures what it costs an update to lock its key, to check its bucket, to keep undeclared fields, and to stamp changes.
 //!
 //! `cargo bench -p riak-client --features derive --bench typed` prints the CPU time of the client's thread for each
 //! call, with 64 calls in flight over one connection to a server that sends the same bytes in response to each request.
 //! The variants are measured alternately, so that noise affects all of them equally. The benchmark reads the time from
 //! `/proc`, so it runs only on Linux.
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpListener, TcpStream};
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -17,7 +17,7 @@ use riak_client::frame::{FrameReader, WriteBuffer};
 use riak_client::riak::{RpbBucketProps, RpbGetBucketReq, RpbGetBucketResp, RpbPair};
 use riak_client::riak_kv::{RpbContent, RpbGetReq, RpbGetResp, RpbPutReq};
 use riak_client::typed::{Format, Json, ValueFault};
-use riak_client::{Blob, Coded, Location, Riak, RiakObject, Typed};
+use riak_client::{Blob, Coded, Latest, Location, MergeMap, MergeSet, Riak, RiakObject, Typed};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use tokio::task::JoinSet;
@@ -278,6 +278,79 @@ async fn compare_updates() {
     }
 }
 
+#[derive(PartialEq, Serialize, Deserialize)]
+struct Comment {
+    author: String,
+    text: String,
+}
+
+#[derive(Serialize, Deserialize, RiakObject)]
+#[riak(bucket = "tickets")]
+struct PlainTicket {
+    #[riak(key)]
+    #[serde(skip)]
+    id: usize,
+    #[riak(index)]
+    status: String,
+    tags: BTreeSet<String>,
+    comments: BTreeMap<String, Comment>,
+}
+
+#[derive(Serialize, Deserialize, RiakObject)]
+#[riak(bucket = "tickets")]
+struct Ticket {
+    #[riak(key)]
+    #[serde(skip)]
+    id: usize,
+    #[riak(index, merge)]
+    status: Latest<String>,
+    #[riak(merge)]
+    tags: MergeSet<String>,
+    #[riak(merge)]
+    comments: MergeMap<String, Latest<Comment>>,
+}
+
+/// Returns the JSON of a ticket, with a stamp at each value if `has_stamps`.
+fn stored_ticket(comments: usize, has_stamps: bool) -> String {
+    let stamped =
+        |value: Value| if has_stamps { json!({"$at": 1_799_152_415_123_456_u64, "$value": value}) } else { value };
+    let comment = |number| json!({"author": "ada@example.com", "text": format!("Is the printer {number} plugged in?")});
+    let comments: Value = (0..comments).map(|number| (format!("{number:08}"), stamped(comment(number)))).collect();
+    format!(r#"{{"status":{},"tags":["billing","new"],"comments":{comments}}}"#, stamped("open".into()))
+}
+
+/// Makes the same change in either type of ticket.
+macro_rules! answer {
+    ($Ticket:ty) => {
+        |ticket: &mut $Ticket| {
+            ticket.status.push('!');
+            ticket.tags.remove("new");
+            ticket.comments.insert("new".into(), Comment { author: "bob".into(), text: "Yes".into() }.into());
+        }
+    };
+}
+
+#[expect(clippy::useless_conversion, reason = "only one of the two tickets needs it")]
+async fn compare_tickets() {
+    println!("\n{:<46} {:>12} {:>12} {:>8}", "update of a ticket", "plain", "merging", "ratio");
+    for comments in [3, 100, 1000, 10_000] {
+        let connect = async |has_stamps| {
+            let address =
+                serve(RpbContent::new(stored_ticket(comments, has_stamps)).with_content_type("application/json"));
+            Riak::connect_one(address, ConnectionConfig::new()).await.expect("a server")
+        };
+        let (plain, merging) = (connect(false).await.typed::<PlainTicket>(), connect(true).await.typed::<Ticket>());
+        let count = if comments < 100 { CALLS_IN_FLIGHT as usize } else { 1 };
+        let mut times = [Vec::new(), Vec::new()];
+        for _ in 0..ROUNDS {
+            times[0].push(update_round(&plain, count, answer!(PlainTicket)).await);
+            times[1].push(update_round(&merging, count, answer!(Ticket)).await);
+        }
+        let (name, [plain, merging]) = (format!("{comments} comments"), times.map(median));
+        println!("{name:<46} {plain:>9} ns {merging:>9} ns {:>8.3}", ratio(merging, plain));
+    }
+}
+
 fn median(mut times: Vec<u64>) -> u64 {
     times.sort_unstable();
     times[times.len() / 2]
@@ -327,4 +400,5 @@ fn main() {
         ratio(requests_of_last_round, (CALLS_IN_FLIGHT * CALLS_PER_TASK).into())
     );
     runtime.block_on(compare_updates());
+    runtime.block_on(compare_tickets());
 }

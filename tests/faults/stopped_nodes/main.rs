@@ -72,7 +72,7 @@ struct Log {
     name: String,
     #[riak(index, merge = max)]
     owner: u32,
-    #[riak(merge = union)]
+    #[riak(merge = grow_only)]
     entries: BTreeSet<String>,
 }
 

@@ -59,7 +59,7 @@ pub(crate) async fn change(data: &Data<'_>, affected: &Affected) {
             1 => assert!(matches!(logs.create(&Log::new(number, &[])).await, Err(ObjectError::Exists(_)))),
             2 => drop(logs.update(&*key, add).await.unwrap()),
             3 => drop(logs.update_or_create(&Log::new(number, &[]), add).await.unwrap()),
-            _ => logs.save(&Log::new(number, &["during"])).await.unwrap(),
+            _ => drop(logs.try_update(&*key, |log| Ok::<_, ObjectError>(add(log))).await.unwrap()),
         }
         if index % 5 < 2 {
             logs.update(&*key, add).await.unwrap();

@@ -1,5 +1,7 @@
 //! A program's own types as objects.
 
+mod computed_indexes;
+mod documents;
 mod encodings;
 mod flattened_fields;
 mod index_and_meta;
@@ -100,7 +102,7 @@ async fn many_objects_are_read_by_their_keys() {
 #[tokio::test]
 async fn a_task_saves_objects_of_any_type() {
     async fn save<T: RiakObject + Sync>(riak: Riak, object: T) {
-        let saved = tokio::spawn(async move { Typed::new(&riak).save(&object).await });
+        let saved = tokio::spawn(async move { Typed::new(&riak).replace(&object).await });
         saved.await.unwrap().unwrap();
     }
     let riak = connect().await;

@@ -62,7 +62,7 @@ async fn a_write_is_refused_if_its_term_is_more_exact_than_the_stored_member() {
     let events = connect().await.typed::<Event>();
     let exact = Event { id: 1, millis: 5_100 };
     for result in [
-        events.save(&exact).await,
+        events.replace(&exact).await,
         events.create(&exact).await,
         events.save_blindly(&exact).await,
         events.update_or_create(&Event { id: 1, millis: 0 }, |event| event.millis = 5_100).await.map(drop),
@@ -72,6 +72,6 @@ async fn a_write_is_refused_if_its_term_is_more_exact_than_the_stored_member() {
     }
     assert_eq!(events.get(1).await.unwrap(), None);
 
-    events.save(&Event { id: 1, millis: 5_000 }).await.unwrap();
+    events.replace(&Event { id: 1, millis: 5_000 }).await.unwrap();
     assert_eq!(events.by_millis(5_000).await.unwrap(), [Event { id: 1, millis: 5_000 }]);
 }

@@ -269,7 +269,7 @@ async fn a_hand_written_impl_needs_an_order_if_its_terms_sort_differently() {
     check_all(&[2, 7, 10, 11].map(|number| OrderId::<true>("ada".into(), number))).await;
 
     let (things, id) = (connect().await.typed::<Thing<OrderId<false>>>(), |number| OrderId("ada".into(), number));
-    things.save(&Thing { value: id(7), same: id(7) }).await.unwrap();
+    things.replace(&Thing { value: id(7), same: id(7) }).await.unwrap();
     assert_eq!(things.by_key(id(2)..=id(10)).await.unwrap(), []);
 }
 
@@ -458,8 +458,8 @@ async fn an_object_with_several_terms_in_a_range_comes_once() {
     let riak = connect().await;
     let tickets = riak.typed::<Ticket>();
     let both = Ticket { id: 1, priorities: [Priority::Low, Priority::High].into() };
-    tickets.save(&both).await.unwrap();
-    tickets.save(&Ticket { id: 2, priorities: [Priority::Urgent].into() }).await.unwrap();
+    tickets.replace(&both).await.unwrap();
+    tickets.replace(&Ticket { id: 2, priorities: [Priority::Urgent].into() }).await.unwrap();
     let range = || tickets.by_priority(Priority::Low..=Priority::High);
     assert_eq!(range().await.unwrap(), [both]);
     assert_eq!(range().keys().all().await.unwrap(), [1]);
@@ -474,7 +474,7 @@ async fn an_object_with_several_terms_in_a_range_comes_once() {
 async fn an_unknown_term_is_an_error_among_the_results() {
     let riak = connect().await;
     let tickets = riak.typed::<Ticket>();
-    tickets.save(&Ticket { id: 1, priorities: [Priority::High].into() }).await.unwrap();
+    tickets.replace(&Ticket { id: 1, priorities: [Priority::High].into() }).await.unwrap();
     let index = RpbPair { value: Some("Severe".into()), ..RpbPair::new("priority_bin") };
     let foreign = RpbContent { indexes: vec![index], ..RpbContent::new(r#"{"id": 2, "priorities": []}"#) };
     riak.objects().store_blindly(&Location::new("tickets", "2"), foreign).await.unwrap();

@@ -18,7 +18,7 @@ const TASK_COUNT: u32 = 8;
 struct Log {
     #[riak(key)]
     name: String,
-    #[riak(merge = union)]
+    #[riak(merge = grow_only)]
     updates: BTreeSet<u32>,
 }
 
@@ -85,10 +85,10 @@ async fn an_update_that_starts_over_returns_the_result_of_its_last_run() {
     let address = node_address().await;
     let [logs, other] = [(); 2].map(|()| Riak::lazy(address).unwrap().typed::<Log>());
     let log = |updates: &[u32]| Log { name: "all".into(), updates: updates.iter().copied().collect() };
-    logs.save(&log(&[])).await.unwrap();
+    logs.replace(&log(&[])).await.unwrap();
     let add_and_count = |current: &mut Log| {
         if current.updates.is_empty() {
-            block_on(other.save(&log(&[1]))).unwrap();
+            block_on(other.replace(&log(&[1]))).unwrap();
         }
         current.updates.insert(2);
         current.updates.len()

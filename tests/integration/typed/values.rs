@@ -274,7 +274,7 @@ where
     T: RiakObject + PartialEq + std::fmt::Debug,
 {
     let objects = riak.typed::<T>();
-    objects.save(object).await.unwrap();
+    objects.replace(object).await.unwrap();
     assert_eq!(objects.get(object.key()).await.unwrap().as_ref(), Some(object));
     stored_content(riak, "default", T::BUCKET, key).await.content_type.unwrap().to_string()
 }
@@ -287,7 +287,7 @@ async fn values_round_trip_in_each_format() {
     let riak = connect().await;
     let link = RpbLink { bucket: Some("users".into()), ..RpbLink::default() };
     let link = LinkOf([0xff, 0].into(), link, Some("friend".into()));
-    riak.typed::<LinkOf>().save(&link).await.unwrap();
+    riak.typed::<LinkOf>().replace(&link).await.unwrap();
     assert_eq!(riak.typed::<LinkOf>().by_tag("friend").stream().all().await.unwrap(), [link]);
     let map = BTreeMap::from([("a".to_owned(), 1.5), ("b".to_owned(), -0.0)]);
     assert_eq!(round_trip(&riak, &packed(map), "18446744073709551615").await, "application/vnd.msgpack");
@@ -295,7 +295,7 @@ async fn values_round_trip_in_each_format() {
     assert_eq!(round_trip(&riak, &binary, "ab").await, "application/cbor");
 
     // The field is named in these formats, too.
-    riak.typed::<Packed<String>>().save(&packed("text".to_owned())).await.unwrap();
+    riak.typed::<Packed<String>>().replace(&packed("text".to_owned())).await.unwrap();
     let error = riak.typed::<Packed<u32>>().get(u64::MAX).await.unwrap_err().to_string();
     assert!(error.contains("(application/vnd.msgpack): `content`: "), "{error}");
     let other = riak.typed::<Packed<u32>>().in_bucket("binary");
@@ -373,7 +373,7 @@ async fn an_update_that_would_truncate_a_field_changes_nothing() {
 
     let riak = connect().await;
     let at = time::OffsetDateTime::UNIX_EPOCH.to_offset(time::UtcOffset::from_hms(2, 0, 0).unwrap());
-    riak.typed::<Login<time::OffsetDateTime>>().save(&Login { name: "ada".into(), at }).await.unwrap();
+    riak.typed::<Login<time::OffsetDateTime>>().replace(&Login { name: "ada".into(), at }).await.unwrap();
     let before = stored_content(&riak, "siblings", "users", "ada").await;
     let error = riak.typed::<Login<time::PrimitiveDateTime>>().update("ada", |_| ()).await.unwrap_err().to_string();
     assert!(error.contains("`at`: the array or map has more elements than the type"), "{error}");

@@ -41,7 +41,7 @@ async fn add_item(riak: &Riak, item: &str, count: i64) -> Result<(), ObjectError
 
 async fn order_cart(riak: &Riak, customer: &str, cart: u32) -> Result<(), ObjectError> {
     let id = format!("{customer}-{cart}");
-    riak.typed::<Order>().save(&Order { id, customer: customer.into(), cart }).await?;
+    riak.typed::<Order>().replace(&Order { id, customer: customer.into(), cart }).await?;
     let close = |carts: &mut Carts| {
         carts.ordered.insert(cart);
     };

@@ -38,6 +38,8 @@ pub(super) struct IndexRange {
     pub(super) last: Blob,
     /// If Riak does not sort the terms like their values, it is asked for the whole index, and this selects the range.
     filter: Option<ValueFilter>,
+    /// Why the query fails without a request, if it does.
+    refusal: Option<&'static str>,
 }
 
 /// A range of values, in the order of their type.
@@ -55,17 +57,19 @@ impl IndexRange {
     /// Selects a range in the index with this name. Adds `_int` or `_bin` unless the name has one of them.
     pub(super) fn of_terms<I: RiakTerm>(name: &str, range: impl TermRange<I>) -> Self {
         let index = if TermKind::of_index(name.as_bytes()).is_some() { name.into() } else { I::KIND.index(name) };
-        Self::new(index, I::KIND, range)
+        let mut range = Self::new(index, I::KIND, range);
+        if TermKind::of_index(&range.index) != Some(I::KIND) {
+            range.refusal = Some(
+                "the name of the index does not fit the type of its terms: query an `_int` index with whole numbers, and \
+                 a `_bin` index with text or bytes",
+            );
+        }
+        range
     }
 
-    /// Fails if the suffix of the index's name does not fit the type of the terms.
-    pub(super) fn check_name(&self) -> Result<(), CallError> {
-        if TermKind::of_index(&self.index).is_none_or(|kind| kind == self.kind) {
-            return Ok(());
-        }
-        let reason = "the name of the index does not fit the type of its terms: query an `_int` index with whole \
-                      numbers, and a `_bin` index with text or bytes";
-        Err(NotSent::Refused { reason }.into())
+    /// Fails if Riak cannot answer the query.
+    pub(super) fn check(&self) -> Result<(), CallError> {
+        self.refusal.map_or(Ok(()), |reason| Err(NotSent::Refused { reason }.into()))
     }
 
     /// Selects a range of keys. Riak sorts keys as bytes, whatever their type.
@@ -76,18 +80,19 @@ impl IndexRange {
     /// Selects all objects of a bucket.
     pub(super) fn of_bucket(bucket: &Blob) -> Self {
         let (first, last) = (bucket.clone(), bucket.clone());
-        Self { index: BUCKET_INDEX.into(), kind: TermKind::Bytes, first, last, filter: None }
+        Self { index: BUCKET_INDEX.into(), kind: TermKind::Bytes, first, last, filter: None, refusal: None }
     }
 
     fn new<I: RiakTerm>(index: Blob, kind: TermKind, range: impl TermRange<I>) -> Self {
-        let are_bounds = range.are_bounds();
+        let (are_bounds, refusal) = (range.are_bounds(), range.refusal());
         let [first, last] = range.ends();
         // A prefix, for example, is defined by terms and not by values, so the order of the values does not matter.
         let is_of_terms = are_bounds == [false; 2] && I::KIND == kind;
         let order = if is_of_terms || first == last { None } else { kind.order::<I>() };
-        let Some(order) = order else { return Self { index, kind, first, last, filter: None } };
+        let Some(order) = order else { return Self { index, kind, first, last, filter: None, refusal } };
         let bounds = [are_bounds[0].then_some(first), are_bounds[1].then_some(last)];
-        Self { index, kind, first: kind.least(), last: kind.greatest(), filter: Some(ValueFilter::new(order, bounds)) }
+        let filter = Some(ValueFilter::new(order, bounds));
+        Self { index, kind, first: kind.least(), last: kind.greatest(), filter, refusal }
     }
 
     /// Returns the request for the entries. It asks for their terms only if the filter needs them.

@@ -63,8 +63,9 @@ use crate::riak_kv::RpbIndexReq;
 ///   [error](ObjectError::Siblings). Otherwise, it is returned once if the merged object is in the range. A stream has it at
 ///   the place of the first sibling, 20, even if the merged age is 36. A [page](Self::page) has it at the place of the
 ///   merged age.
-/// - **A merge computes a term that no sibling has**, such as a sum. Riak indexes only what is stored, so that term finds
-///   the object only after its next update.
+/// - **The merged object has a term that no sibling has.** Riak indexes only what is stored. For a computed index, the write
+///   that makes the siblings therefore stores the merged object. After a partition, or if your own merge computes a new
+///   value for an indexed member, the term finds the object only after its next update, or [`Typed::merge_siblings`].
 /// - **Another program writes an object without its terms.** Riak lists the object only after its next update.
 ///
 /// Awaiting a query returns all objects in a `Vec`, or the first error. [`stream`](Self::stream) goes on after an object
@@ -240,7 +241,7 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
     ///
     /// Fails if the query fails.
     pub async fn page_of_results(self, size: u32) -> Result<Page<Result<T, ObjectError>>, ObjectError> {
-        self.range.check_name()?;
+        self.range.check()?;
         if self.range.is_empty() {
             return Ok(Page { objects: Vec::new(), next: None });
         }
@@ -260,7 +261,7 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
     ///
     /// Fails with the reason if Riak alone cannot select the objects of the query.
     pub(crate) fn range_in_riak(&self) -> Result<[Blob; 2], String> {
-        self.range.check_name().map_err(|error| error.to_string())?;
+        self.range.check().map_err(|error| error.to_string())?;
         let index = &self.range.index;
         if self.range.is_narrower_than_request() {
             return Err(format!(
@@ -314,7 +315,7 @@ opaque_debug!(IndexQuery<T, I, C>: range.index);
 
 impl<C: Call + Clone> Bucket<C> {
     /// Sends a request, and returns the entries that are in the range.
-    fn entries<'c>(
+    pub(super) fn entries<'c>(
         &self,
         range: &IndexRange,
         request: RpbIndexReq,
@@ -323,7 +324,7 @@ impl<C: Call + Clone> Bucket<C> {
         C: 'c,
     {
         let (bucket, range) = (self.clone(), range.clone());
-        let entries = match range.check_name() {
+        let entries = match range.check() {
             Ok(()) if range.is_empty() => None,
             checked => Some(checked.map(|()| bucket.riak.index_pages(request).entries())),
         };

@@ -20,9 +20,15 @@ use super::term::{IntoTerm, RiakTerm, TermKind};
     message = "an index with terms of the type `{T}` cannot be queried for a `{Self}`",
     label = "write a `{T}`, or a range of them such as `first..=last`",
     note = "only ranges of primitive integers, dates and times can exclude their end; all other types, such as text or \
-            a derived `RiakTerm`, need `..=`, which includes the end"
+            a derived `RiakTerm`, need `..=`, which includes the end",
+    note = "for an index of tuples, write a tuple of its first parts, in their order and without `Reverse`, such as \
+            `(\"billing\",)` or `(\"billing\", 1..=5)`; the part for an `Option` is `Some(…)` or `None::<String>`"
 )]
 pub trait TermRange<T> {
+    /// Whether the type always selects a single term.
+    #[doc(hidden)]
+    const IS_ONE_TERM: bool = false;
+
     /// Returns the first and the last term, which are equal for a query of a single term.
     fn ends(self) -> [Blob; 2];
 
@@ -30,10 +36,18 @@ pub trait TermRange<T> {
     /// open end, and for both ends of a range that is defined by terms instead of values, such as a
     /// [prefix](starting_with).
     fn are_bounds(&self) -> [bool; 2];
+
+    /// Returns the reason if Riak cannot answer a query of this range.
+    #[doc(hidden)]
+    fn refusal(&self) -> Option<&'static str> {
+        None
+    }
 }
 
 #[diagnostic::do_not_recommend]
 impl<T: RiakTerm> TermRange<T> for T {
+    const IS_ONE_TERM: bool = true;
+
     fn ends(self) -> [Blob; 2] {
         [self.to_term(), self.to_term()]
     }
@@ -45,6 +59,8 @@ impl<T: RiakTerm> TermRange<T> for T {
 
 #[diagnostic::do_not_recommend]
 impl<T: RiakTerm> TermRange<T> for &T {
+    const IS_ONE_TERM: bool = true;
+
     fn ends(self) -> [Blob; 2] {
         [self.to_term(), self.to_term()]
     }
@@ -66,6 +82,8 @@ macro_rules! borrowed {
 
         #[diagnostic::do_not_recommend]
         impl TermRange<$owned> for $borrowed {
+            const IS_ONE_TERM: bool = true;
+
             fn ends(self) -> [Blob; 2] {
                 [self.into(), self.into()]
             }

@@ -100,11 +100,23 @@ impl TermKind {
     }
 }
 
+/// What the terms of a type are, as far as a tuple treats them specially.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum TermShape {
+    /// The names of an enum's variants.
+    Variant,
+    /// Times or dates in ISO 8601.
+    Time,
+    /// Anything else.
+    Other,
+}
+
 /// Compares two values, as [`PartialOrd::partial_cmp`] does.
 pub type Order<T> = fn(&T, &T) -> Option<Ordering>;
 
-/// A type for keys, index terms and user metadata: text, whole numbers, bytes, times, or one of your own. Features add
-/// the types of `uuid`, `chrono`, `jiff`, `time` and `rust_decimal`.
+/// A type for keys, index terms and user metadata: text, whole numbers, bytes, times, [tuples](super::TermPart), or one
+/// of your own. Features add the types of `uuid`, `chrono`, `jiff`, `time` and `rust_decimal`.
 ///
 /// Keys and terms are bytes to Riak. Text is unchanged, numbers are decimal, a `Uuid` is hyphenated and in lower case,
 /// and a time is text in UTC, such as `2026-01-31T12:00:00.000000000Z`. So `12:00+02:00` is read back as `10:00Z`.
@@ -169,6 +181,9 @@ pub trait RiakTerm: Sized + Send + 'static {
     /// Whether a field that a map lacks may be read as the type's `Default`, such as 0 or an empty text. Otherwise, the
     /// field has to be an `Option`, because the default can have another meaning, such as the beginning of 1970.
     const DEFAULT_IS_NOTHING: bool = false;
+
+    #[doc(hidden)]
+    const SHAPE: TermShape = TermShape::Other;
 
     /// Returns the term.
     fn to_term(&self) -> Blob;

@@ -8,7 +8,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use riak_runtime::Blob;
 use riak_runtime::calendar::{NANOS_PER_SECOND, format_time, parse_time};
 
-use super::term::{Order, RiakTerm, TermKind};
+use super::term::{Order, RiakTerm, TermKind, TermShape};
 use super::{TermRange, ValueFault};
 
 /// Returns the text of the day that a time is in: `2026-01-31`.
@@ -180,6 +180,8 @@ macro_rules! terms {
         $(#[$feature])*
         #[diagnostic::do_not_recommend]
         impl $(<$($generics)*>)? RiakTerm for $time $(where $($bound)*)? {
+            const SHAPE: TermShape = TermShape::Time;
+
             fn to_term(&self) -> Blob {
                 $format(self.nanos()).into()
             }

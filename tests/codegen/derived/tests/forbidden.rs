@@ -204,7 +204,7 @@ mod strict {
         struct Offer<T: RiakTerm + Default = Blob> {
             #[riak(key)]
             id: T,
-            #[riak(index, merge = newest)]
+            #[riak(index)]
             plan: Plan,
             #[riak(value)]
             price: Price,

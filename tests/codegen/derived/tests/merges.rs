@@ -17,10 +17,12 @@ impl Merge for Count {
 #[test]
 fn only_a_merge_that_an_attribute_selects_is_called() {
     #[derive(Serialize, Deserialize, RiakObject)]
-    #[riak(bucket = "stations", merge = newest)]
+    #[riak(bucket = "stations")]
+    #[allow(unfulfilled_lint_expectations, reason = "the struct's own merge is not meant to be called")]
     struct Station {
         #[riak(key)]
         id: u64,
+        #[riak(merge = immutable)]
         unselected: Count,
         #[riak(merge)]
         selected: Count,
@@ -84,5 +86,40 @@ mod names_in_types {
 
     impl Merge for Sums {
         fn merge(&mut self, _: Self) {}
+    }
+}
+
+/// Nested structs can be generic, recursive, tuples or empty.
+#[allow(dead_code, non_camel_case_types, reason = "the items exist only to be compiled")]
+mod nested_structs {
+    use riak_client::{Latest, Merge, MergeMap, RiakObject};
+    use serde::{Deserialize, Serialize};
+
+    struct stored_object;
+
+    #[derive(Serialize, Deserialize, Merge)]
+    struct Tree<T> {
+        label: Latest<T>,
+        children: MergeMap<u32, Self>,
+        pair: Pair,
+        #[serde(skip)]
+        cached: u32,
+    }
+
+    #[derive(Serialize, Deserialize, Merge)]
+    struct Pair(#[riak(merge = max)] u32, Empty);
+
+    #[derive(Serialize, Deserialize, Merge)]
+    struct Empty;
+
+    #[derive(Serialize, Deserialize, RiakObject)]
+    #[riak(bucket = "trees", index(sorted = (rank, Reverse(id))), index(lowest = Reverse(rank)))]
+    struct Forest<T: Clone + PartialEq + Serialize> {
+        #[riak(key)]
+        id: u64,
+        #[riak(merge)]
+        rank: Latest<T>,
+        #[riak(merge = keep_plain)]
+        tree: Tree<String>,
     }
 }

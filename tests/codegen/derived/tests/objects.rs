@@ -67,7 +67,7 @@ pub mod exported {
     {
         #[riak(key)]
         id: K,
-        #[riak(merge = union)]
+        #[riak(merge = grow_only)]
         contents: HashMap<String, Vec<C>>,
     }
 

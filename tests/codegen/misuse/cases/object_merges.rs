@@ -1,6 +1,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
-use riak_client::{RiakObject, VClock};
+use riak_client::{Latest, Merge, MergeMap, RiakObject, VClock};
 use serde::{Deserialize, Serialize};
 
 #[derive(Serialize, Deserialize, RiakObject)]
@@ -29,7 +29,7 @@ pub struct Station {
 pub struct CountOf {
     #[riak(key)]
     pub name: String,
-    #[riak(meta, merge = newest)]
+    #[riak(meta, merge = immutable)]
     pub unit: String,
     #[riak(value)]
     pub count: u64,
@@ -46,16 +46,53 @@ pub struct Bike {
 
 #[derive(Serialize, Deserialize, RiakObject)]
 #[riak(bucket = "carts", merge = newest)]
+//~^ ERROR: `colours` has a merge, so remove `merge = newest`, which would let any concurrent write undo a change
 pub struct Cart {
     #[riak(key)]
     pub id: u64,
     #[riak(merge = union)]
-    //~^ ERROR: `u32` has no merge
-    //~| NOTE: the `union` of a map merges its values
-    pub counts: BTreeMap<String, u32>,
-    #[riak(merge = union)]
-    pub colours: BTreeMap<String, BTreeSet<String>>,
+    //~^ ERROR: `union` would restore removed elements, and keep edited ones twice: write `#[riak(merge)]`
+    pub colours: BTreeSet<String>,
+    #[riak(merge = newest)]
+    //~^ ERROR: any concurrent write could undo a change of this member: write `#[riak(merge)]`, and make its type a `Latest<T>`
     pub note: String,
+}
+
+#[derive(Serialize, Deserialize, RiakObject)]
+#[riak(bucket = "posts")]
+pub struct Post {
+    #[riak(key)]
+    pub id: u64,
+    #[riak(merge)]
+    pub tags: BTreeSet<String>,
+    //~^ ERROR: `BTreeSet<String>` has no merge
+    //~| NOTE: to keep all changes, write `MergeSet<T>` for a set
+    #[riak(merge)]
+    pub comments: MergeMap<u64, String>,
+    //~^ ERROR: `String` has no merge
+    //~| NOTE: `Latest<String>` for a value that is replaced as a whole
+    #[riak(merge = grow_only)]
+    pub counts: BTreeMap<String, u32>,
+    //~^ ERROR: `u32` has no merge for `grow_only`
+}
+
+#[derive(Merge)]
+pub struct Address {
+    pub city: Latest<String>,
+    pub street: Option<String>,
+    //~^ ERROR: `Option<String>` has no merge
+}
+
+#[derive(Merge)]
+pub enum Payment {
+    //~^ ERROR: only a struct is merged member by member: put this type into a `Latest`
+    Cash,
+}
+
+/// An update would not stamp a `Latest` that only this function knows.
+pub fn merge_by_hand(newer: &mut Latest<u8>, older: Latest<u8>) {
+    Merge::merge(newer, older);
+    //~^ ERROR: `Latest<u8>` has no merge of its own
 }
 
 fn main() {}

@@ -49,22 +49,6 @@ struct MergeMissing {
 }
 
 #[derive(Serialize, Deserialize, RiakObject)]
-#[riak(bucket = "carts")]
-struct MembersWithoutMerge {
-    #[riak(key)]
-    owner: String,
-    #[riak(merge = union)]
-    //~^ ERROR: `u32` has no union
-    //~| NOTE: to combine the values, write `merge = combine`, with your own `fn combine(newer: &mut u32, older: u32)`
-    //~| NOTE: to keep the value of only one sibling
-    count: u32,
-    #[riak(merge)]
-    //~^ ERROR: `String` has no merge
-    //~| NOTE: or remove this `merge`, and say at each member how it is merged: `#[riak(merge = union)]`, `merge = max`
-    note: String,
-}
-
-#[derive(Serialize, Deserialize, RiakObject)]
 #[riak(bucket = "users")]
 struct User {
     #[riak(key)]

@@ -1,0 +1,119 @@
+//! [`GrowOnly`]: the merge `grow_only`, which unites plain collections.
+//!
+//! A union with a concurrent write would restore a removed element, and keep an edited one twice. So an update may only add.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet, VecDeque, btree_map, hash_map};
+use std::hash::{BuildHasher, Hash};
+
+use super::{MergeMember, Stamping, ValueFault};
+
+/// A collection with `#[riak(merge = grow_only)]`, or a value in such a map.
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` has no merge for `grow_only`",
+    label = "neither a set nor a `Vec`, nor a map whose values are such collections or have a merge",
+    note = "for a value that is replaced as a whole, write `Latest<{Self}>`",
+    note = "for counts, use `#[derive(RiakMap)]`"
+)]
+pub trait GrowOnly: Sized {
+    /// Adds the elements that only an older sibling has.
+    fn unite(&mut self, older: Self);
+
+    /// Does what [`MergeMember::record_changes`] does. Fails if an element of `stored` is missing.
+    fn record_growth(&mut self, stored: Option<&Self>, stamping: Stamping) -> Result<(), ValueFault>;
+}
+
+fn refuse_unless(has_all_elements: bool) -> Result<(), ValueFault> {
+    if has_all_elements {
+        return Ok(());
+    }
+    Err(ValueFault::new(
+        "not stored, since an element was removed or edited, which `merge = grow_only` would undo after a concurrent \
+         write: make the member a `MergeSet<T>` or a `MergeMap<Id, Latest<T>>`, with `#[riak(merge)]`",
+    ))
+}
+
+/// The values of a map can have a merge.
+#[diagnostic::do_not_recommend]
+impl<T: MergeMember> GrowOnly for T {
+    fn unite(&mut self, older: Self) {
+        self.merge_sibling(older);
+    }
+
+    fn record_growth(&mut self, stored: Option<&Self>, stamping: Stamping) -> Result<(), ValueFault> {
+        self.record_changes(stored, stamping)
+    }
+}
+
+macro_rules! sets {
+    ($(impl[$($generics:tt)*] $set:ty;)*) => {$(
+        impl<$($generics)*> GrowOnly for $set {
+            fn unite(&mut self, older: Self) {
+                // `append` would keep the older of two equal elements in some versions of Rust, such as 1.89.
+                self.extend(older);
+            }
+
+            fn record_growth(&mut self, stored: Option<&Self>, _: Stamping) -> Result<(), ValueFault> {
+                // `contains` would miss an edit of an element whose `Ord` compares only an id.
+                refuse_unless(stored.into_iter().flatten().all(|element| self.get(element) == Some(element)))
+            }
+        }
+    )*};
+}
+
+sets! {
+    impl[T: Ord] BTreeSet<T>;
+    impl[T: Eq + Hash, S: BuildHasher] HashSet<T, S>;
+}
+
+macro_rules! maps {
+    ($(impl[$($generics:tt)*] $map:ty, in $module:ident;)*) => {$(
+        impl<$($generics)*> GrowOnly for $map {
+            fn unite(&mut self, older: Self) {
+                for (key, value) in older {
+                    match self.entry(key) {
+                        $module::Entry::Occupied(newer) => newer.into_mut().unite(value),
+                        $module::Entry::Vacant(entry) => _ = entry.insert(value),
+                    }
+                }
+            }
+
+            fn record_growth(&mut self, stored: Option<&Self>, stamping: Stamping) -> Result<(), ValueFault> {
+                refuse_unless(stored.into_iter().flatten().all(|(key, _)| self.contains_key(key)))?;
+                self.iter_mut()
+                    .try_for_each(|(key, value)| value.record_growth(stored.and_then(|map| map.get(key)), stamping))
+            }
+        }
+    )*};
+}
+
+maps! {
+    impl[K: Ord, V: GrowOnly] BTreeMap<K, V>, in btree_map;
+    impl[K: Eq + Hash, V: GrowOnly, S: BuildHasher] HashMap<K, V, S>, in hash_map;
+}
+
+/// The union has each element as often as the sibling that has it more often. Those of the older list are appended.
+impl<T: PartialEq> GrowOnly for Vec<T> {
+    fn unite(&mut self, older: Self) {
+        let are_missing = are_missing(&older, self);
+        self.extend(
+            older.into_iter().zip(are_missing).filter_map(|(element, is_missing)| is_missing.then_some(element)),
+        );
+    }
+
+    fn record_growth(&mut self, stored: Option<&Self>, _: Stamping) -> Result<(), ValueFault> {
+        refuse_unless(stored.is_none_or(|stored| !are_missing(stored, self).contains(&true)))
+    }
+}
+
+/// Reports for each of `elements` whether `list` lacks it. An element of `list` matches only one of them.
+fn are_missing<T: PartialEq>(elements: &[T], list: &[T]) -> Vec<bool> {
+    // Both usually have their common elements in the same order, so each search begins after the previous match.
+    let mut unmatched: VecDeque<_> = list.iter().collect();
+    let is_missing = |element| {
+        let Some(position) = unmatched.iter().position(|candidate| *candidate == element) else { return true };
+        unmatched.rotate_left(position);
+        unmatched.pop_front();
+        false
+    };
+    elements.iter().map(is_missing).collect()
+}

@@ -1,0 +1,219 @@
+//! [`Latest`]: a value of which the last change wins.
+
+use std::cmp::Ordering;
+use std::fmt;
+use std::ops::{Deref, DerefMut};
+
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+use super::plain_form::{Form, Marked};
+use super::stamp::Stamp;
+use super::{MergeMember, Stamping};
+use crate::typed::{Terms, ValueFault};
+
+/// A value of which the last change wins. A concurrent write that has not changed the value cannot undo a change.
+///
+/// Read and change it like a `T`, inside an update. An equal value is no change. The value is replaced as a whole, so put
+/// values that belong together, such as an amount and its currency, into one `Latest`.
+///
+/// ```
+/// use riak_client::{Latest, RiakObject};
+///
+/// #[derive(serde::Serialize, serde::Deserialize, RiakObject)]
+/// #[riak(bucket = "pages", bucket_type = "siblings")]
+/// struct Page {
+///     #[riak(key)]
+///     path: String,
+///     #[riak(merge)]
+///     title: Latest<String>,
+///     #[riak(index, merge)]
+///     editor: Latest<Option<String>>,
+/// }
+///
+/// let mut page = Page { path: "/".into(), title: "Welcome".into(), editor: None.into() };
+/// page.title.push('!');
+/// page.editor.set(Some("ada".into()));
+/// assert_eq!(page.title, "Welcome!");
+/// ```
+///
+/// A change wins over each change that it has seen. Between concurrent changes, the clocks of the writers decide. Of
+/// values that were never changed, such as those of two concurrent calls of `create`, that of the newer sibling wins.
+///
+/// The value is stored as a plain `T` until its first change, and then as `{"$at":1799152415123456,"$value":…}`, with the
+/// microseconds since 1970. To tell these apart, `T` is read without hints about its type. So a write fails if `T` needs
+/// them, as a JSON number of more than 64 bits does, or an `f64` with the feature `arbitrary_precision` of `serde_json`.
+#[derive(Clone, Copy)]
+pub struct Latest<T> {
+    value: T,
+    changed_at: Stamp,
+    /// Whether this is an untouched `Latest::default()`. If two writers add the same entry to a map, and each sets another
+    /// member of it, the defaults of one must not replace the values of the other.
+    is_default: bool,
+}
+
+impl<T> Latest<T> {
+    /// Wraps a value.
+    pub const fn new(value: T) -> Self {
+        Self { value, changed_at: Stamp::NONE, is_default: false }
+    }
+
+    /// Replaces the value.
+    pub fn set(&mut self, value: T) {
+        **self = value;
+    }
+
+    /// Returns the value.
+    pub fn into_inner(self) -> T {
+        self.value
+    }
+}
+
+impl<T: PartialEq + Serialize> MergeMember for Latest<T> {
+    fn merge_sibling(&mut self, older: Self) {
+        let older_wins = match older.changed_at.cmp(&self.changed_at) {
+            Ordering::Equal if self.changed_at.is_none() || self.value == older.value => false,
+            Ordering::Equal => rank(&older.value) > rank(&self.value),
+            by_time => by_time.is_gt(),
+        };
+        if older_wins {
+            *self = older;
+        }
+    }
+
+    fn record_changes(&mut self, stored: Option<&Self>, stamping: Stamping) -> Result<(), ValueFault> {
+        let previous = stored.map_or(Stamp::NONE, |stored| stored.changed_at);
+        let is_changed = stored.map_or(!self.is_default, |stored| !is_same(&self.value, &stored.value));
+        let may_stamp = stamping == Stamping::Always || !previous.is_none();
+        self.changed_at = if is_changed && may_stamp { previous.next() } else { previous };
+        Ok(())
+    }
+}
+
+fn is_same<T: PartialEq + Serialize>(value: &T, stored: &T) -> bool {
+    // A value that contains a NaN is not even equal to itself.
+    #[expect(clippy::eq_op)]
+    let has_nan = || stored != stored && value != value;
+    value == stored || has_nan() && rank(value) == rank(stored)
+}
+
+/// Orders values with the same stamp alike in all programs. The sorted bytes come first, because a `HashMap` writes its
+/// entries in another order each time.
+fn rank(value: &impl Serialize) -> [Vec<u8>; 2] {
+    let json = serde_json::to_vec(value).unwrap_or_default();
+    let mut sorted = json.clone();
+    sorted.sort_unstable();
+    [sorted, json]
+}
+
+/// The stored form of a value that was changed.
+#[derive(Serialize, Deserialize)]
+struct Stamped<T> {
+    #[serde(rename = "$at")]
+    changed_at: Stamp,
+    #[serde(rename = "$value")]
+    value: T,
+}
+
+impl<T> Marked for Stamped<T> {
+    const KEYS: &[&str] = &["$at", "$value"];
+}
+
+impl<T: Serialize> Serialize for Latest<T> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let Self { value, changed_at, .. } = self;
+        if changed_at.is_none() {
+            value.serialize(serializer)
+        } else {
+            Stamped { changed_at: *changed_at, value }.serialize(serializer)
+        }
+    }
+}
+
+impl<'de, T: Deserialize<'de>> Deserialize<'de> for Latest<T> {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        Ok(match Form::deserialize(deserializer)? {
+            Form::Plain(value) => Self::new(value),
+            Form::Marked(Stamped { changed_at, value }) => Self { changed_at, ..Self::new(value) },
+        })
+    }
+}
+
+impl<T: Default> Default for Latest<T> {
+    fn default() -> Self {
+        Self { is_default: true, ..Self::new(T::default()) }
+    }
+}
+
+impl<T> From<T> for Latest<T> {
+    fn from(value: T) -> Self {
+        Self::new(value)
+    }
+}
+
+impl From<&str> for Latest<String> {
+    fn from(text: &str) -> Self {
+        Self::new(text.to_owned())
+    }
+}
+
+impl<T> Deref for Latest<T> {
+    type Target = T;
+
+    fn deref(&self) -> &T {
+        &self.value
+    }
+}
+
+impl<T> DerefMut for Latest<T> {
+    fn deref_mut(&mut self) -> &mut T {
+        self.is_default = false;
+        &mut self.value
+    }
+}
+
+/// Compares only the values.
+impl<T: PartialEq> PartialEq for Latest<T> {
+    fn eq(&self, other: &Self) -> bool {
+        self.value == other.value
+    }
+}
+
+impl<T: Eq> Eq for Latest<T> {}
+
+impl<T: PartialEq> PartialEq<T> for Latest<T> {
+    fn eq(&self, other: &T) -> bool {
+        self.value == *other
+    }
+}
+
+impl PartialEq<&str> for Latest<String> {
+    fn eq(&self, other: &&str) -> bool {
+        self.value == *other
+    }
+}
+
+impl<T: fmt::Debug> fmt::Debug for Latest<T> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.value.fmt(f)
+    }
+}
+
+impl<T: fmt::Display> fmt::Display for Latest<T> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.value.fmt(f)
+    }
+}
+
+#[diagnostic::do_not_recommend]
+impl<T: Terms> Terms for Latest<T> {
+    type Term = T::Term;
+    const SEVERAL: bool = T::SEVERAL;
+
+    fn terms(&self) -> impl Iterator<Item = &T::Term> {
+        self.value.terms()
+    }
+
+    fn of_terms(_: Vec<T::Term>) -> Result<Self, ValueFault> {
+        Err(ValueFault::new("metadata has no place for the stamp of a `Latest`: store the member in the value"))
+    }
+}

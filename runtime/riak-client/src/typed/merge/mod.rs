@@ -1,0 +1,179 @@
+//! Merges siblings, which are concurrent writes of an object. [`Latest`], [`MergeSet`] and [`MergeMap`] keep every change.
+//!
+//! A merge sees only values, so it cannot tell which sibling has changed one. These three types therefore store a *stamp*,
+//! the time of a change, beside each changed value and each removal. Before an update writes, it compares its object with the
+//! one that it has read, and stamps the differences. So it does not matter how the program has made a change.
+//!
+//! Invariant: no built-in merge undoes a change that an update has written. An update that such a merge could undo is
+//! refused. The exception is [`max`], whose name says which value wins.
+
+mod check;
+mod grow_only;
+mod latest;
+mod map;
+mod plain_form;
+#[doc(hidden)]
+pub mod probe;
+mod removals;
+mod set;
+mod stamp;
+#[cfg(test)]
+mod tests;
+
+pub use self::check::{MergeFault, check_merge};
+#[doc(hidden)]
+pub use self::grow_only::GrowOnly;
+pub use self::latest::Latest;
+pub use self::map::{MergeMap, deserialize_list_or_map};
+pub use self::set::MergeSet;
+use super::ValueFault;
+
+/// What becomes of the siblings of an object, which are concurrent writes. The derive's attribute
+/// [`merge`](macro@crate::RiakObject#merge) selects the rule.
+#[derive(Debug)]
+#[non_exhaustive]
+pub enum MergeRule<T> {
+    /// Siblings are the error [`ObjectError::Siblings`](super::ObjectError::Siblings).
+    None,
+    /// The newest sibling wins, by the system clocks of the nodes. Such a type can be updated in any bucket.
+    Newest,
+    /// The function merges an older value into a newer one, as [`Merge::merge`] does.
+    Function(fn(&mut T, T)),
+}
+
+/// A merge of the program's own for siblings, which are concurrent writes. `#[riak(merge)]` before a struct or a member
+/// selects it. The client does not check that it keeps changes.
+///
+/// Siblings are merged from the newest to the oldest. Merging a sibling again must change nothing. The result should not depend
+/// on the order either, because the clocks of the nodes decide which sibling is the newest. [`check_merge`] tests both.
+///
+/// If a merge cannot rank two values, such as two with equal times, it should keep `self`: the newer sibling, or the object
+/// that is being saved. All clients sort siblings alike, so they still agree, but the other sibling's value is lost.
+///
+/// `check_merge` refuses a tie between two values whichever value is kept. So make sure that your merge keeps `self`, and leave
+/// only the ties out of the test.
+///
+/// ```
+/// use riak_client::typed::{Merge, check_merge};
+///
+/// /// How often each page was read, by the node that has counted.
+/// #[derive(Clone, Debug, PartialEq)]
+/// struct Reads([u64; 3]);
+///
+/// impl Merge for Reads {
+///     fn merge(&mut self, other: Self) {
+///         for (mine, theirs) in self.0.iter_mut().zip(other.0) {
+///             *mine = theirs.max(*mine);
+///         }
+///     }
+/// }
+///
+/// check_merge(&[Reads([1, 0, 5]), Reads([2, 0, 0]), Reads([0, 7, 4])], Reads::merge)?;
+/// # Ok::<(), riak_client::typed::MergeFault>(())
+/// ```
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` has no merge of its own",
+    label = "`merge` needs an `impl Merge`",
+    note = "to keep all changes, make the members `Latest`, `MergeSet` or `MergeMap`, and move `#[riak(merge)]` before each",
+    note = "or write `impl riak_client::Merge for {Self}`"
+)]
+pub trait Merge {
+    /// Merges `other` into this value. `other` is the older value: an older sibling, or in a `save` the stored object. So if
+    /// `other` always wins, as with a map's `extend`, the merge undoes the changes of a `save`.
+    ///
+    /// The merge of a whole object has to keep the object's key. Both values have that key.
+    fn merge(&mut self, other: Self);
+}
+
+/// The types of members with `#[riak(merge)]`: [`Latest`], [`MergeSet`], [`MergeMap`], structs with
+/// [`#[derive(Merge)]`](macro@crate::Merge), and types that implement [`Merge`].
+///
+/// Only derived code calls this trait. A merge of the program's own cannot merge the first four, because an update would
+/// not find them there to stamp their changes.
+#[diagnostic::on_unimplemented(
+    message = "`{Self}` has no merge",
+    label = "`merge` needs one",
+    note = "to keep all changes, write `MergeSet<T>` for a set, `MergeMap<Id, Latest<T>>` for a map or a list, \
+            `#[derive(Merge)]` before a struct of your own, and `Latest<{Self}>` for a value that is replaced as a whole",
+    note = "write `#[riak(merge = grow_only)]` for a collection to which you only add, and `#[riak(merge = immutable)]` \
+            for a value that never changes",
+    note = "for counts, use `#[derive(RiakMap)]`"
+)]
+pub trait MergeMember: Sized {
+    /// Whether `record_changes` does anything. It costs an update a second decoding.
+    #[doc(hidden)]
+    const RECORDS_CHANGES: bool = true;
+
+    /// Merges the value of an older sibling into this one.
+    #[doc(hidden)]
+    fn merge_sibling(&mut self, older: Self);
+
+    /// Stamps the differences from `stored`, which is `None` in a new entry of a map. Fails if a merge could undo one.
+    #[doc(hidden)]
+    fn record_changes(&mut self, stored: Option<&Self>, stamping: Stamping) -> Result<(), ValueFault>;
+}
+
+#[diagnostic::do_not_recommend]
+impl<T: Merge> MergeMember for T {
+    const RECORDS_CHANGES: bool = false;
+
+    fn merge_sibling(&mut self, older: Self) {
+        self.merge(older);
+    }
+
+    fn record_changes(&mut self, _: Option<&Self>, _: Stamping) -> Result<(), ValueFault> {
+        Ok(())
+    }
+}
+
+/// [`MergeMember::record_changes`] for a whole object.
+#[doc(hidden)]
+pub type RecordChanges<T> = fn(&mut T, Option<&T>, Stamping) -> Result<(), ValueFault>;
+
+/// Which changes get a stamp.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Stamping {
+    /// All changes.
+    Always,
+    /// Only those of values that have stamps already, so that programs with the plain types can still read the others.
+    IfStamped,
+}
+
+/// Records the changes of a member with `#[riak(merge = keep_plain)]`.
+#[doc(hidden)]
+pub fn record_if_stamped<T: MergeMember>(value: &mut T, stored: Option<&T>, _: Stamping) -> Result<(), ValueFault> {
+    value.record_changes(stored, Stamping::IfStamped)
+}
+
+/// Merges a member with `#[riak(merge = immutable)]`. Siblings differ in it only if they were created concurrently.
+#[doc(hidden)]
+pub fn keep_newer<T>(_newer: &mut T, _older: T) {}
+
+/// Fails if a member with `#[riak(merge = immutable)]` has changed.
+#[doc(hidden)]
+pub fn refuse_change<T: PartialEq>(value: &mut T, stored: Option<&T>, _: Stamping) -> Result<(), ValueFault> {
+    if stored.is_none_or(|stored| stored == value) {
+        return Ok(());
+    }
+    Err(ValueFault::new(
+        "not stored, since the member has changed, but has `merge = immutable`: to change it, make it a `Latest` with \
+         `#[riak(merge)]`",
+    ))
+}
+
+/// Puts the name of a member before the place of a fault inside that member.
+#[doc(hidden)]
+pub fn within(member: &str, result: Result<(), ValueFault>) -> Result<(), ValueFault> {
+    result.map_err(|ValueFault { field, reason }| {
+        let field = field.map_or_else(|| member.to_owned(), |inner| format!("{member}.{inner}"));
+        ValueFault { field: Some(field), reason }
+    })
+}
+
+/// Keeps the greater value: `#[riak(merge = max)]`.
+pub fn max<T: Ord>(newer: &mut T, older: T) {
+    if older > *newer {
+        *newer = older;
+    }
+}

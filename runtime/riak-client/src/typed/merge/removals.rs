@@ -1,0 +1,93 @@
+//! [`Removals`]: the keys that were removed from a set or a map, so that a merge does not restore them.
+//!
+//! A key can be both present and among the removals: it was then inserted again after that removal. So in a merge, an entry
+//! survives unless the other sibling knows of a later removal of its key:
+//!
+//! | one sibling | the other sibling | merged |
+//! |--|--|--|
+//! | present | absent | present: it was added |
+//! | present | absent, removed at 5 | absent |
+//! | present, removed at 5 | absent, removed at 5 | present: it was added again |
+//! | present, removed at 5 | absent, removed at 7 | absent |
+//!
+//! Invariant: each stamp in `removed_at` is greater than `forgotten_until`.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use super::Stamping;
+use super::stamp::Stamp;
+
+/// The key under which the removals are stored.
+pub(super) const REMOVED: &str = "$removed";
+
+/// The key under which [`Removals::forgotten_until`] is stored.
+pub(super) const FORGOTTEN: &str = "$forgotten";
+
+#[derive(Clone)]
+pub(super) struct Removals<K> {
+    /// The last removal of each key.
+    pub(super) removed_at: BTreeMap<K, Stamp>,
+    /// The last removal that the program has forgotten. A merge ignores the removals up to it that a sibling still has,
+    /// because they would remove a key that was inserted after it was forgotten.
+    pub(super) forgotten_until: Stamp,
+}
+
+impl<K> Removals<K> {
+    pub(super) const fn new() -> Self {
+        Self { removed_at: BTreeMap::new(), forgotten_until: Stamp::NONE }
+    }
+
+    /// Reports whether nothing was ever removed, so that the collection is stored in its plain form.
+    pub(super) fn is_plain(&self) -> bool {
+        self.removed_at.is_empty() && self.forgotten_until.is_none()
+    }
+}
+
+impl<K: Ord> Removals<K> {
+    /// Returns the time up to which this sibling knows of the removals of a key.
+    fn known_until(&self, key: &K) -> Stamp {
+        self.removed_at.get(key).copied().unwrap_or(self.forgotten_until)
+    }
+
+    /// Reports whether a key was removed here after the sibling with `other` has inserted it.
+    pub(super) fn is_removed_since(&self, other: &Self, key: &K) -> bool {
+        self.removed_at.get(key).is_some_and(|removed_at| *removed_at > other.known_until(key))
+    }
+
+    pub(super) fn merge(&mut self, other: Self) {
+        for (key, stamp) in other.removed_at {
+            let removed_at = self.removed_at.entry(key).or_default();
+            *removed_at = stamp.max(*removed_at);
+        }
+        self.forget_until(other.forgotten_until);
+    }
+
+    pub(super) fn forget_older_than(&mut self, age: Duration) {
+        let limit = Stamp::ago(age);
+        let last_old_removal = self.removed_at.values().filter(|removed_at| **removed_at <= limit).max();
+        self.forget_until(last_old_removal.copied().unwrap_or_default());
+    }
+
+    fn forget_until(&mut self, stamp: Stamp) {
+        self.forgotten_until = stamp.max(self.forgotten_until);
+        self.removed_at.retain(|_, removed_at| *removed_at > self.forgotten_until);
+    }
+
+    /// Replaces the removals with those of `stored` and of the keys that an update has `removed`. What the update has
+    /// forgotten stays forgotten.
+    pub(super) fn record<'k>(&mut self, stored: &Self, removed: impl Iterator<Item = &'k K>, stamping: Stamping)
+    where
+        K: Clone + 'k,
+    {
+        if stamping == Stamping::IfStamped && stored.is_plain() {
+            *self = Self::new();
+            return;
+        }
+        self.removed_at.clone_from(&stored.removed_at);
+        self.forget_until(stored.forgotten_until);
+        for key in removed {
+            self.removed_at.insert(key.clone(), self.known_until(key).next());
+        }
+    }
+}

@@ -1,0 +1,205 @@
+//! [`MergeSet`]: a set whose removals survive a merge.
+
+use std::collections::{BTreeSet, btree_set};
+use std::fmt;
+use std::ops::{Deref, DerefMut};
+use std::time::Duration;
+
+use serde::ser::SerializeSeq;
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+
+use super::plain_form::{Form, Marked};
+use super::removals::{FORGOTTEN, REMOVED, Removals};
+use super::stamp::Stamp;
+use super::{MergeMember, Stamping};
+use crate::typed::{RiakTerm, Terms, ValueFault};
+
+/// A set whose merge keeps each insertion and each removal. Read and change it like a `BTreeSet`, inside an update.
+///
+/// ```
+/// use riak_client::{MergeSet, RiakObject};
+///
+/// #[derive(serde::Serialize, serde::Deserialize, RiakObject)]
+/// #[riak(bucket = "users", bucket_type = "siblings")]
+/// struct User {
+///     #[riak(key)]
+///     name: String,
+///     #[riak(index, merge)]
+///     roles: MergeSet<String>,
+/// }
+///
+/// let mut ada = User { name: "ada".into(), roles: ["admin".into()].into() };
+/// ada.roles.insert("editor".into());
+/// ada.roles.remove("admin");
+/// assert_eq!(ada.roles.len(), 1);
+/// ```
+///
+/// For elements that are edited, use a [`MergeMap`](super::MergeMap): in a set, two concurrent edits give two elements.
+///
+/// The set is stored as a list. After a removal, the list ends with `{"$removed":[["admin",1799152415123456]]}`. A removed
+/// element stays there until you call [`forget_removals`](Self::forget_removals).
+#[derive(Clone)]
+pub struct MergeSet<T> {
+    elements: BTreeSet<T>,
+    removals: Removals<T>,
+}
+
+impl<T> MergeSet<T> {
+    /// Returns an empty set.
+    #[must_use]
+    pub const fn new() -> Self {
+        Self { elements: BTreeSet::new(), removals: Removals::new() }
+    }
+}
+
+impl<T: Ord> MergeSet<T> {
+    /// Drops the elements that were removed more than `age` ago: see
+    /// [`MergeMap::forget_removals`](super::MergeMap::forget_removals).
+    pub fn forget_removals(&mut self, age: Duration) {
+        self.removals.forget_older_than(age);
+    }
+}
+
+impl<T: Ord + Clone> MergeMember for MergeSet<T> {
+    fn merge_sibling(&mut self, mut older: Self) {
+        self.elements.retain(|element| !older.removals.is_removed_since(&self.removals, element));
+        older.elements.retain(|element| !self.removals.is_removed_since(&older.removals, element));
+        self.elements.extend(older.elements);
+        self.removals.merge(older.removals);
+    }
+
+    fn record_changes(&mut self, stored: Option<&Self>, stamping: Stamping) -> Result<(), ValueFault> {
+        let empty = Self::new();
+        let stored = stored.unwrap_or(&empty);
+        self.removals.record(&stored.removals, stored.elements.difference(&self.elements), stamping);
+        Ok(())
+    }
+}
+
+/// The last element of the stored list. It has pairs, because the keys of a JSON object are only text.
+#[derive(Serialize, Deserialize)]
+struct StoredRemovals<T> {
+    #[serde(rename = "$removed")]
+    removed_at: Vec<(T, Stamp)>,
+    #[serde(rename = "$forgotten", default, skip_serializing_if = "Stamp::is_none")]
+    forgotten_until: Stamp,
+}
+
+impl<T> Marked for StoredRemovals<T> {
+    const KEYS: &[&str] = &[REMOVED, FORGOTTEN];
+}
+
+impl<T: Serialize> Serialize for MergeSet<T> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let Self { elements, removals } = self;
+        let mut list = serializer.serialize_seq(Some(elements.len() + usize::from(!removals.is_plain())))?;
+        for element in elements {
+            list.serialize_element(element)?;
+        }
+        if !removals.is_plain() {
+            let removed_at = removals.removed_at.iter().map(|(element, stamp)| (element, *stamp)).collect();
+            list.serialize_element(&StoredRemovals { removed_at, forgotten_until: removals.forgotten_until })?;
+        }
+        list.end()
+    }
+}
+
+impl<'de, T: Ord + Deserialize<'de>> Deserialize<'de> for MergeSet<T> {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let (mut elements, mut removals) = (Vec::new(), Removals::new());
+        for element in Vec::deserialize(deserializer)? {
+            match element {
+                Form::Plain(element) => elements.push(element),
+                Form::Marked(StoredRemovals { removed_at, forgotten_until }) => {
+                    removals.merge(Removals { removed_at: removed_at.into_iter().collect(), forgotten_until });
+                }
+            }
+        }
+        Ok(Self { elements: elements.into_iter().collect(), removals })
+    }
+}
+
+impl<T> Default for MergeSet<T> {
+    fn default() -> Self {
+        Self::new()
+    }
+}
+
+impl<T> Deref for MergeSet<T> {
+    type Target = BTreeSet<T>;
+
+    fn deref(&self) -> &BTreeSet<T> {
+        &self.elements
+    }
+}
+
+impl<T> DerefMut for MergeSet<T> {
+    fn deref_mut(&mut self) -> &mut BTreeSet<T> {
+        &mut self.elements
+    }
+}
+
+impl<T> From<BTreeSet<T>> for MergeSet<T> {
+    fn from(elements: BTreeSet<T>) -> Self {
+        Self { elements, removals: Removals::new() }
+    }
+}
+
+impl<T: Ord, const N: usize> From<[T; N]> for MergeSet<T> {
+    fn from(elements: [T; N]) -> Self {
+        BTreeSet::from(elements).into()
+    }
+}
+
+impl<T: Ord> FromIterator<T> for MergeSet<T> {
+    fn from_iter<I: IntoIterator<Item = T>>(elements: I) -> Self {
+        BTreeSet::from_iter(elements).into()
+    }
+}
+
+impl<T> IntoIterator for MergeSet<T> {
+    type Item = T;
+    type IntoIter = btree_set::IntoIter<T>;
+
+    fn into_iter(self) -> Self::IntoIter {
+        self.elements.into_iter()
+    }
+}
+
+impl<'s, T> IntoIterator for &'s MergeSet<T> {
+    type Item = &'s T;
+    type IntoIter = btree_set::Iter<'s, T>;
+
+    fn into_iter(self) -> Self::IntoIter {
+        self.elements.iter()
+    }
+}
+
+/// Compares only the elements.
+impl<T: PartialEq> PartialEq for MergeSet<T> {
+    fn eq(&self, other: &Self) -> bool {
+        self.elements == other.elements
+    }
+}
+
+impl<T: Eq> Eq for MergeSet<T> {}
+
+impl<T: fmt::Debug> fmt::Debug for MergeSet<T> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.elements.fmt(f)
+    }
+}
+
+#[diagnostic::do_not_recommend]
+impl<T: RiakTerm> Terms for MergeSet<T> {
+    type Term = T;
+    const SEVERAL: bool = true;
+
+    fn terms(&self) -> impl Iterator<Item = &T> {
+        self.iter()
+    }
+
+    fn of_terms(_: Vec<T>) -> Result<Self, ValueFault> {
+        Err(ValueFault::new("metadata has no place for the removals of a `MergeSet`: store the member in the value"))
+    }
+}

@@ -1,0 +1,346 @@
+//! Documents that several writers edit: `Latest`, `MergeSet`, `MergeMap` and `#[derive(Merge)]`.
+
+use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::time::Duration;
+
+use riak_client::riak_kv::RpbContent;
+use riak_client::typed::merge::deserialize_list_or_map;
+use riak_client::{Fetched, Latest, Merge, MergeMap, MergeSet, Newest, Riak, RiakObject, RiakTerm, Typed, VClock};
+use serde::{Deserialize, Deserializer, Serialize};
+use serde_json::{Value, json};
+
+use crate::{another_client, connect};
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize, RiakTerm)]
+enum Status {
+    #[default]
+    Open,
+    Closed,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+struct Comment {
+    id: u32,
+    text: String,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, Merge)]
+struct Customer {
+    name: Latest<String>,
+    phone: Latest<Option<String>>,
+}
+
+macro_rules! ticket {
+    ($name:ident in $format:ident) => {
+        #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, RiakObject)]
+        #[riak(bucket = "tickets", bucket_type = "siblings", format = $format)]
+        struct $name {
+            #[riak(key)]
+            id: u32,
+            #[riak(merge = immutable)]
+            author: String,
+            #[riak(index, merge)]
+            status: Latest<Status>,
+            #[riak(index, merge)]
+            tags: MergeSet<String>,
+            #[riak(merge)]
+            comments: MergeMap<u32, Latest<Comment>>,
+            #[riak(merge)]
+            customer: Customer,
+            #[serde(skip)]
+            #[riak(vclock)]
+            clock: Option<VClock>,
+        }
+
+        impl $name {
+            fn new(id: u32) -> Self {
+                let (tags, comments) =
+                    (["new".into(), "urgent".into()].into(), [comment(1, "one"), comment(2, "two")].into());
+                Self { id, author: "ada".into(), tags, comments, ..Self::default() }
+            }
+        }
+    };
+}
+
+ticket!(Ticket in json);
+
+fn comment(id: u32, text: &str) -> (u32, Latest<Comment>) {
+    (id, Comment { id, text: text.into() }.into())
+}
+
+/// Applies each change to the same version of an object, so that the results are siblings. Returns the merged object.
+async fn race<T: RiakObject<Key = u32> + riak_client::typed::Save>(
+    objects: &Typed<T>,
+    key: u32,
+    changes: &[fn(&mut T)],
+) -> T {
+    let mut reads = Vec::new();
+    for _ in changes {
+        reads.push(objects.get(key).await.unwrap().unwrap());
+    }
+    for (mut object, change) in reads.into_iter().zip(changes) {
+        change(&mut object);
+        objects.save(&object).await.unwrap();
+    }
+    assert!(matches!(objects.fetch(key).await.unwrap(), Fetched::Siblings(_)));
+    objects.get(key).await.unwrap().unwrap()
+}
+
+macro_rules! keeps_all_changes {
+    ($test:ident for $name:ident) => {
+        #[tokio::test]
+        async fn $test() {
+            let tickets = connect().await.typed::<$name>();
+            let mut changes: [fn(&mut $name); 6] = [
+                |ticket| ticket.status.set(Status::Closed),
+                |ticket| _ = (ticket.tags.remove("new"), ticket.comments.remove(&2)),
+                |ticket| ticket.comments.values_mut().for_each(|comment| comment.text += "!"),
+                |ticket| ticket.customer.name = "Bob".into(),
+                |ticket| (ticket.customer.phone, ticket.status) = (Some("555".into()).into(), Status::Open.into()),
+                |ticket| _ = (ticket.tags.insert("billing".into()), ticket.comments.extend([comment(3, "three")])),
+            ];
+            for id in 0..6 {
+                changes.rotate_left(1);
+                tickets.create(&$name::new(id)).await.unwrap();
+                let expected = $name {
+                    status: Status::Closed.into(),
+                    tags: ["billing".into(), "urgent".into()].into(),
+                    comments: [comment(1, "one!"), comment(3, "three")].into(),
+                    customer: Customer { name: "Bob".into(), phone: Some("555".into()).into() },
+                    ..$name::new(id)
+                };
+                assert_eq!($name { clock: None, ..race(&tickets, id, &changes).await }, expected);
+                assert_eq!(tickets.update(id, |_| ()).await.unwrap(), expected);
+            }
+            assert_eq!(tickets.by_status(Status::Closed).await.unwrap().len(), 6);
+            assert_eq!(tickets.by_tags("new").await.unwrap(), []);
+        }
+    };
+}
+
+keeps_all_changes!(concurrent_changes_are_all_kept for Ticket);
+ticket!(CborTicket in cbor);
+keeps_all_changes!(concurrent_changes_are_all_kept_in_cbor for CborTicket);
+ticket!(PackedTicket in msgpack);
+keeps_all_changes!(concurrent_changes_are_all_kept_in_message_pack for PackedTicket);
+
+async fn stored(riak: &Riak, id: u32) -> Value {
+    let found = riak.objects().fetch(&riak.typed::<Ticket>().location(id)).await.unwrap();
+    serde_json::from_slice(&found.resolve(&Newest).0.unwrap().value).unwrap()
+}
+
+async fn add_sibling(riak: &Riak, id: u32, value: &Value) {
+    let content = RpbContent::new(value.to_string()).with_content_type("application/json");
+    riak.objects().store_blindly(&riak.typed::<Ticket>().location(id), content).await.unwrap();
+}
+
+/// The stamp is that of a writer whose clock is a century ahead.
+#[tokio::test]
+async fn a_fresh_value_wins_over_what_it_has_replaced() {
+    let riak = connect().await;
+    let tickets = riak.typed::<Ticket>();
+    let mut old = json!(Ticket::new(1));
+    old["status"] = json!({"$at": 5_000_000_000_000_000_u64, "$value": "Closed"});
+    add_sibling(&riak, 1, &old).await;
+    let fresh = Ticket { tags: ["spam".into()].into(), comments: [comment(2, "redacted")].into(), ..Ticket::new(1) };
+    tickets.update(1, |ticket| *ticket = fresh.clone()).await.unwrap();
+    // A late write of the old version.
+    add_sibling(&riak, 1, &old).await;
+    assert_eq!(tickets.update(1, |_| ()).await.unwrap(), fresh);
+    assert!(!stored(&riak, 1).await["comments"].to_string().contains("one"), "only the key of a removed entry stays");
+}
+
+#[tokio::test]
+async fn writers_in_two_clients_lose_nothing() {
+    let riak = connect().await;
+    riak.typed::<Ticket>().create(&Ticket { id: 1, ..Ticket::default() }).await.unwrap();
+    let write = async |riak: Riak, ids: std::ops::Range<u32>| {
+        let tickets = riak.typed::<Ticket>();
+        for id in ids {
+            let add = |ticket: &mut Ticket| {
+                _ = (ticket.comments.extend([comment(id, "draft")]), ticket.tags.insert(id.to_string()))
+            };
+            tickets.update(1, add).await.unwrap();
+            tickets
+                .update(1, |ticket| {
+                    _ = (ticket.comments.extend([comment(id, "final")]), ticket.tags.remove(&id.to_string()))
+                })
+                .await
+                .unwrap();
+        }
+    };
+    tokio::join!(write(another_client(&riak), 0..10), write(another_client(&riak), 10..20));
+    let ticket = riak.typed::<Ticket>().get(1).await.unwrap().unwrap();
+    assert_eq!((ticket.comments, ticket.tags), ((0..20).map(|id| comment(id, "final")).collect(), MergeSet::new()));
+}
+
+#[tokio::test]
+async fn a_change_of_an_immutable_member_is_refused() {
+    let tickets = connect().await.typed::<Ticket>();
+    tickets.create(&Ticket::new(1)).await.unwrap();
+    let error = tickets.update(1, |ticket| ticket.author.clear()).await.unwrap_err();
+    assert!(error.to_string().contains("`author`: not stored, since the member has changed"), "{error}");
+}
+
+#[tokio::test]
+async fn a_clock_from_bytes_is_refused_after_another_change() {
+    let tickets = connect().await.typed::<Ticket>();
+    tickets.create(&Ticket::new(1)).await.unwrap();
+    let form = async || {
+        let clock = tickets.get(1).await.unwrap().unwrap().clock.and_then(VClock::from_bytes);
+        Ticket { clock, tags: MergeSet::new(), ..Ticket::new(1) }
+    };
+    tickets.save(&form().await).await.unwrap();
+    let outdated = form().await;
+    tickets.update(1, |ticket| ticket.status.set(Status::Closed)).await.unwrap();
+    assert!(tickets.save(&outdated).await.unwrap_err().to_string().contains("make the change with `update`"));
+    let ticket = tickets.get(1).await.unwrap().unwrap();
+    assert_eq!((*ticket.status, ticket.tags.len()), (Status::Closed, 0));
+}
+
+#[tokio::test]
+async fn old_removals_are_forgotten_by_one_call() {
+    let riak = connect().await;
+    let tickets = riak.typed::<Ticket>();
+    let mut old = json!(Ticket::new(1));
+    old["comments"]["$removed"] = json!({"7": 1000});
+    add_sibling(&riak, 1, &old).await;
+    tickets.update(1, |ticket| _ = ticket.comments.remove(&1)).await.unwrap();
+    tickets.update(1, |ticket| ticket.comments.forget_removals(Duration::from_secs(30 * 86_400))).await.unwrap();
+    let comments = &stored(&riak, 1).await["comments"];
+    assert_eq!(
+        (comments["$removed"].as_object().unwrap().keys().collect(), &comments["$forgotten"]),
+        (vec![&"1".to_owned()], &json!(1000))
+    );
+}
+
+#[tokio::test]
+async fn an_entry_with_hidden_data_can_be_removed_but_not_edited() {
+    let riak = connect().await;
+    let tickets = riak.typed::<Ticket>();
+    let liked = |id| json!({"id": id, "text": "text", "likes": id});
+    let mut new = json!(Ticket::new(1));
+    new["comments"] =
+        json!({"1": liked(1), "2": {"$at": 5, "$value": liked(2)}, "3": liked(3), "4": {"$at": 5, "$value": liked(4)}});
+    add_sibling(&riak, 1, &new).await;
+    for id in [1, 2] {
+        let error = tickets.update(1, |ticket| ticket.comments.get_mut(&id).unwrap().text.clear()).await.unwrap_err();
+        assert!(error.to_string().contains("likes"), "{error}");
+        tickets.update(1, |ticket| _ = ticket.comments.remove(&id)).await.unwrap();
+    }
+    tickets.update(1, |ticket| ticket.comments.extend([comment(5, "five")])).await.unwrap();
+    // A concurrent write that still has the removed entries.
+    new["status"] = json!({"$at": 5, "$value": "Closed"});
+    add_sibling(&riak, 1, &new).await;
+    let ticket = tickets.update(1, |ticket| _ = ticket.tags.remove("new")).await.unwrap();
+    assert_eq!((*ticket.status, ticket.comments.keys().copied().collect()), (Status::Closed, vec![3, 4, 5]));
+    let comments = &stored(&riak, 1).await["comments"];
+    assert_eq!((&comments["3"], &comments["4"]["$value"]), (&liked(3), &liked(4)));
+}
+
+// The two steps of a deploy.
+
+/// The version with plain types.
+#[derive(Debug, PartialEq, Serialize, Deserialize, RiakObject)]
+#[riak(bucket = "tickets", bucket_type = "siblings", merge = newest)]
+struct Plain {
+    #[riak(key)]
+    id: u32,
+    status: Status,
+    tags: BTreeSet<String>,
+    fields: BTreeMap<u8, u8>,
+    comments: Vec<Comment>,
+}
+
+#[derive(Debug, Serialize, Deserialize, RiakObject)]
+#[riak(bucket = "tickets", bucket_type = "siblings")]
+struct FirstStep {
+    #[riak(key)]
+    id: u32,
+    #[riak(merge = keep_plain)]
+    status: Latest<Status>,
+    #[riak(merge = keep_plain)]
+    tags: MergeSet<String>,
+    #[riak(merge = keep_plain)]
+    fields: MergeMap<u8, Latest<u8>>,
+    #[serde(deserialize_with = "deserialize_list_or_map")]
+    #[riak(merge = unite_by_id)]
+    comments: Vec<Comment>,
+}
+
+fn unite_by_id(newer: &mut Vec<Comment>, older: Vec<Comment>) {
+    newer.extend(older);
+    remove_repeats(newer);
+}
+
+fn remove_repeats(comments: &mut Vec<Comment>) {
+    let mut ids = HashSet::new();
+    comments.retain(|comment| ids.insert(comment.id));
+}
+
+#[derive(Debug, Serialize, Deserialize, RiakObject)]
+#[riak(bucket = "tickets", bucket_type = "siblings")]
+struct SecondStep {
+    #[riak(key)]
+    id: u32,
+    #[riak(merge)]
+    status: Latest<Status>,
+    #[riak(merge)]
+    tags: MergeSet<String>,
+    #[riak(merge)]
+    fields: MergeMap<u8, Latest<u8>>,
+    #[serde(deserialize_with = "comments_by_id")]
+    #[riak(merge)]
+    comments: MergeMap<u32, Latest<Comment>>,
+}
+
+fn comments_by_id<'de, D: Deserializer<'de>>(stored: D) -> Result<MergeMap<u32, Latest<Comment>>, D::Error> {
+    MergeMap::deserialize_list(stored, |comment| comment.id)
+}
+
+#[tokio::test]
+async fn the_types_are_deployed_in_two_steps() {
+    let riak = connect().await;
+    let (plain, first, second) = (riak.typed::<Plain>(), riak.typed::<FirstStep>(), riak.typed::<SecondStep>());
+    let comments =
+        |texts: &[(u32, &str)]| texts.iter().map(|(id, text)| comment(*id, text).1.into_inner()).collect::<Vec<_>>();
+    let (tags, fields) = (["a", "b", "c", "d"].map(String::from).into(), [(1, 1), (2, 2), (3, 3), (4, 4)].into());
+    let twice = comments(&[(1, "edited"), (2, "two"), (1, "one")]);
+    plain.create(&Plain { id: 1, status: Status::Open, tags, fields, comments: twice }).await.unwrap();
+    assert!(second.get(1).await.unwrap_err().to_string().contains("two elements of the list have the same key"));
+
+    // The first step writes only what the plain version reads.
+    let change = |ticket: &mut FirstStep| {
+        (ticket.status, _, _) = (Status::Closed.into(), ticket.tags.remove("a"), ticket.fields.remove(&1));
+        ticket.fields.extend([(2, 20.into()), (5, 5.into())]);
+        remove_repeats(&mut ticket.comments);
+    };
+    first.update(1, change).await.unwrap();
+    let (tags, fields) = (["b", "c", "d"].map(String::from).into(), [(2, 20), (3, 3), (4, 4), (5, 5)].into());
+    let expected =
+        Plain { id: 1, status: Status::Closed, tags, fields, comments: comments(&[(1, "edited"), (2, "two")]) };
+    assert_eq!(plain.get(1).await.unwrap().unwrap(), expected);
+
+    let change = |ticket: &mut SecondStep| {
+        (ticket.status, _, _) = (Status::Open.into(), ticket.tags.remove("b"), ticket.fields.remove(&3));
+        ticket.comments.remove(&2);
+    };
+    second.update(1, change).await.unwrap();
+    assert!(plain.get(1).await.is_err());
+    let before = stored(&riak, 1).await;
+
+    // The first step reads the new form, and keeps it up to date.
+    let change = |ticket: &mut FirstStep| {
+        assert_eq!((*ticket.status, &ticket.comments), (Status::Open, &comments(&[(1, "edited")])));
+        (ticket.status, _, _) = (Status::Closed.into(), ticket.tags.remove("c"), ticket.fields.remove(&4));
+    };
+    first.update(1, change).await.unwrap();
+    first.update(1, |ticket| ticket.comments.extend(comments(&[(3, "three")]))).await.unwrap_err();
+    add_sibling(&riak, 1, &before).await;
+    add_sibling(&riak, 1, &json!(expected)).await;
+    let ticket = second.update(1, |_| ()).await.unwrap();
+    assert_eq!(
+        format!("{ticket:?}"),
+        r#"SecondStep { id: 1, status: Closed, tags: {"d"}, fields: {2: 20, 5: 5}, comments: {1: Comment { id: 1, text: "edited" }} }"#
+    );
+}

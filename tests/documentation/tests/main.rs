@@ -7,6 +7,7 @@ mod extending;
 #[path = "../../integration/in_memory.rs"]
 mod in_memory;
 mod links;
+mod metrics;
 mod programs;
 mod proxy;
 mod readme;

@@ -238,6 +238,20 @@ async fn an_entry_with_hidden_data_can_be_removed_but_not_edited() {
     assert_eq!((&comments["3"], &comments["4"]["$value"]), (&liked(3), &liked(4)));
 }
 
+#[tokio::test]
+async fn hidden_data_does_not_end_up_beside_the_stamp_of_a_whole_value() {
+    #[derive(Debug, RiakObject)]
+    #[riak(bucket = "tickets", bucket_type = "siblings")]
+    struct Whole(#[riak(key)] u32, #[riak(value, merge)] Latest<Comment>);
+
+    let riak = connect().await;
+    let edit = async |id| riak.typed::<Whole>().update(id, |whole| whole.1.text += "!").await;
+    add_sibling(&riak, 1, &json!({"id": 1, "text": "one", "views": 7})).await;
+    assert!(edit(1).await.unwrap_err().to_string().contains("views"));
+    add_sibling(&riak, 2, &json!({"id": 2, "text": "two"})).await;
+    assert_eq!(edit(2).await.unwrap().1.text, "two!");
+}
+
 // The two steps of a deploy.
 
 /// The version with plain types.

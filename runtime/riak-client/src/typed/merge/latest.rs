@@ -105,8 +105,10 @@ fn rank(value: &impl Serialize) -> [Vec<u8>; 2] {
     [sorted, json]
 }
 
-/// The stored form of a value that was changed.
+/// The stored form of a value that was changed. If it is the outermost struct, a write would keep the undeclared fields of the
+/// plain value beside `$value`, where no program looks for them. `deny_unknown_fields` makes that write fail.
 #[derive(Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
 struct Stamped<T> {
     #[serde(rename = "$at")]
     changed_at: Stamp,

@@ -94,7 +94,9 @@ pub trait Merge {
     message = "`{Self}` has no merge",
     label = "`merge` needs one",
     note = "to keep all changes, write `MergeSet<T>` for a set, `MergeMap<Id, Latest<T>>` for a map or a list, \
-            `#[derive(Merge)]` before a struct of your own, and `Latest<{Self}>` for a value that is replaced as a whole",
+            and `#[derive(Merge)]` before a struct whose members change independently",
+    note = "write `Latest<{Self}>` for a value that is replaced as a whole, such as a text, or an amount with its \
+            currency: of two concurrent changes, the last wins",
     note = "write `#[riak(merge = grow_only)]` for a collection to which you only add, and `#[riak(merge = immutable)]` \
             for a value that never changes",
     note = "for counts, use `#[derive(RiakMap)]`"

@@ -314,12 +314,12 @@ impl RiakKvServer for NodeWithoutConditions {
 #[tokio::test]
 async fn a_create_does_not_overwrite_an_object_found_by_its_read() {
     let puts = NodeWithoutConditions::default();
-    let (_node, riak) = start_and_connect(Node::builder().with_service(RiakKvService(puts.clone()))).await;
-    for location in locations() {
-        let error = riak.objects().create(&location, RpbContent::new("mine")).await.unwrap_err();
-        assert!(error.is(ServerErrorKind::ConditionFailed) && !error.may_have_been_applied(), "{error}");
-        assert!(error.to_string().starts_with(&location.to_string()), "{error}");
-    }
+    let node = Node::builder().bucket_type("siblings", &RpbBucketProps::default());
+    let (_node, riak) = start_and_connect(node.with_service(RiakKvService(puts.clone()))).await;
+    let location = Location::new("b", "k").of_type("siblings");
+    let error = riak.objects().create(&location, RpbContent::new("mine")).await.unwrap_err();
+    assert!(error.is(ServerErrorKind::ConditionFailed) && !error.may_have_been_applied(), "{error}");
+    assert!(error.to_string().starts_with(&location.to_string()), "{error}");
     assert_eq!(puts.0.load(Ordering::Relaxed), 0);
 }
 
@@ -513,10 +513,10 @@ async fn an_update_that_runs_out_of_time_after_a_conflict_reports_both() {
 /// The write gets the rest of the timeout after the two reads of an object that does not exist.
 #[tokio::test(start_paused = true)]
 async fn an_update_whose_read_uses_up_the_timeout_does_not_write() {
-    let (_node, riak) = start_in_memory(Node::builder(), "").await;
+    let (_node, riak) = start_in_memory(Node::builder().bucket_type("siblings", &RpbBucketProps::default()), "").await;
     let delayed = DelayedCalls(riak.carrier(), |_| true);
     let delayed = Riak::over(&delayed);
-    let location = Location::new("b", "k");
+    let location = Location::new("b", "k").of_type("siblings");
     let short = delayed.with(CallOptions::new().timeout(Duration::from_millis(750)));
     for error in [
         short.objects().update(&location, &Newest, increment).await.unwrap_err(),
@@ -530,6 +530,63 @@ async fn an_update_whose_read_uses_up_the_timeout_does_not_write() {
     assert_eq!(stored_value(&riak, &location).await, "1");
 }
 
+#[tokio::test]
+async fn create_and_store_refuse_a_bucket_without_siblings() {
+    let riak = connect().await;
+    let objects = riak.objects();
+    for bucket_type in ["default", "plain"] {
+        let [old, new] = ["old", "new"].map(|key| Location::new("b", key).of_type(bucket_type));
+        objects.store_blindly(&old, RpbContent::new("1")).await.unwrap();
+        let clock = objects.fetch(&old).await.unwrap().resolve(&Newest).1.unwrap();
+        for error in [
+            objects.create(&new, RpbContent::new("7")).await.unwrap_err(),
+            objects.store(&old, RpbContent::new("7"), &clock).await.unwrap_err(),
+        ] {
+            for part in ["keeps no siblings", "`update` with the resolver `Newest`", "`store_blindly`"] {
+                assert!(error.to_string().contains(part), "{error}");
+            }
+            assert!(!error.may_have_been_applied() && !error.is_retryable(), "{error}");
+        }
+        assert_eq!(objects.fetch(&new).await.unwrap(), Fetched::NotFound);
+        assert_eq!(objects.update(&old, &Newest, increment).await.unwrap().unwrap().value, "2");
+    }
+}
+
+#[tokio::test]
+async fn no_write_adds_a_line_break_to_metadata() {
+    let riak = connect().await;
+    let (objects, [old, new]) = (riak.objects(), ["old", "new"].map(|key| Location::new("b", key).of_type("siblings")));
+    let with_pair = |pair| RpbContent { usermeta: vec![pair], ..RpbContent::new("v") };
+    let stored = with_pair(RpbPair::new("note").with_value("two\nlines"));
+    riak.kv().put(RpbPutReq { content: stored.clone(), ..put(&old, "") }).await.unwrap();
+    let clock = objects.fetch(&old).await.unwrap().resolve(&Newest).1.unwrap();
+    for (name, bad) in [
+        ("note", with_pair(RpbPair::new("note").with_value("a\r\nSet-Cookie: secret"))),
+        ("note", with_pair(RpbPair::new("note").with_value(b"\xff\nsecret"))),
+        ("a\\nb", with_pair(RpbPair::new("a\nb").with_value("secret"))),
+        ("content_type", RpbContent::new("v").with_content_type("text/plain\nsecret")),
+        ("charset", RpbContent::new("v").with_charset("utf-8\rsecret")),
+    ] {
+        for error in [
+            objects.create(&new, bad.clone()).await.unwrap_err(),
+            objects.store(&old, bad.clone(), &clock).await.unwrap_err(),
+            objects.store_blindly(&old, bad.clone()).await.unwrap_err(),
+            objects.update(&old, &Newest, |_| Some(bad.clone())).await.unwrap_err(),
+            objects.update_returning(&new, &Newest, |_| (Some(bad.clone()), ())).await.unwrap_err(),
+        ] {
+            let text = error.to_string();
+            assert!(text.contains(&format!("`{name}`: not stored, because it has a line break")), "{text}");
+            assert!(!text.contains("secret") && !error.may_have_been_applied(), "{text}");
+        }
+    }
+    assert_eq!(objects.fetch(&new).await.unwrap(), Fetched::NotFound);
+
+    // A stored line break keeps no write from succeeding.
+    objects.store(&old, stored.clone(), &clock).await.unwrap();
+    objects.store_blindly(&old, stored.clone()).await.unwrap();
+    assert_eq!(objects.update(&old, &Newest, |found| found).await.unwrap().unwrap().usermeta, stored.usermeta);
+}
+
 /// A plain read returns the stored form of a data type, which must not be written back.
 #[tokio::test]
 async fn data_types_are_not_written_as_objects() {
@@ -539,7 +596,8 @@ async fn data_types_are_not_written_as_objects() {
         assert!(matches!(error, CallError::NotSent(NotSent::Refused { .. })), "{error:?}");
         assert!(error.to_string().contains("convergent()"), "{error}");
     };
-    for (kind, location) in ["counter", "set", "map", "gset", "hll"].into_iter().zip(locations().iter().cycle()) {
+    let location = &Location::new("b", "k").of_type("siblings");
+    for kind in ["counter", "set", "map", "gset", "hll"] {
         let content_type = Some(format!("application/riak_{kind}").into());
         let stored = || RpbContent { content_type: content_type.clone(), ..RpbContent::new("\u{1}binary") };
         riak.kv().put(RpbPutReq { content: stored(), ..put(location, "") }).await.unwrap();

@@ -17,7 +17,7 @@ use tokio::time::timeout;
 
 use crate::checked::Checked;
 use crate::config::{ClientConfig, IntoConfig, InvalidConfig};
-use crate::object::{BucketCache, KeyLocks};
+use crate::object::{BucketCache, KeyQueues};
 use crate::riak_services::{
     RiakAae, RiakBucket, RiakDt, RiakKv, RiakMapReduce, RiakRepl, RiakSearch, RiakSecurity, RiakServer, RiakTs,
 };
@@ -72,7 +72,7 @@ pub struct Riak<C = Cluster> {
 /// What a client and its clones share besides their connections.
 #[derive(Default)]
 pub(crate) struct ClientState {
-    pub(crate) key_locks: KeyLocks,
+    pub(crate) key_queues: KeyQueues,
     pub(crate) buckets: BucketCache,
 }
 

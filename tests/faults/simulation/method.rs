@@ -100,6 +100,7 @@ impl Method {
     /// Reports whether the client refuses the method in a bucket without siblings.
     pub(crate) fn needs_siblings(self) -> bool {
         matches!(self, Self::TypedSave | Self::TypedCreate | Self::TypedUpdate | Self::TypedUpdateOrCreate)
+            || matches!(self, Self::ObjectsStore | Self::ObjectsCreate | Self::StoreWithInvalidClock)
     }
 
     /// Reports whether calls of one client for the same key run one after the other.

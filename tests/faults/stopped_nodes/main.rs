@@ -10,9 +10,13 @@
 //! | `two_nodes` | two of the three primary nodes of an object are down |
 //! | `frozen_node` | one node does not respond |
 //! | `concurrent_updates` | tasks and clients update one object, also while the cluster is partitioned |
+//! | `numbers` | one client gives out numbers, while nodes are frozen, killed or partitioned |
 
 mod concurrent_updates;
 mod frozen_node;
+#[path = "../../integration/turns/ledger.rs"]
+mod ledger;
+mod numbers;
 mod one_node;
 mod real_cluster;
 #[path = "../../integration/typed/tallies.rs"]

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use riak_client::riak_kv::RpbContent;
-use riak_client::{DataType, Fetched, Newest, ObjectError, ServerErrorKind, SetUpdate, Update};
+use riak_client::{DataType, Fetched, Newest, ObjectError, SetUpdate, Update};
 use tokio::task::JoinSet;
 
 use super::real_cluster::RealCluster;
@@ -20,7 +20,7 @@ pub(crate) async fn prepare(data: &Data<'_>) {
     let (logs, riak) = (data.logs(), data.riak);
     for number in 0..OBJECTS {
         logs.create(&Log::new(number, &["before"])).await.unwrap();
-        riak.objects().create(&data.location("plain", number), RpbContent::new("before")).await.unwrap();
+        riak.objects().store_blindly(&data.location("plain", number), RpbContent::new("before")).await.unwrap();
         riak.convergent().update(&data.location("sets", number), SetUpdate::new().insert("before")).await.unwrap();
         riak.convergent().update(&data.location("counters", number), Update::increment(1)).await.unwrap();
         data.profile(number).edit(|profile| profile.name = "Ada".into()).await.unwrap();
@@ -69,8 +69,8 @@ pub(crate) async fn change(data: &Data<'_>, affected: &Affected) {
         let location = data.location("plain", number);
         match index % 3 {
             0 => {
-                let error = riak.objects().create(&location, RpbContent::new("during")).await.unwrap_err();
-                assert!(error.is(ServerErrorKind::ConditionFailed), "{error}");
+                let create = |found: Option<RpbContent>| found.is_none().then(|| RpbContent::new("during"));
+                assert_eq!(riak.objects().update(&location, &Newest, create).await.unwrap(), None);
             }
             1 => {
                 let append = |found: Option<RpbContent>| {

@@ -169,6 +169,10 @@ impl State {
         let (found, others) = stored.map(|stored| stored.split(kind)).unwrap_or_default();
         let mut crdt = found.unwrap_or_else(|| Crdt::new(kind, props.hll_precision));
         crdt.update(change, dot.actor, seen, self.clock.now())?;
+        if kind == CrdtKind::Map {
+            // Riak merges each update with the stored map, which applies deferred removals to what the update has added.
+            crdt.merge(&crdt.clone());
+        }
         let content =
             RpbContent { content_type: Some(kind.content_type().into()), ..RpbContent::new(crdt.to_stored()) };
         let content = self.prepare(&content, &[], false);

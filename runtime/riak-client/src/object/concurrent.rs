@@ -22,8 +22,8 @@ pub enum ConcurrentWrites {
     Refused,
     /// All writes succeed, but only the last value is kept.
     ///
-    /// The default bucket type does this. Updates refuse such a bucket, unless the program says that the last write may
-    /// win. They do so even with the setting `conditional_put_mode = prefer_token` of `OpenRiak` 3.4, because clients
+    /// The default bucket type does this. Writes that depend on a read refuse such a bucket, unless the program says that
+    /// the last write may win. They do so even with the setting `conditional_put_mode = prefer_token` of `OpenRiak` 3.4, because clients
     /// cannot see it, and it does not protect every write.
     Overwritten,
 }

@@ -77,6 +77,11 @@ impl Location {
         RpbGetReq { r#type: self.bucket_type.clone(), ..RpbGetReq::new(self.bucket.clone(), self.key.clone()) }
     }
 
+    /// Returns a request that fetches the object without its value.
+    pub(super) fn head(&self) -> RpbGetReq {
+        RpbGetReq { head: Some(true), ..self.get() }
+    }
+
     pub(super) fn put(&self, content: RpbContent) -> RpbPutReq {
         RpbPutReq {
             r#type: self.bucket_type.clone(),

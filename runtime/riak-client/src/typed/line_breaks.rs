@@ -4,14 +4,13 @@
 //! the start of the body. Two kinds of values are accepted nevertheless:
 //!
 //! - Values that are stored already, so that the object stays writable.
-//! - Binary values, because a hash of 32 bytes contains the byte of a line break in one of five cases.
+//! - Binary index terms, because a hash of 32 bytes contains the byte of a line break in one of five cases.
 
 use std::collections::HashSet;
 
-use riak_runtime::Blob;
-
 use super::object::{Purpose, is_same_name};
 use super::{ObjectWriter, RiakObject, ValueFault};
+use crate::object::line_breaks::{LINE_BREAK, has_line_break, new_line_break};
 use crate::riak::RpbPair;
 use crate::riak_kv::RpbContent;
 
@@ -21,16 +20,13 @@ pub(super) fn check_line_breaks(
     content: &RpbContent,
     stored: &[RpbContent],
 ) -> Result<(), ValueFault> {
-    let fault = |pair: &RpbPair| {
-        let reason = "not stored, because it has a line break, which would damage Riak's HTTP responses: remove or \
-                      encode the line break";
-        Err(ValueFault::new(reason).of(&pair.key.to_string_lossy()))
+    let fault = |name: &[u8]| {
+        Err(ValueFault::new(format!("not stored, because {LINE_BREAK}")).of(&String::from_utf8_lossy(name)))
     };
-    if let Some(pair) = new_line_breaks(&content.usermeta, stored.iter().flat_map(|sibling| &sibling.usermeta)).first()
-    {
-        return fault(pair);
+    if let Some(name) = new_line_break(content, stored) {
+        return fault(name);
     }
-    let terms = new_line_breaks(&content.indexes, stored.iter().flat_map(|sibling| &sibling.indexes));
+    let terms = terms_with_new_line_breaks(&content.indexes, stored.iter().flat_map(|sibling| &sibling.indexes));
     if terms.is_empty() {
         return Ok(());
     }
@@ -39,14 +35,14 @@ pub(super) fn check_line_breaks(
     let purpose = Purpose::BinaryIndexes(&mut binary_indexes);
     object.write_to(&mut ObjectWriter { content: &mut RpbContent::default(), purpose })?;
     let is_text = |pair: &&RpbPair| !binary_indexes.iter().any(|index| is_same_name(index, &pair.key));
-    terms.into_iter().find(is_text).map_or(Ok(()), fault)
+    terms.into_iter().find(is_text).map_or(Ok(()), |pair| fault(&pair.key))
 }
 
 /// Returns the pairs whose value is UTF-8 with a line break, and is not the value of a `stored` pair.
-fn new_line_breaks<'p>(pairs: &'p [RpbPair], stored: impl Iterator<Item = &'p RpbPair>) -> Vec<&'p RpbPair> {
-    let has_line_break =
-        |value: &Blob| value.iter().any(|byte| matches!(byte, b'\r' | b'\n')) && value.to_str().is_ok();
-    let mut found: Vec<_> = pairs.iter().filter(|pair| pair.value.as_ref().is_some_and(has_line_break)).collect();
+fn terms_with_new_line_breaks<'p>(pairs: &'p [RpbPair], stored: impl Iterator<Item = &'p RpbPair>) -> Vec<&'p RpbPair> {
+    let is_affected =
+        |pair: &&RpbPair| pair.value.as_ref().is_some_and(|term| has_line_break(term) && term.to_str().is_ok());
+    let mut found: Vec<_> = pairs.iter().filter(is_affected).collect();
     if !found.is_empty() {
         let stored: HashSet<_> = stored.map(|pair| &pair.value).collect();
         found.retain(|pair| !stored.contains(&pair.value));

@@ -65,6 +65,8 @@ pub enum NotSent {
         /// Why the request is refused, and how to correct it.
         reason: &'static str,
     },
+    /// The write was computed from a value that is no longer the current one. Repeating the operation reads it again.
+    Outdated,
     /// A unary call was made for an operation whose response is always a stream.
     Streams {
         /// The operation's name.
@@ -140,6 +142,7 @@ impl fmt::Display for NotSent {
                  {ADVICE_ABOUT_CHECK}"
             ),
             Self::Refused { reason } => f.write_str(reason),
+            Self::Outdated => f.write_str("it was computed from a value that is outdated: try again"),
             Self::NoNodes => f.write_str("the cluster has no nodes: name at least one"),
             Self::Streams { operation } => {
                 write!(f, "{operation} responds with a stream: make a streaming call")

@@ -7,6 +7,7 @@ use std::collections::{HashMap, HashSet};
 use riak_runtime::Blob;
 
 use super::{RiakMap, changes};
+use crate::riak_dt::map_field::MapFieldType;
 use crate::riak_dt::map_update::FlagOp;
 use crate::riak_dt::{MapEntry, MapField, MapUpdate};
 use crate::typed::ValueFault;
@@ -18,6 +19,11 @@ pub(crate) fn read_back<T: RiakMap>(map: &T) -> Result<T, ValueFault> {
         apply(&update, &mut stored);
     }
     T::read(&stored)
+}
+
+/// Returns what identifies a field within its map.
+pub(super) fn field_id(field: &MapField) -> (Blob, MapFieldType) {
+    (field.name.clone(), field.r#type)
 }
 
 /// Applies an update to a field as Riak does. The top-level map is represented like a nested map.
@@ -38,14 +44,13 @@ pub(super) fn apply(update: &MapUpdate, field: &mut MapEntry) {
         field.flag_value = Some(op == FlagOp::Enable);
     }
     if let Some(op) = &update.map_op {
-        let id = |field: &MapField| (field.name.clone(), field.r#type);
-        let removed: HashSet<_> = op.removes.iter().map(id).collect();
+        let removed: HashSet<_> = op.removes.iter().map(field_id).collect();
         let fields = &mut field.map_value;
-        fields.retain(|field| !removed.contains(&id(&field.field)));
+        fields.retain(|field| !removed.contains(&field_id(&field.field)));
         let mut places: HashMap<_, _> =
-            fields.iter().enumerate().map(|(place, field)| (id(&field.field), place)).collect();
+            fields.iter().enumerate().map(|(place, field)| (field_id(&field.field), place)).collect();
         for update in &op.updates {
-            let place = *places.entry(id(&update.field)).or_insert(fields.len());
+            let place = *places.entry(field_id(&update.field)).or_insert(fields.len());
             if place == fields.len() {
                 fields.push(MapEntry::new(update.field.clone()));
             }

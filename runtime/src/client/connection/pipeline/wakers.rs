@@ -10,6 +10,8 @@
 
 use std::task::Waker;
 
+use crate::client::outgoing::Admission;
+
 #[derive(Debug, Default)]
 pub(crate) struct Wakers {
     /// The driver's waker; `None` if it has been taken since the driver last registered.
@@ -18,21 +20,43 @@ pub(crate) struct Wakers {
     pub(super) is_driver_needed: bool,
     /// The wakers of the callers for whom a response or an error has arrived.
     pub(super) callers: Vec<Waker>,
-    /// Wakers that only have to be dropped.
-    pub(crate) discarded: Vec<Waker>,
+    /// How often the driver has registered.
+    driver_rounds: u64,
+    pub(crate) discarded: Vec<Discarded>,
+}
+
+/// A value that only has to be dropped.
+#[derive(Debug)]
+#[expect(dead_code, reason = "the fields are only dropped")]
+pub(crate) enum Discarded {
+    Waker(Waker),
+    /// Dropping it can wake the tasks that wait for its write.
+    Admission(Admission),
 }
 
 impl Wakers {
     /// Stores the waker of the driver, which has seen all work so far.
     pub(crate) fn register_driver(&mut self, waker: &Waker) {
         self.is_driver_needed = false;
+        self.driver_rounds += 1;
         let replaced = replace_waker(&mut self.driver, waker);
         self.discard(replaced);
     }
 
     /// Keeps a waker until it can be dropped outside of the lock.
     pub(super) fn discard(&mut self, waker: Option<Waker>) {
-        self.discarded.extend(waker);
+        self.discarded.extend(waker.map(Discarded::Waker));
+    }
+
+    /// Keeps an admission until it can be released outside of the lock.
+    pub(super) fn release(&mut self, admission: Admission) {
+        self.discarded.push(Discarded::Admission(admission));
+    }
+
+    /// Has the driver woken, and returns how often it has registered so far.
+    pub(crate) fn probe_driver(&mut self) -> u64 {
+        self.is_driver_needed = true;
+        self.driver_rounds
     }
 
     /// Returns the driver's waker if the driver has to be woken.

@@ -1,0 +1,497 @@
+//! [`QueueState`]: decides which operation on a key has the turn. It makes no calls, and reads no clock.
+//!
+//! The *holder* has the turn, and *waiters* wait for it. An operation is *parked* if its future is no longer polled. While
+//! any waiter is polled, the waiters make a *check* every few milliseconds. Each check wakes the holder, and each
+//! waiter is woken by its own timer. An operation that is not polled during [`LEASE_CHECKS`] checks counts as parked:
+//!
+//! | check | A, which reads | B, which waits |
+//! |--|--|--|
+//! | 0 | is polled for the last time | |
+//! | 1 | is woken | arrives |
+//! | 2 | is woken | |
+//! | 3 | is parked, and loses the turn | gets the turn |
+//!
+//! Leases count checks and not time, so that a pause of the whole process uses up only one check.
+//!
+//! Edits of a map form a [`Group`], whose *members* share a read and a write. A member gives up its turn after its function
+//! has run. The turn goes to the next edit that may join, and then to the member that sends the write.
+//!
+//! Invariants:
+//! - no turn begins while a write is in flight;
+//! - only the current turn can send a write;
+//! - a group ends before any operation that could not send its changes gets the turn.
+
+#![cfg_attr(not(feature = "derive"), expect(dead_code, reason = "only typed maps form groups"))]
+
+use std::any::Any;
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex};
+use std::task::Waker;
+use std::thread::{self, ThreadId};
+use std::time::Duration;
+
+use riak_runtime::client::{DriverProbe, RequestSettings};
+use tokio::time::Instant;
+
+use super::lock;
+
+/// How many checks an operation may miss. Three checks span two whole intervals.
+pub(super) const LEASE_CHECKS: u64 = 3;
+
+/// The interval between checks grows with the number of waiters, because each check wakes all of them.
+const INTERVAL_PER_WAITER: Duration = Duration::from_micros(100);
+const MIN_INTERVAL: Duration = Duration::from_millis(25);
+const MAX_INTERVAL: Duration = Duration::from_millis(100);
+
+/// The maximum number of edits in a group. It limits the size of their write, and how many of them fail together.
+const MAX_GROUP_LEN: usize = 256;
+
+/// The number of an operation, in the order of the calls.
+pub(super) type Ticket = u64;
+
+/// The number of a turn. An operation that was overtaken gets another turn with another number.
+pub(super) type TurnNumber = u64;
+
+/// An operation, as its queue sees it.
+#[derive(Clone, Copy)]
+pub(super) struct Operation {
+    pub(super) ticket: Ticket,
+    pub(super) role: Role,
+}
+
+#[derive(Clone, Copy)]
+pub(super) enum Role {
+    /// Shares nothing.
+    Exclusive,
+    /// An edit whose function has not run yet.
+    Edit(RequestSettings),
+    /// An edit whose function has run. `group` is the turn in which its group has read the map.
+    Member { group: TurnNumber, deadline: Option<Instant> },
+}
+
+/// The order of waiters.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Place {
+    /// The member with the most time sends the write, so that no deadline ends the write of a member with a later one.
+    Member {
+        deadline: Option<Reverse<Instant>>,
+        ticket: Ticket,
+    },
+    Other(Ticket),
+}
+
+impl Operation {
+    fn place(&self) -> Place {
+        match self.role {
+            Role::Member { deadline, .. } => Place::Member { deadline: deadline.map(Reverse), ticket: self.ticket },
+            Role::Exclusive | Role::Edit(_) => Place::Other(self.ticket),
+        }
+    }
+}
+
+struct Waiter {
+    operation: Operation,
+    waker: Waker,
+    /// The check from which the waiter counts as parked.
+    lease_end: u64,
+}
+
+struct Holder {
+    ticket: Ticket,
+    activity: Activity,
+    /// `None` until the holder has waited for something.
+    waker: Option<Waker>,
+}
+
+#[derive(Clone, Copy)]
+enum Activity {
+    /// The holder is being polled, which includes the program's function. That may take any time.
+    Running(ThreadId),
+    /// The holder's future is pending. It counts as parked from the check `lease_end`.
+    Pending { lease_end: u64 },
+    /// The holder's future is pending in a [`Call`](riak_runtime::client::Call) of the program, which may have sent a copy
+    /// of the write that the queue cannot follow. The copy counts as in flight until `deadline`.
+    SendingCopy { deadline: Instant },
+}
+
+/// Edits of a map that share a read and a write.
+struct Group {
+    /// The turn that has read the map.
+    id: TurnNumber,
+    /// The map and the unsent changes. The queue only hands them on.
+    data: Arc<dyn Any + Send + Sync>,
+    settings: RequestSettings,
+    /// The last operation that was called before the read began. A later edit could miss a write that preceded its call.
+    last_ticket: Ticket,
+    /// How many further edits may join.
+    room: usize,
+    /// How many members have neither returned nor been dropped.
+    members: usize,
+}
+
+impl Group {
+    fn admits(&self, operation: &Operation) -> bool {
+        matches!(operation.role, Role::Edit(settings) if settings == self.settings)
+            && operation.ticket <= self.last_ticket
+            && self.room > 0
+    }
+
+    /// Reports whether the group goes on when this operation gets the turn. An edit that is too late to join still sends
+    /// the changes of members that are parked.
+    fn survives(&self, next: &Operation) -> bool {
+        match next.role {
+            Role::Exclusive => false,
+            Role::Edit(settings) => self.admits(next) || (settings == self.settings && self.members > 0),
+            Role::Member { .. } => true,
+        }
+    }
+}
+
+/// What keeps the turn from passing on, although the holder may be parked or dropped.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Obstacle {
+    Write,
+    Function,
+}
+
+/// An obstacle, and for how long the checks have found it.
+#[derive(Clone, Copy)]
+pub(super) struct Stall {
+    pub(super) obstacle: Obstacle,
+    pub(super) duration: Duration,
+}
+
+/// The result of a waiter's poll.
+pub(super) enum WaitStatus {
+    Turn(TurnNumber),
+    /// The operation is a member whose group has ended.
+    GroupEnded,
+    /// The operation is polled from within the holder, which therefore cannot end first.
+    WithinHolder,
+    Waiting(Waiting),
+}
+
+/// What a waiter has to know until its next poll.
+pub(super) struct Waiting {
+    pub(super) next_check_at: Instant,
+    pub(super) stall: Option<Stall>,
+    /// Set if the poll has made a check, and has found the same write in flight as the check before.
+    pub(super) driver_to_probe: Option<DriverProbe>,
+}
+
+/// The driver of a connection that has a write in flight.
+struct Driver {
+    probe: DriverProbe,
+    /// How many rounds it had run at the last check.
+    rounds: u64,
+    /// The duration of the stall at the first check that found this number.
+    unchanged_since: Duration,
+}
+
+/// The queue of a key.
+#[derive(Default)]
+pub(super) struct KeyQueue(Mutex<QueueState>);
+
+impl KeyQueue {
+    /// Changes the state, and then wakes the operations that have to be polled.
+    #[inline]
+    pub(super) fn update<T>(&self, change: impl FnOnce(&mut QueueState) -> T) -> T {
+        let mut state = lock(&self.0);
+        let result = change(&mut state);
+        if !state.to_wake.is_empty() {
+            let wakers = std::mem::take(&mut state.to_wake);
+            drop(state);
+            wakers.into_iter().for_each(Waker::wake);
+        }
+        result
+    }
+}
+
+#[derive(Default)]
+pub(super) struct QueueState {
+    holder: Option<Holder>,
+    /// The number of the current or last turn.
+    turn: TurnNumber,
+    /// A parked waiter is removed when it is next, and returns to its place when it is polled.
+    waiters: BTreeMap<Place, Waiter>,
+    group: Option<Box<Group>>,
+
+    /// How many attempts at a write are in flight.
+    attempts: usize,
+    /// The driver of the connection that has the last of these attempts.
+    driver: Option<Driver>,
+
+    checks: u64,
+    next_check_at: Option<Instant>,
+    stall: Option<Stall>,
+    /// Wakers run code of the executor, so they are called after the state is unlocked.
+    to_wake: Vec<Waker>,
+}
+
+thread_local! {
+    static THREAD: ThreadId = thread::current().id();
+}
+
+fn running() -> Activity {
+    Activity::Running(THREAD.with(|thread| *thread))
+}
+
+// The holder.
+impl QueueState {
+    /// Lets an operation run if it has the turn, or if the key is free.
+    #[inline]
+    pub(super) fn try_run(&mut self, operation: &Operation) -> Option<TurnNumber> {
+        let is_free = self.holder.is_none() && self.attempts == 0 && self.waiters.is_empty() && self.group.is_none();
+        if is_free && !matches!(operation.role, Role::Member { .. }) {
+            self.begin_turn(Holder { ticket: operation.ticket, activity: running(), waker: None });
+            return Some(self.turn);
+        }
+        self.resume(operation.ticket).then_some(self.turn)
+    }
+
+    /// Lets an operation run if it has the turn, and reports whether it has.
+    #[inline]
+    pub(super) fn resume(&mut self, ticket: Ticket) -> bool {
+        self.holder
+            .as_mut()
+            .filter(|holder| holder.ticket == ticket)
+            .map(|holder| holder.activity = running())
+            .is_some()
+    }
+
+    /// Records that the future of the running holder is pending. `copy_deadline` is set for [`Activity::SendingCopy`].
+    #[inline]
+    pub(super) fn suspend(&mut self, waker: &Waker, lease_checks: u64, copy_deadline: Option<Instant>) {
+        let Some(holder) = &mut self.holder else { return };
+        holder.activity = match copy_deadline {
+            Some(deadline) => Activity::SendingCopy { deadline },
+            None => Activity::Pending { lease_end: self.checks + lease_checks },
+        };
+        match &mut holder.waker {
+            Some(stored) => stored.clone_from(waker),
+            None => holder.waker = Some(waker.clone()),
+        }
+        self.stall.take_if(|stall| stall.obstacle == Obstacle::Function);
+    }
+
+    /// Removes an operation, whether it holds the turn, waits, or was overtaken.
+    #[inline]
+    pub(super) fn leave(&mut self, operation: &Operation) {
+        if self.holder.take_if(|holder| holder.ticket == operation.ticket).is_none() {
+            self.waiters.remove(&operation.place());
+        }
+        if let (Role::Member { group: id, .. }, Some(group)) = (operation.role, &mut self.group)
+            && group.id == id
+        {
+            group.members -= 1;
+        }
+        self.advance();
+    }
+
+    fn begin_turn(&mut self, holder: Holder) {
+        self.to_wake.extend(self.holder.replace(holder).and_then(|overtaken| overtaken.waker));
+        self.turn += 1;
+        self.stall = None;
+    }
+
+    /// Passes the turn to the next waiter that is not parked, unless the holder or a write still needs it.
+    #[inline]
+    fn advance(&mut self) {
+        if (self.waiters.is_empty() && self.group.is_none()) || self.attempts > 0 || self.has_active_holder() {
+            return;
+        }
+        self.pass_turn();
+    }
+
+    fn has_active_holder(&self) -> bool {
+        self.holder.as_ref().is_some_and(|holder| match holder.activity {
+            Activity::Running(_) | Activity::SendingCopy { .. } => true,
+            Activity::Pending { lease_end } => self.checks < lease_end,
+        })
+    }
+
+    fn pass_turn(&mut self) {
+        while let Some(Waiter { operation, waker, lease_end }) = self.take_next_waiter() {
+            self.to_wake.push(waker.clone());
+            if self.checks < lease_end {
+                if self.group.as_ref().is_some_and(|group| !group.survives(&operation)) {
+                    self.end_group();
+                }
+                let activity = Activity::Pending { lease_end };
+                self.begin_turn(Holder { ticket: operation.ticket, activity, waker: Some(waker) });
+                return;
+            }
+        }
+        if self.holder.is_none() && self.group.as_ref().is_some_and(|group| group.members == 0) {
+            self.end_group();
+        }
+    }
+
+    /// Takes the first waiter in the order of the calls if it may join the group, and otherwise the first in any place.
+    fn take_next_waiter(&mut self) -> Option<Waiter> {
+        let first_other = self.waiters.range(Place::Other(0)..).next();
+        match (first_other, &self.group) {
+            (Some((&place, waiter)), Some(group)) if group.admits(&waiter.operation) => self.waiters.remove(&place),
+            _ => self.waiters.pop_first().map(|(_, waiter)| waiter),
+        }
+    }
+}
+
+// Waiters.
+impl QueueState {
+    /// Records that a waiting operation is polled, and makes a check if one is due.
+    pub(super) fn poll_waiter(&mut self, operation: &Operation, waker: &Waker, now: Instant) -> WaitStatus {
+        if matches!(operation.role, Role::Member { group, .. } if self.group.as_ref().is_none_or(|it| it.id != group)) {
+            return WaitStatus::GroupEnded;
+        }
+        if let Some(turn) = self.try_run(operation) {
+            return WaitStatus::Turn(turn);
+        }
+        if let Some(Holder { activity: Activity::Running(thread), .. }) = self.holder
+            && THREAD.with(|current| *current == thread)
+        {
+            return WaitStatus::WithinHolder;
+        }
+        let (next_check_at, driver_to_probe) = match self.next_check_at {
+            Some(next_check_at) if now < next_check_at => (next_check_at, None),
+            _ => (self.check(now), self.driver_of_stalled_write()),
+        };
+        self.add_waiter(operation, waker);
+        if self.resume(operation.ticket) {
+            return WaitStatus::Turn(self.turn);
+        }
+        WaitStatus::Waiting(Waiting { next_check_at, stall: self.stall, driver_to_probe })
+    }
+
+    fn add_waiter(&mut self, operation: &Operation, waker: &Waker) {
+        let waiter = Waiter { operation: *operation, waker: waker.clone(), lease_end: self.checks + LEASE_CHECKS };
+        self.waiters.insert(operation.place(), waiter);
+        self.advance();
+    }
+
+    /// Makes a check, and returns the time of the next one.
+    fn check(&mut self, now: Instant) -> Instant {
+        let waiters = u32::try_from(self.waiters.len()).unwrap_or(u32::MAX);
+        let interval = (INTERVAL_PER_WAITER * waiters).clamp(MIN_INTERVAL, MAX_INTERVAL);
+        self.checks += 1;
+        if let Some(holder) = &mut self.holder {
+            if matches!(holder.activity, Activity::SendingCopy { deadline } if deadline <= now) {
+                holder.activity = Activity::Pending { lease_end: self.checks + LEASE_CHECKS };
+            }
+            self.to_wake.extend(holder.waker.clone());
+        }
+        self.stall = self.obstacle().map(|obstacle| match self.stall {
+            Some(stall) if stall.obstacle == obstacle => Stall { obstacle, duration: stall.duration + interval },
+            _ => Stall { obstacle, duration: Duration::ZERO },
+        });
+        *self.next_check_at.insert(now + interval)
+    }
+
+    fn obstacle(&self) -> Option<Obstacle> {
+        match self.holder.as_ref().map(|holder| holder.activity) {
+            _ if self.attempts > 0 => Some(Obstacle::Write),
+            Some(Activity::SendingCopy { .. }) => Some(Obstacle::Write),
+            Some(Activity::Running(_)) => Some(Obstacle::Function),
+            Some(Activity::Pending { .. }) | None => None,
+        }
+    }
+}
+
+// Writes.
+impl QueueState {
+    /// Counts an attempt at a write as in flight, unless its turn has ended. Reports whether it may be sent.
+    pub(super) fn admit_attempt(&mut self, turn: TurnNumber, driver: DriverProbe) -> bool {
+        let Some(holder) = self.holder.as_mut().filter(|_| self.turn == turn) else { return false };
+        if let Activity::SendingCopy { .. } = holder.activity {
+            // The program's `Call` has only looked at the request.
+            holder.activity = Activity::Pending { lease_end: self.checks + LEASE_CHECKS };
+        }
+        self.attempts += 1;
+        self.driver = Some(Driver { probe: driver, rounds: 0, unchanged_since: self.stalled_for() });
+        true
+    }
+
+    pub(super) fn release_attempt(&mut self) {
+        self.attempts -= 1;
+        if self.attempts == 0 {
+            (self.driver, self.stall) = (None, None);
+            self.advance();
+        }
+    }
+
+    fn stalled_for(&self) -> Duration {
+        self.stall.map_or(Duration::ZERO, |stall| stall.duration)
+    }
+
+    fn driver_of_stalled_write(&self) -> Option<DriverProbe> {
+        self.driver.as_ref().filter(|_| !self.stalled_for().is_zero()).map(|driver| driver.probe.clone())
+    }
+
+    /// Records how many rounds the driver of the write in flight has run. Returns for how long it has run none.
+    pub(super) fn record_driver_rounds(&mut self, rounds: u64) -> Duration {
+        let stalled_for = self.stalled_for();
+        let Some(driver) = &mut self.driver else { return Duration::ZERO };
+        if driver.rounds != rounds {
+            (driver.rounds, driver.unchanged_since) = (rounds, stalled_for);
+        }
+        stalled_for.saturating_sub(driver.unchanged_since)
+    }
+}
+
+/// A group, as the holder sees it.
+pub(super) struct GroupView {
+    pub(super) data: Arc<dyn Any + Send + Sync>,
+    pub(super) admits_holder: bool,
+}
+
+// Groups. Only the running holder calls these methods.
+impl QueueState {
+    /// Returns the ticket of the last operation that has been called, as far as the queue knows.
+    pub(super) fn last_ticket(&self, holder: &Operation) -> Ticket {
+        self.waiters.last_key_value().map_or(0, |(_, waiter)| waiter.operation.ticket).max(holder.ticket)
+    }
+
+    pub(super) fn group(&self, holder: &Operation) -> Option<GroupView> {
+        let group = self.group.as_ref()?;
+        Some(GroupView { data: Arc::clone(&group.data), admits_holder: group.admits(holder) })
+    }
+
+    pub(super) fn begin_group(
+        &mut self,
+        data: Arc<dyn Any + Send + Sync>,
+        settings: RequestSettings,
+        last_ticket: Ticket,
+    ) {
+        let group = Group { id: self.turn, data, settings, last_ticket, room: MAX_GROUP_LEN, members: 0 };
+        self.group = Some(Box::new(group));
+    }
+
+    /// Makes the holder a member, and passes the turn on if another operation waits.
+    pub(super) fn join_group(&mut self, holder: &mut Operation, deadline: Option<Instant>) {
+        let Some(group) = &mut self.group else { return };
+        (group.room, group.members) = (group.room - 1, group.members + 1);
+        holder.role = Role::Member { group: group.id, deadline };
+        if !self.waiters.is_empty() {
+            self.holder = None;
+            // The member polls at once, and replaces this waker.
+            self.add_waiter(holder, Waker::noop());
+        }
+    }
+
+    /// Lets no further edit join.
+    pub(super) fn close_group(&mut self) {
+        if let Some(group) = &mut self.group {
+            group.room = 0;
+        }
+    }
+
+    /// Removes the group, and wakes its members.
+    pub(super) fn end_group(&mut self) {
+        self.group = None;
+        while let Some(member) = self.waiters.first_entry().filter(|first| matches!(first.key(), Place::Member { .. }))
+        {
+            self.to_wake.push(member.remove().waker);
+        }
+    }
+}

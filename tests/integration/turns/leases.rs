@@ -1,0 +1,195 @@
+//! An operation that is no longer polled is overtaken, but never while its write is in flight.
+
+use std::sync::Mutex;
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use futures_util::{FutureExt, StreamExt, stream};
+use riak_client::{Quorum, Quorums, Riak};
+use riak_testkit::ConditionalPutMode;
+use tokio::runtime::Builder;
+use tokio::time::{Instant, sleep, timeout};
+
+use super::{
+    Forwarding, Log, OwnCall, ROUND_TRIP, Visits, append, count, may_have_been_applied, nodes, park_after, start,
+    visit, with_timeout,
+};
+use crate::in_memory::start_in_memory;
+use crate::{block_on, connect};
+
+const FORWARDINGS: [Forwarding; 3] = [Forwarding::Unchanged, Forwarding::Inspected, Forwarding::Copied];
+
+#[tokio::test(start_paused = true)]
+async fn a_loop_over_a_stream_of_edits_can_edit_the_same_key() {
+    let (node, riak) = start("").await;
+    for (delay, max_seconds) in [(Duration::ZERO, 3), (ROUND_TRIP, 7)] {
+        node.set_delay(delay);
+        let (before, started) = (count(&riak).await, Instant::now());
+        let (mut edits, mut counts) = (stream::iter(0..100).map(|_| visit(&riak)).buffer_unordered(16), Vec::new());
+        while let Some(edit) = edits.next().await {
+            counts.extend([edit.unwrap(), visit(&riak).await.unwrap()]);
+        }
+        counts.sort_unstable();
+        assert!(counts.into_iter().eq(before + 1..=before + 200));
+        assert!(started.elapsed().as_secs() < max_seconds, "{:?}", started.elapsed());
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_loop_over_a_stream_of_updates_can_update_the_same_key() {
+    let (_node, riak) = start("").await;
+    let started = Instant::now();
+    let (mut updates, mut lens) = (stream::iter(0..30).map(|it| append(&riak, it)).buffer_unordered(8), Vec::new());
+    while let Some(update) = updates.next().await {
+        lens.push(update.unwrap());
+        lens.push(append(&riak, 100 + u32::try_from(lens.len()).unwrap()).await.unwrap());
+    }
+    lens.sort_unstable();
+    assert!(lens.into_iter().eq(1..=60));
+    assert!(started.elapsed().as_secs() < 6, "{:?}", started.elapsed());
+}
+
+/// The edits are parked while they wait, read, run their functions, and write.
+#[tokio::test(start_paused = true)]
+async fn any_number_of_parked_edits_delay_another_by_a_fraction_of_a_second() {
+    for millis in (5..85).step_by(10) {
+        let (_node, riak) = start("").await;
+        let parked = park_after(millis, join_all((0..300).map(|_| visit(&riak)))).await;
+        let started = Instant::now();
+        let mut counts = vec![visit(&riak).await.unwrap()];
+        assert!(started.elapsed() < Duration::from_millis(500), "{millis}: {:?}", started.elapsed());
+        counts.extend(parked.await.into_iter().map(Result::unwrap));
+        counts.sort_unstable();
+        assert!(counts.into_iter().eq(2..=302), "{millis}");
+        assert_eq!(count(&riak).await, 302);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_overtaken_update_never_sends_what_it_has_computed() {
+    for forwarding in FORWARDINGS {
+        let (_node, riak) = start("").await;
+        let riak = OwnCall::client(&riak, Duration::from_millis(100), forwarding);
+        let parked = park_after(80, append(&riak, 1)).await;
+        let started = Instant::now();
+        assert_eq!(append(&riak, 2).await.unwrap(), 1, "{forwarding:?}");
+        assert!(started.elapsed() < Duration::from_millis(500));
+        assert_eq!((parked.await.unwrap(), riak.carrier().writes()), (2, 2), "{forwarding:?}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_overtaken_edit_whose_function_has_run_fails_as_not_applied() {
+    for forwarding in FORWARDINGS {
+        let (_node, riak) = start("").await;
+        let riak = OwnCall::client(&riak, Duration::from_millis(100), forwarding);
+        let parked = park_after(80, visit(&riak)).await;
+        // With other quorums, this edit cannot send the changes of the parked one.
+        assert_eq!(visit(&riak.with_quorums(Quorums::new().w(Quorum::ALL))).await.unwrap(), 2);
+        let error = parked.await.unwrap_err();
+        assert!(error.to_string().starts_with("maps/visits/home was not changed, because the future of this edit"));
+        assert!(!may_have_been_applied(&error) && error.call_error().unwrap().is_retryable(), "{error}");
+        assert_eq!((count(&riak).await, riak.carrier().writes()), (2, 1), "{forwarding:?}");
+    }
+}
+
+/// A pool sends a queued request without polling its future.
+#[tokio::test(start_paused = true)]
+async fn a_write_that_is_overtaken_in_the_queue_of_a_pool_is_not_sent() {
+    let (node, riak) = start("pool_max=1&max_in_flight=1").await;
+    let mut parked = park_after(10, append(&riak, 1)).await;
+    sleep(2 * ROUND_TRIP).await;
+    // Occupies the only connection, so that the put is queued.
+    node.set_delay(Duration::from_secs(1));
+    let busy = park_after(1, count(&riak)).await;
+    node.set_delay(ROUND_TRIP);
+    assert!((&mut parked).now_or_never().is_none());
+    assert_eq!(append(&riak, 2).await.unwrap(), 1);
+    assert_eq!(parked.await.unwrap(), 2);
+    busy.await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn no_turn_begins_while_the_write_of_a_parked_update_is_in_flight() {
+    for forwarding in FORWARDINGS {
+        let slow_puts = ConditionalPutMode::ApiOnly { gap: Duration::from_secs(2) };
+        let (_node, riak) = start_in_memory(nodes().conditional_put_mode(slow_puts), "").await;
+        riak.typed::<Log>().create(&Log::default()).await.unwrap();
+        let riak = OwnCall::client(&riak, Duration::ZERO, forwarding);
+        let parked = park_after(100, append(&riak, 1)).await;
+        let resumed = async {
+            sleep(Duration::from_secs(3)).await;
+            parked.await
+        };
+        assert_eq!(tokio::try_join!(resumed, append(&riak, 2)).unwrap(), (1, 2), "{forwarding:?}");
+        assert_eq!(riak.carrier().writes(), 2);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn calls_without_a_timeout_fail_soon_behind_a_write_without_a_response() {
+    let (node, riak) = start("").await;
+    let mut first = park_after(10, visit(&riak)).await;
+    node.set_delay(Duration::from_secs(30));
+    timeout(2 * ROUND_TRIP, &mut first).await.unwrap_err();
+    node.set_delay(ROUND_TRIP);
+    let (started, limited) = (Instant::now(), with_timeout(&riak, 100_000));
+    let without_timeout = async {
+        for error in join_all((0..10).map(|_| visit(&riak))).await.into_iter().map(Result::unwrap_err) {
+            assert!(error.to_string().contains("earlier write of the same key has had no response for 5s"), "{error}");
+            assert!(!may_have_been_applied(&error), "{error}");
+        }
+        assert_eq!(started.elapsed().as_secs(), 5);
+    };
+    let (first, (), with_time) = tokio::join!(first, without_timeout, visit(&limited));
+    assert_eq!((first.unwrap(), with_time.unwrap(), count(&riak).await), (2, 3, 3));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_function_that_waits_for_a_write_of_its_own_key_gets_an_error_that_says_so() {
+    let (riak, errors) = (connect().await, Mutex::new(Vec::new()));
+    let keep_error = |error: riak_client::ObjectError| errors.lock().unwrap().push(error);
+    let visits = riak.typed_map::<Visits>("visits", "home");
+    visits.edit(|_| keep_error(block_on(visit(&riak)).unwrap_err())).await.unwrap();
+    let logs = riak.typed::<Log>();
+    logs.update_or_create(&Log::default(), |_| keep_error(block_on(logs.delete(0)).unwrap_err())).await.unwrap();
+    // The write is made on another thread.
+    let spawn = |riak: Riak| block_on(tokio::spawn(async move { visit(&riak).await })).unwrap();
+    visits.edit(|_| keep_error(spawn(riak.clone()).unwrap_err())).await.unwrap();
+
+    let errors = errors.into_inner().unwrap();
+    assert_eq!(errors.len(), 3);
+    for error in errors {
+        assert!(error.to_string().contains("must not wait for another write of that key"), "{error}");
+        assert!(!may_have_been_applied(&error), "{error}");
+    }
+}
+
+#[test]
+fn a_call_that_was_cancelled_on_an_idle_runtime_does_not_block_another_runtime() {
+    let current_thread = || Builder::new_current_thread().enable_all().build().unwrap();
+    let (idle, other) = (current_thread(), current_thread());
+    let background = Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
+    let node = background.block_on(nodes().start()).unwrap();
+    let riak = idle.block_on(async {
+        let riak = Riak::connect(node.addr()).await.unwrap();
+        // The edit is cancelled in the poll after which its update waits to be written to the socket.
+        let (has_run, function_ran) = tokio::sync::oneshot::channel();
+        let edit = riak.typed_map::<Visits>("visits", "home").edit(|visits| {
+            visits.count += 100;
+            has_run.send(()).unwrap();
+        });
+        let (mut edit, mut function_ran) = (Box::pin(edit), function_ran);
+        std::future::poll_fn(|cx| {
+            assert!(edit.as_mut().poll(cx).is_pending());
+            function_ran.poll_unpin(cx).map(Result::unwrap)
+        })
+        .await;
+        drop(edit);
+        riak
+    });
+    assert_eq!(other.block_on(visit(&riak)).unwrap(), 1);
+    // The cancelled update is not sent when its runtime runs again.
+    assert_eq!(idle.block_on(visit(&riak)).unwrap(), 2);
+    assert_eq!(idle.block_on(count(&riak)), 2);
+}

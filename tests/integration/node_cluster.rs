@@ -338,7 +338,7 @@ async fn requests_use_the_quorums_of_the_client() {
     let riak = Riak::connect(cluster[1].addr()).await.unwrap();
     let strict = riak.with_quorums(Quorums::new().pr(Quorum::ALL).pw(Quorum::ALL));
     let (object, visits) = (Location::new("b", "k"), Location::new("b", "visits").of_type("counters"));
-    strict.objects().create(&object, RpbContent::new("1")).await.unwrap();
+    strict.objects().store_blindly(&object, RpbContent::new("1")).await.unwrap();
     strict.convergent().update(&visits, Update::increment(1)).await.unwrap();
     cluster[0].stop();
     let errors = [

@@ -18,7 +18,7 @@ use crate::vclock::Vclock;
 /// use std::time::Duration;
 ///
 /// use riak_client::riak_kv::RpbContent;
-/// use riak_client::{Location, Riak};
+/// use riak_client::{Location, Newest, Riak};
 /// use riak_testkit::{ConditionalPutMode, Node};
 ///
 /// # #[tokio::main(flavor = "current_thread")]
@@ -28,10 +28,12 @@ use crate::vclock::Vclock;
 /// // A node works on one request of a connection at a time.
 /// let (one, other) = (Riak::connect(node.addr()).await?, Riak::connect(node.addr()).await?);
 /// let name = Location::new("names", "ada");
-/// tokio::try_join!(
-///     one.objects().create(&name, RpbContent::new("1")),
-///     other.objects().create(&name, RpbContent::new("2")),
+/// let create = |value| move |found: Option<RpbContent>| found.is_none().then(|| RpbContent::new(value));
+/// let written = tokio::try_join!(
+///     one.objects().update(&name, &Newest, create("1")),
+///     other.objects().update(&name, &Newest, create("2")),
 /// )?;
+/// assert!(written.0.is_some() && written.1.is_some());
 /// assert_eq!(node.store().object("default", "names", "ada").unwrap().siblings.len(), 1, "one is lost");
 /// # Ok(())
 /// # }

@@ -237,7 +237,13 @@ impl ObjectWriter {
 
     async fn add_siblings(&self, location: &Location, siblings: Vec<Sibling>) -> Result<ImportOutcome, StoreError> {
         for sibling in siblings {
-            self.riak.objects().store_blindly(location, sibling.into()).await?;
+            // Not `store_blindly`, which refuses line breaks in metadata that the exported cluster has accepted.
+            let put = RpbPutReq {
+                r#type: location.bucket_type().cloned(),
+                key: Some(location.key().clone()),
+                ..RpbPutReq::new(location.bucket().clone(), sibling.into())
+            };
+            self.riak.kv().put(put).await?;
         }
         Ok(ImportOutcome::Written)
     }

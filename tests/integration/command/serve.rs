@@ -18,7 +18,7 @@ async fn two_concurrent_conditional_writes_can_succeed() {
     let node = ServerProcess::start_node(&["--put-gap", "500ms"]);
     // A node handles one request of a connection at a time, so each write has its own connection.
     let (one, other) = (Riak::connect(node.addr).await.unwrap(), Riak::connect(node.addr).await.unwrap());
-    let name = Location::new("names", "ada");
+    let name = Location::new("names", "ada").of_type("siblings");
     let created = tokio::join!(
         one.objects().create(&name, RpbContent::new("1")),
         other.objects().create(&name, RpbContent::new("2")),

@@ -40,8 +40,9 @@ impl<C: Call> Riak<C> {
     ///
     /// Requests that Riak is known to crash on are refused: see [`Checked`].
     ///
-    /// ```no_run
-    /// # async fn example(riak: riak_client::Riak, keys: Vec<String>) {
+    /// ```
+    /// # riak_rustdoc::run(async |riak| {
+    /// # let keys = ["ada".to_owned(), "alan".to_owned()];
     /// use riak_client::riak_kv::RpbGetReq;
     ///
     /// let requests = keys.iter().map(|key| RpbGetReq::new("users", key.as_str()));
@@ -52,7 +53,7 @@ impl<C: Call> Riak<C> {
     ///         Err(error) => println!("{}: {error}", keys[index]),
     ///     }
     /// }
-    /// # }
+    /// # Ok(()) });
     /// ```
     pub fn bulk(&self) -> Bulk<C>
     where

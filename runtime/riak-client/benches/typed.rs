@@ -1,5 +1,5 @@
 //! Compares the CPU time of calls with a `#[derive(RiakObject)]` type to that of the same calls written by hand, and
-//! measures what it costs an update to lock its key, to check its bucket, to keep undeclared fields, and to stamp changes.
+//! measures what it costs an update to take its turn, to check its bucket, to keep undeclared fields, and to stamp changes.
 //!
 //! `cargo bench -p riak-client --features derive --bench typed` prints the CPU time of the client's thread for each
 //! call, with 64 calls in flight over one connection to a server that sends the same bytes in response to each request.
@@ -83,7 +83,7 @@ async fn put_typed(users: &UserObjects<Connection>, user: &User) {
     users.save_blindly(user).await.expect("a response");
 }
 
-/// Reads and writes as an update does, but neither locks the key nor checks the bucket.
+/// Reads and writes as an update does, but neither takes a turn nor checks the bucket.
 async fn update_by_hand(riak: &Riak<Connection>, location: &Location) {
     let RpbGetResp { mut content, vclock, .. } = riak.kv().get(location.get()).await.expect("a response");
     let put = RpbPutReq {

@@ -43,7 +43,7 @@ fn item_at<'v>(root: &'v Item<'v>, path: &Path) -> &'v Item<'v> {
     let mut item = root;
     for segment in path {
         let child = match segment {
-            Segment::Seq { index } => item.children.get(*index),
+            Segment::Seq { index } => item.children().get(*index),
             Segment::Map { key } | Segment::Enum { variant: key } => {
                 item.entries().find(|entry| entry.key.text().as_ref() == Some(key)).map(|entry| entry.value)
             }
@@ -56,7 +56,7 @@ fn item_at<'v>(root: &'v Item<'v>, path: &Path) -> &'v Item<'v> {
 }
 
 /// Adds the strings and numbers in `item` to `values`, both plain and escaped as by `{:?}`.
-fn collect_values(item: &Item<'_>, values: &mut Vec<String>) {
+fn collect_values<'v>(item: &'v Item<'v>, values: &mut Vec<String>) {
     if let Some(text) = item.text().filter(|text| text.len() >= MIN_REDACTED_LEN) {
         let quoted = format!("{text:?}");
         values.extend([quoted[1..quoted.len() - 1].to_owned(), text]);
@@ -65,7 +65,7 @@ fn collect_values(item: &Item<'_>, values: &mut Vec<String>) {
         // The keys are left, because they are the names of fields.
         item.entries().for_each(|entry| collect_values(entry.value, values));
     } else {
-        item.children.iter().for_each(|element| collect_values(element, values));
+        item.children().iter().for_each(|element| collect_values(element, values));
     }
 }
 

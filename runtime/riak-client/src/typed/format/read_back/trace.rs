@@ -12,6 +12,10 @@ use serde::ser::{self, Serialize, Serializer};
 
 use crate::typed::format::item::hash;
 
+/// Why a type is refused that only `serde_json` can serialize. Other formats would store it as a map with a private key.
+const PRIVATE_TO_JSON: &str = "not stored, since only JSON can hold a `RawValue`, or a number in a `serde_json::Value` while \
+     `serde_json` has the feature `arbitrary_precision`: use `ciborium::Value` in CBOR, and `rmpv::Value` in MessagePack";
+
 /// A part of a value. Its children have the order in which a format writes them.
 #[derive(Default)]
 pub(super) struct Node {
@@ -41,14 +45,10 @@ impl Float {
     }
 }
 
-/// Returns the label of a text, which ignores two differences between the texts of equal values:
-///
-/// - the order of its bytes, because a `HashSet` can be stored as one text, such as `read write`;
-/// - the sign of a zero, because a `Decimal` writes `-0.00`, and reads it as `0.00`.
+/// Returns the label of a text. It ignores the sign of a zero, because a `Decimal` writes `-0.00`, and reads it as `0.00`.
 fn text_label(text: &str) -> u64 {
     let is_zero = |digits: &&str| digits.parse() == Ok(0.0);
-    let text = text.strip_prefix('-').filter(is_zero).unwrap_or(text);
-    hash((Type::Text, text.bytes().map(hash).fold(0, u64::wrapping_add)))
+    hash((Type::Text, text.strip_prefix('-').filter(is_zero).unwrap_or(text)))
 }
 
 /// What a [`Node`] is in its parent.
@@ -302,6 +302,9 @@ impl<'t> Serializer for &'t mut Tracer {
 
     #[inline]
     fn serialize_struct(self, name: &'static str, _: usize) -> Result<Container<'t>, Error> {
+        if !self.is_human_readable && name.starts_with("$serde_json::private::") {
+            return Err(ser::Error::custom(PRIVATE_TO_JSON));
+        }
         Ok(self.container((Type::Struct, name), None))
     }
 

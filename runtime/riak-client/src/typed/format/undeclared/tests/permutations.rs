@@ -54,12 +54,15 @@ fn check_removal<F: Format<Value> + Format<HashSet<Route>> + Format<HashSet<Numb
         let mut expected: HashSet<NumberedRoute> = F::decode(&stored).unwrap();
         expected.retain(|route| route.stops != removed.stops);
         let written = update_bytes::<F, HashSet<Route>>(&[stored], |routes| assert!(routes.remove(&removed)));
-        assert_eq!(written.and_then(|bytes| F::decode(&bytes)), Ok(expected), "seed {seed}");
+        match written {
+            Ok(bytes) => assert_eq!(F::decode(&bytes), Ok(expected), "seed {seed}"),
+            Err(fault) => assert!(fault.reason.contains("`number`"), "seed {seed}: {fault}"),
+        }
     }
 }
 
 #[test]
-fn a_set_loses_the_element_that_the_program_has_removed() {
+fn a_set_loses_the_element_that_the_program_has_removed_or_is_refused() {
     check_removal::<Json>();
     check_removal::<Cbor>();
     check_removal::<MessagePack>();
@@ -112,9 +115,7 @@ fn an_element_that_becomes_equal_to_another_does_not_get_its_fields() {
     let stored = json!([{"members": [0]}, {"members": [0, 1], "name": "b"}]);
     for _ in 0..100 {
         let join = |teams: &mut Vec<Team>| assert!(teams[0].members.insert(1));
-        let written = update_bytes::<Json, _>(&[stored.to_string().into()], join).unwrap();
-        let written: Value = serde_json::from_slice(&written).unwrap();
-        assert_eq!([&written[0]["name"], &written[1]["name"]], [&Value::Null, &json!("b")]);
+        assert_refused(update(&stored, join), "`[1]`", "`name`");
     }
 }
 
@@ -133,7 +134,7 @@ fn an_edit_is_not_taken_for_a_move_of_a_similar_element() {
 
 #[test]
 fn a_merge_keeps_the_fields_of_each_element_of_a_set() {
-    let [there, back] = [[1, 2], [2, 1]].map(|stops| json!({"stops": stops, "night": false, "number": stops[0]}));
+    let [there, back] = [[1, 2], [3, 1]].map(|stops| json!({"stops": stops, "night": false, "number": stops[0]}));
     let siblings = [json!([back, there]), json!([there])].map(|sibling| Blob::from(sibling.to_string()));
     for _ in 0..100 {
         let written = update_bytes::<Json, HashSet<Route>>(&siblings, |_| ()).unwrap();

@@ -1,0 +1,115 @@
+//! [`check`]: refuses a write that seems to remove hidden data, but may have edited or moved the part that holds it.
+//!
+//! Encodings do not tell a removal and an addition from a move. So a removal is certain only if the new form has no
+//! *destination*: a nested struct or a list element that no sibling has in that place.
+
+use std::collections::BTreeSet;
+
+use super::change::{fingerprint, is_edited, is_unchanged};
+use super::hidden::{self, Scope};
+use super::part::Part;
+use super::probe::Prober;
+use super::refusal::{Problem, Refusal};
+use crate::typed::format::item::{ByHash, Hashes, Item, Kind};
+
+/// Checks a `result` that was built from `siblings` and `new`, and lacks the stored parts `removed`.
+pub(super) fn check<'v>(
+    prober: &Prober<'v>,
+    siblings: &[Part<'v>],
+    new: &'v Item<'v>,
+    removed: &[Part<'v>],
+    result: &[u8],
+) -> Result<(), Refusal> {
+    let find = |&part: &Part<'v>| hidden::find(prober, part, Scope::WithoutVariants);
+    if let Some(hidden) = removed.iter().find_map(find) {
+        let olds = removed.iter().filter_map(|part| part.old);
+        let (addresses, tokens) = (olds.clone().map(Item::address).collect(), olds.flat_map(Item::tokens).collect());
+        let is_scalar = removed.iter().any(|it| it.old.is_some_and(|old| !old.is_container()) && find(it).is_some());
+        let search = Search { prober, new, addresses, tokens, is_scalar };
+        if search.has_destination(new, &siblings.iter().filter_map(|sibling| sibling.old).collect::<Vec<_>>()) {
+            return Err(Refusal::new(prober, hidden, Problem::MaybeMoved));
+        }
+    }
+    let result = Item::parse(new.notation(), result).ok_or(Refusal::NotComparable)?;
+    let variant = written_variant(prober, siblings, removed, &result);
+    variant.map_or(Ok(()), |variant| Err(Refusal::new(prober, variant, Problem::VariantReplaced)))
+}
+
+/// Returns an unknown variant if the result has the name that the type writes for it, such as `Other`, and the variant has
+/// been removed, or the name is more frequent than it was.
+fn written_variant<'v>(
+    prober: &Prober<'v>,
+    siblings: &[Part<'v>],
+    removed: &[Part<'v>],
+    result: &Item<'_>,
+) -> Option<&'v Item<'v>> {
+    let find = |parts: &[Part<'v>], names: &Hashes| {
+        let is_variant = |stored, old: &'v Item<'v>| {
+            names.contains(&old.hash) && !old.is_blank() && prober.is_unknown_variant(stored, Some(old))
+        };
+        (!names.is_empty()).then(|| hidden::find_scalar(prober, parts, &is_variant))?
+    };
+    siblings.iter().find_map(|&sibling| {
+        // For each token of the old form: how much more often a form has it than the stored form.
+        let mut surplus = ByHash::<isize>::default();
+        sibling.old?.tokens().for_each(|token| *surplus.entry(token).or_default() += 1);
+        let mut names = surplus.clone();
+        sibling.stored.tokens().for_each(|token| _ = surplus.entry(token).and_modify(|count| *count -= 1));
+        // Only a token that the old form has more often can be the name for an unknown variant.
+        names.retain(|token, _| surplus[token] > 0);
+        let mut in_result = ByHash::<isize>::default();
+        result.tokens().filter(|it| names.contains_key(it)).for_each(|it| *in_result.entry(it).or_default() += 1);
+        let has_grown = |name: &u64| in_result[name] > names[name] - surplus[name];
+        let written = in_result.keys().copied();
+        find(removed, &written.clone().collect()).or_else(|| find(&[sibling], &written.filter(has_grown).collect()))
+    })
+}
+
+/// The search for a destination of the removed parts.
+struct Search<'s, 'v> {
+    prober: &'s Prober<'v>,
+    new: &'v Item<'v>,
+    /// The addresses of the old forms of the removed parts.
+    addresses: BTreeSet<usize>,
+    /// The keys and scalars in these old forms.
+    tokens: Hashes,
+    /// Whether the type reads a removed part with hidden data as a scalar. Otherwise, no scalar is a destination.
+    is_scalar: bool,
+}
+
+impl<'v> Search<'_, 'v> {
+    /// `olds` are the items that the old forms of the siblings have in the place of `new`.
+    fn has_destination(&self, new: &'v Item<'v>, olds: &[&'v Item<'v>]) -> bool {
+        let prober = self.prober;
+        if !new.is_container() || olds.iter().any(|old| is_unchanged(prober, old, new)) {
+            return false;
+        }
+        if new.kind == Kind::Array {
+            let mut unused = ByHash::<usize>::default();
+            for element in olds.iter().filter(|old| old.kind == Kind::Array).flat_map(|old| old.children()) {
+                *unused.entry(fingerprint(prober, element)).or_default() += 1;
+            }
+            return !new.children().iter().filter(|element| self.is_scalar || element.is_container()).all(|element| {
+                let count = unused.entry(fingerprint(prober, element)).or_default();
+                count.checked_sub(1).map(|fewer| *count = fewer).is_some()
+            });
+        }
+        let is_nested_struct = new.address() != self.new.address() && !prober.is_collection(new);
+        if is_nested_struct && self.is_destination(new, olds) {
+            return true;
+        }
+        let olds: Vec<_> = olds.iter().map(|old| old.entries_by_key()).collect();
+        new.entries().any(|entry| {
+            let olds: Vec<_> = olds.iter().filter_map(|old| Some(old.get(&entry.key.hash)?.value)).collect();
+            self.has_destination(entry.value, &olds)
+        })
+    }
+
+    /// A struct in which only collections have changed is no destination if it contained a removed part, or if it has no
+    /// field name in common with one.
+    fn is_destination(&self, new: &'v Item<'v>, olds: &[&'v Item<'v>]) -> bool {
+        let has_removal = olds.iter().any(|old| self.addresses.range(old.addresses()).next().is_some());
+        olds.iter().all(|&old| is_edited(self.prober, Some(old), Some(new)))
+            || (!has_removal && new.entries().any(|entry| self.tokens.contains(&entry.key.hash)))
+    }
+}

@@ -1,0 +1,135 @@
+//! Updates in which a plausible guess would move, invent or lose data.
+
+use super::everyday::{Encrypted, Price};
+use super::*;
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+enum State {
+    Open,
+    #[serde(other)]
+    Other,
+}
+
+#[derive(Serialize, Deserialize)]
+struct Order {
+    id: u32,
+    state: State,
+}
+
+#[derive(Serialize, Deserialize)]
+struct Login {
+    name: String,
+    #[serde(default, skip_serializing)]
+    #[expect(dead_code, reason = "only read")]
+    hash: String,
+}
+
+#[test]
+fn an_edited_element_does_not_get_the_unwritten_field_of_a_removed_one() {
+    let stored = json!([{"name": "ada", "hash": "A"}, {"name": "bob", "hash": "B"}]);
+    let change = |logins: &mut Vec<Login>| {
+        logins.remove(0);
+        logins[0].name.push('!');
+    };
+    assert_refused(update(&stored, change), "`[0]`", "`hash`");
+    assert_eq!(update(&stored, |logins: &mut Vec<Login>| drop(logins.remove(0))), Ok(json!([stored[1]])));
+}
+
+#[test]
+fn halving_elements_that_differ_only_in_an_unwritten_field_is_refused_after_a_few_probes() {
+    let decodes = |len: usize| {
+        let stored: Value = (0..len).map(|at| json!({"name": "ada", "hash": at.to_string()})).collect();
+        DECODES.set(0);
+        let halve = |logins: &mut Vec<Login>| logins.truncate(len / 2);
+        let error = update_bytes::<CountedJson, _>(&[stored.to_string().into()], halve).unwrap_err();
+        assert!(error.to_string().contains("tells equal elements apart"), "{error}");
+        DECODES.get()
+    };
+    assert_eq!(decodes(10_000), decodes(1000));
+}
+
+#[test]
+fn another_customer_in_the_same_city_does_not_get_the_street() {
+    #[derive(Serialize, Deserialize)]
+    struct Customer {
+        name: Address,
+        address: Address,
+    }
+
+    let stored = json!({"name": {"city": "ada"}, "address": {"city": "Ulm", "street": "Elm"}});
+    let other = || Customer { name: address("bob"), address: address("Ulm") };
+    let assign = |order: &mut BTreeMap<String, Customer>| drop(order.insert("customer".into(), other()));
+    assert_refused(update(&json!({"customer": stored}), assign), "`customer.address`", "`street`");
+    assert_refused(update(&json!([stored]), |all: &mut Vec<Customer>| all[0] = other()), "`[0].address`", "`street`");
+}
+
+#[test]
+fn an_unknown_variant_is_kept_overwritten_or_removed_but_never_stored_as_other() {
+    let stored = json!({"a": [{"id": 2, "state": "Paid"}, {"id": 1, "state": "Other"}], "b": []});
+    let change = |change: fn(&mut Vec<Order>, &mut Vec<Order>)| {
+        update(&stored, |lists: &mut BTreeMap<String, Vec<Order>>| {
+            let mut lists = lists.values_mut();
+            change(lists.next().unwrap(), lists.next().unwrap());
+        })
+    };
+    assert_refused(change(|a, b| b.push(a.remove(0))), "`a[0]`", "`state`");
+    assert_refused(change(|a, b| b.push(Order { id: 3, state: a[0].state })), "`a[0]`", "`state`");
+    assert_refused(change(|a, _| a[0].id = 3), "`a[0]`", "`state`");
+    assert_refused(change(|a, _| (a[0].id, _) = (3, a.pop())), "`a[0]`", "`state`");
+    assert_eq!(change(|a, _| a.reverse()), Ok(json!({"a": [stored["a"][1], stored["a"][0]], "b": []})));
+
+    let overwrite = |orders: &mut Vec<Order>| orders[0].state = State::Open;
+    assert_eq!(update(&json!([stored["a"][0]]), overwrite), Ok(json!([{"id": 2, "state": "Open"}])));
+}
+
+#[test]
+fn a_union_of_siblings_keeps_an_unknown_variant_or_is_refused() {
+    let unite = |states: &mut BTreeSet<State>| _ = states.insert(State::Other);
+    assert_eq!(merge(&[json!(["Open"]), json!(["Paid"])], unite), Ok(json!(["Open", "Paid"])));
+    assert_refused(merge(&[json!(["Held"]), json!(["Paid"])], unite), "`[0]`", "siblings differ");
+}
+
+#[test]
+fn a_nonce_does_not_turn_off_the_check_of_other_members() {
+    #[derive(Serialize, Deserialize)]
+    struct Account {
+        pin: Encrypted,
+        #[serde(flatten)]
+        price: Price,
+    }
+
+    let stored = json!({"pin": Encrypted(7), "version": 1, "amount": 2, "note": 1});
+    let written =
+        update_bytes::<Json, Account>(&[stored.to_string().into()], |account| account.price.amount += 5).unwrap();
+    let written: Value = Json::decode(&written).unwrap();
+    assert_eq!([&written["version"], &written["amount"], &written["note"]], [2, 205, 1]);
+
+    let error = Json::encode(&(Encrypted(7), Some(None::<u8>))).unwrap_err().to_string();
+    assert!(error.starts_with("`[1]`") && error.contains("another value"), "{error}");
+}
+
+#[test]
+fn an_absent_field_is_not_written_as_null() {
+    #[derive(Serialize, Deserialize)]
+    struct Contact {
+        age: u32,
+        mail: Option<String>,
+    }
+
+    let written = update(&json!({"age": 1, "email": "a"}), |contact: &mut Contact| contact.age = 2);
+    assert_eq!(written, Ok(json!({"age": 2, "email": "a"})));
+}
+
+#[test]
+fn an_element_that_equals_one_with_hidden_data_cannot_be_added() {
+    let insert = |list: &mut Vec<Address>| list.insert(0, address("Ulm"));
+    assert_refused(update(&json!([ulm()]), insert), "`[0]`", "`zip`");
+    let twins = json!([ulm(), {"city": "Ulm"}, bonn()]);
+    assert_refused(update(&twins, |list: &mut Vec<Address>| list.reverse()), "`[0]`", "`zip`");
+}
+
+#[test]
+fn a_map_with_an_unknown_variant_as_its_key_cannot_be_changed() {
+    let count = |counts: &mut BTreeMap<State, u32>| counts.values_mut().for_each(|count| *count += 1);
+    assert_refused(update(&json!({"Open": 1, "Paid": 2}), count), "not stored", "has changed");
+}

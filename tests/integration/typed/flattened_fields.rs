@@ -69,7 +69,7 @@ async fn a_flattened_struct_of_options_keeps_its_fields_or_fails_the_update() {
 
     let riak = connect_with(&json!({"visits": 1, "street": "Elm", "phone": "555"})).await;
     riak.typed::<User<Address>>().update("ada", |user| user.visits += 1).await.unwrap();
-    assert_eq!(stored(&riak).await, json!({"visits": 2, "street": "Elm", "city": null, "phone": "555"}));
+    assert_eq!(stored(&riak).await, json!({"visits": 2, "street": "Elm", "phone": "555"}));
 
     let unreadable = json!({"visits": 1, "street": "Elm", "city": 7});
     let riak = connect_with(&unreadable).await;

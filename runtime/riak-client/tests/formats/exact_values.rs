@@ -68,6 +68,47 @@ fn a_tuple_whose_elements_would_shift_is_refused() {
 }
 
 #[test]
+fn the_last_element_of_a_tuple_may_be_unread_in_cbor() {
+    #[derive(Serialize, Deserialize)]
+    struct Size(u8, u8, #[serde(skip_deserializing)] u8);
+
+    assert_eq!(Cbor::encode(&[Size(1, 2, 3), Size(3, 3, 3)]), Ok(hex("828301020383030303")));
+    assert_eq!(refused_fields(&(1, Some(None::<u8>))), in_all_formats("[1]"));
+}
+
+#[test]
+fn the_order_of_a_text_counts_unless_it_varies() {
+    /// Writes the day first, but reads the month first.
+    #[derive(Clone, Serialize, Deserialize)]
+    #[serde(from = "String")]
+    struct Date(String);
+
+    impl From<String> for Date {
+        fn from(text: String) -> Self {
+            Self(Vec::from_iter(text.rsplit('/')).join("/"))
+        }
+    }
+
+    assert_eq!(refused_fields(&report(Date("01/01".into()), Date("01/02".into()))), in_all_formats("rows[1]"));
+}
+
+#[test]
+fn a_number_of_arbitrary_precision_is_refused_in_binary_formats() {
+    /// Serialized as `serde_json::Number` is with the feature `arbitrary_precision`.
+    #[derive(Serialize, Deserialize)]
+    #[serde(rename = "$serde_json::private::Number")]
+    struct Number {
+        #[serde(rename = "$serde_json::private::Number")]
+        digits: String,
+    }
+
+    let numbers = vec![Number { digits: "5".into() }];
+    for error in [Cbor::encode(&numbers).unwrap_err(), MessagePack::encode(&numbers).unwrap_err()] {
+        assert!(error.reason.contains("`arbitrary_precision`: use `ciborium::Value`"), "{error}");
+    }
+}
+
+#[test]
 fn sets_maps_ignored_fields_and_nonces_are_no_differences() {
     #[derive(Serialize, Deserialize)]
     #[serde(tag = "kind")]

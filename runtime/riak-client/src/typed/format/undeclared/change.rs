@@ -1,10 +1,10 @@
-//! Compares what a type has written at two times, usually a part of the old form with a part of the new form.
+//! Decides whether and how the program has changed a part, by comparing its old form with its new form.
 //!
 //! Bytes do not tell whether a part has changed, because two equal `HashSet`s or `HashMap`s can have different orders.
 //! `[1,2]` equals `[2,1]` if the type reads the array as a set, but not if it is a list or a tuple.
 
 use super::probe::Prober;
-use crate::typed::format::item::{ByHash, Item, Kind, hash};
+use crate::typed::format::item::{Item, Kind, hash};
 
 /// Reports whether two items differ at most in the order of maps and sets.
 pub(super) fn is_unchanged<'v>(prober: &Prober<'v>, old: &'v Item<'v>, new: &'v Item<'v>) -> bool {
@@ -44,30 +44,4 @@ pub(super) fn is_edited<'v>(prober: &Prober<'v>, old: Option<&'v Item<'v>>, new:
         }
         _ => true,
     }
-}
-
-/// Returns the innermost items in which `other` differs from `known`, which is an old or the new form. The result has
-/// both items, by a hash of the address of the known one.
-pub(super) fn differences<'v, 'o>(
-    prober: &Prober<'v>,
-    known: &'v Item<'v>,
-    other: &'o Item<'o>,
-) -> ByHash<(&'v Item<'v>, &'o Item<'o>)> {
-    let (mut found, mut pending) = (ByHash::default(), vec![(known, other)]);
-    while let Some((known, other)) = pending.pop() {
-        if known.hash == other.hash {
-            continue;
-        }
-        let is_alike = known.kind == other.kind && known.children().len() == other.children().len();
-        match known.kind {
-            Kind::Map if is_alike && known.keys_hash() == other.keys_hash() => {
-                let others = other.entries_by_key();
-                pending.extend(known.entries().filter_map(|it| Some((it.value, others.get(&it.key.hash)?.value))));
-            }
-            Kind::Array if is_alike && known.unordered_hash == other.unordered_hash && prober.is_set(known) => {}
-            Kind::Array if is_alike => pending.extend(known.children().iter().zip(other.children())),
-            _ => drop(found.insert(hash(known.address()), (known, other))),
-        }
-    }
-    found
 }

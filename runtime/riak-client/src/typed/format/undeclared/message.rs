@@ -38,7 +38,8 @@ pub(super) fn write_over(
         let is_in_all = |field| siblings.iter().all(|(_, others)| others.get(field) == fields.get(field));
         let lost = fields.keys().filter(|&field| in_result.get(field) < fields.get(field) && !is_in_all(field));
         let lost: BTreeMap<_, _> = lost.map(|field| (field.clone(), fields[field])).collect();
-        result = with_outermost_fields(&result, &lost, stored).ok_or(Refusal::ProtobufSiblingsDiffer)?;
+        let numbers = lost.keys().filter_map(|field| number(field)).collect();
+        result = with_outermost_fields(&result, &lost, stored).ok_or(Refusal::ProtobufSiblingsDiffer { numbers })?;
     }
     Ok(result)
 }

@@ -2,8 +2,9 @@
 //!
 //! Invariant: children are paired only if the pairing is certain. Otherwise a part is [`Layout::Opaque`].
 
+use super::change::is_unchanged;
 use super::probe::Prober;
-use crate::typed::format::item::{ByHash, Entry, Item, Kind, Pairs, hash};
+use crate::typed::format::item::{ByHash, Entry, Hashes, Item, Kind, Pairs, hash};
 
 #[derive(Clone, Copy)]
 pub(super) struct Part<'v> {
@@ -43,6 +44,10 @@ impl<'v> Part<'v> {
     /// Reports whether the type writes all that is stored, in any order. Such a part has no hidden data.
     pub(super) fn is_written_back(self) -> bool {
         self.old.is_some_and(|old| old.unordered_hash == self.stored.unordered_hash)
+    }
+
+    pub(super) fn is_unchanged(self, prober: &Prober<'v>, new: &'v Item<'v>) -> bool {
+        self.old.is_some_and(|old| is_unchanged(prober, old, new))
     }
 
     /// Reports whether the stored item is worth a search for hidden data. A nonce differs from its old form in any case.
@@ -106,8 +111,9 @@ fn pair_elements<'v>(prober: &Prober<'v>, stored: &'v Item<'v>, old: &'v Item<'v
     } else {
         let [stored_signatures, old_signatures] = signatures([stored_elements, old_elements]);
         pairs.pair_equal(|index| stored_elements[index].hash, |index| old_elements[index].hash);
-        let mut seen = ByHash::default();
-        if pairs.unpaired_targets().any(|index| seen.insert(old_signatures[index], ()).is_some()) {
+        let mut seen = Hashes::default();
+        let is_ambiguous = pairs.unpaired_targets().any(|index| !seen.insert(old_signatures[index]));
+        if is_ambiguous {
             return None;
         }
         pairs.pair_equal(|index| stored_signatures[index], |index| old_signatures[index]);

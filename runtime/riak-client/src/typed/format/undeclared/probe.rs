@@ -6,16 +6,23 @@
 //! To keep the time linear, items at the same *place* share their answers. A place is a path without the indexes of lists
 //! and the keys of maps: `lines[0].tags` and `lines[1].tags` have the same place, but the fields `home` and `work` do not.
 //!
+//! | question | modification | the answer is yes if the type |
+//! |--|--|--|
+//! | is it a collection? | repeats children | can read the value |
+//! | is it a set? | repeats an element | writes as many items |
+//! | is it an alias? | adds the other name | can read the value only without the alias |
+//! | is it unused, or an unknown variant? | puts junk in its place | writes the same value |
+//!
 //! Invariant: a write makes at most [`MAX_PROBES`] probes. After that, each question gets the answer that refuses more.
 
 use std::cell::{Cell, RefCell};
 
 use riak_runtime::Blob;
 
-use super::change::differences;
+use super::agreement::{Agreement, compare, differences};
 use super::part::Part;
-use crate::typed::format::item::{ByHash, Entry, Item, Kind, Step, hash};
-use crate::typed::format::{JUNK, Recode, VARIATION_SAMPLES, has_junk};
+use crate::typed::format::item::{ByHash, Entry, Item, Kind, Step, hash, tokens};
+use crate::typed::format::{JUNK, Recode, has_junk};
 
 const MAX_PROBES: usize = 512;
 
@@ -26,13 +33,10 @@ const MAX_PROBES_BY_KEYS: usize = 32;
 /// number of them.
 const MAX_FIELDS: usize = 32;
 
-/// The number of samples that show a nonce. Each byte of a nonce can be the same in two samples.
-const NONCE_SAMPLES: usize = 4;
-
 pub(super) struct Prober<'v> {
+    /// The stored and the old form of each sibling, and the new form.
     forms: Vec<Form<'v>>,
-    new: &'v Item<'v>,
-    recode: Recode<'v>,
+    pub(super) recode: Recode<'v>,
     /// By a hash of the question and its place.
     answers: RefCell<ByHash<bool>>,
     probes: Cell<usize>,
@@ -40,25 +44,16 @@ pub(super) struct Prober<'v> {
 
 /// A whole value, and what the type writes after reading it.
 #[derive(Clone, Copy)]
-struct Form<'v> {
-    input: &'v Item<'v>,
-    output: &'v Item<'v>,
-}
-
-/// How two outputs of a type compare, apart from the order of maps and sets.
-#[derive(PartialEq)]
-pub(super) enum Agreement {
-    Equal,
-    /// They differ only in members that the type writes differently each time, such as a nonce.
-    EqualWhereComparable,
-    Different,
+pub(super) struct Form<'v> {
+    pub(super) input: &'v Item<'v>,
+    pub(super) output: &'v Item<'v>,
 }
 
 impl<'v> Prober<'v> {
     pub(super) fn new(siblings: &[Part<'v>], new: &'v Item<'v>, recode: Recode<'v>) -> Self {
         let forms = siblings.iter().filter_map(|it| Some([(it.stored, it.old?), (it.old?, it.old?)])).flatten();
         let forms = forms.chain([(new, new)]).map(|(input, output)| Form { input, output }).collect();
-        Self { forms, new, recode, answers: RefCell::default(), probes: Cell::new(0) }
+        Self { forms, recode, answers: RefCell::default(), probes: Cell::new(0) }
     }
 
     /// Reports whether a container is a list, a set or a map. These accept repeated children, unlike a struct or a tuple.
@@ -138,19 +133,21 @@ impl<'v> Prober<'v> {
     /// Reports whether the type reads a stored item as it reads junk, as with `#[serde(other)]` or `skip_deserializing`.
     pub(super) fn is_unknown_variant(&self, stored: &'v Item<'v>, old: Option<&'v Item<'v>>) -> bool {
         let read_as = old.unwrap_or(stored);
+        // Times, numbers and containers are not the name of a variant, and a list can have any number of different ones.
         let has_digits = read_as.text().is_some_and(|text| text.contains(|letter: char| letter.is_ascii_digit()));
-        let for_place = hash(("variant", self.place_of(stored), has_digits));
+        let is_name = !has_digits && (!read_as.is_container() || read_as.is_blank());
+        let for_place = hash(("variant", self.place_of(stored), is_name));
         let for_value = hash((for_place, read_as.hash));
         let probe = || {
             let output = self.read_with(stored, &stored.other_value(JUNK));
             let is_unknown = self.is_read_as_before(stored, output.as_ref());
-            // The type has no variant for junk, or this is a time or a number, of which a list can have any number.
-            if !is_unknown && (has_digits || output.is_none_or(|output| has_junk(&output))) {
+            // If the type refuses or keeps junk, no other name at this place is an unknown variant either.
+            if !is_unknown && (!is_name || output.is_none_or(|output| has_junk(&output))) {
                 self.answers.borrow_mut().insert(for_place, false);
             }
             is_unknown && !old.is_some_and(|old| self.is_version(stored, old))
         };
-        self.answer(for_value).or(self.answer(for_place)).or_else(|| self.ask(for_value, probe)).unwrap_or(true)
+        self.answer(for_value).or_else(|| self.answer(for_place)).or_else(|| self.ask(for_value, probe)).unwrap_or(true)
     }
 
     /// Reports whether a stored scalar changes how the type reads the rest of its struct. `{"version":1,"amount":0}` does
@@ -165,7 +162,7 @@ impl<'v> Prober<'v> {
             };
             let children: Vec<_> = parent.children().iter().map(member).collect();
             let output = self.read_with(parent, &parent.with_children(&children))?;
-            Some(Item::parse(self.new.notation(), &output)?.unordered_hash)
+            Some(Item::parse(old.notation(), &output)?.unordered_hash)
         };
         let as_stored = read(stored.bytes);
         // The second comparison rules out a nonce.
@@ -184,53 +181,15 @@ impl<'v> Prober<'v> {
             && self.ask(hash(("nonce", self.place_of(old))), || varies() == Some(true)).unwrap_or(false)
     }
 
-    /// Compares how the type reads `result` and the new form.
-    pub(super) fn compare_with_new(&self, result: &[u8]) -> Agreement {
-        if result == self.new.bytes {
-            return Agreement::Equal;
-        }
-        let Some(output) = (self.recode)(result) else { return Agreement::Different };
-        self.compare(Form { input: self.new, output: self.new }, &output)
-    }
-
     /// Reports whether `output` is what the type writes for the unmodified form that contains `item`.
     fn is_read_as_before(&self, item: &Item<'_>, output: Option<&Blob>) -> bool {
-        output.is_some_and(|output| self.compare(self.form_of(item), output) != Agreement::Different)
-    }
-
-    /// Compares the output of `form` with another one. A difference is excused if the member varies when `form` is read
-    /// again, or then has the same difference, as a field with `skip_deserializing` has.
-    fn compare(&self, form: Form<'v>, output: &[u8]) -> Agreement {
-        let parse = |bytes| Item::parse(form.output.notation(), bytes);
-        if output == form.output.bytes {
-            return Agreement::Equal;
-        }
-        let Some(output) = parse(output) else { return Agreement::Different };
-        let mut unexcused = differences(self, form.output, &output);
-        let (mut agreement, mut in_first_sample) = (Agreement::Equal, ByHash::default());
-        for sample in 0..VARIATION_SAMPLES {
-            if unexcused.is_empty() || (sample >= NONCE_SAMPLES && !unexcused.values().all(|&it| is_anagram(it))) {
-                break;
-            }
-            let Some(again) = (self.recode)(form.input.bytes) else { break };
-            let Some(again) = Item::parse(form.output.notation(), &again) else { break };
-            let in_sample = differences(self, form.output, &again);
-            unexcused.retain(|&at, (known, other)| {
-                let sampled = in_sample.get(&at).map_or(known.hash, |(_, sampled)| sampled.hash);
-                let varies = *in_first_sample.entry(at).or_insert(sampled) != sampled;
-                if varies {
-                    agreement = Agreement::EqualWhereComparable;
-                }
-                !varies && sampled != other.hash
-            });
-        }
-        if unexcused.is_empty() { agreement } else { Agreement::Different }
+        output.is_some_and(|output| compare(self, self.form_of(item), output) != Agreement::Different)
     }
 
     /// Reports whether `output` has another number of items than the output of the form that contains `item`.
     fn size_changes(&self, item: &Item<'_>, output: Option<Blob>) -> Option<bool> {
         let before = self.form_of(item).output;
-        Some(Item::parse(before.notation(), &output?)?.tokens().count() != before.tokens().count())
+        Some(tokens(before.notation(), &output?).count() != before.tokens().count())
     }
 
     fn read_with_children(
@@ -261,6 +220,7 @@ impl<'v> Prober<'v> {
         self.answers.borrow().get(&question).copied()
     }
 
+    /// Returns a hash of the place of an item of any form.
     fn place_of(&self, item: &Item<'_>) -> u64 {
         self.form_of(item).input.ancestors_of(item).fold(0, |place, (parent, step, child)| match step {
             _ if self.is_collection_at(place, parent) => hash(place),
@@ -286,10 +246,4 @@ impl<'v> Prober<'v> {
 /// Returns the keys and values of `map`, except for those of `entry`.
 fn without<'v>(map: &'v Item<'v>, entry: Entry<'v>) -> impl Iterator<Item = &'v Item<'v>> {
     map.entries().filter(move |other| other.key.hash != entry.key.hash).flat_map(|other| [other.key, other.value])
-}
-
-/// Reports whether two items have the same bytes in another order, as a `HashSet` in a text has.
-fn is_anagram((one, other): (&Item<'_>, &Item<'_>)) -> bool {
-    let sum = |item: &Item<'_>| item.bytes.iter().map(hash).fold(0, u64::wrapping_add);
-    sum(one) == sum(other)
 }

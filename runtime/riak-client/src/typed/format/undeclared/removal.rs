@@ -10,7 +10,7 @@ use super::hidden::{self, Scope};
 use super::part::Part;
 use super::probe::Prober;
 use super::refusal::{Problem, Refusal};
-use crate::typed::format::item::{ByHash, Hashes, Item, Kind};
+use crate::typed::format::item::{ByHash, Hashes, Item, Kind, tokens};
 
 /// Checks a `result` that was built from `siblings` and `new`, and lacks the stored parts `removed`.
 pub(super) fn check<'v>(
@@ -30,39 +30,44 @@ pub(super) fn check<'v>(
             return Err(Refusal::new(prober, hidden, Problem::MaybeMoved));
         }
     }
-    let result = Item::parse(new.notation(), result).ok_or(Refusal::NotComparable)?;
-    let variant = written_variant(prober, siblings, removed, &result);
+    let variant = siblings.iter().find_map(|&sibling| written_variant(prober, sibling, removed, result));
     variant.map_or(Ok(()), |variant| Err(Refusal::new(prober, variant, Problem::VariantReplaced)))
 }
 
-/// Returns an unknown variant if the result has the name that the type writes for it, such as `Other`, and the variant has
-/// been removed, or the name is more frequent than it was.
+/// How often each form has a token.
+#[derive(Default)]
+struct Counts {
+    stored: usize,
+    old: usize,
+    result: usize,
+}
+
+/// Returns an unknown variant of `sibling` whose name, such as `Other`, the result would store: either the variant is
+/// removed and the result has that name, or the result has the name more often than the stored form has.
 fn written_variant<'v>(
     prober: &Prober<'v>,
-    siblings: &[Part<'v>],
+    sibling: Part<'v>,
     removed: &[Part<'v>],
-    result: &Item<'_>,
+    result: &[u8],
 ) -> Option<&'v Item<'v>> {
-    let find = |parts: &[Part<'v>], names: &Hashes| {
-        let is_variant = |stored, old: &'v Item<'v>| {
-            names.contains(&old.hash) && !old.is_blank() && prober.is_unknown_variant(stored, Some(old))
+    let (old, mut counts) = (sibling.old.filter(|_| !sibling.is_written_back())?, ByHash::<Counts>::default());
+    old.tokens().for_each(|token| counts.entry(token).or_default().old += 1);
+    sibling.stored.tokens().for_each(|token| _ = counts.entry(token).and_modify(|it| it.stored += 1));
+    // Only a token that the type has added can be such a name. Usually there is none, which saves the search.
+    counts.retain(|_, count| count.old > count.stored);
+    if counts.is_empty() {
+        return None;
+    }
+    tokens(old.notation(), result).for_each(|token| _ = counts.entry(token).and_modify(|it| it.result += 1));
+    let find = |parts: &[Part<'v>], is_written: fn(&Counts) -> bool| {
+        let is_variant = |stored, name: &'v Item<'v>| {
+            counts.get(&name.hash).is_some_and(is_written)
+                && !name.is_blank()
+                && prober.is_unknown_variant(stored, Some(name))
         };
-        (!names.is_empty()).then(|| hidden::find_scalar(prober, parts, &is_variant))?
+        counts.values().any(is_written).then(|| hidden::find_scalar(prober, parts, &is_variant))?
     };
-    siblings.iter().find_map(|&sibling| {
-        // For each token of the old form: how much more often a form has it than the stored form.
-        let mut surplus = ByHash::<isize>::default();
-        sibling.old?.tokens().for_each(|token| *surplus.entry(token).or_default() += 1);
-        let mut names = surplus.clone();
-        sibling.stored.tokens().for_each(|token| _ = surplus.entry(token).and_modify(|count| *count -= 1));
-        // Only a token that the old form has more often can be the name for an unknown variant.
-        names.retain(|token, _| surplus[token] > 0);
-        let mut in_result = ByHash::<isize>::default();
-        result.tokens().filter(|it| names.contains_key(it)).for_each(|it| *in_result.entry(it).or_default() += 1);
-        let has_grown = |name: &u64| in_result[name] > names[name] - surplus[name];
-        let written = in_result.keys().copied();
-        find(removed, &written.clone().collect()).or_else(|| find(&[sibling], &written.filter(has_grown).collect()))
-    })
+    find(removed, |count| count.result > 0).or_else(|| find(&[sibling], |count| count.result > count.stored))
 }
 
 /// The search for a destination of the removed parts.

@@ -133,3 +133,48 @@ fn a_map_with_an_unknown_variant_as_its_key_cannot_be_changed() {
     let count = |counts: &mut BTreeMap<State, u32>| counts.values_mut().for_each(|count| *count += 1);
     assert_refused(update(&json!({"Open": 1, "Paid": 2}), count), "not stored", "has changed");
 }
+
+#[test]
+fn a_stored_version_does_not_change_the_meaning_of_an_encrypted_member() {
+    #[derive(Deserialize)]
+    struct StoredSalary {
+        version: u8,
+        amount: Encrypted,
+    }
+
+    #[derive(Serialize, Deserialize)]
+    #[serde(from = "StoredSalary")]
+    struct Salary {
+        version: u8,
+        amount: Encrypted,
+    }
+
+    impl From<StoredSalary> for Salary {
+        fn from(StoredSalary { version, amount }: StoredSalary) -> Self {
+            Self { version: 2, amount: Encrypted(if version == 1 { amount.0 * 100 } else { amount.0 }) }
+        }
+    }
+
+    let stored = json!({"version": 1, "amount": Encrypted(2)});
+    assert_refused(update(&stored, |salary: &mut Salary| salary.amount.0 += 5), "not stored", "`version`");
+}
+
+#[test]
+fn a_map_in_one_variant_is_not_taken_for_the_struct_in_another() {
+    #[derive(Serialize, Deserialize)]
+    #[serde(tag = "kind", content = "data")]
+    enum Owner {
+        Team(BTreeMap<String, Address>),
+        Person { name: String, home: Address },
+    }
+
+    let person = json!({"kind": "Person", "data": {"name": "ada", "home": ulm()}});
+    let stored = json!({"a": {"kind": "Team", "data": {"x": bonn()}}, "b": person});
+    let change = |owners: &mut BTreeMap<String, Owner>| {
+        owners.values_mut().for_each(|owner| match owner {
+            Owner::Team(homes) => drop(homes.insert("y".into(), address("Rom"))),
+            Owner::Person { name, .. } => *name = "bob".into(),
+        });
+    };
+    assert_refused(update(&stored, change), "`b.data.home`", "`zip`");
+}

@@ -90,14 +90,14 @@ impl<'v> Search<'_, 'v> {
             return false;
         }
         if new.kind == Kind::Array {
-            let mut unused = ByHash::<usize>::default();
-            for element in olds.iter().filter(|old| old.kind == Kind::Array).flat_map(|old| old.children()) {
-                *unused.entry(fingerprint(prober, element)).or_default() += 1;
-            }
-            return !new.children().iter().filter(|element| self.is_scalar || element.is_container()).all(|element| {
-                let count = unused.entry(fingerprint(prober, element)).or_default();
-                count.checked_sub(1).map(|fewer| *count = fewer).is_some()
-            });
+            let count = |array: &'v Item<'v>| {
+                let mut counts = ByHash::<usize>::default();
+                let elements = array.children().iter().filter(|element| self.is_scalar || element.is_container());
+                elements.for_each(|element| *counts.entry(fingerprint(prober, element)).or_default() += 1);
+                counts
+            };
+            let olds: Vec<_> = olds.iter().copied().filter(|old| old.kind == Kind::Array).map(count).collect();
+            return count(new).iter().any(|(element, count)| olds.iter().all(|old| old.get(element) < Some(count)));
         }
         let is_nested_struct = new.address() != self.new.address() && !prober.is_collection(new);
         if is_nested_struct && self.is_destination(new, olds) {

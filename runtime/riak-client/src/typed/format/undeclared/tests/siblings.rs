@@ -93,3 +93,10 @@ fn a_null_differs_from_a_value() {
         );
     }
 }
+
+#[test]
+fn an_element_that_both_siblings_have_does_not_hide_the_move_of_an_equal_one() {
+    let stored = json!({"work": ulm(), "former": [{"city": "Ulm"}]});
+    let leave = |user: &mut User| user.former.extend(user.work.take());
+    assert_refused(merge(&[stored.clone(), stored], leave), "`work`", "`zip`");
+}

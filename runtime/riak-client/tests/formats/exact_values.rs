@@ -85,7 +85,7 @@ fn the_order_of_a_text_counts_unless_it_varies() {
 
     impl From<String> for Date {
         fn from(text: String) -> Self {
-            Self(Vec::from_iter(text.rsplit('/')).join("/"))
+            Self(text.rsplit('/').collect::<Vec<_>>().join("/"))
         }
     }
 

@@ -58,7 +58,9 @@ fn with_outermost_fields(message: &Blob, lost: &BTreeMap<Vec<u8>, usize>, siblin
 
 fn count(fields: Fields) -> BTreeMap<Vec<u8>, usize> {
     let mut counts = BTreeMap::new();
-    fields.into_iter().for_each(|field| *counts.entry(field).or_default() += 1);
+    for field in fields {
+        *counts.entry(field).or_default() += 1;
+    }
     counts
 }
 

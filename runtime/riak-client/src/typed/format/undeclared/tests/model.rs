@@ -255,17 +255,23 @@ fn run<F: Format<partial::Club> + Format<full::Club>>(seed: u64) -> Outcome {
     if rng.u8(..3) == 0 {
         // Both siblings descend from one value, or they are unrelated.
         siblings.push(if rng.u8(..4) == 0 { random_club(&mut rng) } else { siblings[0].clone() });
-        siblings.iter_mut().for_each(|sibling| sibling.apply(random_steps(&mut rng)[0]));
+        for sibling in &mut siblings {
+            sibling.apply(random_steps(&mut rng)[0]);
+        }
     }
     let steps = random_steps(&mut rng);
     let stored: Vec<_> = siblings.iter().map(|sibling| F::encode(sibling).unwrap()).collect();
     let written = update_bytes::<F, partial::Club>(&stored, |club| {
         stored[1..].iter().for_each(|older| club.merge(F::decode(older).unwrap()));
-        steps.iter().for_each(|&step| club.apply(step));
+        for &step in &steps {
+            club.apply(step);
+        }
     });
     let mut oracle = siblings[0].clone();
     siblings[1..].iter().for_each(|older| oracle.merge(older.clone()));
-    steps.iter().for_each(|&step| oracle.apply(step));
+    for &step in &steps {
+        oracle.apply(step);
+    }
 
     let (siblings, expected): (Vec<_>, _) = (siblings.iter().map(sorted).collect(), sorted(&oracle));
     let has_hidden_data = siblings.iter().any(|sibling| *sibling != visible(sibling));
@@ -303,7 +309,7 @@ fn updates_agree_with_a_type_that_declares_everything_or_are_refused() {
 }
 
 #[test]
-#[ignore = "takes minutes"]
+#[ignore = "takes minutes without `--release`"]
 fn fifty_thousand_updates_agree_with_a_type_that_declares_everything_or_are_refused() {
     check(50_000);
 }

@@ -143,7 +143,8 @@ fn the_entries_of_a_map_share_their_probes() {
         team["size"] = json!(len);
         decodes::<Team>(&team, |team| &mut team.members)
     };
-    assert!(decodes_of_team(300) <= decodes_of_team(100));
+    let (many, few) = (decodes_of_team(300), decodes_of_team(100));
+    assert!(many <= few, "{many} > {few}");
 }
 
 #[test]

@@ -171,10 +171,12 @@ fn a_map_in_one_variant_is_not_taken_for_the_struct_in_another() {
     let person = json!({"kind": "Person", "data": {"name": "ada", "home": ulm()}});
     let stored = json!({"a": {"kind": "Team", "data": {"x": bonn()}}, "b": person});
     let change = |owners: &mut BTreeMap<String, Owner>| {
-        owners.values_mut().for_each(|owner| match owner {
-            Owner::Team(homes) => drop(homes.insert("y".into(), address("Rom"))),
-            Owner::Person { name, .. } => *name = "bob".into(),
-        });
+        for owner in owners.values_mut() {
+            match owner {
+                Owner::Team(homes) => drop(homes.insert("y".into(), address("Rom"))),
+                Owner::Person { name, .. } => *name = "bob".into(),
+            }
+        }
     };
     assert_refused(update(&stored, change), "`b.data.home`", "`zip`");
 }

@@ -143,7 +143,7 @@ fn the_entries_of_a_map_share_their_probes() {
         team["size"] = json!(len);
         decodes::<Team>(&team, |team| &mut team.members)
     };
-    let (many, few) = (decodes_of_team(300), decodes_of_team(100));
+    let (many, few) = (decodes_of_team(800), decodes_of_team(400));
     assert!(many <= few, "{many} > {few}");
 }
 

@@ -21,13 +21,14 @@ use riak_runtime::Blob;
 
 use super::agreement::{Agreement, compare, differences};
 use super::part::Part;
-use crate::typed::format::item::{ByHash, Entry, Item, Kind, Step, hash, tokens};
+use crate::typed::format::item::{ByHash, Entry, Hashes, Item, Kind, Step, hash, tokens};
 use crate::typed::format::{JUNK, Recode, has_junk};
 
 const MAX_PROBES: usize = 512;
 
-/// Until this many probes, maps with different keys share no answers, because they may be two variants of an enum.
-const MAX_PROBES_BY_KEYS: usize = 32;
+/// This many maps with different keys are probed at each place, because they may be variants of an enum. Further maps share
+/// one answer.
+const MAX_SHAPES: usize = 8;
 
 /// In a struct with more fields, nested structs with the same keys share a place, because a flattened map can have any
 /// number of them.
@@ -39,6 +40,8 @@ pub(super) struct Prober<'v> {
     pub(super) recode: Recode<'v>,
     /// By a hash of the question and its place.
     answers: RefCell<ByHash<bool>>,
+    /// For each place, the hashes of the keys of the maps that have an answer of their own.
+    shapes: RefCell<ByHash<Hashes>>,
     probes: Cell<usize>,
 }
 
@@ -53,7 +56,7 @@ impl<'v> Prober<'v> {
     pub(super) fn new(siblings: &[Part<'v>], new: &'v Item<'v>, recode: Recode<'v>) -> Self {
         let forms = siblings.iter().filter_map(|it| Some([(it.stored, it.old?), (it.old?, it.old?)])).flatten();
         let forms = forms.chain([(new, new)]).map(|(input, output)| Form { input, output }).collect();
-        Self { forms, recode, answers: RefCell::default(), probes: Cell::new(0) }
+        Self { forms, recode, answers: RefCell::default(), shapes: RefCell::default(), probes: Cell::new(0) }
     }
 
     /// Reports whether a container is a list, a set or a map. These accept repeated children, unlike a struct or a tuple.
@@ -69,8 +72,17 @@ impl<'v> Prober<'v> {
             // A struct also accepts a repeated key that it ignores, but then writes as much without it.
             is_accepted && self.size_changes(container, self.read_with_children(container, [])) == Some(true)
         };
-        let is_by_keys = self.probes.get() < MAX_PROBES_BY_KEYS && children.len() <= 2 * MAX_FIELDS;
-        let question = hash(("collection", place, container.kind, is_by_keys.then(|| container.keys_hash())));
+        let for_place = hash(("collection", place, container.kind));
+        let mut shapes = self.shapes.borrow_mut();
+        let (known, keys) = (
+            shapes.entry(for_place).or_default(),
+            if children.len() > 2 * MAX_FIELDS { 0 } else { container.keys_hash() },
+        );
+        if known.len() < MAX_SHAPES {
+            known.insert(keys);
+        }
+        let question = hash((for_place, known.get(&keys)));
+        drop(shapes);
         !children.is_empty() && self.ask(question, probe).unwrap_or(false)
     }
 

@@ -228,12 +228,14 @@ async fn an_entry_with_hidden_data_can_be_removed_but_not_edited() {
         assert!(error.to_string().contains("likes"), "{error}");
         tickets.update(1, |ticket| _ = ticket.comments.remove(&id)).await.unwrap();
     }
-    tickets.update(1, |ticket| ticket.comments.extend([comment(5, "five")])).await.unwrap();
+    tickets
+        .update(1, |ticket| _ = (ticket.comments.extend([comment(5, "five")]), ticket.tags.remove("urgent")))
+        .await
+        .unwrap();
     // A concurrent write that still has the removed entries.
     new["status"] = json!({"$at": 5, "$value": "Closed"});
+    new["tags"] = json!(["new", "urgent", {"$removed": ["old", 5]}]);
     add_sibling(&riak, 1, &new).await;
-    // The merge removes these entries again, so it needs an update that adds no nested value.
-    tickets.update(1, |_| ()).await.unwrap();
     let ticket = tickets.update(1, |ticket| _ = ticket.tags.remove("new")).await.unwrap();
     assert_eq!((*ticket.status, ticket.comments.keys().copied().collect()), (Status::Closed, vec![3, 4, 5]));
     let comments = &stored(&riak, 1).await["comments"];

@@ -123,6 +123,11 @@ impl Fetched {
     }
 }
 
+/// Reports whether two or more siblings are not tombstones.
+pub(crate) fn has_several_values(contents: &[RpbContent]) -> bool {
+    contents.iter().filter(|content| !is_deleted(content)).nth(1).is_some()
+}
+
 #[cfg(test)]
 mod tests {
     use riak_runtime::Blob;

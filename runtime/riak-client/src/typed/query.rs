@@ -72,13 +72,14 @@ use crate::riak_kv::RpbIndexReq;
 /// that is not a `T`. A query of an index fails in a bucket type with `write_once` or strong consistency, because Riak
 /// does not index its objects: see [`Riak::index_pages`](crate::Riak::index_pages).
 ///
-/// ```no_run
+/// ```
 /// # use riak_client::{ObjectError, RiakObject};
 /// # #[derive(Debug, serde::Serialize, serde::Deserialize, RiakObject)]
-/// # #[riak(bucket = "users")]
+/// # #[riak(bucket = "users", bucket_type = "siblings")]
 /// # struct User { #[riak(key)] name: String, #[riak(index)] age: u32 }
-/// # async fn example(riak: riak_client::Riak) -> Result<(), ObjectError> {
+/// # riak_rustdoc::run(async |riak| {
 /// let users = riak.typed::<User>();
+/// # users.create(&User { name: "ada".into(), age: 200 }).await?;
 /// let everybody: Vec<User> = users.all().await?;
 /// // One at a time, so that few objects are in memory.
 /// let mut adults = users.by_age(18..).stream();
@@ -93,8 +94,7 @@ use crate::riak_kv::RpbIndexReq;
 /// }
 /// // With the terms by which they were found.
 /// let mut ages = users.by_age(..18).with_terms();
-/// # Ok(())
-/// # }
+/// # Ok(()) });
 /// ```
 #[must_use = "a query is sent when its results are asked for"]
 pub struct IndexQuery<T, I, C = Cluster> {
@@ -210,7 +210,7 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
     ///   merged value, at which the object can be returned again.
     /// - A sibling without terms is written between two pages. An object with siblings can then be missed.
     ///
-    /// ```no_run
+    /// ```
     /// # use riak_client::{Blob, ObjectError, RiakObject};
     /// # #[derive(Debug, serde::Serialize, serde::Deserialize, RiakObject)]
     /// # #[riak(bucket = "users")]
@@ -223,6 +223,7 @@ impl<T: RiakObject, I: RiakTerm, C: Call + Clone> IndexQuery<T, I, C> {
     ///     let page = riak.typed::<User>().by_age(18..).after(next).page(50).await?;
     ///     Ok((page.objects, page.next))
     /// }
+    /// # riak_rustdoc::run(async |riak| { adults(&riak, None).await?; Ok(()) });
     /// ```
     ///
     /// # Errors

@@ -181,19 +181,18 @@ pub struct Prefix(Blob);
 /// Selects all terms or keys that start with `text`. Like an [open range](TermRange), it misses a binary term in which
 /// `text` is followed by 32 bytes of `0xff` and further bytes.
 ///
-/// ```no_run
+/// ```
 /// use riak_client::starting_with;
 /// # use riak_client::{ObjectError, RiakObject};
 /// # #[derive(serde::Serialize, serde::Deserialize, RiakObject)]
 /// # #[riak(bucket = "users")]
 /// # struct User { #[riak(key)] name: String, #[riak(index)] city: String }
-/// # async fn example(riak: riak_client::Riak) -> Result<(), ObjectError> {
+/// # riak_rustdoc::run(async |riak| {
 /// let users = riak.typed::<User>();
 /// let saints = users.by_city(starting_with("San ")).await?;
 /// let names = users.by_key(starting_with("a")).keys().all().await?;
 /// # let _ = (saints, names);
-/// # Ok(())
-/// # }
+/// # Ok(()) });
 /// ```
 pub fn starting_with(text: impl Into<Blob>) -> Prefix {
     Prefix(text.into())

@@ -100,15 +100,14 @@ impl<T: RiakObject, C: Call + Clone> Typed<T, C> {
     /// Call this after a partition or another outage, when the nodes have no more transfers. No writer has seen the siblings
     /// that were made meanwhile, so a computed index can lack the terms of their merge.
     ///
-    /// ```no_run
+    /// ```
     /// # #[derive(serde::Serialize, serde::Deserialize, riak_client::RiakObject)]
     /// # #[riak(bucket = "tickets", bucket_type = "siblings")]
     /// # struct Ticket { #[riak(key)] id: u64, #[riak(merge)] team: riak_client::Latest<String> }
-    /// # async fn example(riak: riak_client::Riak) -> Result<(), riak_client::ObjectError> {
+    /// # riak_rustdoc::run(async |riak| {
     /// let merged = riak.typed::<Ticket>().merge_siblings().await?;
     /// println!("{merged} tickets had siblings");
-    /// # Ok(())
-    /// # }
+    /// # Ok(()) });
     /// ```
     ///
     /// # Errors

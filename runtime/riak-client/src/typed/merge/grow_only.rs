@@ -18,7 +18,11 @@ pub trait GrowOnly: Sized {
     /// Adds the elements that only an older sibling has.
     fn unite(&mut self, older: Self);
 
-    /// Does what [`MergeMember::record_changes`] does. Fails if an element of `stored` is missing.
+    /// Does what [`MergeMember::record_changes`] does.
+    ///
+    /// # Errors
+    ///
+    /// Fails if an element of `stored` is missing.
     fn record_growth(&mut self, stored: Option<&Self>, stamping: Stamping) -> Result<(), ValueFault>;
 }
 

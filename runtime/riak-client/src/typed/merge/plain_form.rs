@@ -10,16 +10,18 @@ use std::marker::PhantomData;
 
 use serde::de::value::{MapAccessDeserializer, SeqAccessDeserializer};
 use serde::de::{self, DeserializeSeed, IntoDeserializer, MapAccess, SeqAccess, Visitor};
-use serde::{Deserialize, Deserializer, forward_to_deserialize_any};
+use serde::{Deserialize, Deserializer, Serialize, forward_to_deserialize_any};
 
+#[derive(Serialize)]
+#[serde(untagged)]
 pub(super) enum Form<T, M> {
     Plain(T),
     Marked(M),
 }
 
-/// A struct that is stored in place of a plain value.
+/// A struct or enum that is stored in place of a plain value.
 pub(super) trait Marked {
-    /// The names of its fields. A map that begins with one of them is this struct.
+    /// The names of its fields or variants. A map that begins with one of them has this type.
     const KEYS: &[&str];
 }
 

@@ -5,7 +5,6 @@ use std::fmt;
 use std::ops::{Deref, DerefMut};
 use std::time::Duration;
 
-use serde::ser::SerializeSeq;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::plain_form::{Form, Marked};
@@ -34,10 +33,11 @@ use crate::typed::{RiakTerm, Terms, ValueFault};
 /// assert_eq!(ada.roles.len(), 1);
 /// ```
 ///
-/// For elements that are edited, use a [`MergeMap`](super::MergeMap): in a set, two concurrent edits give two elements.
+/// For structs, use a [`MergeMap`](super::MergeMap). In a set, two concurrent edits give two elements, and an element with
+/// fields that this program does not declare cannot be removed.
 ///
-/// The set is stored as a list. After a removal, the list ends with `{"$removed":[["admin",1799152415123456]]}`. A removed
-/// element stays there until you call [`forget_removals`](Self::forget_removals).
+/// The set is stored as a list. A removed element stays at its end, as `{"$removed":["admin",1799152415123456]}`,
+/// until you call [`forget_removals`](Self::forget_removals).
 #[derive(Clone)]
 pub struct MergeSet<T> {
     elements: BTreeSet<T>,
@@ -76,31 +76,26 @@ impl<T: Ord + Clone> MergeMember for MergeSet<T> {
     }
 }
 
-/// The last element of the stored list. It has pairs, because the keys of a JSON object are only text.
+/// An element of the stored list that is not in the set. Each removal is one, so that a merge only selects among those of its
+/// siblings: a new struct would keep the write from removing undeclared data elsewhere.
 #[derive(Serialize, Deserialize)]
-struct StoredRemovals<T> {
+enum Marker<T> {
     #[serde(rename = "$removed")]
-    removed_at: Vec<(T, Stamp)>,
-    #[serde(rename = "$forgotten", default, skip_serializing_if = "Stamp::is_none")]
-    forgotten_until: Stamp,
+    Removed(T, Stamp),
+    #[serde(rename = "$forgotten")]
+    Forgotten(Stamp),
 }
 
-impl<T> Marked for StoredRemovals<T> {
+impl<T> Marked for Marker<T> {
     const KEYS: &[&str] = &[REMOVED, FORGOTTEN];
 }
 
 impl<T: Serialize> Serialize for MergeSet<T> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let Self { elements, removals } = self;
-        let mut list = serializer.serialize_seq(Some(elements.len() + usize::from(!removals.is_plain())))?;
-        for element in elements {
-            list.serialize_element(element)?;
-        }
-        if !removals.is_plain() {
-            let removed_at = removals.removed_at.iter().map(|(element, stamp)| (element, *stamp)).collect();
-            list.serialize_element(&StoredRemovals { removed_at, forgotten_until: removals.forgotten_until })?;
-        }
-        list.end()
+        let Self { elements, removals: Removals { removed_at, forgotten_until } } = self;
+        let removed = removed_at.iter().map(|(element, stamp)| Marker::Removed(element, *stamp));
+        let forgotten = (!forgotten_until.is_none()).then_some(Marker::Forgotten(*forgotten_until));
+        serializer.collect_seq(elements.iter().map(Form::Plain).chain(removed.chain(forgotten).map(Form::Marked)))
     }
 }
 
@@ -110,9 +105,8 @@ impl<'de, T: Ord + Deserialize<'de>> Deserialize<'de> for MergeSet<T> {
         for element in Vec::deserialize(deserializer)? {
             match element {
                 Form::Plain(element) => elements.push(element),
-                Form::Marked(StoredRemovals { removed_at, forgotten_until }) => {
-                    removals.merge(Removals { removed_at: removed_at.into_iter().collect(), forgotten_until });
-                }
+                Form::Marked(Marker::Removed(element, stamp)) => _ = removals.removed_at.insert(element, stamp),
+                Form::Marked(Marker::Forgotten(stamp)) => removals.forgotten_until = stamp,
             }
         }
         Ok(Self { elements: elements.into_iter().collect(), removals })

@@ -26,9 +26,8 @@ impl Stamp {
         Self::ago(Duration::ZERO).max(Self(self.0.saturating_add(1)))
     }
 
-    #[expect(clippy::trivially_copy_pass_by_ref, reason = "`skip_serializing_if` passes a reference")]
-    pub(super) fn is_none(&self) -> bool {
-        *self == Self::NONE
+    pub(super) fn is_none(self) -> bool {
+        self == Self::NONE
     }
 }
 

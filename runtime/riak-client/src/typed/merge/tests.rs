@@ -142,10 +142,10 @@ fn the_default_in_a_new_entry_loses_to_a_value() {
 fn an_element_that_was_forgotten_can_be_inserted_beside_a_concurrent_write() {
     let removed = updated(&updated(&MergeSet::from([1, 2]), 5, |set| _ = set.remove(&1)), 90, |set| set.clear());
     let forgotten = updated(&removed, 100, |set| set.forget_removals(Duration::from_micros(50)));
-    assert_eq!(json(&forgotten), r#"[{"$removed":[[2,90]],"$forgotten":5}]"#);
+    assert_eq!(json(&forgotten), r#"[{"$removed":[2,90]},{"$forgotten":5}]"#);
     let inserted = updated(&forgotten, 101, |set| _ = set.insert(1));
     for merged in [merged(&inserted, &removed), merged(&removed, &inserted)] {
-        assert_eq!(json(&merged), r#"[1,{"$removed":[[2,90]],"$forgotten":5}]"#);
+        assert_eq!(json(&merged), r#"[1,{"$removed":[2,90]},{"$forgotten":5}]"#);
     }
     // A slow clock does not make the next removal count as forgotten.
     assert!(merged(&inserted, &updated(&inserted, 1, |set| set.clear())).is_empty());
@@ -185,7 +185,7 @@ fn document() -> Document {
 #[test]
 fn the_stored_form_is_pinned() {
     let stored = concat!(
-        r#"[{"$at":7,"$value":"closed"},["a",{"$removed":[["b",6]]}],"#,
+        r#"[{"$at":7,"$value":"closed"},["a",{"$removed":["b",6]}],"#,
         r#"{"1":false,"2":{"$at":1799152415123456,"$value":true},"$removed":{"3":1799152415123456},"$forgotten":5}]"#
     );
     assert_eq!(json(&document()), stored);
@@ -202,11 +202,11 @@ fn the_binary_stored_forms_are_pinned() {
         assert_eq!(json(&F::decode(&stored.into()).unwrap()), json(&document()));
     }
     check::<crate::typed::Cbor>(
-        b"\x83\xa2c$at\x07f$valuefclosed\x82aa\xa1h$removed\x81\x82ab\x06\xa4\x01\xf4\x02\xa2c$at\x1b\x00\x06\x64\x51\xd0\x99\xa8\x00\
+        b"\x83\xa2c$at\x07f$valuefclosed\x82aa\xa1h$removed\x82ab\x06\xa4\x01\xf4\x02\xa2c$at\x1b\x00\x06\x64\x51\xd0\x99\xa8\x00\
           f$value\xf5h$removed\xa1\x03\x1b\x00\x06\x64\x51\xd0\x99\xa8\x00j$forgotten\x05",
     );
     check::<crate::typed::MessagePack>(
-        b"\x93\x82\xa3$at\x07\xa6$value\xa6closed\x92\xa1a\x81\xa8$removed\x91\x92\xa1b\x06\x84\x01\xc2\x02\x82\xa3$at\
+        b"\x93\x82\xa3$at\x07\xa6$value\xa6closed\x92\xa1a\x81\xa8$removed\x92\xa1b\x06\x84\x01\xc2\x02\x82\xa3$at\
           \xcf\x00\x06\x64\x51\xd0\x99\xa8\x00\xa6$value\xc3\xa8$removed\x81\x03\xcf\x00\x06\x64\x51\xd0\x99\xa8\x00\xaa$forgotten\x05",
     );
 }

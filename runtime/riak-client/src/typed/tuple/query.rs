@@ -95,8 +95,8 @@ struct SelectedPart {
 fn ends_of(parts: impl IntoIterator<Item = SelectedPart>) -> [Blob; 2] {
     let (mut first, mut last) = (Vec::new(), Vec::new());
     for SelectedPart { encoding, ends } in parts {
-        let [least, greatest] = [0, 1].map(|end| ends.as_ref().map(|ends| &ends[end]));
-        let (start, end) = if encoding.is_descending { (greatest, least) } else { (least, greatest) };
+        let [low, high] = [0, 1].map(|end| ends.as_ref().map(|ends| &ends[end]));
+        let (start, end) = if encoding.is_descending { (high, low) } else { (low, high) };
         last.clone_from(&first);
         encoding.write(start, &mut first);
         first.push(SEPARATOR);

@@ -46,14 +46,14 @@ macro_rules! declarations {
             }
 
             #[derive(Clone, Debug, Default, PartialEq, RiakObject)]
-            #[riak(crate = self::$path::client, bucket = "jobs", merge = newest)]
+            #[riak(crate = self::$path::client, bucket = "jobs", index(both = (id, Reverse(text))))]
             struct Job {
                 #[riak(key)]
                 id: u64,
                 #[riak(index, meta, merge = $name)]
                 $name: $path::Count,
                 $($deprecated)*
-                #[riak(value)]
+                #[riak(value, merge = immutable)]
                 text: String,
             }
 

@@ -18,7 +18,8 @@ use crate::riak::RpbPair;
 use crate::riak_kv::RpbContent;
 use crate::{Fetched, Location};
 
-/// How often a merged object is stored while each write makes siblings again. The writers of these try, too.
+/// How often the merge is stored if each attempt meets another concurrent write. That write stores the merge too, if it finds
+/// the siblings, so few attempts are enough.
 const MAX_WRITES: usize = 4;
 
 /// When the merge of siblings is stored.
@@ -35,7 +36,7 @@ impl<T: RiakObject, C: Call> Typed<T, C> {
     /// Makes a write. If it makes siblings whose merge no query would find, stores that merge in the time that is left.
     ///
     /// `write` is a function, because an `async fn` would store a future twice (rust-lang/rust#62958).
-    pub(super) async fn write_and_list<R, E, F: Future<Output = Result<(R, Stored), E>>>(
+    pub(super) async fn write_and_store_merge<R, E, F: Future<Output = Result<(R, Stored), E>>>(
         &self,
         location: &Location,
         write: impl FnOnce() -> F,

@@ -159,13 +159,13 @@ mod declarations {
     }
 
     #[derive(Debug, PartialEq, RiakObject)]
-    #[riak(bucket = "visits", format = protobuf, merge = newest)]
+    #[riak(bucket = "visits", format = protobuf)]
     pub(super) struct Visit {
         #[riak(key)]
         pub(super) key: Address,
         #[riak(index, merge = keep_newer)]
         pub(super) status: Status,
-        #[riak(value)]
+        #[riak(value, merge = immutable)]
         pub(super) value: Reply,
         #[riak(vclock)]
         pub(super) clock: Option<VClock>,

@@ -45,18 +45,33 @@ mod strict {
 
     /// The generated queries of this type are never called.
     #[derive(Debug, Default, Serialize, Deserialize, RiakObject)]
-    #[riak(bucket = "users", merge = newest)]
+    #[riak(bucket = "users", index(oldest = (Reverse(age), name), length: usize = Self::length))]
     struct User {
         #[riak(key)]
         name: String,
         #[riak(index, merge = max)]
         age: u32,
         #[serde(skip)]
-        #[riak(meta)]
+        #[riak(meta, merge = immutable)]
         plan: Plan,
+        #[riak(merge)]
+        address: Address,
         #[serde(skip)]
         #[riak(vclock)]
         clock: Option<VClock>,
+    }
+
+    impl User {
+        fn length(&self) -> usize {
+            self.name.len()
+        }
+    }
+
+    #[derive(Debug, Default, Serialize, Deserialize, riak_client::Merge)]
+    struct Address {
+        city: riak_client::Latest<String>,
+        #[riak(merge = grow_only)]
+        earlier: Vec<String>,
     }
 
     /// The derive warns about `#[serde(skip)]`, unless `unfulfilled_lint_expectations` is allowed.

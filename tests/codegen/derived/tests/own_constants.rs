@@ -90,13 +90,13 @@ macro_rules! declare_and_test {
         }
 
         #[derive(Clone, Debug, Default, PartialEq, RiakObject)]
-        #[riak(bucket = "items", bucket_type = "accounts", format = protobuf, merge = newest)]
+        #[riak(bucket = "items", bucket_type = "accounts", format = protobuf)]
         struct Stored {
             #[riak(key)]
             id: Id,
             #[riak(index, merge = max)]
             plan: Plan,
-            #[riak(value)]
+            #[riak(value, merge = immutable)]
             item: Item,
         }
 

@@ -65,22 +65,23 @@ pub struct Post {
     pub id: u64,
     #[riak(merge)]
     pub tags: BTreeSet<String>,
-    //~^ ERROR: `BTreeSet<String>` has no merge
+    //~^ ERROR: has no merge
     //~| NOTE: to keep all changes, write `MergeSet<T>` for a set
     #[riak(merge)]
     pub comments: MergeMap<u64, String>,
-    //~^ ERROR: `String` has no merge
-    //~| NOTE: `Latest<String>` for a value that is replaced as a whole
+    //~^ ERROR: has no merge
+    //~| NOTE: the values of a `MergeMap` need a merge, too
     #[riak(merge = grow_only)]
     pub counts: BTreeMap<String, u32>,
-    //~^ ERROR: `u32` has no merge for `grow_only`
+    //~^ ERROR: has no merge for `grow_only`
 }
 
 #[derive(Merge)]
 pub struct Address {
     pub city: Latest<String>,
     pub street: Option<String>,
-    //~^ ERROR: `Option<String>` has no merge
+    //~^ ERROR: has no merge
+    //~| NOTE: write `Latest<T>` for a value that is replaced as a whole
 }
 
 #[derive(Merge)]

@@ -42,7 +42,7 @@ struct IndexWithoutOrder {
 #[derive(Serialize, Deserialize, RiakObject)]
 #[riak(bucket = "carts", merge)]
 //~^ ERROR: `MergeMissing` has no merge
-//~| NOTE: for a type of your own, write `impl riak_client::Merge for MergeMissing`
+//~| NOTE: or write `impl riak_client::Merge for MergeMissing`
 struct MergeMissing {
     #[riak(key)]
     owner: String,

@@ -65,7 +65,7 @@ struct Label(Text);
 async fn paid(riak: &Riak) -> Result<Vec<Order>, ObjectError> {
     let orders = riak.typed::<Order>();
     orders.update(OrderId(7), |order| order.status = Status::Paid).await?;
-    riak.typed::<Product>().save(&Product { name: "nuts".into() }).await?;
+    riak.typed::<Product>().create(&Product { name: "nuts".into() }).await?;
     println!("{:?}", riak.typed_map::<Profile>("profiles", "ada").get().await?.map(|profile| profile.address.city));
     orders.by_status(Status::Placed..=Status::Paid).await
     //~^ E0599

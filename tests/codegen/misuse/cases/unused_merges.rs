@@ -6,12 +6,12 @@ use serde::{Deserialize, Serialize};
 #[derive(Serialize, Deserialize, RiakObject)]
 #[riak(bucket = "offers", merge = newest)]
 pub struct Offer {
-    //~^ ERROR: unfulfilled_lint_expectations
+    //~^ ERROR: lint expectation
     //~| NOTE: `Offer` implements `Merge`, but that merge is never called, so `merge = newest` loses
     #[riak(key)]
     pub id: u64,
     pub cents: Latest<u64>,
-    //~^ ERROR: unfulfilled_lint_expectations
+    //~^ ERROR: lint expectation
     //~| NOTE: the type of `cents` has a merge, but that merge is never called
     #[allow(unfulfilled_lint_expectations)]
     pub copy: Latest<u64>,
@@ -24,7 +24,7 @@ impl Merge for Offer {
 #[derive(Serialize, Deserialize, RiakObject)]
 #[riak(bucket = "counts")]
 pub struct Count<T> {
-    //~^ ERROR: unfulfilled_lint_expectations
+    //~^ ERROR: lint expectation
     //~| NOTE: `Count` implements `Merge`, but that merge is never called, because the members have merges
     #[riak(key)]
     pub id: u64,

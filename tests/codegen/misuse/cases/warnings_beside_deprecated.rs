@@ -27,7 +27,7 @@ mod deprecated_members {
         pub key: String,
         // The code of a warning has these names, too.
         #[deprecated]
-        #[riak(index, merge = max)]
+        #[riak(index)]
         pub discriminant: u32,
         #[deprecated]
         #[riak(meta)]

@@ -100,6 +100,7 @@ impl<C: Call> Turn<'_, C> {
         let has_timeout = self.limit.deadline().is_some();
         match stall.filter(|_| !is_member) {
             Some(stall) if !has_timeout && stall.duration >= MAX_STALL => Some(WaitEnd::Stalled(stall)),
+            // The error blames the obstacle if it has taken most of the wait.
             Some(stall) if is_late && stall.duration >= max_wait / 2 => Some(WaitEnd::Stalled(stall)),
             _ => is_late.then_some(WaitEnd::TimedOut { after: max_wait }),
         }

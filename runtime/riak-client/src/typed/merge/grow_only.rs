@@ -11,7 +11,7 @@ use super::{MergeMember, Stamping, ValueFault};
 #[diagnostic::on_unimplemented(
     message = "`{Self}` has no merge for `grow_only`",
     label = "neither a set nor a `Vec`, nor a map whose values are such collections or have a merge",
-    note = "for a value that is replaced as a whole, write `Latest<{Self}>`",
+    note = "if the values of a map are replaced as a whole, make them `Latest<T>`",
     note = "for counts, use `#[derive(RiakMap)]`"
 )]
 pub trait GrowOnly: Sized {

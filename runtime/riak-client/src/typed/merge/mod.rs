@@ -9,7 +9,9 @@
 
 mod check;
 mod grow_only;
+mod key;
 mod latest;
+mod list_migration;
 mod map;
 mod plain_form;
 #[doc(hidden)]
@@ -24,7 +26,8 @@ pub use self::check::{MergeFault, check_merge};
 #[doc(hidden)]
 pub use self::grow_only::GrowOnly;
 pub use self::latest::Latest;
-pub use self::map::{MergeMap, deserialize_list_or_map};
+pub use self::list_migration::deserialize_list_or_map;
+pub use self::map::MergeMap;
 pub use self::set::MergeSet;
 use super::ValueFault;
 
@@ -93,10 +96,10 @@ pub trait Merge {
 #[diagnostic::on_unimplemented(
     message = "`{Self}` has no merge",
     label = "`merge` needs one",
-    note = "to keep all changes, write `MergeSet<T>` for a set, `MergeMap<Id, Latest<T>>` for a map or a list, \
-            and `#[derive(Merge)]` before a struct whose members change independently",
-    note = "write `Latest<{Self}>` for a value that is replaced as a whole, such as a text, or an amount with its \
-            currency: of two concurrent changes, the last wins",
+    note = "to keep all changes, write `MergeSet<T>` for a set, and `MergeMap<Id, Latest<T>>` for a map or a list: the \
+            values of a `MergeMap` need a merge, too",
+    note = "write `Latest<T>` for a value that is replaced as a whole, such as a text, an `Option`, or an amount with its \
+            currency, and `#[derive(Merge)]` before a struct whose members change independently",
     note = "write `#[riak(merge = grow_only)]` for a collection to which you only add, and `#[riak(merge = immutable)]` \
             for a value that never changes",
     note = "for counts, use `#[derive(RiakMap)]`"

@@ -4,13 +4,14 @@
 //! [`Replay`] hands the start that was read to the value's type, followed by the rest. `#[serde(untagged)]` would buffer the
 //! whole value instead, and lose the errors of its type, keys that are numbers, and the binary forms of CBOR.
 
-use std::borrow::Cow;
 use std::fmt;
 use std::marker::PhantomData;
 
 use serde::de::value::{MapAccessDeserializer, SeqAccessDeserializer};
 use serde::de::{self, DeserializeSeed, IntoDeserializer, MapAccess, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, forward_to_deserialize_any};
+
+use super::key::Key;
 
 #[derive(Serialize)]
 #[serde(untagged)]
@@ -41,12 +42,12 @@ struct FormVisitor<T, M> {
 
 impl<'de, T: Deserialize<'de>, M> FormVisitor<T, M> {
     fn plain<D: Deserializer<'de>>(self, value: D) -> Result<Form<T, M>, D::Error> {
-        T::deserialize(Replay { value, is_null: false, is_human_readable: self.is_human_readable }).map(Form::Plain)
+        T::deserialize(Replay::new(value, self.is_human_readable)).map(Form::Plain)
     }
 
     fn null<E: de::Error>(&self) -> Result<Form<T, M>, E> {
         let value = ().into_deserializer();
-        T::deserialize(Replay { value, is_null: true, is_human_readable: self.is_human_readable }).map(Form::Plain)
+        T::deserialize(Replay { is_null: true, ..Replay::new(value, self.is_human_readable) }).map(Form::Plain)
     }
 }
 
@@ -134,6 +135,12 @@ pub(super) struct Replay<D> {
     is_human_readable: bool,
 }
 
+impl<D> Replay<D> {
+    pub(super) fn new(value: D, is_human_readable: bool) -> Self {
+        Self { value, is_null: false, is_human_readable }
+    }
+}
+
 /// Calls a macro with the methods of `Deserializer` and `Visitor` for the types that JSON quotes in the key of a map.
 macro_rules! with_quoted_types {
     ($each:ident) => {
@@ -145,6 +152,9 @@ macro_rules! with_quoted_types {
     };
 }
 
+pub(super) use with_quoted_types;
+
+/// Passes on the type that is asked for, because a [`Key`] needs it to remove the quotes.
 macro_rules! forward {
     ($($method:ident $visit:ident)*) => {$(
         fn $method<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, D::Error> {
@@ -188,109 +198,9 @@ impl<'de, D: Deserializer<'de>> Deserializer<'de> for Replay<D> {
     }
 }
 
-/// The key of a map, read without knowing its type.
-pub(super) enum Key<'de> {
-    Text(Cow<'de, str>),
-    Bytes(Vec<u8>),
-    Unsigned(u64),
-    Signed(i64),
-    Bool(bool),
-}
-
-impl<'de> Key<'de> {
-    pub(super) fn text(&self) -> Option<&str> {
-        if let Self::Text(text) = self { Some(text) } else { None }
-    }
-
-    /// Returns a deserializer that has this key.
-    pub(super) fn replay<E: de::Error>(self, is_human_readable: bool) -> Replay<KeyDeserializer<'de, E>> {
-        Replay { value: KeyDeserializer(self, PhantomData), is_null: false, is_human_readable }
-    }
-
-    /// Returns the `K` that is stored as this text, if there is one.
-    pub(super) fn parse<K: Deserialize<'de>>(text: &'de str) -> Option<K> {
-        K::deserialize(Self::Text(text.into()).replay::<Mismatch>(true)).ok()
-    }
-}
-
-impl<'de> Deserialize<'de> for Key<'de> {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        deserializer.deserialize_any(KeyVisitor)
-    }
-}
-
-struct KeyVisitor;
-
-macro_rules! visit_key {
-    ($($method:ident($value:ident: $type:ty) => $key:expr;)*) => {$(
-        fn $method<E: de::Error>(self, $value: $type) -> Result<Key<'de>, E> {
-            Ok($key)
-        }
-    )*};
-}
-
-impl<'de> Visitor<'de> for KeyVisitor {
-    type Value = Key<'de>;
-
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("a key that is text, a number or bytes")
-    }
-
-    visit_key! {
-        visit_borrowed_str(text: &'de str) => Key::Text(text.into());
-        visit_str(text: &str) => Key::Text(text.to_owned().into());
-        visit_bytes(bytes: &[u8]) => Key::Bytes(bytes.into());
-        visit_u64(number: u64) => Key::Unsigned(number);
-        visit_i64(number: i64) => Key::Signed(number);
-        visit_bool(value: bool) => Key::Bool(value);
-    }
-}
-
-pub(super) struct KeyDeserializer<'de, E>(Key<'de>, PhantomData<E>);
-
-macro_rules! unquote {
-    ($($method:ident $visit:ident)*) => {$(
-        fn $method<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, E> {
-            match self.0.text().and_then(|text| text.parse().ok()) {
-                Some(value) => visitor.$visit(value),
-                None => self.deserialize_any(visitor),
-            }
-        }
-    )*};
-}
-
-impl<'de, E: de::Error> Deserializer<'de> for KeyDeserializer<'de, E> {
-    type Error = E;
-
-    fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, E> {
-        match self.0 {
-            Key::Text(Cow::Borrowed(text)) => visitor.visit_borrowed_str(text),
-            Key::Text(Cow::Owned(text)) => visitor.visit_string(text),
-            Key::Bytes(bytes) => visitor.visit_byte_buf(bytes),
-            Key::Unsigned(number) => visitor.visit_u64(number),
-            Key::Signed(number) => visitor.visit_i64(number),
-            Key::Bool(value) => visitor.visit_bool(value),
-        }
-    }
-
-    fn deserialize_enum<V: Visitor<'de>>(self, _: &str, _: &[&str], visitor: V) -> Result<V::Value, E> {
-        match self.0 {
-            Key::Text(variant) => visitor.visit_enum(variant.into_deserializer()),
-            _ => self.deserialize_any(visitor),
-        }
-    }
-
-    with_quoted_types!(unquote);
-
-    forward_to_deserialize_any! {
-        f32 f64 char str string bytes byte_buf option unit unit_struct newtype_struct seq tuple tuple_struct map struct
-        identifier ignored_any
-    }
-}
-
 /// An error without a message, so that trying whether a type reads a value needs no heap allocation.
 #[derive(Debug)]
-struct Mismatch;
+pub(super) struct Mismatch;
 
 impl fmt::Display for Mismatch {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -80,6 +80,7 @@ impl<K: Ord> Removals<K> {
     where
         K: Clone + 'k,
     {
+        // Old instances can read the collection only while it has no removals.
         if stamping == Stamping::IfStamped && stored.is_plain() {
             *self = Self::new();
             return;

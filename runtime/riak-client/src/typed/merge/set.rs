@@ -76,8 +76,8 @@ impl<T: Ord + Clone> MergeMember for MergeSet<T> {
     }
 }
 
-/// An element of the stored list that is not in the set. Each removal is one, so that a merge only selects among those of its
-/// siblings: a new struct would keep the write from removing undeclared data elsewhere.
+/// An element of the stored list that is not in the set. Each removal has a marker of its own, so that a merge only copies
+/// markers of its siblings. A combined marker would be a new struct, beside which a write may not remove hidden data.
 #[derive(Serialize, Deserialize)]
 enum Marker<T> {
     #[serde(rename = "$removed")]

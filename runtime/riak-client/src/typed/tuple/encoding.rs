@@ -17,7 +17,7 @@ pub(super) const AFTER_SEPARATOR: u8 = b'$';
 /// Ends a descending text, and sorts after all its bytes. So a text sorts after the longer texts that begin with it.
 const DESCENDING_END: u8 = b'~';
 
-/// The bytes up to this one have a mirror image that needs no escape. That of a digit is a digit.
+/// The [`mirror`] of this byte is `&`, the least byte that needs no escape. Greater bytes are escaped with `%`, so they sort first.
 const LAST_MIRRORED: u8 = b'C';
 
 #[derive(Clone, Copy)]

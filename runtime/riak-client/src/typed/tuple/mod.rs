@@ -150,12 +150,12 @@ fn write_part<P: TermPart>(part: &P, out: &mut Vec<u8>) {
 }
 
 fn read_part<P: TermPart>(text: Option<&[u8]>) -> Result<P, ValueFault> {
-    let (text, encoding) = (text.ok_or_else(other_parts)?, encoding::<P>());
-    let term = if text == encoding.none() { None } else { Some(encoding.read(text).ok_or_else(other_parts)?) };
-    P::of_part_value(term.as_ref().map(P::Value::from_term).transpose()?).ok_or_else(other_parts)
+    let (text, encoding) = (text.ok_or_else(parts_differ)?, encoding::<P>());
+    let term = if text == encoding.none() { None } else { Some(encoding.read(text).ok_or_else(parts_differ)?) };
+    P::of_part_value(term.as_ref().map(P::Value::from_term).transpose()?).ok_or_else(parts_differ)
 }
 
-fn other_parts() -> ValueFault {
+fn parts_differ() -> ValueFault {
     ValueFault::new("the stored term has other parts than its type: after you change an index, write its objects again")
 }
 
@@ -181,9 +181,9 @@ macro_rules! tuples {
             }
 
             fn from_term(term: &Blob) -> Result<Self, ValueFault> {
-                let mut parts = term.strip_suffix(&[SEPARATOR]).ok_or_else(other_parts)?.split(|byte| *byte == SEPARATOR);
+                let mut parts = term.strip_suffix(&[SEPARATOR]).ok_or_else(parts_differ)?.split(|byte| *byte == SEPARATOR);
                 let tuple = ($(read_part::<$Part>(parts.next())?,)+);
-                parts.next().map_or(Ok(tuple), |_| Err(other_parts()))
+                parts.next().map_or(Ok(tuple), |_| Err(parts_differ()))
             }
 
             fn order() -> Option<Order<Self>> {

@@ -114,7 +114,10 @@ fn is_missorted<P: TermPart>() -> bool {
 const MISSORTED: &str = "Riak sorts a part of this index differently from its type: give the query one value for that \
                          part, or index an integer, a time or a `String` in its place, such as a price in cents";
 
-/// Implements `TermRange` for each number of given parts. `$Given` have one value, and `$Last` may have a range.
+/// Implements `TermRange` for each number of given parts: for the tuple `(A, B)`, by `Parts<(U,)>` and by `Parts<(U, V)>`.
+///
+/// Each step emits one impl, and moves a part into the brackets. The parts there, `$Given`, have one value each. `$Last` may
+/// have a range, and the query says nothing about `$Rest`.
 macro_rules! prefixes {
     ([$($Given:ident $Value:ident $index:tt)*]) => {};
     ([$($Given:ident $Value:ident $index:tt)*] $Last:ident $Range:ident $last:tt $($Rest:ident $R:ident $rest:tt)*) => {
@@ -134,6 +137,7 @@ macro_rules! prefixes {
                 ])
             }
 
+            // The ends are not terms of whole tuples, so the client must not compare values with them.
             fn are_bounds(&self) -> [bool; 2] {
                 [false, false]
             }

@@ -13,20 +13,26 @@
 //!
 //! Leases count checks and not time, so that a pause of the whole process uses up only one check.
 //!
-//! Edits of a map form a [`Group`], whose *members* share a read and a write. A member gives up its turn after its function
-//! has run. The turn goes to the next edit that may join, and then to the member that sends the write.
+//! | the holder's [`Activity`] | begins when | can be overtaken |
+//! |--|--|--|
+//! | `Running` | its future is polled | never |
+//! | `Pending` | it is given the turn, or its future returns `Pending` | when its lease ends, unless a write is in flight |
+//! | `SendingCopy` | its future returns `Pending` in a `Call` of the program that has read the write, and may send a copy | after its deadline, when it becomes `Pending` |
+//!
+//! [`writes`] tracks the write in flight, and [`groups`] lets the edits of a map share a write.
 //!
 //! Invariants:
 //! - no turn begins while a write is in flight;
-//! - only the current turn can send a write;
-//! - a group ends before any operation that could not send its changes gets the turn.
+//! - only the current turn can send a write.
 
 #![cfg_attr(not(feature = "derive"), expect(dead_code, reason = "only typed maps form groups"))]
 
-use std::any::Any;
+mod groups;
+mod writes;
+
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex};
+use std::sync::Mutex;
 use std::task::Waker;
 use std::thread::{self, ThreadId};
 use std::time::Duration;
@@ -34,6 +40,8 @@ use std::time::Duration;
 use riak_runtime::client::{DriverProbe, RequestSettings};
 use tokio::time::Instant;
 
+use self::groups::Group;
+use self::writes::Driver;
 use super::lock;
 
 /// How many checks an operation may miss. Three checks span two whole intervals.
@@ -43,9 +51,6 @@ pub(super) const LEASE_CHECKS: u64 = 3;
 const INTERVAL_PER_WAITER: Duration = Duration::from_micros(100);
 const MIN_INTERVAL: Duration = Duration::from_millis(25);
 const MAX_INTERVAL: Duration = Duration::from_millis(100);
-
-/// The maximum number of edits in a group. It limits the size of their write, and how many of them fail together.
-const MAX_GROUP_LEN: usize = 256;
 
 /// The number of an operation, in the order of the calls.
 pub(super) type Ticket = u64;
@@ -115,39 +120,6 @@ enum Activity {
     SendingCopy { deadline: Instant },
 }
 
-/// Edits of a map that share a read and a write.
-struct Group {
-    /// The turn that has read the map.
-    id: TurnNumber,
-    /// The map and the unsent changes. The queue only hands them on.
-    data: Arc<dyn Any + Send + Sync>,
-    settings: RequestSettings,
-    /// The last operation that was called before the read began. A later edit could miss a write that preceded its call.
-    last_ticket: Ticket,
-    /// How many further edits may join.
-    room: usize,
-    /// How many members have neither returned nor been dropped.
-    members: usize,
-}
-
-impl Group {
-    fn admits(&self, operation: &Operation) -> bool {
-        matches!(operation.role, Role::Edit(settings) if settings == self.settings)
-            && operation.ticket <= self.last_ticket
-            && self.room > 0
-    }
-
-    /// Reports whether the group goes on when this operation gets the turn. An edit that is too late to join still sends
-    /// the changes of members that are parked.
-    fn survives(&self, next: &Operation) -> bool {
-        match next.role {
-            Role::Exclusive => false,
-            Role::Edit(settings) => self.admits(next) || (settings == self.settings && self.members > 0),
-            Role::Member { .. } => true,
-        }
-    }
-}
-
 /// What keeps the turn from passing on, although the holder may be parked or dropped.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Obstacle {
@@ -178,15 +150,6 @@ pub(super) struct Waiting {
     pub(super) stall: Option<Stall>,
     /// Set if the poll has made a check, and has found the same write in flight as the check before.
     pub(super) driver_to_probe: Option<DriverProbe>,
-}
-
-/// The driver of a connection that has a write in flight.
-struct Driver {
-    probe: DriverProbe,
-    /// How many rounds it had run at the last check.
-    rounds: u64,
-    /// The duration of the stall at the first check that found this number.
-    unchanged_since: Duration,
 }
 
 /// The queue of a key.
@@ -394,104 +357,6 @@ impl QueueState {
             Some(Activity::SendingCopy { .. }) => Some(Obstacle::Write),
             Some(Activity::Running(_)) => Some(Obstacle::Function),
             Some(Activity::Pending { .. }) | None => None,
-        }
-    }
-}
-
-// Writes.
-impl QueueState {
-    /// Counts an attempt at a write as in flight, unless its turn has ended. Reports whether it may be sent.
-    pub(super) fn admit_attempt(&mut self, turn: TurnNumber, driver: DriverProbe) -> bool {
-        let Some(holder) = self.holder.as_mut().filter(|_| self.turn == turn) else { return false };
-        if let Activity::SendingCopy { .. } = holder.activity {
-            // The program's `Call` has only looked at the request.
-            holder.activity = Activity::Pending { lease_end: self.checks + LEASE_CHECKS };
-        }
-        self.attempts += 1;
-        self.driver = Some(Driver { probe: driver, rounds: 0, unchanged_since: self.stalled_for() });
-        true
-    }
-
-    pub(super) fn release_attempt(&mut self) {
-        self.attempts -= 1;
-        if self.attempts == 0 {
-            (self.driver, self.stall) = (None, None);
-            self.advance();
-        }
-    }
-
-    fn stalled_for(&self) -> Duration {
-        self.stall.map_or(Duration::ZERO, |stall| stall.duration)
-    }
-
-    fn driver_of_stalled_write(&self) -> Option<DriverProbe> {
-        self.driver.as_ref().filter(|_| !self.stalled_for().is_zero()).map(|driver| driver.probe.clone())
-    }
-
-    /// Records how many rounds the driver of the write in flight has run. Returns for how long it has run none.
-    pub(super) fn record_driver_rounds(&mut self, rounds: u64) -> Duration {
-        let stalled_for = self.stalled_for();
-        let Some(driver) = &mut self.driver else { return Duration::ZERO };
-        if driver.rounds != rounds {
-            (driver.rounds, driver.unchanged_since) = (rounds, stalled_for);
-        }
-        stalled_for.saturating_sub(driver.unchanged_since)
-    }
-}
-
-/// A group, as the holder sees it.
-pub(super) struct GroupView {
-    pub(super) data: Arc<dyn Any + Send + Sync>,
-    pub(super) admits_holder: bool,
-}
-
-// Groups. Only the running holder calls these methods.
-impl QueueState {
-    /// Returns the ticket of the last operation that has been called, as far as the queue knows.
-    pub(super) fn last_ticket(&self, holder: &Operation) -> Ticket {
-        self.waiters.last_key_value().map_or(0, |(_, waiter)| waiter.operation.ticket).max(holder.ticket)
-    }
-
-    pub(super) fn group(&self, holder: &Operation) -> Option<GroupView> {
-        let group = self.group.as_ref()?;
-        Some(GroupView { data: Arc::clone(&group.data), admits_holder: group.admits(holder) })
-    }
-
-    pub(super) fn begin_group(
-        &mut self,
-        data: Arc<dyn Any + Send + Sync>,
-        settings: RequestSettings,
-        last_ticket: Ticket,
-    ) {
-        let group = Group { id: self.turn, data, settings, last_ticket, room: MAX_GROUP_LEN, members: 0 };
-        self.group = Some(Box::new(group));
-    }
-
-    /// Makes the holder a member, and passes the turn on if another operation waits.
-    pub(super) fn join_group(&mut self, holder: &mut Operation, deadline: Option<Instant>) {
-        let Some(group) = &mut self.group else { return };
-        (group.room, group.members) = (group.room - 1, group.members + 1);
-        holder.role = Role::Member { group: group.id, deadline };
-        if !self.waiters.is_empty() {
-            self.holder = None;
-            // The member polls at once, and replaces this waker.
-            self.add_waiter(holder, Waker::noop());
-        }
-    }
-
-    /// Lets no further edit join.
-    pub(super) fn close_group(&mut self) {
-        if let Some(group) = &mut self.group {
-            group.room = 0;
-        }
-    }
-
-    /// Removes the group, and wakes its members.
-    pub(super) fn end_group(&mut self) {
-        self.group = None;
-        while let Some(member) = self.waiters.first_entry().filter(|first| matches!(first.key(), Place::Member { .. }))
-        {
-            self.to_wake.push(member.remove().waker);
         }
     }
 }

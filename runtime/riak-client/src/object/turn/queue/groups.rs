@@ -1,0 +1,108 @@
+//! [`Group`]: the edits of a map that share a read and a write, as their queue sees them.
+//!
+//! An edit becomes a *member* when its function has run, and then gives up its turn. The turn goes to the next edit that may
+//! join, and then to the member that sends the write.
+//!
+//! Invariant: a group ends before any operation that could not send its changes gets the turn.
+
+use std::any::Any;
+use std::sync::Arc;
+use std::task::Waker;
+
+use riak_runtime::client::RequestSettings;
+use tokio::time::Instant;
+
+use super::{Operation, Place, QueueState, Role, Ticket, TurnNumber};
+
+/// The maximum number of edits in a group. It limits the size of their write, and how many of them fail together.
+const MAX_GROUP_LEN: usize = 256;
+
+/// Edits of a map that share a read and a write.
+pub(super) struct Group {
+    /// The turn that has read the map.
+    pub(super) id: TurnNumber,
+    /// The map and the unsent changes. The queue only hands them on.
+    data: Arc<dyn Any + Send + Sync>,
+    settings: RequestSettings,
+    /// The last operation that was called before the read began. A later edit could miss a write that preceded its call.
+    last_ticket: Ticket,
+    /// How many further edits may join.
+    room: usize,
+    /// How many members have neither returned nor been dropped.
+    pub(super) members: usize,
+}
+
+impl Group {
+    pub(super) fn admits(&self, operation: &Operation) -> bool {
+        matches!(operation.role, Role::Edit(settings) if settings == self.settings)
+            && operation.ticket <= self.last_ticket
+            && self.room > 0
+    }
+
+    /// Reports whether the group goes on when this operation gets the turn. An edit that is too late to join still sends
+    /// the changes of members that are parked.
+    pub(super) fn survives(&self, next: &Operation) -> bool {
+        match next.role {
+            Role::Exclusive => false,
+            Role::Edit(settings) => self.admits(next) || (settings == self.settings && self.members > 0),
+            Role::Member { .. } => true,
+        }
+    }
+}
+
+/// A group, as the holder sees it.
+pub(in crate::object::turn) struct GroupView {
+    pub(in crate::object::turn) data: Arc<dyn Any + Send + Sync>,
+    pub(in crate::object::turn) admits_holder: bool,
+}
+
+// Only the running holder calls these methods.
+impl QueueState {
+    /// Returns the ticket of the last operation that has been called, as far as the queue knows.
+    pub(in crate::object::turn) fn last_ticket(&self, holder: &Operation) -> Ticket {
+        self.waiters.last_key_value().map_or(0, |(_, waiter)| waiter.operation.ticket).max(holder.ticket)
+    }
+
+    pub(in crate::object::turn) fn group(&self, holder: &Operation) -> Option<GroupView> {
+        let group = self.group.as_ref()?;
+        Some(GroupView { data: Arc::clone(&group.data), admits_holder: group.admits(holder) })
+    }
+
+    pub(in crate::object::turn) fn begin_group(
+        &mut self,
+        data: Arc<dyn Any + Send + Sync>,
+        settings: RequestSettings,
+        last_ticket: Ticket,
+    ) {
+        let group = Group { id: self.turn, data, settings, last_ticket, room: MAX_GROUP_LEN, members: 0 };
+        self.group = Some(Box::new(group));
+    }
+
+    /// Makes the holder a member, and passes the turn on if another operation waits.
+    pub(in crate::object::turn) fn join_group(&mut self, holder: &mut Operation, deadline: Option<Instant>) {
+        let Some(group) = &mut self.group else { return };
+        (group.room, group.members) = (group.room - 1, group.members + 1);
+        holder.role = Role::Member { group: group.id, deadline };
+        if !self.waiters.is_empty() {
+            self.holder = None;
+            // The member polls at once, and replaces this waker.
+            self.add_waiter(holder, Waker::noop());
+        }
+    }
+
+    /// Lets no further edit join.
+    pub(in crate::object::turn) fn close_group(&mut self) {
+        if let Some(group) = &mut self.group {
+            group.room = 0;
+        }
+    }
+
+    /// Removes the group, and wakes its members.
+    pub(in crate::object::turn) fn end_group(&mut self) {
+        self.group = None;
+        while let Some(member) = self.waiters.first_entry().filter(|first| matches!(first.key(), Place::Member { .. }))
+        {
+            self.to_wake.push(member.remove().waker);
+        }
+    }
+}

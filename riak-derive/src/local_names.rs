@@ -17,11 +17,11 @@ pub(crate) const MESSAGE_VARIABLES: &str = "add buffer code ctx default f frame 
                                      number out place schema_name streams tag unknown value zero";
 
 /// The same for `#[derive(RiakObject)]`.
-pub(crate) const OBJECT_VARIABLES: &str = "changed_object f newer_sibling object objects older_sibling range stamping_mode \
+pub(crate) const OBJECT_VARIABLES: &str = "changed_object f newer_sibling object objects older_sibling range recording_mode \
                                            stored_object value vclock_of_siblings";
 
 /// The same for `#[derive(Merge)]`.
-pub(crate) const MERGE_VARIABLES: &str = "changed_object newer_sibling older_sibling stamping_mode stored_object";
+pub(crate) const MERGE_VARIABLES: &str = "changed_object newer_sibling older_sibling recording_mode stored_object";
 
 /// The same for `#[derive(RiakMap)]`.
 pub(crate) const MAP_VARIABLES: &str = "changes fields stored update";

@@ -51,7 +51,9 @@ fn warning_if_merges(object: &Object<'_>, place: &TokenStream, span: Span, text:
     let (client, ident) = (&object.client, call_site_ident(object.input));
     let (parameters, arguments, predicates) = object.input.generics.split_for_impl();
     let signature = without_lints(quote!(#parameters(object: &#ident #arguments) #predicates));
-    let probe = without_lints(quote!(&#client::typed::merge::probe::MergeProbe::of(&raw const #place)[()]));
+    // The path of the client keeps its spans, because they decide what a leading `::` means.
+    let probe = without_lints(quote!(::typed::merge::probe::MergeProbe::of(&raw const #place)[()]));
+    let probe = quote!(&#client #probe);
     // Only these tokens get the user's span, without which the compiler would report neither lint.
     let expectation = quote_spanned!(span=> #[expect(enum_intrinsics_non_enums, reason = #text)]);
     let call = quote_spanned!(span=> discriminant(#probe));

@@ -330,7 +330,6 @@ macro_rules! answer {
     };
 }
 
-#[expect(clippy::useless_conversion, reason = "only one of the two tickets needs it")]
 async fn compare_tickets() {
     println!("\n{:<46} {:>12} {:>12} {:>8}", "update of a ticket", "plain", "merging", "ratio");
     for comments in [3, 100, 1000, 10_000] {

@@ -193,3 +193,25 @@ fn a_call_that_was_cancelled_on_an_idle_runtime_does_not_block_another_runtime()
     assert_eq!(idle.block_on(visit(&riak)).unwrap(), 2);
     assert_eq!(idle.block_on(count(&riak)), 2);
 }
+
+#[test]
+fn a_call_on_a_busy_runtime_keeps_its_connection() {
+    let current_thread =
+        |is_paused| Builder::new_current_thread().enable_all().start_paused(is_paused).build().unwrap();
+    let (busy, other) = (current_thread(false), current_thread(true));
+    let background = Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
+    let node = background.block_on(nodes().start()).unwrap();
+    let riak = busy.block_on(Riak::connect(node.addr())).unwrap();
+    let (has_run, mut function_ran) = tokio::sync::oneshot::channel();
+    let mut edit = Box::pin(riak.typed_map::<Visits>("visits", "home").edit(|visits| {
+        visits.count += 100;
+        has_run.send(()).unwrap();
+    }));
+    busy.block_on(std::future::poll_fn(|cx| {
+        assert!(edit.as_mut().poll(cx).is_pending());
+        function_ran.poll_unpin(cx).map(Result::unwrap)
+    }));
+    let error = other.block_on(visit(&riak)).unwrap_err();
+    assert!(error.to_string().contains("has had no response") && !may_have_been_applied(&error), "{error}");
+    assert_eq!(busy.block_on(edit).unwrap().count, 100);
+}

@@ -134,7 +134,7 @@ async fn concurrent_updates_leave_the_merged_object_listed() {
         let reopen = tickets.update(id, |ticket| ticket.status.set(Status::Open));
         tokio::try_join!(reopen, others.update(id, |ticket| ticket.team = "billing".into())).unwrap();
     }
-    assert_eq!(ids(tickets.by_queue(("billing", Status::Open)).await), Vec::from_iter((0..50).rev()));
+    assert_eq!(ids(tickets.by_queue(("billing", Status::Open)).await), (0..50).rev().collect::<Vec<_>>());
 }
 
 #[tokio::test]
@@ -143,14 +143,14 @@ async fn only_a_write_that_makes_siblings_costs_further_requests() {
     let tickets = riak.typed::<Ticket>();
     let gets_and_puts = || riak.carrier().take_counts()[..2].to_vec();
     tickets.create(&ticket(1, "sales", Status::Closed)).await.unwrap();
-    let read = tickets.get(1).await.unwrap().unwrap();
+    let (read, second_read) = (tickets.get(1).await.unwrap().unwrap(), tickets.get(1).await.unwrap().unwrap());
     gets_and_puts();
     tickets.update(1, |ticket| ticket.team = "billing".into()).await.unwrap();
     assert_eq!(gets_and_puts(), [1, 1]);
     // The merged object has the terms of the other sibling.
     tickets.save(&read).await.unwrap();
     assert_eq!(gets_and_puts(), [1, 1]);
-    tickets.save(&Ticket { status: Status::Open.into(), ..read }).await.unwrap();
+    tickets.save(&Ticket { status: Status::Open.into(), ..second_read }).await.unwrap();
     assert_eq!(gets_and_puts(), [1, 2]);
     assert_eq!(ids(tickets.by_queue(("billing", Status::Open)).await), [1]);
 
@@ -161,15 +161,15 @@ async fn only_a_write_that_makes_siblings_costs_further_requests() {
 /// Makes the siblings that a partition leaves: no writer has seen them.
 async fn partition(riak: &Riak, id: u32) {
     let tickets = riak.typed::<Ticket>();
-    let mut sides = Vec::new();
-    for change in
-        [|ticket: &mut Ticket| ticket.status.set(Status::Open), |ticket: &mut Ticket| ticket.team = "billing".into()]
-    {
-        tickets.replace(&ticket(id, "sales", Status::Closed)).await.unwrap();
-        tickets.update(id, change).await.unwrap();
-        sides.extend(riak.objects().fetch(&tickets.location(id)).await.unwrap().resolve(&Newest).0);
-    }
-    riak.objects().store_blindly(&tickets.location(id), sides.remove(0)).await.unwrap();
+    let side = async |name: &str, change: fn(&mut Ticket)| {
+        let copies = tickets.in_bucket(name.to_owned());
+        copies.update_or_create(&ticket(id, "sales", Status::Closed), change).await.unwrap();
+        riak.objects().fetch(&copies.location(id)).await.unwrap().resolve(&Newest).0.unwrap()
+    };
+    let reopened = side("left", |ticket| ticket.status.set(Status::Open)).await;
+    let moved = side("right", |ticket| ticket.team = "billing".into()).await;
+    riak.objects().update(&tickets.location(id), &Newest, |_| Some(reopened.clone())).await.unwrap();
+    riak.objects().store_blindly(&tickets.location(id), moved).await.unwrap();
 }
 
 #[tokio::test]

@@ -158,15 +158,15 @@ async fn writers_in_two_clients_lose_nothing() {
         let tickets = riak.typed::<Ticket>();
         for id in ids {
             let add = |ticket: &mut Ticket| {
-                _ = (ticket.comments.extend([comment(id, "draft")]), ticket.tags.insert(id.to_string()))
+                ticket.comments.extend([comment(id, "draft")]);
+                ticket.tags.insert(id.to_string());
             };
             tickets.update(1, add).await.unwrap();
-            tickets
-                .update(1, |ticket| {
-                    _ = (ticket.comments.extend([comment(id, "final")]), ticket.tags.remove(&id.to_string()))
-                })
-                .await
-                .unwrap();
+            let finish = |ticket: &mut Ticket| {
+                ticket.comments.extend([comment(id, "final")]);
+                ticket.tags.remove(&id.to_string());
+            };
+            tickets.update(1, finish).await.unwrap();
         }
     };
     tokio::join!(write(another_client(&riak), 0..10), write(another_client(&riak), 10..20));
@@ -196,6 +196,82 @@ async fn a_clock_from_bytes_is_refused_after_another_change() {
     assert!(tickets.save(&outdated).await.unwrap_err().to_string().contains("make the change with `update`"));
     let ticket = tickets.get(1).await.unwrap().unwrap();
     assert_eq!((*ticket.status, ticket.tags.len()), (Status::Closed, 0));
+}
+
+#[tokio::test]
+async fn a_second_save_with_the_same_clock_is_refused() {
+    let tickets = connect().await.typed::<Ticket>();
+    tickets.create(&Ticket::new(1)).await.unwrap();
+    let mut ticket = tickets.get(1).await.unwrap().unwrap();
+    ticket.status.set(Status::Closed);
+    tickets.save(&ticket).await.unwrap();
+    ticket.status.set(Status::Open);
+    assert!(tickets.save(&ticket).await.unwrap_err().to_string().contains("read it again"));
+}
+
+#[tokio::test]
+async fn a_concurrent_write_does_not_undo_a_replace() {
+    let riak = connect().await;
+    let tickets = riak.typed::<Ticket>();
+    tickets.create(&Ticket::new(1)).await.unwrap();
+    tickets.update(1, |ticket| ticket.status.set(Status::Closed)).await.unwrap();
+    let concurrent = tickets.get(1).await.unwrap().unwrap();
+    tickets.replace(&Ticket { id: 1, author: "bob".into(), ..Ticket::default() }).await.unwrap();
+    tickets.save(&concurrent).await.unwrap();
+    let ticket = tickets.get(1).await.unwrap().unwrap();
+    assert_eq!((*ticket.status, ticket.tags.len(), ticket.comments.len()), (Status::Open, 0, 0));
+}
+
+#[derive(Debug, Default, Serialize, Deserialize, RiakObject)]
+#[riak(bucket = "tickets", bucket_type = "siblings")]
+struct Contacts {
+    #[riak(key)]
+    id: u32,
+    #[riak(merge)]
+    owner: Customer,
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[riak(merge)]
+    others: MergeMap<u32, Customer>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[riak(merge)]
+    fax: Latest<Option<u32>>,
+    #[serde(skip)]
+    #[riak(vclock)]
+    clock: Option<VClock>,
+}
+
+#[tokio::test]
+async fn attributes_that_drop_stamps_are_refused() {
+    let contacts = connect().await.typed::<Contacts>();
+    contacts
+        .create(&Contacts { others: [(1, Customer::default())].into(), fax: Some(5).into(), ..Contacts::default() })
+        .await
+        .unwrap();
+    for (member, error) in [
+        ("others", contacts.update(0, |contacts| contacts.others.clear()).await.unwrap_err()),
+        ("fax", contacts.update(0, |contacts| contacts.fax.set(None)).await.unwrap_err()),
+    ] {
+        assert!(error.to_string().contains(&format!("`{member}`: not stored, since the stamps")), "{error}");
+    }
+}
+
+#[tokio::test]
+async fn writers_that_create_the_same_thing_keep_what_each_has_set() {
+    let riak = connect().await;
+    let contacts = riak.typed::<Contacts>();
+    let ada = Customer { name: "Ada".into(), ..Customer::default() };
+    contacts
+        .update_or_create(&Contacts { owner: ada, ..Contacts::default() }, |it| it.owner.name.set("Ada".into()))
+        .await
+        .unwrap();
+    add_sibling(&riak, 0, &json!(Contacts::default())).await;
+    let changes: [fn(&mut Contacts); 2] = [
+        |contacts| contacts.others.entry(1).or_default().name.set("Bob".into()),
+        |contacts| contacts.others.entry(1).or_default().phone.set(Some("555".into())),
+    ];
+    let merged = race(&contacts, 0, &changes).await;
+    assert_eq!(merged.owner.name, "Ada");
+    assert_eq!(merged.others[&1], Customer { name: "Bob".into(), phone: Some("555".into()).into() });
 }
 
 #[tokio::test]

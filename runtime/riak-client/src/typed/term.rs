@@ -460,7 +460,8 @@ collections! {
 #[diagnostic::on_unimplemented(
     message = "a `{Self}` cannot be stored only in an index",
     label = "Riak sorts the terms of an index, and removes duplicates",
-    note = "write `BTreeSet` or `HashSet` in place of `Vec`, which read the same stored terms"
+    note = "write `BTreeSet` or `HashSet` in place of `Vec`, which read the same stored terms",
+    note = "a `Latest` or a `MergeSet` has to be in the value, because of its stamps: remove `#[serde(skip)]`"
 )]
 pub trait UnorderedTerms: Terms {}
 

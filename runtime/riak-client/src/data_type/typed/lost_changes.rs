@@ -4,8 +4,9 @@
 //! has not reached. Riak keeps such a removal, and applies it to later additions. The map in the response to an update
 //! shows that.
 //!
-//! Only additions are checked. A concurrent update cannot remove them, because its read has not seen them. But it can
-//! undo a removal, and change the value of a counter or register.
+//! Only additions are checked, because a concurrent update can undo a removal, and change a counter or a register. It can
+//! remove an addition only if it reads and writes before all replicas have answered. The response does not tell that rare
+//! case from a deleted map, so the error names both.
 
 use std::collections::{HashMap, HashSet};
 
@@ -21,9 +22,9 @@ pub(super) fn check(location: &Location, update: &MapUpdate, fields: &[MapEntry]
     let Some(path) = lost_field(update, fields) else { return Ok(()) };
     // An unknown error of the server counts as "may have been applied", which is true of the other changes.
     Err(CallError::Server(ServerError::new("the update was dropped", 0)).of_operation(format!(
-        "{} has not kept the change of `{}`, although other changes of this edit may have been applied. That happens if a \
-         map was deleted while another client removed something from it, because Riak then applies that removal to later \
-         edits: store the map under a new key, and empty maps instead of deleting them",
+        "{} has not kept the change of `{}`, although this edit may have been applied. Either another client has removed it \
+         at once, or the map was deleted while a client removed something from it, so that Riak applies that removal to \
+         later edits. If the map was deleted, store it under a new key, and empty maps instead of deleting them",
         Excerpt(location),
         Excerpt(path)
     )))

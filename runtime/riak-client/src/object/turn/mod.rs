@@ -42,7 +42,7 @@ pub(crate) use {
     write::{WriteOutcome, WriteRecord},
 };
 
-/// The longest lease. Leases are measured in the checks that waiters make every 25 to 100 ms.
+/// The longest lease. Leases are measured in the checks that waiters make every 25 ms, or less often if there are many.
 const MAX_LEASE_CHECKS: u64 = 3 * LEASE_CHECKS;
 
 /// Locks a mutex, and ignores poisoning, because no code of the program runs under these locks.

@@ -106,7 +106,7 @@ impl<C: Call> Turn<'_, C> {
         }
     }
 
-    /// Closes the connection of the write in flight if its runtime idles, because that write would never end. The write
+    /// Closes the connection of a cancelled write in flight if its runtime idles, because that write would never end. The write
     /// then counts like one that has timed out, and is not sent later if it has not been sent yet.
     fn close_if_idle(&self, driver: &DriverProbe) {
         let rounds = driver.wake();

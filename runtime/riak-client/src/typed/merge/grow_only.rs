@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet, VecDeque, btree_map, hash_map};
 use std::hash::{BuildHasher, Hash};
 
-use super::{MergeMember, Stamping, ValueFault};
+use super::{MergeMember, Recording, ValueFault};
 
 /// A collection with `#[riak(merge = grow_only)]`, or a value in such a map.
 #[diagnostic::on_unimplemented(
@@ -23,18 +23,11 @@ pub trait GrowOnly: Sized {
     /// # Errors
     ///
     /// Fails if an element of `stored` is missing.
-    fn record_growth(&mut self, stored: Option<&Self>, stamping: Stamping) -> Result<(), ValueFault>;
+    fn record_growth(&mut self, stored: Option<&Self>, recording: Recording) -> Result<(), ValueFault>;
 }
 
-fn refuse_unless(has_all_elements: bool) -> Result<(), ValueFault> {
-    if has_all_elements {
-        return Ok(());
-    }
-    Err(ValueFault::new(
-        "not stored, since an element was removed or edited, which `merge = grow_only` would undo after a concurrent \
-         write: make the member a `MergeSet<T>` or a `MergeMap<Id, Latest<T>>`, with `#[riak(merge)]`",
-    ))
-}
+const NOT_GROWN: &str = "not stored, since an element was removed or edited, which `merge = grow_only` would undo after a \
+    concurrent write: make the member a `MergeSet<T>` or a `MergeMap<Id, Latest<T>>`, with `#[riak(merge)]`";
 
 /// The values of a map can have a merge.
 #[diagnostic::do_not_recommend]
@@ -43,8 +36,8 @@ impl<T: MergeMember> GrowOnly for T {
         self.merge_sibling(older);
     }
 
-    fn record_growth(&mut self, stored: Option<&Self>, stamping: Stamping) -> Result<(), ValueFault> {
-        self.record_changes(stored, stamping)
+    fn record_growth(&mut self, stored: Option<&Self>, recording: Recording) -> Result<(), ValueFault> {
+        self.record_changes(stored, recording)
     }
 }
 
@@ -56,9 +49,9 @@ macro_rules! sets {
                 self.extend(older);
             }
 
-            fn record_growth(&mut self, stored: Option<&Self>, _: Stamping) -> Result<(), ValueFault> {
+            fn record_growth(&mut self, stored: Option<&Self>, recording: Recording) -> Result<(), ValueFault> {
                 // `contains` would miss an edit of an element whose `Ord` compares only an id.
-                refuse_unless(stored.into_iter().flatten().all(|element| self.get(element) == Some(element)))
+                recording.refuse_if(|| stored.into_iter().flatten().any(|element| self.get(element) != Some(element)), NOT_GROWN)
             }
         }
     )*};
@@ -81,10 +74,10 @@ macro_rules! maps {
                 }
             }
 
-            fn record_growth(&mut self, stored: Option<&Self>, stamping: Stamping) -> Result<(), ValueFault> {
-                refuse_unless(stored.into_iter().flatten().all(|(key, _)| self.contains_key(key)))?;
+            fn record_growth(&mut self, stored: Option<&Self>, recording: Recording) -> Result<(), ValueFault> {
+                recording.refuse_if(|| stored.into_iter().flatten().any(|(key, _)| !self.contains_key(key)), NOT_GROWN)?;
                 self.iter_mut()
-                    .try_for_each(|(key, value)| value.record_growth(stored.and_then(|map| map.get(key)), stamping))
+                    .try_for_each(|(key, value)| value.record_growth(stored.and_then(|map| map.get(key)), recording))
             }
         }
     )*};
@@ -104,8 +97,8 @@ impl<T: PartialEq> GrowOnly for Vec<T> {
         );
     }
 
-    fn record_growth(&mut self, stored: Option<&Self>, _: Stamping) -> Result<(), ValueFault> {
-        refuse_unless(stored.is_none_or(|stored| !are_missing(stored, self).contains(&true)))
+    fn record_growth(&mut self, stored: Option<&Self>, recording: Recording) -> Result<(), ValueFault> {
+        recording.refuse_if(|| stored.is_some_and(|stored| are_missing(stored, self).contains(&true)), NOT_GROWN)
     }
 }
 

@@ -8,7 +8,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::plain_form::{Form, Marked};
 use super::stamp::Stamp;
-use super::{MergeMember, Stamping};
+use super::{Comparison, MergeMember, Recording, check_stamps};
 use crate::typed::{Terms, ValueFault};
 
 /// A value of which the last change wins. A concurrent write that has not changed the value cannot undo a change.
@@ -37,7 +37,7 @@ use crate::typed::{Terms, ValueFault};
 /// ```
 ///
 /// A change wins over each change that it has seen. Between concurrent changes, the clocks of the writers decide. Of
-/// values that were never changed, such as those of two concurrent calls of `create`, that of the newer sibling wins.
+/// the values with which two writers have created an object, that of the newer sibling wins.
 ///
 /// The value is stored as a plain `T` until its first change, and then as `{"$at":1799152415123456,"$value":…}`, with the
 /// microseconds since 1970. To tell these apart, `T` is read without hints about its type. So a write fails if `T` needs
@@ -46,15 +46,24 @@ use crate::typed::{Terms, ValueFault};
 pub struct Latest<T> {
     value: T,
     changed_at: Stamp,
-    /// Whether this is an untouched `Latest::default()`. If two writers add the same entry to a map, and each sets another
-    /// member of it, the defaults of one must not replace the values of the other.
-    is_default: bool,
+    origin: Origin,
+}
+
+/// Where a value comes from. That decides whether it is a change if nothing is stored in its place.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Origin {
+    /// An untouched `Latest::default()`. If two writers add the same entry to a map, and each sets another member of it, the
+    /// defaults of one must not replace the values of the other.
+    Default,
+    Decoded,
+    /// The program has given the value, or has had a mutable reference to it.
+    Program,
 }
 
 impl<T> Latest<T> {
     /// Wraps a value.
     pub const fn new(value: T) -> Self {
-        Self { value, changed_at: Stamp::NONE, is_default: false }
+        Self { value, changed_at: Stamp::NONE, origin: Origin::Program }
     }
 
     /// Replaces the value.
@@ -80,10 +89,18 @@ impl<T: PartialEq + Serialize> MergeMember for Latest<T> {
         }
     }
 
-    fn record_changes(&mut self, stored: Option<&Self>, stamping: Stamping) -> Result<(), ValueFault> {
+    fn record_changes(&mut self, stored: Option<&Self>, recording: Recording) -> Result<(), ValueFault> {
         let previous = stored.map_or(Stamp::NONE, |stored| stored.changed_at);
-        let is_changed = stored.map_or(!self.is_default, |stored| !is_same(&self.value, &stored.value));
-        let may_stamp = stamping == Stamping::Always || !previous.is_none();
+        let is_changed = match (recording.comparison, stored) {
+            (Comparison::ReadBack, original) => {
+                self.origin = original.map_or(self.origin, |original| original.origin);
+                return check_stamps(original.is_none() || self.changed_at == previous);
+            }
+            (_, None) => self.origin != Origin::Default,
+            (Comparison::Creation, _) if self.origin == Origin::Program => true,
+            (_, Some(stored)) => !is_same(&self.value, &stored.value),
+        };
+        let may_stamp = !recording.keeps_plain || !previous.is_none();
         self.changed_at = if is_changed && may_stamp { previous.next() } else { previous };
         Ok(())
     }
@@ -133,16 +150,17 @@ impl<T: Serialize> Serialize for Latest<T> {
 
 impl<'de, T: Deserialize<'de>> Deserialize<'de> for Latest<T> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        Ok(match Form::deserialize(deserializer)? {
-            Form::Plain(value) => Self::new(value),
-            Form::Marked(Stamped { changed_at, value }) => Self { changed_at, ..Self::new(value) },
-        })
+        let (value, changed_at) = match Form::deserialize(deserializer)? {
+            Form::Plain(value) => (value, Stamp::NONE),
+            Form::Marked(Stamped { changed_at, value }) => (value, changed_at),
+        };
+        Ok(Self { value, changed_at, origin: Origin::Decoded })
     }
 }
 
 impl<T: Default> Default for Latest<T> {
     fn default() -> Self {
-        Self { is_default: true, ..Self::new(T::default()) }
+        Self { origin: Origin::Default, ..Self::new(T::default()) }
     }
 }
 
@@ -168,7 +186,7 @@ impl<T> Deref for Latest<T> {
 
 impl<T> DerefMut for Latest<T> {
     fn deref_mut(&mut self) -> &mut T {
-        self.is_default = false;
+        self.origin = Origin::Program;
         &mut self.value
     }
 }

@@ -66,7 +66,8 @@ use super::removals::{FORGOTTEN, REMOVED};
 /// # assert_eq!(post.comments[0].text, "Hi");
 /// ```
 ///
-/// During the second deploy, an instance of the first cannot change a list that is already stored as a map: its update fails.
+/// During the second deploy, an instance of the first can only empty a list that is already stored as a map. Its other
+/// changes of that list fail.
 ///
 /// # Errors
 ///

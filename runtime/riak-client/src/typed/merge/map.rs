@@ -11,7 +11,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::key::Key;
 use super::removals::{FORGOTTEN, REMOVED, Removals};
-use super::{GrowOnly, MergeMember, Stamping};
+use super::{GrowOnly, MergeMember, Recording};
 use crate::typed::ValueFault;
 
 /// A map whose merge keeps each insertion, edit and removal. Read and change it like a `BTreeMap`, inside an update.
@@ -88,7 +88,7 @@ impl<K: Ord + Clone, V: MergeMember> MergeMember for MergeMap<K, V> {
         self.removals.merge(older.removals);
     }
 
-    fn record_changes(&mut self, stored: Option<&Self>, stamping: Stamping) -> Result<(), ValueFault> {
+    fn record_changes(&mut self, stored: Option<&Self>, recording: Recording) -> Result<(), ValueFault> {
         let empty = Self::new();
         let stored = stored.unwrap_or(&empty);
         // Both maps are sorted, so one pass pairs their entries.
@@ -98,11 +98,10 @@ impl<K: Ord + Clone, V: MergeMember> MergeMember for MergeMap<K, V> {
                 removed.push(removed_key);
             }
             let stored_entry = stored_entries.next_if(|(stored_key, _)| *stored_key == key);
-            value.record_changes(stored_entry.map(|(_, value)| value), stamping)?;
+            value.record_changes(stored_entry.map(|(_, value)| value), recording)?;
         }
         removed.extend(stored_entries.map(|(key, _)| key));
-        self.removals.record(&stored.removals, removed.into_iter(), stamping);
-        Ok(())
+        self.removals.record(&stored.removals, removed.into_iter(), recording)
     }
 }
 

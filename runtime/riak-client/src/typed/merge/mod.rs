@@ -115,7 +115,7 @@ pub trait MergeMember: Sized {
 
     /// Stamps the differences from `stored`, which is `None` in a new entry of a map. Fails if a merge could undo one.
     #[doc(hidden)]
-    fn record_changes(&mut self, stored: Option<&Self>, stamping: Stamping) -> Result<(), ValueFault>;
+    fn record_changes(&mut self, stored: Option<&Self>, recording: Recording) -> Result<(), ValueFault>;
 }
 
 #[diagnostic::do_not_recommend]
@@ -126,29 +126,66 @@ impl<T: Merge> MergeMember for T {
         self.merge(older);
     }
 
-    fn record_changes(&mut self, _: Option<&Self>, _: Stamping) -> Result<(), ValueFault> {
+    fn record_changes(&mut self, _: Option<&Self>, _: Recording) -> Result<(), ValueFault> {
         Ok(())
     }
 }
 
 /// [`MergeMember::record_changes`] for a whole object.
 #[doc(hidden)]
-pub type RecordChanges<T> = fn(&mut T, Option<&T>, Stamping) -> Result<(), ValueFault>;
+pub type RecordChanges<T> = fn(&mut T, Option<&T>, Recording) -> Result<(), ValueFault>;
 
-/// Which changes get a stamp.
+/// How [`MergeMember::record_changes`] treats differences.
 #[doc(hidden)]
+#[derive(Clone, Copy, Debug)]
+pub struct Recording {
+    comparison: Comparison,
+    /// Whether values without stamps get none, so that programs with the plain types can still read them.
+    keeps_plain: bool,
+}
+
+/// Which two versions of an object are compared.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Stamping {
-    /// All changes.
-    Always,
-    /// Only those of values that have stamps already, so that programs with the plain types can still read the others.
-    IfStamped,
+pub(super) enum Comparison {
+    /// A changed object, and the stored one.
+    Update,
+    /// A changed object, and the initial one that is not stored. So setting even an equal value is a change.
+    Creation,
+    /// An object that may overwrite any member, and the stored one.
+    Replacement,
+    /// An object that was encoded and decoded, and the original. Nothing is stamped, and lost stamps are an error.
+    ReadBack,
+}
+
+impl From<Comparison> for Recording {
+    fn from(comparison: Comparison) -> Self {
+        Self { comparison, keeps_plain: false }
+    }
+}
+
+impl Recording {
+    /// Fails with `reason` if a change that a member does not allow was made by an update.
+    fn refuse_if(self, is_forbidden_change: impl FnOnce() -> bool, reason: &str) -> Result<(), ValueFault> {
+        let is_update = matches!(self.comparison, Comparison::Update | Comparison::Creation);
+        if is_update && is_forbidden_change() { Err(ValueFault::new(reason)) } else { Ok(()) }
+    }
+}
+
+/// Fails unless the stamps of a member were read back.
+fn check_stamps(are_read_back: bool) -> Result<(), ValueFault> {
+    let reason = "not stored, since the stamps of this member would not be read back, so a concurrent write could undo its \
+                  change: remove `serde`'s `skip_serializing_if`, `serialize_with` or `with`";
+    if are_read_back { Ok(()) } else { Err(ValueFault::new(reason)) }
 }
 
 /// Records the changes of a member with `#[riak(merge = keep_plain)]`.
 #[doc(hidden)]
-pub fn record_if_stamped<T: MergeMember>(value: &mut T, stored: Option<&T>, _: Stamping) -> Result<(), ValueFault> {
-    value.record_changes(stored, Stamping::IfStamped)
+pub fn record_if_stamped<T: MergeMember>(
+    value: &mut T,
+    stored: Option<&T>,
+    recording: Recording,
+) -> Result<(), ValueFault> {
+    value.record_changes(stored, Recording { keeps_plain: true, ..recording })
 }
 
 /// Merges a member with `#[riak(merge = immutable)]`. Siblings differ in it only if they were created concurrently.
@@ -157,14 +194,10 @@ pub fn keep_newer<T>(_newer: &mut T, _older: T) {}
 
 /// Fails if a member with `#[riak(merge = immutable)]` has changed.
 #[doc(hidden)]
-pub fn refuse_change<T: PartialEq>(value: &mut T, stored: Option<&T>, _: Stamping) -> Result<(), ValueFault> {
-    if stored.is_none_or(|stored| stored == value) {
-        return Ok(());
-    }
-    Err(ValueFault::new(
-        "not stored, since the member has changed, but has `merge = immutable`: to change it, make it a `Latest` with \
-         `#[riak(merge)]`",
-    ))
+pub fn refuse_change<T: PartialEq>(value: &mut T, stored: Option<&T>, recording: Recording) -> Result<(), ValueFault> {
+    let reason = "not stored, since the member has changed, but has `merge = immutable`: to change it, make it a `Latest` \
+                  with `#[riak(merge)]`";
+    recording.refuse_if(|| stored.is_some_and(|stored| stored != value), reason)
 }
 
 /// Puts the name of a member before the place of a fault inside that member.

@@ -15,8 +15,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use super::Stamping;
 use super::stamp::Stamp;
+use super::{Comparison, Recording, ValueFault, check_stamps};
 
 /// The key under which the removals are stored.
 pub(super) const REMOVED: &str = "$removed";
@@ -76,19 +76,30 @@ impl<K: Ord> Removals<K> {
 
     /// Replaces the removals with those of `stored` and of the keys that an update has `removed`. What the update has
     /// forgotten stays forgotten.
-    pub(super) fn record<'k>(&mut self, stored: &Self, removed: impl Iterator<Item = &'k K>, stamping: Stamping)
+    pub(super) fn record<'k>(
+        &mut self,
+        stored: &Self,
+        removed: impl Iterator<Item = &'k K>,
+        recording: Recording,
+    ) -> Result<(), ValueFault>
     where
         K: Clone + 'k,
     {
+        if recording.comparison == Comparison::ReadBack {
+            return check_stamps(
+                self.removed_at == stored.removed_at && self.forgotten_until == stored.forgotten_until,
+            );
+        }
         // Old instances can read the collection only while it has no removals.
-        if stamping == Stamping::IfStamped && stored.is_plain() {
+        if recording.keeps_plain && stored.is_plain() {
             *self = Self::new();
-            return;
+            return Ok(());
         }
         self.removed_at.clone_from(&stored.removed_at);
         self.forget_until(stored.forgotten_until);
         for key in removed {
             self.removed_at.insert(key.clone(), self.known_until(key).next());
         }
+        Ok(())
     }
 }

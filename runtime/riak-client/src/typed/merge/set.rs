@@ -10,10 +10,11 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use super::plain_form::{Form, Marked};
 use super::removals::{FORGOTTEN, REMOVED, Removals};
 use super::stamp::Stamp;
-use super::{MergeMember, Stamping};
+use super::{MergeMember, Recording};
 use crate::typed::{RiakTerm, Terms, ValueFault};
 
 /// A set whose merge keeps each insertion and each removal. Read and change it like a `BTreeSet`, inside an update.
+/// A removal wins over a concurrent insertion of the same element.
 ///
 /// ```
 /// use riak_client::{MergeSet, RiakObject};
@@ -68,11 +69,10 @@ impl<T: Ord + Clone> MergeMember for MergeSet<T> {
         self.removals.merge(older.removals);
     }
 
-    fn record_changes(&mut self, stored: Option<&Self>, stamping: Stamping) -> Result<(), ValueFault> {
+    fn record_changes(&mut self, stored: Option<&Self>, recording: Recording) -> Result<(), ValueFault> {
         let empty = Self::new();
         let stored = stored.unwrap_or(&empty);
-        self.removals.record(&stored.removals, stored.elements.difference(&self.elements), stamping);
-        Ok(())
+        self.removals.record(&stored.removals, stored.elements.difference(&self.elements), recording)
     }
 }
 

@@ -30,7 +30,7 @@ fn updated<T: MergeMember + Serialize + DeserializeOwned>(stored: &T, time: u64,
     CLOCK.set(Some(time));
     let mut changed = parse(&json(stored));
     change(&mut changed);
-    changed.record_changes(Some(stored), Stamping::Always).unwrap();
+    changed.record_changes(Some(stored), Comparison::Update.into()).unwrap();
     parse(&json(&changed))
 }
 
@@ -115,10 +115,10 @@ fn an_equal_value_is_no_change() {
     let closed = updated(&Latest::<String>::from("open"), 5, |status| *status = "closed".into());
     assert_eq!(json(&updated(&closed, 9, |status| *status = "closed".into())), json(&closed));
     let (mut nan, stored) = (Latest::new([f64::NAN, 1.0]), Latest::new([f64::NAN, 1.0]));
-    nan.record_changes(Some(&stored), Stamping::Always).unwrap();
+    nan.record_changes(Some(&stored), Comparison::Update.into()).unwrap();
     assert_eq!(json(&nan), "[null,1.0]");
     nan[1] = 2.0;
-    nan.record_changes(Some(&stored), Stamping::Always).unwrap();
+    nan.record_changes(Some(&stored), Comparison::Update.into()).unwrap();
     assert_eq!(json(&nan), r#"{"$at":9,"$value":[null,2.0]}"#);
 }
 
@@ -157,7 +157,7 @@ fn keep_plain_stamps_only_what_has_stamps() {
     let write = |stored: &str| {
         CLOCK.set(Some(9));
         let mut changed = Map::from([(1, 7.into()), (3, 3.into())]);
-        record_if_stamped(&mut changed, Some(&parse(stored)), Stamping::Always).unwrap();
+        record_if_stamped(&mut changed, Some(&parse(stored)), Comparison::Update.into()).unwrap();
         json(&changed)
     };
     assert_eq!(write(r#"{"1":1,"2":2}"#), r#"{"1":7,"3":3}"#);
@@ -250,7 +250,7 @@ fn check_value<T: Clone + Ord + Debug + Serialize + DeserializeOwned>(value: T) 
     check_reads(&value, &Latest::new(value.clone()));
     check_reads(&vec![value.clone()], &MergeSet::from([value.clone()]));
     let mut stamped = Latest::new(value.clone());
-    stamped.record_changes(None, Stamping::Always).unwrap();
+    stamped.record_changes(None, Comparison::Update.into()).unwrap();
     check_reads(&stamped, &stamped);
     let removed = updated(&MergeSet::from([value]), 5, |set| set.clear());
     check_reads(&removed, &removed);
@@ -315,7 +315,7 @@ fn a_list_with_a_repeated_key_is_refused() {
 }
 
 fn may_grow<T: GrowOnly>(stored: &T, mut changed: T) -> bool {
-    changed.record_growth(Some(stored), Stamping::Always).is_ok()
+    changed.record_growth(Some(stored), Comparison::Update.into()).is_ok()
 }
 
 #[test]

@@ -23,7 +23,7 @@ use crate::typed::{RiakTerm, TermRange};
 /// | `("billing", Status::Open, monday..)` | those of them that were updated since Monday, the newest first |
 ///
 /// Write values and ranges without `Reverse`, which only decides the order of the results. For an `Option`, write
-/// `Some("ada")`, `Some(..today)` or `None::<String>`.
+/// `Some("ada")`, `Some(..today)`, `None::<String>`, or `..` for all values and `None`.
 ///
 /// ```
 /// use riak_client::typed::{Parts, TermRange};
@@ -58,29 +58,37 @@ pub trait PartRange<P> {
 
     /// Returns the terms of the least and the greatest value; `None` for the `None` of an `Option`.
     #[doc(hidden)]
-    fn part_ends(self) -> Option<[Blob; 2]>;
+    fn part_ends(self) -> [Option<Blob>; 2];
 }
 
 impl<T: RiakTerm, R: TermRange<T>> PartRange<T> for R {
     const IS_ONE_VALUE: bool = R::IS_ONE_TERM;
 
-    fn part_ends(self) -> Option<[Blob; 2]> {
-        Some(self.ends())
+    fn part_ends(self) -> [Option<Blob>; 2] {
+        self.ends().map(Some)
     }
 }
 
 impl<T: RiakTerm, R: TermRange<T>> PartRange<Option<T>> for Option<R> {
     const IS_ONE_VALUE: bool = R::IS_ONE_TERM;
 
-    fn part_ends(self) -> Option<[Blob; 2]> {
-        self.map(R::ends)
+    fn part_ends(self) -> [Option<Blob>; 2] {
+        self.map_or([None, None], |range| range.ends().map(Some))
+    }
+}
+
+impl<T: RiakTerm> PartRange<Option<T>> for RangeFull {
+    const IS_ONE_VALUE: bool = false;
+
+    fn part_ends(self) -> [Option<Blob>; 2] {
+        [None, Some(T::KIND.greatest())]
     }
 }
 
 impl<P, R: PartRange<P>> PartRange<Reverse<P>> for R {
     const IS_ONE_VALUE: bool = R::IS_ONE_VALUE;
 
-    fn part_ends(self) -> Option<[Blob; 2]> {
+    fn part_ends(self) -> [Option<Blob>; 2] {
         R::part_ends(self)
     }
 }
@@ -88,14 +96,14 @@ impl<P, R: PartRange<P>> PartRange<Reverse<P>> for R {
 /// A part of a tuple, with what a query selects of it.
 struct SelectedPart {
     encoding: Encoding,
-    ends: Option<[Blob; 2]>,
+    ends: [Option<Blob>; 2],
 }
 
 /// Returns the first and the last term of the tuples that begin with `parts`, of which only the last can be a range.
 fn ends_of(parts: impl IntoIterator<Item = SelectedPart>) -> [Blob; 2] {
     let (mut first, mut last) = (Vec::new(), Vec::new());
     for SelectedPart { encoding, ends } in parts {
-        let [low, high] = [0, 1].map(|end| ends.as_ref().map(|ends| &ends[end]));
+        let [low, high] = ends.each_ref().map(Option::as_ref);
         let (start, end) = if encoding.is_descending { (high, low) } else { (low, high) };
         last.clone_from(&first);
         encoding.write(start, &mut first);

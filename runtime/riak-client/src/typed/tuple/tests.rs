@@ -141,6 +141,9 @@ fn a_query_selects_by_the_values_of_its_parts() {
         assert_eq!(selects(Parts((prefix,)), &reversed), text.starts_with(&other_text));
 
         let optional = Option::<String>::draw(rng);
+        assert!(
+            selects(Parts((..,)), &(optional.clone(), 0)) && selects(Parts((..,)), &(Reverse(optional.clone()), 0))
+        );
         assert_eq!(selects(Parts((None::<String>,)), &(optional.clone(), 0)), optional.is_none());
         assert_eq!(selects(Parts((Some(..),)), &(optional.clone(), 0)), optional.is_some());
         assert_eq!(selects(Parts((Some(..),)), &(Reverse(optional.clone()), 0)), optional.is_some());

@@ -7,7 +7,7 @@
 //! | check | A, which reads | B, which waits |
 //! |--|--|--|
 //! | 0 | is polled for the last time | |
-//! | 1 | is woken | arrives |
+//! | 1 | is woken | has arrived |
 //! | 2 | is woken | |
 //! | 3 | is parked, and loses the turn | gets the turn |
 //!
@@ -50,7 +50,6 @@ pub(super) const LEASE_CHECKS: u64 = 3;
 /// The interval between checks grows with the number of waiters, because each check wakes all of them.
 const INTERVAL_PER_WAITER: Duration = Duration::from_micros(100);
 const MIN_INTERVAL: Duration = Duration::from_millis(25);
-const MAX_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The number of an operation, in the order of the calls.
 pub(super) type Ticket = u64;
@@ -281,7 +280,7 @@ impl QueueState {
                 if self.group.as_ref().is_some_and(|group| !group.survives(&operation)) {
                     self.end_group();
                 }
-                let activity = Activity::Pending { lease_end };
+                let activity = Activity::Pending { lease_end: self.checks + LEASE_CHECKS };
                 self.begin_turn(Holder { ticket: operation.ticket, activity, waker: Some(waker) });
                 return;
             }
@@ -318,6 +317,7 @@ impl QueueState {
         }
         let (next_check_at, driver_to_probe) = match self.next_check_at {
             Some(next_check_at) if now < next_check_at => (next_check_at, None),
+            _ if !self.was_polled_since_last_check(operation) => (now + self.check_interval(), None),
             _ => (self.check(now), self.driver_of_stalled_write()),
         };
         self.add_waiter(operation, waker);
@@ -333,10 +333,20 @@ impl QueueState {
         self.advance();
     }
 
+    /// Only such a waiter makes the next check. So between two checks, the executor has gone through its tasks once, however
+    /// busy it is, and a holder that it polls has not missed its lease.
+    fn was_polled_since_last_check(&self, operation: &Operation) -> bool {
+        self.waiters.get(&operation.place()).is_some_and(|waiter| waiter.lease_end == self.checks + LEASE_CHECKS)
+    }
+
+    fn check_interval(&self) -> Duration {
+        let waiters = u32::try_from(self.waiters.len()).unwrap_or(u32::MAX);
+        (INTERVAL_PER_WAITER * waiters).max(MIN_INTERVAL)
+    }
+
     /// Makes a check, and returns the time of the next one.
     fn check(&mut self, now: Instant) -> Instant {
-        let waiters = u32::try_from(self.waiters.len()).unwrap_or(u32::MAX);
-        let interval = (INTERVAL_PER_WAITER * waiters).clamp(MIN_INTERVAL, MAX_INTERVAL);
+        let interval = self.check_interval();
         self.checks += 1;
         if let Some(holder) = &mut self.holder {
             if matches!(holder.activity, Activity::SendingCopy { deadline } if deadline <= now) {
@@ -358,5 +368,29 @@ impl QueueState {
             Some(Activity::Running(_)) => Some(Obstacle::Function),
             Some(Activity::Pending { .. }) | None => None,
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// One pass of the executor through its tasks takes twelve intervals, in each of which it polls one waiter.
+    #[test]
+    fn a_holder_on_a_busy_executor_is_overtaken_only_when_it_is_no_longer_polled() {
+        let (mut queue, mut now) = (QueueState::default(), Instant::now());
+        let operation = |ticket| Operation { ticket, role: Role::Exclusive };
+        let mut poll_waiters = |queue: &mut QueueState| {
+            (1..=12).any(|ticket| {
+                now += MIN_INTERVAL;
+                matches!(queue.poll_waiter(&operation(ticket), Waker::noop(), now), WaitStatus::Turn(_))
+            })
+        };
+        for _ in 0..20 {
+            assert_eq!(queue.try_run(&operation(0)), Some(1));
+            queue.suspend(Waker::noop(), LEASE_CHECKS, None);
+            assert!(!poll_waiters(&mut queue));
+        }
+        assert!((0..=LEASE_CHECKS).any(|_| poll_waiters(&mut queue)));
     }
 }

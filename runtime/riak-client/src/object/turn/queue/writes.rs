@@ -1,7 +1,7 @@
 //! Counts the attempts at a write that are in flight, during which no turn begins.
 //!
 //! The response to a write is read by the *driver* of its connection, a task that counts its *rounds* of I/O. If the driver's
-//! runtime idles, the write never ends. So waiters wake the driver at each check, and watch whether its count grows.
+//! runtime idles, a cancelled write never ends. So waiters wake the driver at each check, and watch whether its count grows.
 
 use std::time::Duration;
 
@@ -43,8 +43,14 @@ impl QueueState {
         self.stall.map_or(Duration::ZERO, |stall| stall.duration)
     }
 
+    /// Returns the driver of a cancelled write that an earlier check has found in flight, too.
     pub(super) fn driver_of_stalled_write(&self) -> Option<DriverProbe> {
-        self.driver.as_ref().filter(|_| !self.stalled_for().is_zero()).map(|driver| driver.probe.clone())
+        // An operation that still waits for its response may only be on a busy runtime.
+        let is_cancelled = self.holder.is_none();
+        self.driver
+            .as_ref()
+            .filter(|_| is_cancelled && !self.stalled_for().is_zero())
+            .map(|driver| driver.probe.clone())
     }
 
     /// Records how many rounds the driver of the write in flight has run. Returns for how long it has run none.

@@ -4,6 +4,18 @@
 //! the time of a change, beside each changed value and each removal. Before an update writes, it compares its object with the
 //! one that it has read, and stamps the differences. So it does not matter how the program has made a change.
 //!
+//! The types are stored like the plain ones until they get a stamp. CBOR and `MessagePack` have the same structure as JSON:
+//!
+//! | type | with stamps |
+//! |--|--|
+//! | `Latest` | `{"$at":1799152415123456,"$value":"closed"}` |
+//! | `MergeSet` | `["a",{"$removed":["b",1799152415123456]},{"$forgotten":1790000000000000}]` |
+//! | `MergeMap` | `{"a":…,"$removed":{"b":1799152415123456},"$forgotten":1790000000000000}` |
+//!
+//! A stamp is the later of the writer's clock, in microseconds since 1970, and the previous stamp plus one. Of values with
+//! equal stamps, that wins whose JSON is greater, compared first with sorted bytes. An entry that is also among the removals was
+//! inserted again. `$forgotten` is the stamp of the last removal that [was forgotten](MergeMap::forget_removals), if any was.
+//!
 //! Invariant: no built-in merge undoes a change that an update has written. An update that such a merge could undo is
 //! refused. The exception is [`max`], whose name says which value wins.
 

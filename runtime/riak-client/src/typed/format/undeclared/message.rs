@@ -1,63 +1,83 @@
-//! [`write_over`] for protobuf, whose decoder reports the unknown fields that it discards or keeps.
+//! [`write_over`] for protobuf: keeps the unknown fields of stored messages, or refuses the write.
 //!
-//! For any other format, the decoder reports nothing, so the value is replaced.
+//! While a message is decoded, the decoder records the unknown fields that it discards or keeps. So this file calls
+//! `is_readable`, which decodes, inside `discards_in` and `kept_in`, which return these records. For a format other than
+//! protobuf, nothing is recorded, and the value is replaced.
+//!
+//! If only an older sibling has the unknown field 7, a merge that keeps the newest message lacks it. Field 7 is restored if
+//! it belongs to the outermost message. In a nested message, it has no certain place, so the write is refused.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use riak_runtime::wire::{Ignore, UnknownFields};
+use riak_runtime::client::Excerpt;
+use riak_runtime::wire::{Ignore, UnknownFields, varint};
 use riak_runtime::{Blob, Decode};
 
-use super::refusal::Refusal;
-use crate::typed::format::Recode;
+use super::refusal::DROP_ADVICE;
+use super::{IsReadable, Recode, ValueFault};
 
-/// Encoded fields, each with its tag.
-type Fields = Vec<Vec<u8>>;
+/// How often a message has each encoded field.
+type FieldCounts = BTreeMap<Vec<u8>, usize>;
 
-/// Returns `new` with the unknown fields that only some `siblings` have. Fails if an unknown field would be lost.
 pub(super) fn write_over(
     siblings: &[Blob],
     new: Blob,
     recode: Recode<'_>,
-    is_readable: &dyn Fn(&Blob) -> bool,
-) -> Result<Blob, Refusal> {
-    for stored in siblings {
-        if Ignore::discards_in(|| _ = is_readable(stored)) && is_readable(stored) {
-            let is_unchanged = siblings.len() == 1 && recode(stored).is_some_and(|old| old == new);
-            return if is_unchanged { Ok(stored.clone()) } else { Err(Refusal::UnknownProtobufFields) };
-        }
+    is_readable: IsReadable<'_>,
+) -> Result<Blob, ValueFault> {
+    let has_discarded_fields = |stored: &Blob| Ignore::discards_in(|| _ = is_readable(stored)) && is_readable(stored);
+    match (siblings, siblings.iter().any(has_discarded_fields)) {
+        ([] | [_], false) => Ok(new),
+        (_, false) => with_fields_of_siblings(new, siblings, is_readable),
+        ([stored], true) if recode(stored).is_some_and(|old| old == new) => Ok(stored.clone()),
+        (_, true) => Err(ValueFault::new(format!(
+            "not stored, since the stored message has fields or enum values that the type does not declare: declare them, \
+             keep them in a member with `#[riak(unknown)]` in each message, or drop them {DROP_ADVICE}"
+        ))),
     }
-    if siblings.len() < 2 {
-        return Ok(new);
-    }
+}
+
+/// Returns `merged` with the unknown fields that only some `siblings` have.
+fn with_fields_of_siblings(
+    mut merged: Blob,
+    siblings: &[Blob],
+    is_readable: IsReadable<'_>,
+) -> Result<Blob, ValueFault> {
     let unknown_fields = |message: &Blob| count(UnknownFields::kept_in(|| _ = is_readable(message)));
     let siblings: Vec<_> = siblings.iter().filter(|it| is_readable(it)).map(|it| (it, unknown_fields(it))).collect();
-    let mut result = new;
-    for (stored, fields) in &siblings {
-        let in_result = unknown_fields(&result);
+    for (sibling, fields) in &siblings {
+        let (in_merged, mut lost) = (unknown_fields(&merged), fields.clone());
         // If all siblings have a field, then the program has removed it, and not the merge.
-        let is_in_all = |field| siblings.iter().all(|(_, others)| others.get(field) == fields.get(field));
-        let lost = fields.keys().filter(|&field| in_result.get(field) < fields.get(field) && !is_in_all(field));
-        let lost: BTreeMap<_, _> = lost.map(|field| (field.clone(), fields[field])).collect();
-        let numbers = lost.keys().filter_map(|field| number(field)).collect();
-        result = with_outermost_fields(&result, &lost, stored).ok_or(Refusal::ProtobufSiblingsDiffer { numbers })?;
+        let is_in_all = |field: &[u8]| siblings.iter().all(|(_, others)| others.get(field) == fields.get(field));
+        lost.retain(|field, _| in_merged.get(field) < fields.get(field) && !is_in_all(field));
+        merged = restore(&merged, &lost, sibling)?;
     }
-    Ok(result)
+    Ok(merged)
 }
 
-/// Returns `message` with the `lost` fields of `sibling`. Returns `None` if one of them belongs to a nested message, or
-/// has a number that `message` uses.
-fn with_outermost_fields(message: &Blob, lost: &BTreeMap<Vec<u8>, usize>, sibling: &Blob) -> Option<Blob> {
-    let outermost = |message: &Blob| UnknownFields::kept_in(|| _ = UnknownFields::decode(message));
-    let numbers: BTreeSet<_> = lost.keys().map(|field| number(field)).collect();
-    let restored: Fields = outermost(sibling).into_iter().filter(|field| numbers.contains(&number(field))).collect();
-    let is_number_used = outermost(message).iter().any(|field| numbers.contains(&number(field)));
+/// Returns `message` with the `lost` fields of `sibling`. Fails if one of them belongs to a nested message, or has a number
+/// that `message` uses.
+fn restore(message: &Blob, lost: &FieldCounts, sibling: &Blob) -> Result<Blob, ValueFault> {
+    let numbers: BTreeSet<_> = lost.keys().filter_map(|field| number(field)).collect();
+    let outermost_with_numbers = |message: &Blob| {
+        let mut fields = UnknownFields::kept_in(|| _ = UnknownFields::decode(message));
+        fields.retain(|field| number(field).is_some_and(|number| numbers.contains(&number)));
+        fields
+    };
+    let restored = outermost_with_numbers(sibling);
+    if count(restored.clone()) != *lost || !outermost_with_numbers(message).is_empty() {
+        return Err(ValueFault::new(format!(
+            "not stored, since siblings differ in the fields of a member with `#[riak(unknown)]`, and the merge would lose \
+             those with the numbers {}: declare them, or drop them {DROP_ADVICE}",
+            Excerpt(format!("{:?}", Vec::from_iter(&numbers)))
+        )));
+    }
     // Unknown fields come first, so that they do not override a declared member of their oneof.
-    let result = [&restored.concat(), message.as_slice()].concat();
-    (!is_number_used && count(restored) == *lost).then(|| result.into())
+    Ok([&restored.concat(), message.as_slice()].concat().into())
 }
 
-fn count(fields: Fields) -> BTreeMap<Vec<u8>, usize> {
-    let mut counts = BTreeMap::new();
+fn count(fields: Vec<Vec<u8>>) -> FieldCounts {
+    let mut counts = FieldCounts::new();
     for field in fields {
         *counts.entry(field).or_default() += 1;
     }
@@ -66,5 +86,5 @@ fn count(fields: Fields) -> BTreeMap<Vec<u8>, usize> {
 
 /// Returns the number of an encoded field: its first varint, without the wire type.
 fn number(field: &[u8]) -> Option<u64> {
-    riak_runtime::wire::varint::decode(field).map(|(tag, _)| tag >> 3)
+    varint::decode(field).map(|(tag, _)| tag >> 3)
 }

@@ -1,25 +1,39 @@
-//! [`Part`]: a stored item together with its old form, and how the children of the two correspond.
+//! [`Part`]: a stored item together with its *old* item, which is what the type writes after reading it.
 //!
-//! Invariant: children are paired only if the pairing is certain. Otherwise a part is [`Layout::Opaque`].
+//! Invariant: the children of the two are paired only if the pairing is certain. Otherwise a part is [`Layout::Opaque`].
+//!
+//! | stored | old | layout |
+//! |--|--|--|
+//! | `{"mail":"a","zip":1}` | `{"email":"a"}` | fields: `mail` with `email` if it is an alias, and `zip` with nothing |
+//! | `[1.50,2]` | `[1.5,2]` | elements, by their positions |
+//! | `[{"a":2,"zip":1},{"a":1}]` | `[{"a":1},{"a":2}]` | opaque, because the type has reordered this set |
+//! | `{"Paid":1}` | `{"Other":1}` | opaque, because the type has replaced a key of this map |
 
 use super::change::is_unchanged;
-use super::probe::Prober;
-use crate::typed::format::item::{ByHash, Entry, Hashes, Item, Kind, Pairs, hash};
+use super::{Entry, Item, Kind, Prober};
 
 #[derive(Clone, Copy)]
 pub(super) struct Part<'v> {
     pub(super) stored: &'v Item<'v>,
-    /// `None` if the type does not write the item, or if it is not known where.
+    /// `None` if the type does not write the item, or if the item is inside an opaque part.
     pub(super) old: Option<&'v Item<'v>>,
 }
 
 pub(super) enum Layout<'v> {
-    /// The entries of a struct or a map, in their stored order.
-    Fields(Vec<Field<'v>>),
-    /// The elements of an array, in the order of the old form.
+    Fields(StoredMap<'v>),
     Elements(Vec<Part<'v>>),
     /// The part can only be kept or replaced as a whole: a scalar, or a container that the type converts.
     Opaque,
+}
+
+/// A struct or a map.
+pub(super) struct StoredMap<'v> {
+    pub(super) stored: &'v Item<'v>,
+    pub(super) old: &'v Item<'v>,
+    /// In their stored order.
+    pub(super) fields: Vec<Field<'v>>,
+    /// Whether the type writes fields that are not stored, such as defaults.
+    pub(super) lacks_written_fields: bool,
 }
 
 #[derive(Clone, Copy)]
@@ -41,7 +55,7 @@ impl<'v> Field<'v> {
 }
 
 impl<'v> Part<'v> {
-    /// Reports whether the type writes all that is stored, in any order. Such a part has no hidden data.
+    /// Reports whether the type writes all that is stored, in any order.
     pub(super) fn is_written_back(self) -> bool {
         self.old.is_some_and(|old| old.unordered_hash == self.stored.unordered_hash)
     }
@@ -50,7 +64,8 @@ impl<'v> Part<'v> {
         self.old.is_some_and(|old| is_unchanged(prober, old, new))
     }
 
-    /// Reports whether the stored item is worth a search for hidden data. A nonce differs from its old form in any case.
+    /// Reports whether the type may have left out stored data. It has not if the stored item is empty, or if the two items
+    /// differ because they are encrypted with a nonce.
     pub(super) fn may_have_hidden_data(self, prober: &Prober<'v>) -> bool {
         let Self { stored, old } = self;
         let is_empty = stored.kind == Kind::Null || (stored.is_blank() && old.is_none_or(Item::is_blank));
@@ -58,87 +73,59 @@ impl<'v> Part<'v> {
     }
 
     pub(super) fn layout(self, prober: &Prober<'v>) -> Layout<'v> {
-        let layout = self.old.filter(|old| old.kind == self.stored.kind).and_then(|old| match old.kind {
-            Kind::Map => pair_fields(prober, self.stored, old).map(Layout::Fields),
-            Kind::Array if !self.is_written_back() && prober.is_nonce(self.stored, old) => None,
-            Kind::Array => pair_elements(prober, self.stored, old).map(Layout::Elements),
-            Kind::Null | Kind::Scalar => None,
-        });
-        layout.unwrap_or(Layout::Opaque)
+        match self.old.filter(|old| old.kind == self.stored.kind) {
+            Some(old) if old.kind == Kind::Map => pair_fields(prober, self.stored, old),
+            Some(old) if old.kind == Kind::Array => pair_elements(prober, self.stored, old),
+            _ => Layout::Opaque,
+        }
+    }
+
+    /// Returns the opaque parts at any depth that may have hidden data, such as `"Paid"` with its old item `"Other"`.
+    pub(super) fn opaque_parts(self, prober: &Prober<'v>) -> Vec<Self> {
+        match self.may_have_hidden_data(prober).then(|| self.layout(prober)) {
+            Some(Layout::Fields(map)) => map.fields.iter().flat_map(|it| it.value().opaque_parts(prober)).collect(),
+            Some(Layout::Elements(elements)) => elements.iter().flat_map(|it| it.opaque_parts(prober)).collect(),
+            Some(Layout::Opaque) => vec![self],
+            None => Vec::new(),
+        }
     }
 }
 
-/// Pairs entries by their keys and aliases. Returns `None` for a map whose keys the type replaces, as an unknown variant.
-fn pair_fields<'v>(prober: &Prober<'v>, stored: &'v Item<'v>, old: &'v Item<'v>) -> Option<Vec<Field<'v>>> {
+/// Pairs entries by their keys, and the remaining fields of a struct by their aliases.
+fn pair_fields<'v>(prober: &Prober<'v>, stored: &'v Item<'v>, old: &'v Item<'v>) -> Layout<'v> {
     let mut unpaired = old.entries_by_key();
-    let mut fields: Vec<_> =
-        stored.entries().map(|it| Field { stored: it, old: unpaired.remove(&it.key.hash) }).collect();
-    if unpaired.is_empty() || fields.iter().all(|field| field.old.is_some()) {
-        return Some(fields);
+    let by_key = |stored: Entry<'v>| Field { stored, old: unpaired.remove(&stored.key.hash) };
+    let mut fields: Vec<_> = stored.entries().map(by_key).collect();
+    let has_other_keys = !unpaired.is_empty() && fields.iter().any(|field| field.old.is_none());
+    if has_other_keys && prober.is_collection(old) {
+        return Layout::Opaque;
     }
-    let mut unwritten = fields.iter_mut().filter(|field| field.old.is_none());
-    if prober.is_collection(old) {
-        let mut by_name: ByHash<_> = unpaired.into_values().map(|entry| (simplified_key(entry), entry)).collect();
-        unwritten
-            .try_for_each(|field| by_name.remove(&simplified_key(field.stored)).map(|old| field.old = Some(old)))?;
-        return Some(fields);
-    }
-    for field in unwritten.filter(|field| !prober.is_unused(stored, field.stored)) {
-        let value = field.stored.value;
-        // The likely candidates come first, to save probes.
-        let mut candidates: Vec<_> = old.entries().filter(|it| unpaired.contains_key(&it.key.hash)).collect();
-        candidates.sort_by_key(|old| (old.value.hash != value.hash, old.value.kind != value.kind));
-        field.old = candidates.into_iter().find(|&old| prober.is_alias(stored, field.stored, old));
+    for field in fields.iter_mut().filter(|it| has_other_keys && it.old.is_none()) {
+        let candidates = old.entries().filter(|old| unpaired.contains_key(&old.key.hash));
+        field.old = prober.find_aliased(stored, field.stored, candidates.collect());
         unpaired.remove(&field.name());
     }
-    Some(fields)
+    Layout::Fields(StoredMap { stored, old, fields, lacks_written_fields: !unpaired.is_empty() })
 }
 
-/// Returns a hash of a key without its letter case and separators, in which two spellings of a UUID differ.
-fn simplified_key(entry: Entry<'_>) -> u64 {
-    entry.key.text().map_or(entry.key.hash, |text| hash(text.replace(['_', '-'], "").to_lowercase()))
+/// Pairs elements by their positions, if the type has kept them there.
+fn pair_elements<'v>(prober: &Prober<'v>, stored: &'v Item<'v>, old: &'v Item<'v>) -> Layout<'v> {
+    let pairs = stored.children().iter().zip(old.children());
+    let is_in_place = stored.children().len() == old.children().len()
+        && (pairs.clone().all(|(stored, old)| has_all_fields_of(stored, old))
+            || (!prober.is_nonce(stored, old) && prober.keeps_order(old)));
+    let parts = pairs.map(|(stored, old)| Part { stored, old: Some(old) });
+    if is_in_place { Layout::Elements(parts.collect()) } else { Layout::Opaque }
 }
 
-/// Pairs the elements of a list by their positions, and those of a set by their content.
-fn pair_elements<'v>(prober: &Prober<'v>, stored: &'v Item<'v>, old: &'v Item<'v>) -> Option<Vec<Part<'v>>> {
-    let (stored_elements, old_elements) = (stored.children(), old.children());
-    if stored_elements.len() != old_elements.len() {
-        return None;
+/// Reports whether `stored` is `old` with further fields at most, such as `{"a":1,"zip":2}` for `{"a":1}`. If all elements
+/// of an array are, it is in its stored order, and the type need not be asked.
+fn has_all_fields_of(stored: &Item<'_>, old: &Item<'_>) -> bool {
+    if stored.hash == old.hash || stored.kind != Kind::Map || old.kind != Kind::Map {
+        return stored.hash == old.hash;
     }
-    let mut pairs = Pairs::new(stored_elements.len(), old_elements.len());
-    if stored.hash == old.hash || prober.keeps_order(old) {
-        pairs.pair_in_place(|_| true);
-    } else {
-        let [stored_signatures, old_signatures] = signatures([stored_elements, old_elements]);
-        pairs.pair_equal(|index| stored_elements[index].hash, |index| old_elements[index].hash);
-        let mut seen = Hashes::default();
-        let is_ambiguous = pairs.unpaired_targets().any(|index| !seen.insert(old_signatures[index]));
-        if is_ambiguous {
-            return None;
-        }
-        pairs.pair_equal(|index| stored_signatures[index], |index| old_signatures[index]);
-    }
-    let part = |(index, old)| Some(Part { stored: &stored_elements[pairs.source_of(index)?], old: Some(old) });
-    old_elements.iter().enumerate().map(part).collect()
-}
-
-/// Returns a hash for each element of two forms of a set. It covers the scalars that both forms have equally often under
-/// the same key, which leaves out hidden data, defaults and other spellings.
-fn signatures<'v>(forms: [&'v [Item<'v>]; 2]) -> [Vec<u64>; 2] {
-    let scalars = forms.map(|elements| elements.iter().map(|element| keyed_scalars(element, 0)).collect::<Vec<_>>());
-    let mut surplus = ByHash::<isize>::default();
-    for (form, count) in scalars.iter().zip([1, -1]) {
-        form.iter().flatten().for_each(|&scalar| *surplus.entry(scalar).or_default() += count);
-    }
-    let signature = |scalars: Vec<u64>| scalars.into_iter().filter(|it| surplus[it] == 0).fold(0, u64::wrapping_add);
-    scalars.map(|form| form.into_iter().map(signature).collect())
-}
-
-/// Returns a hash of each scalar in `item` together with its key, for which `item` itself has `key`.
-fn keyed_scalars<'v>(item: &'v Item<'v>, key: u64) -> Vec<u64> {
-    match item.kind {
-        Kind::Map => item.entries().flat_map(|entry| keyed_scalars(entry.value, entry.key.hash)).collect(),
-        Kind::Array => item.children().iter().flat_map(|element| keyed_scalars(element, key)).collect(),
-        Kind::Null | Kind::Scalar => vec![hash((key, item.hash))],
-    }
+    let (stored, old) = (stored.parse_children(), old.parse_children());
+    // Each search continues after the previous one, to keep the time linear.
+    let mut entries = stored.chunks(2);
+    old.chunks(2).all(|old| entries.any(|entry| entry[0].hash == old[0].hash && has_all_fields_of(&entry[1], &old[1])))
 }

@@ -69,19 +69,18 @@ fn anything_can_change_beside_a_new_field_of_the_outermost_struct() {
 }
 
 #[test]
-fn collections_in_a_nested_struct_can_grow_shrink_and_be_sorted() {
-    let user = |former, named| json!({"ada": {"age": 1, "former": former, "named": named}});
-    let stored = user(json!([ulm(), bonn()]), json!({"a": ulm(), "b": bonn()}));
-    let check = |change: fn(&mut User), expected| {
-        assert_eq!(
-            update(&stored, |users: &mut BTreeMap<String, User>| users.values_mut().for_each(change)),
-            Ok(expected)
-        );
-    };
-    let named = &stored["ada"]["named"];
-    check(|user| user.former.sort(), user(json!([bonn(), ulm()]), named.clone()));
-    check(|user| user.former.push(address("")), user(json!([ulm(), bonn(), {}]), named.clone()));
-    check(|user| drop((user.former.pop(), user.named.remove("a"))), user(json!([ulm()]), json!({"b": bonn()})));
+fn collections_with_hidden_data_can_grow_shrink_and_be_sorted() {
+    let user = |former, named: &Value| json!({"age": 1, "former": former, "named": named});
+    let named = json!({"a": ulm(), "b": bonn()});
+    let stored = user(json!([ulm(), bonn()]), &named);
+    let check = |change: fn(&mut User), expected| assert_eq!(update(&stored, change), Ok(expected));
+    check(|user| user.former.sort(), user(json!([bonn(), ulm()]), &named));
+    check(|user| user.former.push(address("")), user(json!([ulm(), bonn(), {}]), &named));
+    check(|user| drop((user.former.pop(), user.named.remove("a"))), user(json!([ulm()]), &json!({"b": bonn()})));
+
+    // A list in a map is in no nested struct either.
+    let sort = |lists: &mut BTreeMap<String, Vec<Address>>| lists.values_mut().for_each(|list| list.sort());
+    assert_eq!(update(&json!({"a": [ulm(), bonn()]}), sort), Ok(json!({"a": [bonn(), ulm()]})));
 }
 
 #[test]
@@ -135,16 +134,15 @@ fn renamed_fields_can_be_edited_at_any_level_and_in_an_older_sibling() {
 }
 
 #[test]
-fn a_nested_earlier_version_can_be_edited_even_if_its_version_has_no_effect() {
-    for (amount, cents) in [(2, 205), (0, 5)] {
-        let stored = json!([{"version": 1, "amount": amount}]);
-        assert_eq!(
-            update(&stored, |prices: &mut Vec<Price>| prices[0].amount += 5),
-            Ok(json!([{"version": 2, "amount": cents}]))
-        );
-        let add = |prices: &mut BTreeMap<String, Price>| prices.values_mut().for_each(|price| price.amount += 5);
-        assert_eq!(update(&json!({"a": stored[0]}), add), Ok(json!({"a": {"version": 2, "amount": cents}})));
-    }
+fn a_nested_earlier_version_can_be_edited_if_its_version_has_an_effect() {
+    let price = |version, amount| json!({"version": version, "amount": amount});
+    let add = |prices: &mut Vec<Price>| prices[0].amount += 5;
+    assert_eq!(update(&json!([price(1, 2)]), add), Ok(json!([price(2, 205)])));
+    let add_to_all = |prices: &mut BTreeMap<String, Price>| prices.values_mut().for_each(|price| price.amount += 5);
+    assert_eq!(update(&json!({"a": price(1, 2)}), add_to_all), Ok(json!({"a": price(2, 205)})));
+
+    // Beside an amount of zero, the version cannot be told from an unknown variant.
+    assert_refused(update(&json!([price(1, 0)]), add), "`[0]`", "`version`");
 }
 
 #[test]

@@ -133,12 +133,16 @@ fn an_edit_is_not_taken_for_a_move_of_a_similar_element() {
 }
 
 #[test]
-fn a_merge_keeps_the_fields_of_each_element_of_a_set() {
+fn a_merge_keeps_the_fields_of_each_element_of_a_set_or_is_refused() {
     let [there, back] = [[1, 2], [3, 1]].map(|stops| json!({"stops": stops, "night": false, "number": stops[0]}));
     let siblings = [json!([back, there]), json!([there])].map(|sibling| Blob::from(sibling.to_string()));
     for _ in 0..100 {
-        let written = update_bytes::<Json, HashSet<Route>>(&siblings, |_| ()).unwrap();
-        assert_eq!(<Json as Format<HashSet<NumberedRoute>>>::decode(&written), Json::decode(&siblings[0]));
+        match update_bytes::<Json, HashSet<Route>>(&siblings, |_| ()) {
+            Ok(bytes) => {
+                assert_eq!(<Json as Format<HashSet<NumberedRoute>>>::decode(&bytes), Json::decode(&siblings[0]))
+            }
+            Err(fault) => assert!(fault.reason.contains("`number`"), "{fault}"),
+        }
     }
 }
 

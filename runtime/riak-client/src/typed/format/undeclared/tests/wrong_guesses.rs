@@ -162,14 +162,13 @@ fn a_stored_version_does_not_change_the_meaning_of_an_encrypted_member() {
 #[test]
 fn a_map_in_one_variant_is_not_taken_for_the_struct_in_another() {
     #[derive(Serialize, Deserialize)]
-    #[serde(tag = "kind", content = "data")]
+    #[serde(untagged)]
     enum Owner {
         Team(BTreeMap<String, Address>),
         Person { name: String, home: Address },
     }
 
-    let person = json!({"kind": "Person", "data": {"name": "ada", "home": ulm()}});
-    let stored = json!({"a": {"kind": "Team", "data": {"x": bonn()}}, "b": person});
+    let stored = json!({"a": {"x": bonn()}, "b": {"name": "ada", "home": ulm()}});
     let change = |owners: &mut BTreeMap<String, Owner>| {
         for owner in owners.values_mut() {
             match owner {
@@ -178,5 +177,29 @@ fn a_map_in_one_variant_is_not_taken_for_the_struct_in_another() {
             }
         }
     };
-    assert_refused(update(&stored, change), "`b.data.home`", "`zip`");
+    assert_refused(update(&stored, change), "`b.home`", "`zip`");
+}
+
+#[test]
+fn a_struct_that_differs_only_in_a_collection_may_be_another_one() {
+    let stored = json!({"ada": {"age": 1, "home": ulm(), "former": [{"city": "Rom"}]}});
+    let other = || User { age: 1, home: address("Ulm"), ..User::default() };
+    let assign = |users: &mut BTreeMap<String, User>| drop(users.insert("ada".into(), other()));
+    assert_refused(update(&stored, assign), "`ada.home`", "`zip`");
+
+    let stored = json!({"ada": {"age": 1, "former": [ulm(), bonn()]}});
+    let sort = |users: &mut BTreeMap<String, User>| users.values_mut().for_each(|user| user.former.sort());
+    assert_refused(update(&stored, sort), "`ada.former[0]`", "`zip`");
+}
+
+#[test]
+fn a_changed_tuple_may_be_another_one() {
+    let rename = |all: &mut BTreeMap<String, (String, Address)>| all.values_mut().for_each(|it| it.0 = "bob".into());
+    assert_refused(update(&json!({"a": ["ada", ulm()]}), rename), "`a[1]`", "`zip`");
+}
+
+#[test]
+fn an_unknown_variant_in_a_reordered_set_is_not_copied_as_other() {
+    let copy = |(set, list): &mut (BTreeSet<State>, Vec<State>)| list.extend(set.iter());
+    assert_refused(update(&json!([["Paid", "Open"], []]), copy), "`[0][0]`", "data");
 }

@@ -20,7 +20,7 @@ pub(super) fn mix<'v>(prober: &Prober<'v>, new: &'v Item<'v>, lists: &[Vec<Part<
         let mut pairs = Pairs::new(olds.len(), news.len());
         pairs.pair_equal(|index| olds[index], |index| news[index]);
         for index in ambiguous_elements(elements, &olds, &news, &pairs) {
-            hidden::refuse(prober, elements[index], Scope::All, Problem::EQUAL_ELEMENTS)?;
+            hidden::refuse(prober, elements[index], Problem::EQUAL_ELEMENTS)?;
         }
         for (index, child) in children.iter_mut().enumerate() {
             child.sources.extend(pairs.source_of(index).map(|source| elements[source]));

@@ -9,7 +9,7 @@
 //! | | `"fax":null` | stays absent |
 //! | `"work":{…}` | | reported as removed |
 
-use super::hidden::{self, Scope, is_hidden_field};
+use super::hidden::{self, is_hidden_field};
 use super::part::{Field, Part, StoredMap};
 use super::plan::{Action, Plan, Slot, Spelling};
 use super::{ByHash, Entry, Item, Kind, Prober, Problem, ValueFault};
@@ -32,7 +32,7 @@ pub(super) fn mix<'v>(
             } else if let Some(old) = field.old {
                 // `skip_serializing_if` leaves out a struct that the program has emptied. That is a change, and no removal.
                 if prober.is_required_struct(map.old, old) {
-                    hidden::refuse(prober, field.value(), Scope::All, Problem::CHANGED)?;
+                    hidden::refuse(prober, field.value(), Problem::CHANGED)?;
                 }
                 removed.push(field.value());
             } else {
@@ -84,7 +84,7 @@ fn kept_entries<'v>(prober: &Prober<'v>, unwritten: &[Unwritten<'v>]) -> Result<
             return Err(Problem::SIBLINGS_DIFFER.at(prober, field.entry.value));
         }
         if !field.is_kept {
-            hidden::refuse(prober, Part { stored: field.entry.value, old: None }, Scope::All, Problem::CHANGED)?;
+            hidden::refuse(prober, Part { stored: field.entry.value, old: None }, Problem::CHANGED)?;
         } else if std::ptr::eq(first, field) {
             kept.push(field.entry);
         }

@@ -20,13 +20,8 @@ pub(super) enum Scope {
 }
 
 /// Fails with `problem` if `part` has hidden data.
-pub(super) fn refuse<'v>(
-    prober: &Prober<'v>,
-    part: Part<'v>,
-    scope: Scope,
-    problem: Problem,
-) -> Result<(), ValueFault> {
-    find(prober, part, scope).map_or(Ok(()), |hidden| Err(problem.at(prober, hidden)))
+pub(super) fn refuse<'v>(prober: &Prober<'v>, part: Part<'v>, problem: Problem) -> Result<(), ValueFault> {
+    find(prober, part, Scope::All).map_or(Ok(()), |hidden| Err(problem.at(prober, hidden)))
 }
 
 /// Returns the first stored item in `part` that is hidden data.

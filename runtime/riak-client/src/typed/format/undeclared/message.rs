@@ -14,21 +14,17 @@ use riak_runtime::wire::{Ignore, UnknownFields, varint};
 use riak_runtime::{Blob, Decode};
 
 use super::refusal::DROP_ADVICE;
-use super::{IsReadable, Recode, ValueFault};
+use super::{Codec, ValueFault};
 
 /// How often a message has each encoded field.
 type FieldCounts = BTreeMap<Vec<u8>, usize>;
 
-pub(super) fn write_over(
-    siblings: &[Blob],
-    new: Blob,
-    recode: Recode<'_>,
-    is_readable: IsReadable<'_>,
-) -> Result<Blob, ValueFault> {
+pub(super) fn write_over(codec: &Codec<'_>, siblings: &[Blob], new: Blob) -> Result<Blob, ValueFault> {
+    let Codec { recode, is_readable } = codec;
     let has_discarded_fields = |stored: &Blob| Ignore::discards_in(|| _ = is_readable(stored)) && is_readable(stored);
     match (siblings, siblings.iter().any(has_discarded_fields)) {
         ([] | [_], false) => Ok(new),
-        (_, false) => with_fields_of_siblings(new, siblings, is_readable),
+        (_, false) => with_fields_of_siblings(codec, siblings, new),
         ([stored], true) if recode(stored).is_some_and(|old| old == new) => Ok(stored.clone()),
         (_, true) => Err(ValueFault::new(format!(
             "not stored, since the stored message has fields or enum values that the type does not declare: declare them, \
@@ -38,11 +34,8 @@ pub(super) fn write_over(
 }
 
 /// Returns `merged` with the unknown fields that only some `siblings` have.
-fn with_fields_of_siblings(
-    mut merged: Blob,
-    siblings: &[Blob],
-    is_readable: IsReadable<'_>,
-) -> Result<Blob, ValueFault> {
+fn with_fields_of_siblings(codec: &Codec<'_>, siblings: &[Blob], mut merged: Blob) -> Result<Blob, ValueFault> {
+    let is_readable = codec.is_readable;
     let unknown_fields = |message: &Blob| count(UnknownFields::kept_in(|| _ = is_readable(message)));
     let siblings: Vec<_> = siblings.iter().filter(|it| is_readable(it)).map(|it| (it, unknown_fields(it))).collect();
     for (sibling, fields) in &siblings {

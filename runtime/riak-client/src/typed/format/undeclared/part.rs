@@ -100,9 +100,12 @@ fn pair_fields<'v>(prober: &Prober<'v>, stored: &'v Item<'v>, old: &'v Item<'v>)
     if has_other_keys && prober.is_collection(old) {
         return Layout::Opaque;
     }
-    for field in fields.iter_mut().filter(|it| has_other_keys && it.old.is_none()) {
-        let candidates = old.entries().filter(|old| unpaired.contains_key(&old.key.hash));
-        field.old = prober.find_aliased(stored, field.stored, candidates.collect());
+    let may_be_alias = |it: &Field<'v>| has_other_keys && it.old.is_none() && !prober.is_unused(stored, it.stored);
+    for field in fields.iter_mut().filter(|field| may_be_alias(field)) {
+        let mut candidates: Vec<_> = old.entries().filter(|old| unpaired.contains_key(&old.key.hash)).collect();
+        // Those with the same value come first, to save probes.
+        candidates.sort_by_key(|old| old.value.hash != field.stored.value.hash);
+        field.old = candidates.into_iter().find(|&old| prober.is_alias(stored, field.stored, old));
         unpaired.remove(&field.name());
     }
     Layout::Fields(StoredMap { stored, old, fields, lacks_written_fields: !unpaired.is_empty() })

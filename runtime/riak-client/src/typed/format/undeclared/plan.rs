@@ -58,7 +58,9 @@ pub(super) fn decide<'v>(prober: &Prober<'v>, slot: &Slot<'v>, spelling: Spellin
             _ if is_changed_struct_with_hidden_data(prober, source, new) => {
                 // The program may overwrite an unknown variant. With siblings, the merge may have done that instead.
                 let scope = if sources.len() == 1 { Scope::WithoutVariants } else { Scope::All };
-                hidden::refuse(prober, source, scope, Problem::CHANGED)?;
+                if let Some(hidden) = hidden::find(prober, source, scope) {
+                    return Err(Problem::CHANGED.at(prober, hidden));
+                }
                 removed.push(source);
             }
             Layout::Fields(map) => maps.push(map),
@@ -121,7 +123,7 @@ fn source_to_keep<'v>(
     let agrees =
         |other: &Part<'_>| other.stored.hash == kept.stored.hash || (new.is_container() && other.is_written_back());
     if !(kept.is_unchanged(prober, new) && sources.iter().all(agrees)) {
-        hidden::refuse(prober, kept, Scope::All, Problem::SIBLINGS_DIFFER)?;
+        hidden::refuse(prober, kept, Problem::SIBLINGS_DIFFER)?;
     }
     Ok(Some(kept))
 }
@@ -134,7 +136,7 @@ fn removed_by<'v>(prober: &Prober<'v>, source: Part<'v>, new: &Item<'_>) -> Resu
         return Ok(source.old.filter(|old| !old.is_blank()).map(|_| source));
     }
     if source.old.is_none() || (new.is_container() && !new.is_blank()) {
-        hidden::refuse(prober, source, Scope::All, Problem::CHANGED)?;
+        hidden::refuse(prober, source, Problem::CHANGED)?;
     }
     Ok(Some(source))
 }

@@ -30,9 +30,11 @@ pub(super) enum Question {
     IsAliasOf(u64),
     /// With the kind of the stored value, and whether it is null, false, zero or empty.
     IsUnused(Kind, bool),
+    /// Whether the type accepts junk, and writes something else for it.
     ReplacesJunk,
     /// With the hash of the name that the type writes, such as `Other`.
     ReadsNameAsJunk(u64),
+    /// The same for times, numbers and containers, which are no names.
     ReadsValuesAsJunk,
     IsNonce,
 }

@@ -61,20 +61,11 @@ impl<'v> Prober<'v> {
         value.kind == Kind::Map && !self.ask(Question::IsRemovable, value, probe) && self.is_nested_struct(value)
     }
 
-    /// Returns the one of the `olds` whose key has the alias that `entry` is stored under.
-    pub(super) fn find_aliased(
-        &self,
-        map: &'v Item<'v>,
-        entry: Entry<'v>,
-        mut olds: Vec<Entry<'v>>,
-    ) -> Option<Entry<'v>> {
-        // The likely ones come first, to save probes.
-        olds.sort_by_key(|old| (old.value.hash != entry.value.hash, old.value.kind != entry.value.kind));
-        olds.into_iter().filter(|_| !self.is_unused(map, entry)).find(|old| {
-            self.ask(Question::IsAliasOf(old.key.hash), entry.value, || {
-                self.read_with_children(map, map.children().iter().chain([old.key, old.value])).is_none()
-                    && self.read_with_children(map, without(map, entry).chain([old.key, old.value])).is_some()
-            })
+    /// Reports whether the key of an entry of a stored map is an alias of the key of `old`.
+    pub(super) fn is_alias(&self, map: &'v Item<'v>, entry: Entry<'v>, old: Entry<'v>) -> bool {
+        self.ask(Question::IsAliasOf(old.key.hash), entry.value, || {
+            self.read_with_children(map, map.children().iter().chain([old.key, old.value])).is_none()
+                && self.read_with_children(map, without(map, entry).chain([old.key, old.value])).is_some()
         })
     }
 

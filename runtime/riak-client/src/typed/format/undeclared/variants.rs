@@ -1,7 +1,7 @@
 //! [`refuse_other`]: refuses a write that would store `Other` for an unknown variant.
 //!
 //! A type with `#[serde(other)]` reads a stored `"Paid"` as `Other`, and the program can copy that value anywhere. So this
-//! check counts *tokens*, which are the hashes of the scalars and keys of a value. If `["Paid","Open"]` is stored:
+//! check counts *tokens*, which are the hashes of the scalars, keys and containers of a value. If `["Paid","Open"]` is stored:
 //!
 //! | result | | because |
 //! |--|--|--|
@@ -9,8 +9,7 @@
 //! | `["Paid","Open","Other"]` | refused | it has `Other` more often than the stored value |
 //! | `["Other"]` | refused, even if an `Other` was stored | it has `Other`, and the variant is removed |
 
-use super::hidden::{self, Scope};
-use super::{ByHash, Part, Prober, Problem, ValueFault, tokens};
+use super::{ByHash, Kind, Part, Prober, Problem, ValueFault, hash, hidden, tokens};
 
 /// How often a token occurs.
 #[derive(Default)]
@@ -32,25 +31,27 @@ pub(super) fn refuse_other<'v>(
     let refuse_in = |parts: &[Part<'v>], is_written: fn(&Counts) -> bool| {
         // Usually no added token is written, which saves the search.
         let parts = if added.values().any(is_written) { parts } else { &[] };
+        // A name is a token that the type writes for a part, but that the part does not store.
         let has_written_name = |part: &Part<'v>| {
             let is_name = |name| added.get(&name).is_some_and(is_written) && part.stored.tokens().all(|it| it != name);
             part.old.is_some_and(|old| !old.is_blank() && old.tokens().any(is_name))
         };
         let mut suspects = parts.iter().flat_map(|part| part.opaque_parts(prober)).filter(has_written_name);
-        suspects.try_for_each(|part| hidden::refuse(prober, part, Scope::All, Problem::VARIANT_REPLACED))
+        suspects.try_for_each(|part| hidden::refuse(prober, part, Problem::VARIANT_REPLACED))
     };
     refuse_in(removed, |counts| counts.result > 0)?;
     refuse_in(&[sibling], |counts| counts.result > counts.stored)
 }
 
-/// Returns the tokens that the type writes more often than `sibling` stores them. Only these can be the name of a variant
+/// Returns the scalar tokens that the type writes more often than `sibling` stores them. Only these can be the name of a variant
 /// such as `Other`.
 fn added_tokens(sibling: Part<'_>, result: &[u8]) -> ByHash<Counts> {
     let mut counts = ByHash::<Counts>::default();
     let Some(old) = sibling.old.filter(|_| !sibling.is_written_back()) else { return counts };
     old.tokens().for_each(|token| counts.entry(token).or_default().old += 1);
     sibling.stored.tokens().for_each(|token| _ = counts.entry(token).and_modify(|it| it.stored += 1));
-    counts.retain(|_, count| count.old > count.stored);
+    let containers = [Kind::Array, Kind::Map].map(hash);
+    counts.retain(|token, count| count.old > count.stored && !containers.contains(token));
     if !counts.is_empty() {
         tokens(old.notation(), result).for_each(|token| _ = counts.entry(token).and_modify(|it| it.result += 1));
     }

@@ -139,7 +139,7 @@ fn a_merge_keeps_the_fields_of_each_element_of_a_set_or_is_refused() {
     for _ in 0..100 {
         match update_bytes::<Json, HashSet<Route>>(&siblings, |_| ()) {
             Ok(bytes) => {
-                assert_eq!(<Json as Format<HashSet<NumberedRoute>>>::decode(&bytes), Json::decode(&siblings[0]))
+                assert_eq!(<Json as Format<HashSet<NumberedRoute>>>::decode(&bytes), Json::decode(&siblings[0]));
             }
             Err(fault) => assert!(fault.reason.contains("`number`"), "{fault}"),
         }

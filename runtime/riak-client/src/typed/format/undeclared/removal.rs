@@ -32,7 +32,9 @@ fn has_destination<'v>(prober: &Prober<'v>, new: &'v Item<'v>, olds: &[&'v Item<
     if new.kind == Kind::Array {
         let olds: Vec<_> = olds.iter().filter(|old| old.kind == Kind::Array).map(|old| count(prober, old)).collect();
         // An element is added if the new array has it more often than each sibling has.
-        return count(prober, new).iter().any(|(hash, count)| olds.iter().all(|old| old.get(hash) < Some(count)));
+        let is_added = |(hash, count)| olds.iter().all(|old| old.get(hash) < Some(count));
+        // The bytes of a member that is encrypted with a nonce differ in each write, but are no elements.
+        return count(prober, new).iter().any(is_added) && !prober.is_nonce(new, new);
     }
     let olds: Vec<_> = olds.iter().map(|old| old.entries_by_key()).collect();
     let olds_at = |key: u64| olds.iter().filter_map(|old| Some(old.get(&key)?.value)).collect::<Vec<_>>();

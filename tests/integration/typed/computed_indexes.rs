@@ -218,6 +218,8 @@ async fn a_page_takes_as_many_requests_as_with_a_plain_index() {
         let status = if id % 2 == 0 { Status::Open } else { Status::Closed };
         objects.save_blindly(&Paged { id, team: id % 3, status }).await.unwrap();
     }
+    // The first query of a process also checks that the bucket type exists.
+    objects.by_id(0).await.unwrap();
     riak.carrier().take_codes();
     assert_eq!(objects.by_id(100..).page(20).await.unwrap().objects.len(), 20);
     let plain = riak.carrier().take_codes();

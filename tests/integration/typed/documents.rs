@@ -332,6 +332,50 @@ async fn hidden_data_does_not_end_up_beside_the_stamp_of_a_whole_value() {
     assert_eq!(edit(2).await.unwrap().1.text, "two!");
 }
 
+#[tokio::test]
+async fn a_merge_does_not_take_one_unknown_variant_for_another() {
+    #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+    enum Label {
+        Known,
+        #[serde(other)]
+        Other,
+    }
+
+    #[derive(Debug, Serialize, Deserialize, RiakObject)]
+    #[riak(bucket = "tickets", bucket_type = "siblings")]
+    struct Labelled {
+        #[riak(key)]
+        id: u32,
+        #[riak(merge)]
+        labels: MergeSet<Label>,
+    }
+
+    let riak = connect().await;
+    add_sibling(&riak, 1, &json!({"id": 1, "labels": [{"$removed": ["Lost", 5]}]})).await;
+    add_sibling(&riak, 1, &json!({"id": 1, "labels": ["Paid"]})).await;
+    let error = riak.typed::<Labelled>().update(1, |_| ()).await.unwrap_err();
+    assert!(error.to_string().contains("`labels[0]`"), "{error}");
+}
+
+#[tokio::test]
+async fn keys_in_upper_case_can_be_edited() {
+    #[derive(Debug, Serialize, Deserialize, RiakObject)]
+    #[riak(bucket = "tickets", bucket_type = "siblings")]
+    struct Devices {
+        #[riak(key)]
+        id: u32,
+        visits: BTreeMap<uuid::Uuid, u32>,
+    }
+
+    let (riak, device) = (connect().await, "67E55044-10B1-426F-9247-BB680E5FE0C8");
+    add_sibling(&riak, 1, &json!({"id": 1, "visits": {device: 1}})).await;
+    riak.typed::<Devices>()
+        .update(1, |devices| devices.visits.values_mut().for_each(|count| *count += 1))
+        .await
+        .unwrap();
+    assert_eq!(stored(&riak, 1).await["visits"], json!({device: 2}));
+}
+
 // The two steps of a deploy.
 
 /// The version with plain types.

@@ -10,7 +10,7 @@
 //! | `{"Paid":1}` | `{"Other":1}` | opaque, because the type has replaced a key of this map |
 
 use super::change::is_unchanged;
-use super::{Entry, Item, Kind, Prober};
+use super::{ByHash, Entry, Item, Kind, Prober, hash};
 
 #[derive(Clone, Copy)]
 pub(super) struct Part<'v> {
@@ -98,7 +98,13 @@ fn pair_fields<'v>(prober: &Prober<'v>, stored: &'v Item<'v>, old: &'v Item<'v>)
     let mut fields: Vec<_> = stored.entries().map(by_key).collect();
     let has_other_keys = !unpaired.is_empty() && fields.iter().any(|field| field.old.is_none());
     if has_other_keys && prober.is_collection(old) {
-        return Layout::Opaque;
+        // Two spellings of a UUID differ in their letter case and hyphens. Any other key may be an unknown variant.
+        let letters = |entry: Entry<'_>| entry.key.text().map(|text| hash(text.replace('-', "").to_lowercase()));
+        let mut by_letters: ByHash<_> = unpaired.drain().filter_map(|(_, it)| Some((letters(it)?, it))).collect();
+        for field in fields.iter_mut().filter(|field| field.old.is_none()) {
+            let Some(old) = letters(field.stored).and_then(|it| by_letters.remove(&it)) else { return Layout::Opaque };
+            field.old = Some(old);
+        }
     }
     let may_be_alias = |it: &Field<'v>| has_other_keys && it.old.is_none() && !prober.is_unused(stored, it.stored);
     for field in fields.iter_mut().filter(|field| may_be_alias(field)) {

@@ -20,15 +20,16 @@ struct Counts {
     result: usize,
 }
 
-/// Checks `result`, which is to replace `sibling`, and lacks the stored parts `removed`.
+/// Checks `result`, which is to replace `sibling`, and lacks the stored parts `removed`. A variant may be removed only if
+/// `remaining` has no `Other`.
 pub(super) fn refuse_other<'v>(
     prober: &Prober<'v>,
     sibling: Part<'v>,
     removed: &[Part<'v>],
-    result: &[u8],
+    [result, remaining]: [&[u8]; 2],
 ) -> Result<(), ValueFault> {
-    let added = added_tokens(sibling, result);
-    let refuse_in = |parts: &[Part<'v>], is_written: fn(&Counts) -> bool| {
+    let refuse_in = |parts: &[Part<'v>], value, is_written: fn(&Counts) -> bool| {
+        let added = added_tokens(sibling, value);
         // Usually no added token is written, which saves the search.
         let parts = if added.values().any(is_written) { parts } else { &[] };
         // A name is a token that the type writes for a part, but that the part does not store.
@@ -39,8 +40,8 @@ pub(super) fn refuse_other<'v>(
         let mut suspects = parts.iter().flat_map(|part| part.opaque_parts(prober)).filter(has_written_name);
         suspects.try_for_each(|part| hidden::refuse(prober, part, Problem::VARIANT_REPLACED))
     };
-    refuse_in(removed, |counts| counts.result > 0)?;
-    refuse_in(&[sibling], |counts| counts.result > counts.stored)
+    refuse_in(removed, remaining, |counts| counts.result > 0)?;
+    refuse_in(&[sibling], result, |counts| counts.result > counts.stored)
 }
 
 /// Returns the scalar tokens that the type writes more often than `sibling` stores them. Only these can be the name of a variant

@@ -48,7 +48,8 @@ pub(super) fn compare<'v>(prober: &Prober<'v>, form: Form<'v>, output: &[u8]) ->
         let in_sample = differences(prober, form.output, &sample);
         let sampled = |id: &u64, known: &Item<'_>| in_sample.get(id).map_or(known.hash, |sampled| sampled.other.hash);
 
-        // The first excuse. A sample can differ from the known output without varying, as the second excuse shows.
+        // Excuse the items that vary. They are compared with the first sample, because a skipped field differs from the
+        // known output without varying.
         let varying = unexcused.extract_if(|id, Difference { known, other }| {
             let first = *in_first_sample.entry(*id).or_insert(sampled(id, known));
             first != sampled(id, known) && known.kind == other.kind
@@ -56,7 +57,7 @@ pub(super) fn compare<'v>(prober: &Prober<'v>, form: Form<'v>, output: &[u8]) ->
         if varying.count() > 0 {
             agreement = Agreement::EqualWhereComparable;
         }
-        // The second excuse.
+        // Excuse the items for which this sample equals the other output.
         unexcused.retain(|id, Difference { known, other }| sampled(id, known) != other.hash);
     }
     if unexcused.is_empty() { agreement } else { Agreement::Different }

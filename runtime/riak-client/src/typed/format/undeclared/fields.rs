@@ -1,5 +1,7 @@
 //! [`mix`]: decides which entries a struct or a map gets, from its new value and from the maps that siblings store.
 //!
+//! Each stored field is *written* (the new value has it), *removed* (only the old form has it) or *unwritten* (neither).
+//!
 //! For a type that declares `email` with the alias `mail`, and the options `fax` and `work`:
 //!
 //! | stored | new | decision |
@@ -14,7 +16,7 @@ use super::part::{Field, Part, StoredMap};
 use super::plan::{Action, Plan, Slot, Spelling};
 use super::{ByHash, Entry, Item, Kind, Prober, Problem, ValueFault};
 
-/// `maps` has the newest sibling's map first.
+/// Returns the plan for `new`. `maps` has the newest sibling's map first.
 pub(super) fn mix<'v>(
     prober: &Prober<'v>,
     new: &'v Item<'v>,
@@ -22,10 +24,8 @@ pub(super) fn mix<'v>(
     spelling: Spelling,
 ) -> Result<Plan<'v>, ValueFault> {
     let (in_new, mut removed) = (new.entries_by_key(), Vec::new());
-    // The stored fields that `new` has, by their names; and those that the type neither wrote nor writes.
-    let (mut written, mut unwritten) = (ByHash::<Vec<Field<'v>>>::default(), Vec::new());
+    let (mut written, mut unwritten) = (FieldsByName::default(), Vec::new());
     for (index, map) in maps.iter().enumerate() {
-        let keeps_spelling = spelling == Spelling::Stored && index == 0;
         for &field in &map.fields {
             if in_new.contains_key(&field.name()) {
                 written.entry(field.name()).or_default().push(field);
@@ -36,26 +36,41 @@ pub(super) fn mix<'v>(
                 }
                 removed.push(field.value());
             } else {
-                // If the type writes fields that are not stored, it may have converted this field to them.
-                let is_spelling = keeps_spelling && (!map.lacks_written_fields || field.stored.value.is_blank());
-                let is_kept = is_spelling || prober.is_unused(map.stored, field.stored);
+                // Only the newest sibling keeps its spelling. If the type writes fields that this map lacks, it may have
+                // converted this field to them, so a field with content stays only if the type does not use it.
+                let may_be_converted = map.lacks_written_fields && !field.stored.value.is_blank();
+                let keeps_spelling = spelling == Spelling::Stored && index == 0 && !may_be_converted;
+                let is_kept = keeps_spelling || prober.is_unused(map.stored, field.stored);
                 unwritten.push(Unwritten { map: map.stored, entry: field.stored, is_kept });
             }
         }
     }
-    let kept = kept_entries(prober, &unwritten)?;
+    let children = assemble(new, &maps[0], written, &kept_entries(prober, &unwritten)?);
+    Ok(Plan { action: Action::Assemble(children), removed })
+}
+
+/// The siblings' fields that the new value has too, by the hash of the name that the type writes.
+type FieldsByName<'v> = ByHash<Vec<Field<'v>>>;
+
+/// Returns the keys and values of the result in turn: the entries of `new`, and around them the `kept` entries.
+fn assemble<'v>(
+    new: &'v Item<'v>,
+    newest: &StoredMap<'v>,
+    mut written: FieldsByName<'v>,
+    kept: &[Entry<'v>],
+) -> Vec<Slot<'v>> {
     // Entries at the start stay there, because some programs need their `$type` first.
     let is_in_place = |(kept, stored): &(&Entry<'_>, Entry<'_>)| kept.key.address() == stored.key.address();
-    let (leading, trailing) = kept.split_at(kept.iter().zip(maps[0].stored.entries()).take_while(is_in_place).count());
+    let (leading, trailing) = kept.split_at(kept.iter().zip(newest.stored.entries()).take_while(is_in_place).count());
     let copy = |new| Slot { new, sources: Vec::new() };
     let copy_entry = |entry: &Entry<'v>| [copy(entry.key), copy(entry.value)];
 
     let mut children: Vec<_> = leading.iter().flat_map(copy_entry).collect();
-    let in_old = maps[0].old.entries_by_key();
+    let in_old = newest.old.entries_by_key();
     for Entry { key, value } in new.entries() {
         let fields = written.remove(&key.hash).unwrap_or_default();
         let was_null = in_old.get(&key.hash).is_some_and(|old| old.value.kind == Kind::Null);
-        // A newer type may read the name as an alias, and would then find its field twice.
+        // If a newer type has stored `"phone"` and has `"fax"` as its alias, an added `"fax":null` would be a duplicate.
         let stays_absent = fields.is_empty() && was_null && value.kind == Kind::Null;
         if !stays_absent {
             children.push(copy(fields.first().map_or(key, |field| field.stored.key)));
@@ -63,7 +78,7 @@ pub(super) fn mix<'v>(
         }
     }
     children.extend(trailing.iter().flat_map(copy_entry));
-    Ok(Plan { action: Action::Assemble(children), removed })
+    children
 }
 
 /// A stored entry that the type does not write, either before or after the change.

@@ -58,7 +58,9 @@ fn restore(message: &Blob, lost: &FieldCounts, sibling: &Blob) -> Result<Blob, V
         fields
     };
     let restored = outermost_with_numbers(sibling);
-    if count(restored.clone()) != *lost || !outermost_with_numbers(message).is_empty() {
+    let is_any_nested = count(restored.clone()) != *lost;
+    let is_any_number_in_use = !outermost_with_numbers(message).is_empty();
+    if is_any_nested || is_any_number_in_use {
         return Err(ValueFault::new(format!(
             "not stored, since siblings differ in the fields of a member with `#[riak(unknown)]`, and the merge would lose \
              those with the numbers {}: declare them, or drop them {DROP_ADVICE}",

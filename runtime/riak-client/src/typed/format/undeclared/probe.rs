@@ -19,30 +19,47 @@ const MAX_PROBES: usize = 512;
 const MAX_FIELDS: usize = 32;
 
 /// What a probe finds out about an item. Items at one place share an answer only if they agree in the fields here.
+///
+/// *Junk* is a text that no stored value is expected to contain. A probe puts it in place of the item.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) enum Question {
-    /// With the hash of the first key of a small map, because maps at one place can be different variants of an enum.
-    IsCollection(Kind, Option<u64>),
+    /// Is the container a list, a set or a map? Maps at one place can be different variants of an enum, so the hash of the
+    /// first key of a small map is a part of the question.
+    IsCollection { kind: Kind, first_key: Option<u64> },
+    /// Does the type drop a repeated element?
     IsSet,
+    /// Does the type write the elements in the order in which it reads them?
     KeepsOrder,
+    /// Can a program remove the entry?
     IsRemovable,
-    /// With the hash of the key that the type writes.
+    /// Is the entry's key an alias of the key with this hash?
     IsAliasOf(u64),
-    /// With the kind of the stored value, and whether it is null, false, zero or empty.
-    IsUnused(Kind, bool),
-    /// Whether the type accepts junk, and writes something else for it.
+    /// Does the type write the same without the entry? The fields describe the entry's value.
+    IsUnused { kind: Kind, is_blank: bool },
+    /// Does the type accept junk, and write something else for it?
     ReplacesJunk,
-    /// With the hash of the name that the type writes, such as `Other`.
+    /// Does the type write the name with this hash, such as `Other`, for junk too?
     ReadsNameAsJunk(u64),
-    /// The same for times, numbers and containers, which are no names.
+    /// Does the type write this time, number or container for junk too?
     ReadsValuesAsJunk,
+    /// Does the type write the item differently each time?
     IsNonce,
 }
 
 impl Question {
     /// Returns the answer that makes more writes fail, for use without a probe.
     fn cautious_answer(self) -> bool {
-        matches!(self, Self::IsUnused(..) | Self::ReplacesJunk | Self::ReadsNameAsJunk(_) | Self::ReadsValuesAsJunk)
+        match self {
+            // Yes makes the item hidden data.
+            Self::IsUnused { .. } | Self::ReplacesJunk | Self::ReadsNameAsJunk(_) | Self::ReadsValuesAsJunk => true,
+            // No makes the item a struct, which must not change if it has hidden data; or leaves two items unpaired.
+            Self::IsCollection { .. }
+            | Self::IsRemovable
+            | Self::IsSet
+            | Self::KeepsOrder
+            | Self::IsAliasOf(_)
+            | Self::IsNonce => false,
+        }
     }
 }
 
@@ -94,7 +111,7 @@ impl<'v> Prober<'v> {
     fn is_collection_at(&self, place: u64, container: &'v Item<'v>) -> bool {
         let Some(first) = container.children().first() else { return false };
         let first_key = (container.kind == Kind::Map && !is_large(container)).then_some(first.hash);
-        let question = Question::IsCollection(container.kind, first_key);
+        let question = Question::IsCollection { kind: container.kind, first_key };
         self.ask_at(place, question, || self.accepts_repeated_children(container))
     }
 

@@ -70,6 +70,16 @@ impl<'v> Prober<'v> {
     }
 
     /// Reports whether an entry of a stored map has no effect on what the type writes.
+    ///
+    /// | the entry is | with junk as its value, the type | without it, the type | answer |
+    /// |--|--|--|--|
+    /// | undeclared | writes the same | | yes |
+    /// | text that the type converts to another field | writes something else | | no |
+    /// | a number with `skip_serializing` and `default` | fails | writes the same | yes |
+    /// | a number that the type converts to another field | fails | writes something else | no |
+    /// | the same, if the type requires it | fails | fails | no |
+    /// | a required number with `skip_serializing` | fails | fails, also on its own output | yes |
+    /// | a blank value that `skip_serializing_if` leaves out | fails | | no |
     pub(super) fn is_unused(&self, map: &'v Item<'v>, entry: Entry<'v>) -> bool {
         let is_blank = entry.value.is_blank();
         let probe = || match self.read_with_junk(entry.value) {
@@ -83,10 +93,16 @@ impl<'v> Prober<'v> {
                 None => (self.recode)(self.form_of(map).output.bytes).is_none(),
             },
         };
-        self.ask(Question::IsUnused(entry.value.kind, is_blank), entry.value, probe)
+        self.ask(Question::IsUnused { kind: entry.value.kind, is_blank }, entry.value, probe)
     }
 
     /// Reports whether the type reads a stored item as it reads junk, as with `#[serde(other)]` or `skip_deserializing`.
+    ///
+    /// | stored | the type writes | for junk, it | answer |
+    /// |--|--|--|--|
+    /// | `"Paid"`, which it does not declare | `"Other"` | writes `"Other"` | yes |
+    /// | `"open"`, an alias | `"Open"` | writes `"Other"`, or fails | no |
+    /// | `"Ann"`, which it makes lowercase | `"ann"` | writes the junk | no |
     pub(super) fn is_unknown_variant(&self, stored: &'v Item<'v>, old: Option<&'v Item<'v>>) -> bool {
         let read_as = old.unwrap_or(stored);
         let is_read_as_junk = || self.is_read_as_before(stored, self.read_with_junk(stored));
@@ -101,6 +117,8 @@ impl<'v> Prober<'v> {
     }
 
     /// Reports whether the type writes a part differently each time, as a scalar or as an array of bytes.
+    ///
+    /// The type reads and writes the unmodified value a second time, and the two outputs are compared at `old`.
     pub(super) fn is_nonce(&self, stored: &'v Item<'v>, old: &'v Item<'v>) -> bool {
         let form = self.form_of(stored);
         let varies = || {

@@ -1,7 +1,7 @@
-//! [`refuse_other`]: refuses a write that would store `Other` for an unknown variant.
+//! [`refuse_moved`] and [`refuse_copied`]: refuse a write that would store `Other` for an unknown variant.
 //!
-//! A type with `#[serde(other)]` reads a stored `"Paid"` as `Other`, and the program can copy that value anywhere. So this
-//! check counts *tokens*, which are the hashes of the scalars, keys and containers of a value. If `["Paid","Open"]` is stored:
+//! A type with `#[serde(other)]` reads a stored `"Paid"` as `Other`, and the program can copy that value anywhere. So these
+//! checks count *tokens*, which are the hashes of the scalars, keys and containers of a value. If `["Paid","Open"]` is stored:
 //!
 //! | result | | because |
 //! |--|--|--|
@@ -14,39 +14,53 @@ use super::{ByHash, Kind, Part, Prober, Problem, ValueFault, hash, hidden, token
 /// How often a token occurs.
 #[derive(Default)]
 struct Counts {
+    /// In the stored value.
     stored: usize,
     /// In what the type writes after reading the stored value.
     old: usize,
-    result: usize,
+    /// In the value that is checked.
+    checked: usize,
 }
 
-/// Checks `result`, which is to replace `sibling`, and lacks the stored parts `removed`. A variant may be removed only if
-/// `remaining` has no `Other`.
-pub(super) fn refuse_other<'v>(
+/// Fails if one of the `removed` parts of `sibling` is an unknown variant, and `remaining` still has an `Other`. The program
+/// may then have moved the variant.
+pub(super) fn refuse_moved<'v>(
     prober: &Prober<'v>,
     sibling: Part<'v>,
     removed: &[Part<'v>],
-    [result, remaining]: [&[u8]; 2],
+    remaining: &[u8],
 ) -> Result<(), ValueFault> {
-    let refuse_in = |parts: &[Part<'v>], value, is_written: fn(&Counts) -> bool| {
-        let added = added_tokens(sibling, value);
-        // Usually no added token is written, which saves the search.
-        let parts = if added.values().any(is_written) { parts } else { &[] };
-        // A name is a token that the type writes for a part, but that the part does not store.
-        let has_written_name = |part: &Part<'v>| {
-            let is_name = |name| added.get(&name).is_some_and(is_written) && part.stored.tokens().all(|it| it != name);
-            part.old.is_some_and(|old| !old.is_blank() && old.tokens().any(is_name))
-        };
-        let mut suspects = parts.iter().flat_map(|part| part.opaque_parts(prober)).filter(has_written_name);
-        suspects.try_for_each(|part| hidden::refuse(prober, part, Problem::VARIANT_REPLACED))
-    };
-    refuse_in(removed, remaining, |counts| counts.result > 0)?;
-    refuse_in(&[sibling], result, |counts| counts.result > counts.stored)
+    let mut names = possible_names(sibling, remaining);
+    names.retain(|_, count| count.checked > 0);
+    removed.iter().try_for_each(|&part| refuse_if_read_as(prober, part, &names))
+}
+
+/// Fails if `sibling` has an unknown variant, and `result` has `Other` more often than `sibling` stores it. The program may
+/// then have copied the variant.
+pub(super) fn refuse_copied<'v>(prober: &Prober<'v>, sibling: Part<'v>, result: &[u8]) -> Result<(), ValueFault> {
+    let mut names = possible_names(sibling, result);
+    names.retain(|_, count| count.checked > count.stored);
+    refuse_if_read_as(prober, sibling, &names)
+}
+
+/// Fails if `whole` contains an unknown variant for which the type writes one of the `names`.
+fn refuse_if_read_as<'v>(prober: &Prober<'v>, whole: Part<'v>, names: &ByHash<Counts>) -> Result<(), ValueFault> {
+    // This is the usual case, and saves the search.
+    if names.is_empty() {
+        return Ok(());
+    }
+    for part in whole.opaque_parts(prober) {
+        let is_new_name = |token| names.contains_key(&token) && part.stored.tokens().all(|stored| stored != token);
+        if part.old.is_some_and(|old| !old.is_blank() && old.tokens().any(is_new_name)) {
+            hidden::refuse(prober, part, Problem::VARIANT_REPLACED)?;
+        }
+    }
+    Ok(())
 }
 
 /// Returns the scalar tokens that the type writes more often than `sibling` stores them. Only these can be the name of a variant
 /// such as `Other`.
-fn added_tokens(sibling: Part<'_>, result: &[u8]) -> ByHash<Counts> {
+fn possible_names(sibling: Part<'_>, checked: &[u8]) -> ByHash<Counts> {
     let mut counts = ByHash::<Counts>::default();
     let Some(old) = sibling.old.filter(|_| !sibling.is_written_back()) else { return counts };
     old.tokens().for_each(|token| counts.entry(token).or_default().old += 1);
@@ -54,7 +68,7 @@ fn added_tokens(sibling: Part<'_>, result: &[u8]) -> ByHash<Counts> {
     let containers = [Kind::Array, Kind::Map].map(hash);
     counts.retain(|token, count| count.old > count.stored && !containers.contains(token));
     if !counts.is_empty() {
-        tokens(old.notation(), result).for_each(|token| _ = counts.entry(token).and_modify(|it| it.result += 1));
+        tokens(old.notation(), checked).for_each(|token| _ = counts.entry(token).and_modify(|it| it.checked += 1));
     }
     counts
 }

@@ -222,6 +222,34 @@ async fn a_concurrent_write_does_not_undo_a_replace() {
     assert_eq!((*ticket.status, ticket.tags.len(), ticket.comments.len()), (Status::Open, 0, 0));
 }
 
+#[tokio::test]
+async fn a_replace_stores_a_field_that_the_type_does_not_read() {
+    #[derive(Serialize, Deserialize, RiakObject)]
+    #[riak(bucket = "tickets", bucket_type = "siblings")]
+    struct Report {
+        #[riak(key)]
+        id: u32,
+        #[riak(merge)]
+        title: Latest<String>,
+        #[riak(merge)]
+        summary: Latest<Summary>,
+    }
+
+    #[derive(Clone, PartialEq, Serialize, Deserialize)]
+    struct Summary {
+        #[serde(skip_deserializing)]
+        total: u32,
+    }
+
+    let riak = connect().await;
+    for title in ["draft", "final"] {
+        let report = Report { id: 1, title: title.to_owned().into(), summary: Summary { total: 7 }.into() };
+        riak.typed::<Report>().replace(&report).await.unwrap();
+        let stored = stored(&riak, 1).await.to_string();
+        assert!(stored.contains(r#""total":7"#) && stored.contains(title), "{stored}");
+    }
+}
+
 #[derive(Debug, Default, Serialize, Deserialize, RiakObject)]
 #[riak(bucket = "tickets", bucket_type = "siblings")]
 struct Contacts {

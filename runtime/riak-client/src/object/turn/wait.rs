@@ -133,7 +133,7 @@ fn failure(end: &WaitEnd) -> Option<(NotSent, String)> {
             NotSent::Deadline,
             format!(
                 "this client's earlier write of the same key has had no response for {duration:.0?}, as when a node is \
-                 frozen: try again later"
+                 frozen or the runtime of that write does not run: try again later"
             ),
         ),
         WaitEnd::TimedOut { after } => (

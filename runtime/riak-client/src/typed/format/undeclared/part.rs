@@ -91,44 +91,30 @@ impl<'v> Part<'v> {
     }
 }
 
-/// Pairs entries by their keys. If both sides have others, the type writes a key differently than it is stored.
+/// Pairs entries by their keys, and the remaining fields of a struct by their aliases.
 fn pair_fields<'v>(prober: &Prober<'v>, stored: &'v Item<'v>, old: &'v Item<'v>) -> Layout<'v> {
     let mut unpaired = old.entries_by_key();
     let by_key = |stored: Entry<'v>| Field { stored, old: unpaired.remove(&stored.key.hash) };
-    let fields = stored.entries().map(by_key).collect();
-    let mut map = StoredMap { stored, old, fields, lacks_written_fields: !unpaired.is_empty() };
-    if unpaired.is_empty() || map.fields.iter().all(|field| field.old.is_some()) {
-        Layout::Fields(map)
-    } else if prober.is_collection(old) {
-        pair_by_letters(map, &unpaired)
-    } else {
-        pair_aliases(prober, &mut map, unpaired);
-        Layout::Fields(map)
+    let mut fields: Vec<_> = stored.entries().map(by_key).collect();
+    let has_other_keys = !unpaired.is_empty() && fields.iter().any(|field| field.old.is_none());
+    if has_other_keys && prober.is_collection(old) {
+        // Two spellings of a UUID differ in their letter case and hyphens. Any other key may be an unknown variant.
+        let letters = |entry: Entry<'_>| entry.key.text().map(|text| hash(text.replace('-', "").to_lowercase()));
+        let mut by_letters: ByHash<_> = unpaired.drain().filter_map(|(_, it)| Some((letters(it)?, it))).collect();
+        for field in fields.iter_mut().filter(|field| field.old.is_none()) {
+            let Some(old) = letters(field.stored).and_then(|it| by_letters.remove(&it)) else { return Layout::Opaque };
+            field.old = Some(old);
+        }
     }
-}
-
-/// Pairs the keys of a map that differ only in their letter case and hyphens, as two spellings of a UUID do. Any other key
-/// may be an unknown variant, which makes the map opaque.
-fn pair_by_letters<'v>(mut map: StoredMap<'v>, unpaired: &ByHash<Entry<'v>>) -> Layout<'v> {
-    let letters = |entry: Entry<'_>| entry.key.text().map(|text| hash(text.replace('-', "").to_lowercase()));
-    let mut by_letters: ByHash<_> = unpaired.values().filter_map(|&it| Some((letters(it)?, it))).collect();
-    for field in map.fields.iter_mut().filter(|field| field.old.is_none()) {
-        let Some(old) = letters(field.stored).and_then(|it| by_letters.remove(&it)) else { return Layout::Opaque };
-        field.old = Some(old);
-    }
-    Layout::Fields(StoredMap { lacks_written_fields: false, ..map })
-}
-
-/// Pairs each field of a struct that is stored under an alias with the `unpaired` old entry for which the alias stands.
-fn pair_aliases<'v>(prober: &Prober<'v>, map: &mut StoredMap<'v>, mut unpaired: ByHash<Entry<'v>>) {
-    for field in map.fields.iter_mut().filter(|it| it.old.is_none() && !prober.is_unused(map.stored, it.stored)) {
-        let mut candidates: Vec<_> = map.old.entries().filter(|old| unpaired.contains_key(&old.key.hash)).collect();
+    let may_be_alias = |it: &Field<'v>| has_other_keys && it.old.is_none() && !prober.is_unused(stored, it.stored);
+    for field in fields.iter_mut().filter(|field| may_be_alias(field)) {
+        let mut candidates: Vec<_> = old.entries().filter(|old| unpaired.contains_key(&old.key.hash)).collect();
         // Those with the same value come first, to save probes.
         candidates.sort_by_key(|old| old.value.hash != field.stored.value.hash);
-        field.old = candidates.into_iter().find(|&old| prober.is_alias(map.stored, field.stored, old));
+        field.old = candidates.into_iter().find(|&old| prober.is_alias(stored, field.stored, old));
         unpaired.remove(&field.name());
     }
-    map.lacks_written_fields = !unpaired.is_empty();
+    Layout::Fields(StoredMap { stored, old, fields, lacks_written_fields: !unpaired.is_empty() })
 }
 
 /// Pairs elements by their positions, if the type has kept them there.

@@ -15,7 +15,7 @@
 //! | `null` | copy the new item, and report the source as removed |
 
 use super::hidden::{self, Scope};
-use super::part::{Layout, Part, StoredMap};
+use super::part::{Layout, Part};
 use super::{Item, Kind, Prober, Problem, ValueFault, elements, fields};
 
 /// How to write an unchanged part that has no hidden data, such as a stored `1.50` that the type writes as `1.5`.
@@ -44,14 +44,36 @@ pub(super) enum Action<'v> {
     Assemble(Vec<Slot<'v>>),
 }
 
-/// Returns the plan for one item, by the first case that applies.
+/// Returns the plan for one item. The first of these cases applies:
+///
+/// 1. The item is an [`obvious_copy`].
+/// 2. A source is a changed nested struct with hidden data: the write is refused, unless it only overwrites unknown variants.
+/// 3. An unchanged source has hidden data, and can only be kept as a whole: that source is copied.
+/// 4. The item and some sources are maps, or are arrays: their children are mixed.
+/// 5. The item is copied, and replaces its sources.
 pub(super) fn decide<'v>(prober: &Prober<'v>, slot: &Slot<'v>, spelling: Spelling) -> Result<Plan<'v>, ValueFault> {
-    // 1. No source has anything to keep, or all are alike and unchanged.
     if let Some(item) = obvious_copy(slot, spelling) {
         return Ok(Plan { action: Action::Copy(item), removed: Vec::new() });
     }
-    let (new, Sources { maps, arrays, indivisible, mut removed }) = (slot.new, classify(prober, slot)?);
-    // 2. An unchanged source has hidden data, and can only be kept as a whole.
+    let Slot { new, sources } = slot;
+    // A source is indivisible if it has no children that correspond to those of `new`. All scalars are.
+    let (mut maps, mut arrays, mut indivisible, mut removed) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
+    for &source in sources {
+        let has_same_kind = source.old.is_some_and(|old| old.kind == new.kind);
+        match if has_same_kind { source.layout(prober) } else { Layout::Opaque } {
+            Layout::Opaque => indivisible.push(source),
+            _ if is_changed_struct_with_hidden_data(prober, source, new) => {
+                // The program may overwrite an unknown variant. With siblings, the merge may have done that instead.
+                let scope = if sources.len() == 1 { Scope::WithoutVariants } else { Scope::All };
+                if let Some(hidden) = hidden::find(prober, source, scope) {
+                    return Err(Problem::CHANGED.at(prober, hidden));
+                }
+                removed.push(source);
+            }
+            Layout::Fields(map) => maps.push(map),
+            Layout::Elements(elements) => arrays.push(elements),
+        }
+    }
     if let Some(kept) = source_to_keep(prober, slot, &indivisible)? {
         return Ok(Plan { action: Action::Copy(kept.stored), removed });
     }
@@ -60,47 +82,11 @@ pub(super) fn decide<'v>(prober: &Prober<'v>, slot: &Slot<'v>, spelling: Spellin
     }
     let respelled = stored_spelling(new, &indivisible).filter(|_| spelling == Spelling::Stored);
     let plan = match new.kind {
-        // 3. The children of the item are mixed with those of its sources.
         Kind::Map if !maps.is_empty() => fields::mix(prober, new, &maps, spelling)?,
         Kind::Array if !arrays.is_empty() => elements::mix(prober, new, &arrays)?,
-        // 4. The item replaces its sources.
         _ => Plan { action: Action::Copy(respelled.unwrap_or(new)), removed: Vec::new() },
     };
     Ok(Plan { removed: [removed, plan.removed].concat(), ..plan })
-}
-
-/// The sources of a slot, by what its new item can inherit from them.
-#[derive(Default)]
-struct Sources<'v> {
-    /// It can inherit their fields.
-    maps: Vec<StoredMap<'v>>,
-    /// It can inherit their elements.
-    arrays: Vec<Vec<Part<'v>>>,
-    /// These have no children that correspond to its own, so they are kept or replaced as a whole. All scalars are here.
-    indivisible: Vec<Part<'v>>,
-    /// It inherits nothing from these: changed structs whose only hidden data is unknown variants.
-    removed: Vec<Part<'v>>,
-}
-
-/// Fails if a source is a changed nested struct with hidden data.
-fn classify<'v>(prober: &Prober<'v>, Slot { new, sources }: &Slot<'v>) -> Result<Sources<'v>, ValueFault> {
-    // The program may overwrite an unknown variant. With siblings, the merge may have done that instead.
-    let refused = if sources.len() == 1 { Scope::WithoutVariants } else { Scope::All };
-    let mut classes = Sources::default();
-    for &source in sources {
-        let has_same_kind = source.old.is_some_and(|old| old.kind == new.kind);
-        match if has_same_kind { source.layout(prober) } else { Layout::Opaque } {
-            Layout::Opaque => classes.indivisible.push(source),
-            _ if is_changed_struct_with_hidden_data(prober, source, new) => match hidden::find(prober, source, refused)
-            {
-                Some(hidden) => return Err(Problem::CHANGED.at(prober, hidden)),
-                None => classes.removed.push(source),
-            },
-            Layout::Fields(map) => classes.maps.push(map),
-            Layout::Elements(elements) => classes.arrays.push(elements),
-        }
-    }
-    Ok(classes)
 }
 
 /// Decides the common cases, which need no search for hidden data.

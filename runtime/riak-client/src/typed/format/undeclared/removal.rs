@@ -36,6 +36,10 @@ fn has_destination<'v>(prober: &Prober<'v>, new: &'v Item<'v>, olds: &[&'v Item<
         // The bytes of a member that is encrypted with a nonce differ in each write, but are no elements.
         return count(prober, new).iter().any(is_added) && !prober.is_nonce(new, new);
     }
+    // An empty map cannot be told from a struct, but what it was before can.
+    if new.is_blank() && olds.iter().any(|old| prober.is_collection(old)) {
+        return false;
+    }
     let olds: Vec<_> = olds.iter().map(|old| old.entries_by_key()).collect();
     let olds_at = |key: u64| olds.iter().filter_map(|old| Some(old.get(&key)?.value)).collect::<Vec<_>>();
     prober.is_nested_struct(new) || new.entries().any(|it| has_destination(prober, it.value, &olds_at(it.key.hash)))

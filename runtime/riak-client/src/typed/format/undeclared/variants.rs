@@ -22,14 +22,17 @@ struct Counts {
     checked: usize,
 }
 
-/// Fails if one of the `removed` parts of `sibling` is an unknown variant, and `remaining` still has an `Other`. The program
-/// may then have moved the variant.
+/// Fails if one of the `removed` parts of `sibling` is an unknown variant, and the value that `remaining` encodes still has
+/// an `Other`. The program may then have moved the variant.
 pub(super) fn refuse_moved<'v>(
     prober: &Prober<'v>,
     sibling: Part<'v>,
     removed: &[Part<'v>],
     remaining: &[u8],
 ) -> Result<(), ValueFault> {
+    if removed.is_empty() {
+        return Ok(());
+    }
     let mut names = possible_names(sibling, remaining);
     names.retain(|_, count| count.checked > 0);
     removed.iter().try_for_each(|&part| refuse_if_read_as(prober, part, &names))

@@ -41,3 +41,29 @@ fn an_element_that_both_siblings_have_does_not_hide_the_move_of_an_equal_one() {
     let leave = |user: &mut User| user.former.extend(user.work.take());
     assert_refused(merge(&[stored.clone(), stored], leave), "`work`", "`zip`");
 }
+
+#[test]
+fn the_last_entry_of_a_nested_map_can_be_removed() {
+    let stored = json!({"old": {"a": ulm()}, "new": {}});
+    let clear = |maps: &mut BTreeMap<String, Homes>| maps.values_mut().for_each(Homes::clear);
+    assert_eq!(update(&stored, clear), Ok(json!({"old": {}, "new": {}})));
+    let rename = |maps: &mut BTreeMap<String, Homes>| {
+        let homes = maps.insert("old".into(), Homes::new());
+        maps.insert("new".into(), homes.unwrap());
+    };
+    assert_refused(update(&stored, rename), "`old.a`", "`zip`");
+}
+
+#[test]
+fn a_merge_can_remove_an_unknown_variant_by_its_key_but_not_by_its_value() {
+    #[derive(Serialize, Deserialize)]
+    enum Status {
+        #[serde(other)]
+        Other,
+    }
+
+    let siblings = [json!({"b": "Paid"}), json!({"a": "Paid", "b": "Paid"})];
+    assert_eq!(merge(&siblings, |_: &mut BTreeMap<String, Status>| ()), Ok(json!({"b": "Paid"})));
+    let result = merge(&[json!(["Paid"]), json!(["Paid", "Held"])], |_: &mut Vec<Status>| ());
+    assert!(result.unwrap_err().contains("not stored"));
+}

@@ -53,13 +53,17 @@ pub(crate) async fn change(data: &Data<'_>, affected: &Affected) {
     for (index, &number) in affected["siblings"].iter().enumerate() {
         let key = number.to_string();
         let add = |log: &mut Log| log.add("during");
+        let try_add = |log: &mut Log| {
+            add(log);
+            Ok::<_, ObjectError>(())
+        };
         // Each of these finds the object by its own read, because a read repairs the fallbacks.
         match index % 5 {
             0 => assert!(logs.get(&*key).await.unwrap().is_some()),
             1 => assert!(matches!(logs.create(&Log::new(number, &[])).await, Err(ObjectError::Exists(_)))),
             2 => drop(logs.update(&*key, add).await.unwrap()),
             3 => drop(logs.update_or_create(&Log::new(number, &[]), add).await.unwrap()),
-            _ => drop(logs.try_update(&*key, |log| Ok::<_, ObjectError>(add(log))).await.unwrap()),
+            _ => drop(logs.try_update(&*key, try_add).await.unwrap()),
         }
         if index % 5 < 2 {
             logs.update(&*key, add).await.unwrap();

@@ -58,6 +58,7 @@ fn the_last_entry_of_a_nested_map_can_be_removed() {
 fn a_merge_can_remove_an_unknown_variant_by_its_key_but_not_by_its_value() {
     #[derive(Serialize, Deserialize)]
     enum Status {
+        Open,
         #[serde(other)]
         Other,
     }

@@ -44,9 +44,21 @@ pub(super) fn warnings(object: &Object<'_>) -> TokenStream {
 
 /// Emits a warning at a span, if the type of `place` has a merge. In `place`, `object` is a reference to the struct.
 ///
-/// As in [`warning`](crate::warning::warning), the warning is that an expected lint does not occur. This lint occurs if the
-/// argument of `discriminant` is no enum, and `MergeProbe` makes it an enum only for a type with a merge. The argument names
-/// no member's type, because that type may contain `Self` or cause lints of its own.
+/// A macro cannot see the traits of a type, so the emitted code lets the compiler decide. For a member `tags`, it is in short:
+///
+/// ```text
+/// #[expect(enum_intrinsics_non_enums, reason = "the text of the warning")]
+/// fn _never_called(object: &Ticket) {
+///     _ = discriminant(&MergeProbe::of(&raw const object.tags)[()]);
+/// }
+/// ```
+///
+/// | the type has | the argument of `discriminant` is | the expected lint | the user sees |
+/// |--|--|--|--|
+/// | a merge | an enum | is missing | a warning about the missing lint, with the `reason` |
+/// | no merge | a struct | occurs | nothing |
+///
+/// The probe takes the member and not its type, because that type may contain `Self` or cause lints of its own.
 fn warning_if_merges(object: &Object<'_>, place: &TokenStream, span: Span, text: &str) -> TokenStream {
     let (client, ident) = (&object.client, call_site_ident(object.input));
     let (parameters, arguments, predicates) = object.input.generics.split_for_impl();

@@ -1,19 +1,15 @@
 //! [`compare`]: decides whether a type has read two inputs as the same value, by comparing what it then writes.
 //!
-//! Two outputs can differ although the values are equal. So the type reads the first input again, and what it then writes
-//! is called a *sample*. Samples excuse a difference in two cases:
-//!
-//! | member | known output | other output | samples | excused, because |
-//! |--|--|--|--|--|
-//! | a nonce, or a `HashSet` in a text | `81` | `17` | `40`, `96` | the samples differ from each other |
-//! | a field with `skip_deserializing` | `5` | `0` | `0` | a sample equals the other output |
+//! The two outputs can differ although the values are equal, for example in a member that is encrypted with a nonce. To
+//! recognize such members, the type reads the first input again, several times. What it then writes is called a *sample*.
 
-use super::probe::{Form, Prober};
-use super::{ByHash, Item, Kind, hash};
-use crate::typed::format::VARIATION_SAMPLES;
+use std::cell::OnceCell;
 
-/// The number of samples that show a nonce. Two are not enough, because one of its bytes can be the same in both.
-const NONCE_SAMPLES: usize = 4;
+use super::difference::{Difference, differences};
+use super::{ByHash, Item, Prober, RoundTrip, VARIATION_SAMPLES, hash};
+
+/// How many samples have to be equal before an item counts as constant. With two, a random byte would be equal too often.
+const SAMPLES: usize = 4;
 
 /// How two outputs of a type compare, apart from the order of maps and sets.
 #[derive(PartialEq)]
@@ -24,71 +20,67 @@ pub(super) enum Agreement {
     Different,
 }
 
-/// The items that two outputs have in the same place.
-pub(super) struct Difference<'v, 'o> {
-    pub(super) known: &'v Item<'v>,
-    other: &'o Item<'o>,
-}
-
-/// Compares `output` with the known output of `form`.
-pub(super) fn compare<'v>(prober: &Prober<'v>, form: Form<'v>, output: &[u8]) -> Agreement {
-    if output == form.output.bytes {
+/// Compares the output of `first` with the `second` output.
+pub(super) fn compare<'v>(prober: &Prober<'v>, first: RoundTrip<'v>, second: &[u8]) -> Agreement {
+    if second == first.output.bytes {
         return Agreement::Equal;
     }
-    let Some(output) = Item::parse(form.output.notation(), output) else { return Agreement::Different };
-    let mut unexcused = differences(prober, form.output, &output);
-    let (mut agreement, mut in_first_sample) = (Agreement::Equal, ByHash::default());
-    for samples in 0..VARIATION_SAMPLES {
-        // A small set in a text often has the same order by chance, so it needs more samples than a nonce.
-        if unexcused.is_empty() || (samples >= NONCE_SAMPLES && !unexcused.values().all(is_anagram)) {
-            break;
+    let Some(second) = Item::parse(first.output.notation(), second) else { return Agreement::Different };
+    let samples = Samples { prober, first, taken: [const { OnceCell::new() }; VARIATION_SAMPLES] };
+    let mut agreement = Agreement::Equal;
+    for difference in differences(prober, first.output, &second) {
+        match judge(&difference, &samples) {
+            Agreement::Equal => {}
+            Agreement::EqualWhereComparable => agreement = Agreement::EqualWhereComparable,
+            Agreement::Different => return Agreement::Different,
         }
-        let Some(sample) = (prober.recode)(form.input.bytes) else { break };
-        let Some(sample) = Item::parse(form.output.notation(), &sample) else { break };
-        let in_sample = differences(prober, form.output, &sample);
-        let sampled = |id: &u64, known: &Item<'_>| in_sample.get(id).map_or(known.hash, |sampled| sampled.other.hash);
-
-        // Excuse the items that vary. They are compared with the first sample, because a skipped field differs from the
-        // known output without varying.
-        let varying = unexcused.extract_if(|id, Difference { known, other }| {
-            let first = *in_first_sample.entry(*id).or_insert(sampled(id, known));
-            first != sampled(id, known) && known.kind == other.kind
-        });
-        if varying.count() > 0 {
-            agreement = Agreement::EqualWhereComparable;
-        }
-        // Excuse the items for which this sample equals the other output.
-        unexcused.retain(|id, Difference { known, other }| sampled(id, known) != other.hash);
     }
-    if unexcused.is_empty() { agreement } else { Agreement::Different }
+    agreement
+}
+
+/// Decides whether one item in which the outputs differ shows that the values differ.
+fn judge(&Difference { first, second }: &Difference<'_, '_>, samples: &Samples<'_, '_>) -> Agreement {
+    // A `HashSet` of two elements that is written as one text has the same order half of the time. So if the items may be such
+    // texts, more samples are needed.
+    let count = if is_anagram(first, second) { VARIATION_SAMPLES } else { SAMPLES };
+    let varies = || (1..count).any(|index| samples.hash_of(first, index) != samples.hash_of(first, 0));
+    if samples.hash_of(first, 0) == second.hash {
+        // For example, the first output has a `5` with `skip_deserializing`, and the type reads both inputs as `0`.
+        Agreement::Equal
+    } else if first.kind == second.kind && varies() {
+        Agreement::EqualWhereComparable
+    } else {
+        Agreement::Different
+    }
 }
 
 /// Reports whether two items have the same bytes in another order.
-fn is_anagram(Difference { known, other }: &Difference<'_, '_>) -> bool {
+fn is_anagram(one: &Item<'_>, other: &Item<'_>) -> bool {
     let sum = |item: &Item<'_>| item.bytes.iter().map(hash).fold(0, u64::wrapping_add);
-    sum(known) == sum(other)
+    sum(one) == sum(other)
 }
 
-/// Returns the innermost items in which `other` differs from `known`, by a hash that identifies the known item.
-pub(super) fn differences<'v, 'o>(
-    prober: &Prober<'v>,
-    known: &'v Item<'v>,
-    other: &'o Item<'o>,
-) -> ByHash<Difference<'v, 'o>> {
-    let (mut found, mut pending) = (ByHash::default(), vec![(known, other)]);
-    while let Some((known, other)) = pending.pop() {
-        let is_alike = || known.kind == other.kind && known.children().len() == other.children().len();
-        match known.kind {
-            _ if known.hash == other.hash => {}
-            Kind::Map if is_alike() && known.keys_hash() == other.keys_hash() => {
-                let others = other.entries_by_key();
-                pending.extend(known.entries().filter_map(|it| Some((it.value, others.get(&it.key.hash)?.value))));
-            }
-            // The same set in another order.
-            Kind::Array if known.unordered_hash == other.unordered_hash && prober.is_set(known) => {}
-            Kind::Array if is_alike() => pending.extend(known.children().iter().zip(other.children())),
-            _ => drop(found.insert(hash(known.address()), Difference { known, other })),
-        }
+/// The samples of the first input. Each is taken when it is first needed, because that decodes the whole value.
+struct Samples<'p, 'v> {
+    prober: &'p Prober<'v>,
+    first: RoundTrip<'v>,
+    /// A sample is stored as its differences from the first output. Each maps the address of an item in that output to the
+    /// hash of the sample's item.
+    taken: [OnceCell<ByHash<u64>>; VARIATION_SAMPLES],
+}
+
+impl Samples<'_, '_> {
+    /// Returns the hash of what the sample with this index has in place of an item of the first output.
+    fn hash_of(&self, item: &Item<'_>, index: usize) -> u64 {
+        let sample = self.taken[index].get_or_init(|| self.take().unwrap_or_default());
+        sample.get(&hash(item.address())).copied().unwrap_or(item.hash)
     }
-    found
+
+    /// Returns `None` if the type cannot read the input.
+    fn take(&self) -> Option<ByHash<u64>> {
+        let sample = (self.prober.recode)(self.first.input.bytes)?;
+        let sample = Item::parse(self.first.output.notation(), &sample)?;
+        let differences = differences(self.prober, self.first.output, &sample);
+        Some(differences.iter().map(|it| (hash(it.first.address()), it.second.hash)).collect())
+    }
 }

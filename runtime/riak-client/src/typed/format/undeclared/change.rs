@@ -1,29 +1,33 @@
-//! [`is_unchanged`]: compares what the type writes for a part before (`old`) and after (`new`) the program's change.
+//! [`is_unchanged`]: compares what a type writes for a part before and after the program's change.
 //!
 //! Bytes do not tell whether a part has changed, because two equal `HashSet`s or `HashMap`s can have different orders.
 //! `[1,2]` equals `[2,1]` if the type reads the array as a set, but not if it is a list or a tuple.
+//!
+//! Each item has two hashes. Both ignore the order of maps. `hash` depends on the order of all arrays, and `unordered_hash` on
+//! that of none.
 
 use super::{Item, Kind, Prober, hash};
 
 /// Reports whether two items differ at most in the order of maps and sets.
-pub(super) fn is_unchanged<'v>(prober: &Prober<'v>, old: &'v Item<'v>, new: &'v Item<'v>) -> bool {
-    // `hash` depends on the order of all arrays, and `unordered_hash` on none. Only if they disagree is the type asked.
-    old.hash == new.hash
-        || (old.unordered_hash == new.unordered_hash && fingerprint(prober, old) == fingerprint(prober, new))
+pub(super) fn is_unchanged<'v>(prober: &Prober<'v>, before: &'v Item<'v>, after: &'v Item<'v>) -> bool {
+    // Only if the two hashes disagree is the type asked which arrays are sets.
+    before.hash == after.hash
+        || (before.unordered_hash == after.unordered_hash && value_hash(prober, before) == value_hash(prober, after))
 }
 
 /// Returns a hash that ignores the order of maps and sets, but not that of lists and tuples.
-pub(super) fn fingerprint<'v>(prober: &Prober<'v>, item: &'v Item<'v>) -> u64 {
+pub(super) fn value_hash<'v>(prober: &Prober<'v>, item: &'v Item<'v>) -> u64 {
     if !item.has_arrays {
         return item.hash;
     }
-    let elements = item.children().iter().map(|element| fingerprint(prober, element));
-    let entries = item.entries().map(|entry| hash((entry.key.hash, fingerprint(prober, entry.value))));
+    let elements = item.children().iter().map(|element| value_hash(prober, element));
+    let entries = item.entries().map(|entry| hash((entry.key.hash, value_hash(prober, entry.value))));
     // A sum is the same in any order, and a chain of hashes is not.
-    let content = match item.kind {
+    let children = match item.kind {
         Kind::Map => entries.fold(0, u64::wrapping_add),
         _ if item.children().len() > 1 && prober.is_set(item) => elements.fold(0, u64::wrapping_add),
         _ => elements.fold(0, |earlier, element| hash((earlier, element))),
     };
-    hash((item.unordered_hash, content))
+    // `unordered_hash` adds the kind and the tags of the container.
+    hash((item.unordered_hash, children))
 }

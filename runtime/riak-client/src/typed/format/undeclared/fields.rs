@@ -1,108 +1,69 @@
-//! [`mix`]: decides which entries a struct or a map gets, from its new value and from the maps that siblings store.
+//! [`combine`]: decides which entries a struct or a map gets, from its new value and from the maps that siblings store.
 //!
-//! Each stored field is *written* (the new value has it), *removed* (only the old form has it) or *unwritten* (neither).
+//! In these examples, the program's type declares `email` with the alias `mail`, and `work` and `fax` as `Option`s:
 //!
-//! For a type that declares `email` with the alias `mail`, and the options `fax` and `work`:
-//!
-//! | stored | new | decision |
+//! | stored | new | result |
 //! |--|--|--|
 //! | `"mail":"a"` | `"email":"b"` | the new value under the stored key |
-//! | `"note":1` | | kept, unless a sibling has another `note` |
-//! | | `"fax":null` | stays absent |
-//! | `"work":{…}` | | reported as removed |
+//! | `"work":{…}` | absent | reported as removed |
+//! | absent | `"fax":null` | stays absent |
+//! | `"note":1` | absent | copied, if [`extra_fields`] selects it |
 
-use super::hidden::{self, is_hidden_field};
-use super::part::{Field, Part, StoredMap};
-use super::plan::{Action, Plan, Slot, Spelling};
-use super::{ByHash, Entry, Item, Kind, Prober, Problem, ValueFault};
+use super::{ByHash, Child, Entry, Field, Item, Kind, Part, Problem, Slot, Spelling, StoredMap, ValueFault};
+use super::{extra_fields, hidden};
 
-/// Returns the plan for `new`. `maps` has the newest sibling's map first.
-pub(super) fn mix<'v>(
-    prober: &Prober<'v>,
+/// Returns the keys and values to write for `new` in turn, and adds the values that the program has removed to `removed`.
+/// `maps` is not empty, and begins with the map of the newest sibling.
+pub(super) fn combine<'v>(
     new: &'v Item<'v>,
     maps: &[StoredMap<'v>],
     spelling: Spelling,
-) -> Result<Plan<'v>, ValueFault> {
-    let (in_new, mut removed) = (new.entries_by_key(), Vec::new());
-    let (mut written, mut unwritten) = (FieldsByName::default(), Vec::new());
-    for (index, map) in maps.iter().enumerate() {
-        for &field in &map.fields {
-            if in_new.contains_key(&field.name()) {
-                written.entry(field.name()).or_default().push(field);
-            } else if let Some(old) = field.old {
-                // `skip_serializing_if` leaves out a struct that the program has emptied. That is a change, and no removal.
-                if prober.is_required_struct(map.old, old) {
-                    hidden::refuse(prober, field.value(), Problem::CHANGED)?;
-                }
-                removed.push(field.value());
-            } else {
-                // Only the newest sibling keeps its spelling. If the type writes fields that this map lacks, it may have
-                // converted this field to them, so a field with content stays only if the type does not use it.
-                let may_be_converted = map.lacks_written_fields && !field.stored.value.is_blank();
-                let keeps_spelling = spelling == Spelling::Stored && index == 0 && !may_be_converted;
-                let is_kept = keeps_spelling || prober.is_unused(map.stored, field.stored);
-                unwritten.push(Unwritten { map: map.stored, entry: field.stored, is_kept });
+    removed: &mut Vec<Part<'v>>,
+) -> Result<Vec<Child<'v>>, ValueFault> {
+    let new_entries = new.entries_by_key();
+    let mut sources = ByHash::<Vec<Field<'v>>>::default();
+    for &field in maps.iter().flat_map(|map| &map.fields) {
+        if new_entries.contains_key(&field.name_hash) {
+            sources.entry(field.name_hash).or_default().push(field);
+        } else if let Some(reencoded) = field.value.reencoded {
+            // A program cannot remove a field of the type `Address`. If that field is absent, the program has emptied the
+            // address, and `skip_serializing_if` has left it out. So the address has changed.
+            if field.value.prober.is_required_struct(reencoded) {
+                hidden::ensure_none(field.value, Problem::CHANGED)?;
             }
+            removed.push(field.value);
         }
     }
-    let children = assemble(new, &maps[0], written, &kept_entries(prober, &unwritten)?);
-    Ok(Plan { action: Action::Assemble(children), removed })
+    let extra = extra_fields::select(maps, &new_entries, spelling)?;
+    let (leading, trailing) = extra.split_at(count_leading(&extra, &maps[0]));
+    let copy = |field: &Field<'v>| [Child::Stored(field.key), Child::Stored(field.value.stored)];
+    let entries = declared_entries(new, &maps[0], sources);
+    Ok(leading.iter().flat_map(copy).chain(entries).chain(trailing.iter().flat_map(copy)).collect())
 }
 
-/// The siblings' fields that the new value has too, by the hash of the name that the type writes.
-type FieldsByName<'v> = ByHash<Vec<Field<'v>>>;
+/// Returns how many of the `extra` fields `map` begins with. They stay there, because some programs need their `$type` first.
+fn count_leading<'v>(extra: &[Field<'v>], map: &StoredMap<'v>) -> usize {
+    extra.iter().zip(&map.fields).take_while(|(extra, stored)| std::ptr::eq(extra.key, stored.key)).count()
+}
 
-/// Returns the keys and values of the result in turn: the entries of `new`, and around them the `kept` entries.
-fn assemble<'v>(
+/// Returns the keys and values of `new` in turn. `sources` has the stored fields for each of its keys.
+fn declared_entries<'v>(
     new: &'v Item<'v>,
     newest: &StoredMap<'v>,
-    mut written: FieldsByName<'v>,
-    kept: &[Entry<'v>],
-) -> Vec<Slot<'v>> {
-    // Entries at the start stay there, because some programs need their `$type` first.
-    let is_in_place = |(kept, stored): &(&Entry<'_>, Entry<'_>)| kept.key.address() == stored.key.address();
-    let (leading, trailing) = kept.split_at(kept.iter().zip(newest.stored.entries()).take_while(is_in_place).count());
-    let copy = |new| Slot { new, sources: Vec::new() };
-    let copy_entry = |entry: &Entry<'v>| [copy(entry.key), copy(entry.value)];
-
-    let mut children: Vec<_> = leading.iter().flat_map(copy_entry).collect();
-    let in_old = newest.old.entries_by_key();
+    mut sources: ByHash<Vec<Field<'v>>>,
+) -> Vec<Child<'v>> {
+    let (before, mut children) = (newest.reencoded.entries_by_key(), Vec::new());
     for Entry { key, value } in new.entries() {
-        let fields = written.remove(&key.hash).unwrap_or_default();
-        let was_null = in_old.get(&key.hash).is_some_and(|old| old.value.kind == Kind::Null);
-        // If a newer type has stored `"phone"` and has `"fax"` as its alias, an added `"fax":null` would be a duplicate.
-        let stays_absent = fields.is_empty() && was_null && value.kind == Kind::Null;
-        if !stays_absent {
-            children.push(copy(fields.first().map_or(key, |field| field.stored.key)));
-            children.push(Slot { new: value, sources: fields.into_iter().map(Field::value).collect() });
-        }
+        let sources = sources.remove(&key.hash).unwrap_or_default();
+        let was_null = before.get(&key.hash).is_some_and(|entry| entry.value.kind == Kind::Null);
+        children.push(match sources.first() {
+            Some(stored) => Child::Stored(stored.key),
+            // Suppose that a later version of the type has renamed `fax` to `phone`, with an alias, and has stored a `phone`.
+            // If this version added `"fax":null`, the later one would find the field twice, and could not read the value.
+            None if was_null && value.kind == Kind::Null => continue,
+            None => Child::New(Slot { new: key, sources: Vec::new() }),
+        });
+        children.push(Child::New(Slot { new: value, sources: sources.iter().map(|field| field.value).collect() }));
     }
-    children.extend(trailing.iter().flat_map(copy_entry));
     children
-}
-
-/// A stored entry that the type does not write, either before or after the change.
-struct Unwritten<'v> {
-    map: &'v Item<'v>,
-    entry: Entry<'v>,
-    /// `false` for a field of an earlier version, whose content the type writes in other fields.
-    is_kept: bool,
-}
-
-/// Returns the entries to keep, with each key once. Fails if siblings differ in hidden data, or if some would be lost.
-fn kept_entries<'v>(prober: &Prober<'v>, unwritten: &[Unwritten<'v>]) -> Result<Vec<Entry<'v>>, ValueFault> {
-    let is_hidden = |field: &Unwritten<'v>| is_hidden_field(prober, field.map, field.entry);
-    let (mut kept, mut first_by_key) = (Vec::new(), ByHash::default());
-    for field in unwritten {
-        let first = *first_by_key.entry(field.entry.key.hash).or_insert(field);
-        if first.entry.value.hash != field.entry.value.hash && (is_hidden(first) || is_hidden(field)) {
-            return Err(Problem::SIBLINGS_DIFFER.at(prober, field.entry.value));
-        }
-        if !field.is_kept {
-            hidden::refuse(prober, Part { stored: field.entry.value, old: None }, Problem::CHANGED)?;
-        } else if std::ptr::eq(first, field) {
-            kept.push(field.entry);
-        }
-    }
-    Ok(kept)
 }

@@ -1,55 +1,66 @@
 //! [`refuse_moves`]: refuses a write that seems to remove hidden data, but may have edited or moved the part that holds it.
 //!
-//! Encodings do not tell a removal and an addition from a move. So a removal is certain only if the new value has no
-//! *destination*: a nested struct or a list element that no sibling has in that place.
+//! *Hidden data* is stored data that the program's type loses, such as an undeclared `zip`. If the program moves an address,
+//! the encodings show only that one address is missing, and that another one, without a `zip`, is new. Such a new or changed
+//! struct or list element is called a *destination*. It need not resemble the removed part, which the program may have
+//! edited too. So a removal is accepted only if the write has no destination at all.
 //!
-//! If `{"work":{"city":"Ulm","zip":1},"former":[]}` is stored, and the type does not declare `zip`:
+//! If `{"work":{"city":"Ulm","zip":1},"former":[]}` is stored:
 //!
 //! | new value | destination | result |
 //! |--|--|--|
 //! | `{"work":null,"former":[]}` | none | `zip` is removed with `work` |
 //! | `{"work":null,"former":[{"city":"Ulm"}]}` | the new element | refused |
 
-use super::change::{fingerprint, is_unchanged};
-use super::hidden::{self, Scope};
-use super::{ByHash, Item, Kind, Part, Prober, Problem, Slot, ValueFault};
+use super::change::{is_unchanged, value_hash};
+use super::{ByHash, Item, Kind, Part, Prober, Problem, Scope, Slot, ValueFault, hidden};
 
-/// `root` is the whole new value with its siblings, and `removed` are the stored parts that its write would lack.
+/// `root` has the whole new value, and the stored values that it replaces. `removed` are the stored parts that it lacks.
 pub(super) fn refuse_moves<'v>(prober: &Prober<'v>, root: &Slot<'v>, removed: &[Part<'v>]) -> Result<(), ValueFault> {
-    let hidden = removed.iter().find_map(|&part| hidden::find(prober, part, Scope::WithoutVariants));
-    let olds: Vec<_> = root.sources.iter().filter_map(|sibling| sibling.old).collect();
-    match hidden {
-        Some(hidden) if has_destination(prober, root.new, &olds) => Err(Problem::MAYBE_MOVED.at(prober, hidden)),
+    // Unknown variants are left to `variants.rs`.
+    let hidden_data = removed.iter().find_map(|&part| hidden::find(part, Scope::ExceptVariants));
+    let originals: Vec<_> = root.sources.iter().filter_map(|sibling| sibling.reencoded).collect();
+    // A program cannot split the merge of siblings into two updates, as the text of `MAYBE_MOVED` advises.
+    let problem = if root.sources.len() > 1 { Problem::SIBLINGS_DIFFER } else { Problem::MAYBE_MOVED };
+    match hidden_data {
+        Some(data) if has_destination(prober, root.new, &originals) => Err(problem.at(data)),
         _ => Ok(()),
     }
 }
 
-/// `olds` are what the type wrote in the place of `new` before the change, for each sibling.
-fn has_destination<'v>(prober: &Prober<'v>, new: &'v Item<'v>, olds: &[&'v Item<'v>]) -> bool {
-    if !new.is_container() || olds.iter().any(|old| is_unchanged(prober, old, new)) {
-        return false;
+/// Reports whether `new` is or contains a destination. `originals` has the same item before the change, once for each sibling.
+fn has_destination<'v>(prober: &Prober<'v>, new: &'v Item<'v>, originals: &[&'v Item<'v>]) -> bool {
+    match new.kind {
+        Kind::Null | Kind::Scalar => false,
+        _ if originals.iter().any(|original| is_unchanged(prober, original, new)) => false,
+        // The bytes of a member that is encrypted with a nonce are an array too, which has other elements in each write.
+        Kind::Array => has_added_element(prober, new, originals) && !prober.has_nonce(new),
+        // A `HashMap` that has become `{}`. The next arm would take it for a struct.
+        Kind::Map if new.is_blank() && originals.iter().any(|original| prober.is_collection(original)) => false,
+        // A new or changed struct, such as `"home":{"city":"Ulm"}`, may be the removed one.
+        Kind::Map if prober.is_nested_struct(new) => true,
+        // The outermost struct or a `HashMap` is no destination itself, but one of its values may be.
+        Kind::Map => {
+            let maps: Vec<_> = originals.iter().map(|original| original.entries_by_key()).collect();
+            let values_at = |key| maps.iter().filter_map(|map| Some(map.get(&key)?.value)).collect::<Vec<_>>();
+            new.entries().any(|entry| has_destination(prober, entry.value, &values_at(entry.key.hash)))
+        }
     }
-    if new.kind == Kind::Array {
-        let olds: Vec<_> = olds.iter().filter(|old| old.kind == Kind::Array).map(|old| count(prober, old)).collect();
-        // An element is added if the new array has it more often than each sibling has.
-        let is_added = |(hash, count)| olds.iter().all(|old| old.get(hash) < Some(count));
-        // The bytes of a member that is encrypted with a nonce differ in each write, but are no elements.
-        return count(prober, new).iter().any(is_added) && !prober.is_nonce(new, new);
-    }
-    // An empty map cannot be told from a struct, but what it was before can.
-    if new.is_blank() && olds.iter().any(|old| prober.is_collection(old)) {
-        return false;
-    }
-    let olds: Vec<_> = olds.iter().map(|old| old.entries_by_key()).collect();
-    let olds_at = |key: u64| olds.iter().filter_map(|old| Some(old.get(&key)?.value)).collect::<Vec<_>>();
-    prober.is_nested_struct(new) || new.entries().any(|it| has_destination(prober, it.value, &olds_at(it.key.hash)))
+}
+
+/// Reports whether an element occurs more often in `new` than in each of the `originals`, as `a` does in `[a, a]` for `[a]`.
+fn has_added_element<'v>(prober: &Prober<'v>, new: &'v Item<'v>, originals: &[&'v Item<'v>]) -> bool {
+    let arrays = originals.iter().filter(|original| original.kind == Kind::Array);
+    let original_counts: Vec<_> = arrays.map(|array| count_elements(prober, array)).collect();
+    let is_added = |(element, count)| original_counts.iter().all(|counts| counts.get(element) < Some(count));
+    count_elements(prober, new).iter().any(is_added)
 }
 
 /// Returns how often an array has each element, by the hash of that element.
-fn count<'v>(prober: &Prober<'v>, array: &'v Item<'v>) -> ByHash<usize> {
+fn count_elements<'v>(prober: &Prober<'v>, array: &'v Item<'v>) -> ByHash<usize> {
     let mut counts = ByHash::default();
     for element in array.children() {
-        *counts.entry(fingerprint(prober, element)).or_default() += 1;
+        *counts.entry(value_hash(prober, element)).or_default() += 1;
     }
     counts
 }

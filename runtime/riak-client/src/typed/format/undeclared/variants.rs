@@ -1,77 +1,51 @@
-//! [`refuse_moved`] and [`refuse_copied`]: refuse a write that would store `Other` for an unknown variant.
+//! [`refuse_fallbacks`]: refuses a write that would store `Other` for an unknown variant.
 //!
-//! A type with `#[serde(other)]` reads a stored `"Paid"` as `Other`, and the program can copy that value anywhere. So these
-//! checks count *tokens*, which are the hashes of the scalars, keys and containers of a value. If `["Paid","Open"]` is stored:
+//! A type with `#[serde(other)]` reads a stored `"Paid"` as its *fallback*, `Other`. An unchanged `Other` is written as
+//! `"Paid"` again. But if the program copies or moves it, nothing shows that the new `Other` stands for `"Paid"`.
 //!
-//! | result | | because |
+//! If `{"a":"Paid","b":"Open"}` is stored:
+//!
+//! | the program | result | |
 //! |--|--|--|
-//! | `["Open","Paid"]` or `["Open"]` | accepted | it has no `Other` |
-//! | `["Paid","Open","Other"]` | refused | it has `Other` more often than the stored value |
-//! | `["Other"]` | refused, even if an `Other` was stored | it has `Other`, and the variant is removed |
+//! | overwrites `a` | `{"a":"Open","b":"Open"}` | accepted |
+//! | copies `a` to `b` | `{"a":"Paid","b":"Other"}` | refused |
+//! | swaps them | `{"a":"Open","b":"Other"}` | refused |
 
-use super::{ByHash, Kind, Part, Prober, Problem, ValueFault, hash, hidden, tokens};
+use super::{Changes, Hashes, Item, Part, Problem, Slot, ValueFault, hidden, tokens};
 
-/// How often a token occurs.
-#[derive(Default)]
-struct Counts {
-    /// In the stored value.
-    stored: usize,
-    /// In what the type writes after reading the stored value.
-    old: usize,
-    /// In the value that is checked.
-    checked: usize,
+/// `root` is the whole new value with its stored siblings, and `result` has the bytes to write, with these `changes`.
+pub(super) fn refuse_fallbacks<'v>(root: &Slot<'v>, changes: &Changes<'v>, result: &[u8]) -> Result<(), ValueFault> {
+    // A copy: the write adds the fallback of any stored variant.
+    refuse_if_written(&root.sources, changes.added.iter().flat_map(|item| item.tokens()))?;
+    // A move: the write removes a variant, and has its fallback anywhere. That fallback need not be an added one, because the
+    // variant may have moved to a place in which `Other` was stored.
+    refuse_if_written(&changes.removed, tokens(root.new.notation(), result))
 }
 
-/// Fails if one of the `removed` parts of `sibling` is an unknown variant, and the value that `remaining` encodes still has
-/// an `Other`. The program may then have moved the variant.
-pub(super) fn refuse_moved<'v>(
-    prober: &Prober<'v>,
-    sibling: Part<'v>,
-    removed: &[Part<'v>],
-    remaining: &[u8],
-) -> Result<(), ValueFault> {
-    if removed.is_empty() {
+/// Fails if `parts` contain an unknown variant whose fallback is `written`. `written` yields a hash for each scalar.
+fn refuse_if_written(parts: &[Part<'_>], written: impl Iterator<Item = u64>) -> Result<(), ValueFault> {
+    let candidates: Vec<_> = parts.iter().flat_map(|part| part.rewritten_leaves()).collect();
+    // The usual case, in which `written` need not be computed.
+    if candidates.is_empty() {
         return Ok(());
     }
-    let mut names = possible_names(sibling, remaining);
-    names.retain(|_, count| count.checked > 0);
-    removed.iter().try_for_each(|&part| refuse_if_read_as(prober, part, &names))
-}
-
-/// Fails if `sibling` has an unknown variant, and `result` has `Other` more often than `sibling` stores it. The program may
-/// then have copied the variant.
-pub(super) fn refuse_copied<'v>(prober: &Prober<'v>, sibling: Part<'v>, result: &[u8]) -> Result<(), ValueFault> {
-    let mut names = possible_names(sibling, result);
-    names.retain(|_, count| count.checked > count.stored);
-    refuse_if_read_as(prober, sibling, &names)
-}
-
-/// Fails if `whole` contains an unknown variant for which the type writes one of the `names`.
-fn refuse_if_read_as<'v>(prober: &Prober<'v>, whole: Part<'v>, names: &ByHash<Counts>) -> Result<(), ValueFault> {
-    // This is the usual case, and saves the search.
-    if names.is_empty() {
-        return Ok(());
-    }
-    for part in whole.opaque_parts(prober) {
-        let is_new_name = |token| names.contains_key(&token) && part.stored.tokens().all(|stored| stored != token);
-        if part.old.is_some_and(|old| !old.is_blank() && old.tokens().any(is_new_name)) {
-            hidden::refuse(prober, part, Problem::VARIANT_REPLACED)?;
+    let written: Hashes = written.collect();
+    for candidate in candidates {
+        // A field with `skip_deserializing` is read as a default such as `0`, which a write may have for many reasons.
+        if is_fallback_written(candidate, &written) && !candidate.is_read_as_default() {
+            // This succeeds if the candidate is only another spelling, such as the alias `"open"` for `"Open"`.
+            hidden::ensure_none(candidate, Problem::VARIANT_REPLACED)?;
         }
     }
     Ok(())
 }
 
-/// Returns the scalar tokens that the type writes more often than `sibling` stores them. Only these can be the name of a variant
-/// such as `Other`.
-fn possible_names(sibling: Part<'_>, checked: &[u8]) -> ByHash<Counts> {
-    let mut counts = ByHash::<Counts>::default();
-    let Some(old) = sibling.old.filter(|_| !sibling.is_written_back()) else { return counts };
-    old.tokens().for_each(|token| counts.entry(token).or_default().old += 1);
-    sibling.stored.tokens().for_each(|token| _ = counts.entry(token).and_modify(|it| it.stored += 1));
-    let containers = [Kind::Array, Kind::Map].map(hash);
-    counts.retain(|token, count| count.old > count.stored && !containers.contains(token));
-    if !counts.is_empty() {
-        tokens(old.notation(), checked).for_each(|token| _ = counts.entry(token).and_modify(|it| it.checked += 1));
-    }
-    counts
+/// Reports whether the type reads `part` with a scalar that is not stored there, and that is `written`. For `"Paid"`, and for
+/// the set `["Paid","Open"]`, that scalar is `"Other"`.
+fn is_fallback_written(part: Part<'_>, written: &Hashes) -> bool {
+    let stored: Hashes = part.stored.tokens().collect();
+    part.reencoded
+        .into_iter()
+        .flat_map(Item::tokens)
+        .any(|scalar| written.contains(&scalar) && !stored.contains(&scalar))
 }

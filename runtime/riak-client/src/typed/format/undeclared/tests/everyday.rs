@@ -222,3 +222,22 @@ fn a_new_nested_field_that_is_never_set_does_not_hinder_old_instances() {
     let stored = update(&json!([]), add).unwrap();
     assert_eq!(update(&stored, |all: &mut Vec<Address>| all[0].city.push('!')), Ok(json!([{"city": "Ulm!"}])));
 }
+
+#[test]
+fn a_set_can_be_changed_after_its_elements_have_got_a_field() {
+    #[derive(Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+    enum Level {
+        #[default]
+        Read,
+    }
+
+    #[derive(PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+    struct Grant {
+        user: u32,
+        #[serde(default)]
+        level: Level,
+    }
+
+    let stored = json!([{"user": 2}, {"user": 1, "level": "Read"}]);
+    assert_eq!(update(&stored, |grants: &mut BTreeSet<Grant>| _ = grants.pop_last()), Ok(json!([stored[1]])));
+}

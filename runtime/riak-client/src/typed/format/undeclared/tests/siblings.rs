@@ -68,3 +68,9 @@ fn a_merge_can_remove_an_unknown_variant_by_its_key_but_not_by_its_value() {
     let result = merge(&[json!(["Paid"]), json!(["Paid", "Held"])], |_: &mut Vec<Status>| ());
     assert!(result.unwrap_err().contains("not stored"));
 }
+
+#[test]
+fn a_merge_does_not_remove_an_element_with_hidden_data() {
+    let siblings = [json!([{"city": "Rom"}]), json!([{"city": "Rom"}, ulm()])];
+    assert_refused(merge(&siblings, |_: &mut Vec<Address>| ()), "`[1]`", "(`zip`), and siblings differ");
+}

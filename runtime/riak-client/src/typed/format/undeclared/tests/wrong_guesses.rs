@@ -203,3 +203,63 @@ fn an_unknown_variant_in_a_reordered_set_is_not_copied_as_other() {
     let copy = |(set, list): &mut (BTreeSet<State>, Vec<State>)| list.extend(set.iter());
     assert_refused(update(&json!([["Paid", "Open"], []]), copy), "`[0][0]`", "data");
 }
+
+#[test]
+fn a_struct_with_a_fallback_is_not_taken_for_a_map() {
+    #[derive(Serialize, Deserialize)]
+    #[serde(untagged)]
+    enum Place {
+        Known { city: String },
+        Unknown(Value),
+    }
+
+    let assign =
+        |places: &mut BTreeMap<String, Place>| drop(places.insert("a".into(), Place::Known { city: "Rom".into() }));
+    assert_refused(update(&json!({"a": ulm()}), assign), "`a`", "`zip`");
+
+    #[derive(Serialize, Deserialize)]
+    struct Lenient(#[serde(deserialize_with = "or_none")] Option<Address>);
+
+    fn or_none<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<Option<Address>, D::Error> {
+        Ok(Address::deserialize(Value::deserialize(deserializer)?).ok())
+    }
+
+    let assign = |homes: &mut BTreeMap<String, Lenient>| drop(homes.insert("a".into(), Lenient(Some(address("Rom")))));
+    assert_refused(update(&json!({"a": ulm()}), assign), "`a`", "`zip`");
+}
+
+#[test]
+fn a_stored_other_does_not_hide_the_copy_of_an_unknown_variant() {
+    #[derive(Serialize, Deserialize)]
+    struct Task {
+        state: State,
+        history: Vec<State>,
+    }
+
+    let record = |task: &mut Task| {
+        task.history.remove(0);
+        task.history.push(task.state);
+    };
+    let stored = json!({"state": "Paid", "history": ["Open"], "note": "Other"});
+    assert_refused(update(&stored, record), "not stored", "`state`");
+    let clear = |task: &mut Task| task.history.clear();
+    assert_eq!(update(&stored, clear), Ok(json!({"state": "Paid", "history": [], "note": "Other"})));
+}
+
+#[test]
+fn an_unknown_number_that_is_read_as_zero_is_not_copied_as_zero() {
+    #[derive(Clone, Copy, Serialize, Deserialize)]
+    #[serde(from = "u8")]
+    struct Code(u8);
+
+    impl From<u8> for Code {
+        fn from(number: u8) -> Self {
+            Self(if number == 100 { number } else { 0 })
+        }
+    }
+
+    let copy = |codes: &mut BTreeMap<String, Code>| _ = codes.insert("b".into(), codes["a"]);
+    assert_refused(update(&json!({"a": 7}), copy), "not stored", "`a`");
+    let overwrite = |codes: &mut BTreeMap<String, Code>| _ = codes.insert("a".into(), Code(100));
+    assert_eq!(update(&json!({"a": 7}), overwrite), Ok(json!({"a": 100})));
+}

@@ -1,0 +1,90 @@
+//! [`decide`]: what becomes of a stored part, the *source*, when the program writes a new item in its place.
+//!
+//! *Hidden data* is stored data that the program's type loses. In the examples, the type does not declare `zip`, and reads the
+//! unknown variant `"Paid"` as `"Other"`.
+//!
+//! Invariant: a nested struct that has changed never gets the hidden data of its source. Encodings do not show whether the
+//! program has edited an address, or has assigned another one, to which the `zip` does not belong.
+
+use super::{Item, Kind, Layout, Part, Problem, Scope, Slot, StoredMap, ValueFault, hidden};
+
+pub(super) enum Outcome<'v> {
+    /// The source and the new item are maps, and each field gets an outcome of its own.
+    CombineFields(StoredMap<'v>),
+    /// The source and the new item are arrays, and each element gets an outcome of its own.
+    CombineElements(Vec<Part<'v>>),
+    /// The source has no hidden data: `1.50` becomes `2`.
+    WriteNew,
+    /// The source has hidden data, and is unchanged. So the stored `"Paid"` is written, and not the new `"Other"`.
+    KeepStored,
+    /// The program has replaced a source with hidden data: `{"city":"Ulm","zip":1}` becomes `null`, or `"Paid"` becomes
+    /// `"Open"`. The caller has to check that the program has not moved the source elsewhere.
+    DropHiddenData,
+    /// The program has set a field that it reads only as its default, as with `skip_deserializing`. It has never seen the
+    /// stored value, and so cannot have moved it.
+    OverwriteDefault,
+}
+
+/// Returns the outcome for one of the sources of `slot`.
+pub(super) fn decide<'v>(slot: &Slot<'v>, source: Part<'v>) -> Result<Outcome<'v>, ValueFault> {
+    let has_same_kind = source.reencoded.is_some_and(|reencoded| reencoded.kind == slot.new.kind);
+    let layout = if has_same_kind { source.layout() } else { Layout::Opaque };
+    let outcome = match layout {
+        Layout::Opaque => decide_for_opaque(source, slot.new)?,
+        _ if is_changed_struct(source, slot.new) && hidden::find(source, Scope::All).is_some() => {
+            // The struct may change if its only hidden data are unknown variants, because the program may overwrite them.
+            hidden::find(source, Scope::ExceptVariants).map_or(Ok(()), |hidden| Err(Problem::CHANGED.at(hidden)))?;
+            Outcome::DropHiddenData
+        }
+        Layout::Fields(map) => Outcome::CombineFields(map),
+        Layout::Elements(elements) => Outcome::CombineElements(elements),
+    };
+    if conflicts_with_sibling(slot, source, &outcome) {
+        hidden::ensure_none(source, Problem::SIBLINGS_DIFFER)?;
+    }
+    Ok(outcome)
+}
+
+/// Decides for a source that can only be kept or replaced as a whole, such as a scalar, or a set that the type has reordered.
+fn decide_for_opaque<'v>(source: Part<'v>, new: &'v Item<'v>) -> Result<Outcome<'v>, ValueFault> {
+    let Some(hidden) = hidden::find(source, Scope::All) else { return Ok(Outcome::WriteNew) };
+    if source.is_unchanged(new) {
+        Ok(Outcome::KeepStored)
+    } else if !source.stored.is_container() {
+        Ok(if source.is_read_as_default() { Outcome::OverwriteDefault } else { Outcome::DropHiddenData })
+    } else if source.reencoded.is_some() && (new.is_blank() || !new.is_container()) {
+        // The program has emptied the container, or has replaced it by a scalar such as `null`.
+        Ok(Outcome::DropHiddenData)
+    } else {
+        // The program has edited the container, and it is unknown to which of its children the hidden data belongs.
+        Err(Problem::CHANGED.at(hidden))
+    }
+}
+
+/// Reports whether `source` is a nested struct or tuple that differs from `new`.
+fn is_changed_struct<'v>(source: Part<'v>, new: &'v Item<'v>) -> bool {
+    let Some(reencoded) = source.reencoded else { return false };
+    // An array whose length has changed is no tuple, so the type need not be asked.
+    let may_be_struct = reencoded.kind == Kind::Map || reencoded.children().len() == new.children().len();
+    may_be_struct && !source.is_unchanged(new) && source.prober.is_nested_struct(reencoded)
+}
+
+/// Reports whether `outcome` would lose hidden data because the siblings disagree about it. `slot.new` is the result of
+/// their merge, in which the program has seen each `"Paid"` and each `"Held"` as `"Other"`.
+///
+/// | `source` | another sibling | new | outcome | conflict |
+/// |--|--|--|--|--|
+/// | `"Paid"` | `"Held"` | `"Other"` | `KeepStored` | yes, because either could be meant |
+/// | the set `["Paid","Open"]` | a set without hidden data | the same set | `KeepStored` | no |
+/// | `"Paid"` | `"Open"` | `"Open"` | `DropHiddenData` | yes, because the merge has not seen what it drops |
+/// | a total of `7`, read as `0` | `null` | `null` | `OverwriteDefault` | yes, for the same reason |
+/// | a total of `7`, read as `0` | `9`, read as `0` | `12` | `OverwriteDefault` | no, because the program has computed it |
+fn conflicts_with_sibling<'v>(slot: &Slot<'v>, source: Part<'v>, outcome: &Outcome<'v>) -> bool {
+    let mut differing = slot.sources.iter().filter(|other| other.stored.hash != source.stored.hash);
+    match outcome {
+        Outcome::CombineFields(_) | Outcome::CombineElements(_) | Outcome::WriteNew => false,
+        Outcome::KeepStored => differing.any(|other| !(slot.new.is_container() && other.is_written_back())),
+        Outcome::DropHiddenData => differing.next().is_some(),
+        Outcome::OverwriteDefault => differing.any(|other| other.is_unchanged(slot.new)),
+    }
+}

@@ -1,0 +1,69 @@
+//! Questions about the Rust type behind an encoded array or map.
+//!
+//! Each question modifies the container, and lets the type read and write the whole value. What it writes is the *output*.
+//! The *baseline* is the output without a modification. Answers are cached by `ask`, which returns `None` after too many
+//! questions. The answer is then no, because more writes are refused for a struct, and for an array of unknown order.
+//!
+//! | question | modification | the answer is yes if |
+//! |--|--|--|
+//! | is `[1]` a list or a set, and no tuple? | `[1,1]`, and `[]` | the type can read both |
+//! | is `{"a":1}` a map, and no struct? | `{"a":1,"a":1}`, and `{"a":1,"junk":1}` | the type can read the first, and does not ignore `junk` |
+//! | is `[1]` a set? | `[1,1]` | the output has `[1]` |
+//! | does `[1,2]` keep its order? | `[2,1]` | the output changes |
+
+use super::{Item, JUNK, Prober};
+
+impl<'v> Prober<'v> {
+    /// Reports whether a container is a struct or a tuple, other than the outermost one.
+    pub(crate) fn is_nested_struct(&self, container: &'v Item<'v>) -> bool {
+        container.address() != self.round_trip_of(container).input.address() && !self.is_collection(container)
+    }
+
+    /// Reports whether an array with at least one element is a list or a set.
+    pub(super) fn behaves_as_list(&self, array: &'v Item<'v>) -> bool {
+        let elements = array.children();
+        let accepts_more = self.output_with_children(array, elements.iter().chain(&elements[..1])).is_some();
+        // A tuple whose elements have defaults accepts `[]` too, but then writes as many elements as before.
+        accepts_more && self.output_with_children(array, []).is_some_and(|it| !self.has_baseline_size(array, &it))
+    }
+
+    /// Reports whether an encoded map with at least one entry is a map in Rust too, such as a `HashMap`.
+    pub(super) fn behaves_as_map(&self, map: &'v Item<'v>) -> bool {
+        // A struct refuses repeated keys, but an `untagged` enum around it may then try another variant, and succeed. So the
+        // second test is whether the type ignores an unknown key.
+        let (junk_key, first_value) = (map.notation().short_text(JUNK), map.children()[1].bytes);
+        let with_junk: Vec<_> =
+            map.children().iter().map(|child| child.bytes).chain([&junk_key, first_value]).collect();
+        let output_with_junk = || self.output_with(map, &map.with_children(&with_junk));
+        self.accepts_repeated_keys(map) && !output_with_junk().is_some_and(|it| self.has_baseline_size(map, &it))
+    }
+
+    /// Reports whether an encoded map may be a map in Rust too. Unlike `is_collection`, this answers yes in case of doubt, as
+    /// for a map whose keys are variants with `#[serde(other)]`.
+    pub(crate) fn may_be_map(&self, map: &'v Item<'v>) -> bool {
+        self.ask(map, ("may_be_map", map.keys_hash()), || self.accepts_repeated_keys(map)).unwrap_or(true)
+    }
+
+    fn accepts_repeated_keys(&self, map: &'v Item<'v>) -> bool {
+        self.output_with_children(map, map.children().iter().chain(map.children())).is_some()
+    }
+
+    /// Reports whether the type drops a repeated element of an array that it has written.
+    pub(crate) fn is_set(&self, array: &'v Item<'v>) -> bool {
+        let Some(first) = array.children().first() else { return false };
+        let output = || self.output_with_children(array, array.children().iter().chain([first]));
+        self.ask(array, "is_set", || output().is_some_and(|it| self.has_baseline_size(array, &it))).unwrap_or(false)
+    }
+
+    /// Reports whether the type writes the elements of an array in the order in which it reads them.
+    pub(crate) fn keeps_order(&self, array: &'v Item<'v>) -> bool {
+        let mut swapped: Vec<_> = array.children().iter().collect();
+        let Some(other) = swapped.iter().position(|it| it.unordered_hash != swapped[0].unordered_hash) else {
+            // The elements look alike, so a swap shows nothing. Only a set could have reordered them.
+            return swapped.len() < 2 || !self.is_set(array);
+        };
+        swapped.swap(0, other);
+        let probe = || !self.is_baseline(array, self.output_with_children(array, swapped));
+        self.ask(array, "keeps_order", probe).unwrap_or(false)
+    }
+}

@@ -223,7 +223,46 @@ async fn a_concurrent_write_does_not_undo_a_replace() {
 }
 
 #[tokio::test]
-async fn a_replace_stores_a_field_that_the_type_does_not_read() {
+async fn the_initial_values_of_an_entry_do_not_undo_a_concurrent_change() {
+    #[derive(Debug, Serialize, Deserialize, RiakObject)]
+    #[riak(bucket = "tickets", bucket_type = "siblings")]
+    struct Team {
+        #[riak(key)]
+        id: u32,
+        #[riak(merge)]
+        members: MergeMap<u32, Member>,
+        #[serde(skip)]
+        #[riak(vclock)]
+        clock: Option<VClock>,
+    }
+
+    #[derive(Debug, Default, PartialEq, Serialize, Deserialize, Merge)]
+    struct Member {
+        role: Latest<String>,
+        is_muted: Latest<bool>,
+        language: Latest<String>,
+    }
+
+    fn guest() -> Member {
+        Member { role: "guest".into(), is_muted: false.into(), language: "en".into() }
+    }
+
+    let teams = connect().await.typed::<Team>();
+    let mut changes: [fn(&mut Team); 3] = [
+        |team| team.members.entry(1).or_insert_with(guest).role.set("admin".into()),
+        |team| team.members.entry(1).or_insert_with(guest).is_muted.set(true),
+        |team| _ = team.members.entry(1).or_default(),
+    ];
+    for id in 0..3 {
+        changes.rotate_left(1);
+        teams.create(&Team { id, members: MergeMap::new(), clock: None }).await.unwrap();
+        let expected = Member { role: "admin".into(), is_muted: true.into(), ..guest() };
+        assert_eq!(race(&teams, id, &changes).await.members[&1], expected);
+    }
+}
+
+#[tokio::test]
+async fn each_write_stores_a_field_that_the_type_does_not_read() {
     #[derive(Serialize, Deserialize, RiakObject)]
     #[riak(bucket = "tickets", bucket_type = "siblings")]
     struct Report {
@@ -231,23 +270,63 @@ async fn a_replace_stores_a_field_that_the_type_does_not_read() {
         id: u32,
         #[riak(merge)]
         title: Latest<String>,
-        #[riak(merge)]
-        summary: Latest<Summary>,
-    }
-
-    #[derive(Clone, PartialEq, Serialize, Deserialize)]
-    struct Summary {
         #[serde(skip_deserializing)]
+        #[allow(unfulfilled_lint_expectations, reason = "the derive warns about `skip_deserializing`")]
+        #[riak(merge = riak_client::typed::merge::max)]
         total: u32,
+        #[serde(skip)]
+        #[riak(vclock)]
+        clock: Option<VClock>,
     }
 
     let riak = connect().await;
-    for title in ["draft", "final"] {
-        let report = Report { id: 1, title: title.to_owned().into(), summary: Summary { total: 7 }.into() };
-        riak.typed::<Report>().replace(&report).await.unwrap();
-        let stored = stored(&riak, 1).await.to_string();
-        assert!(stored.contains(r#""total":7"#) && stored.contains(title), "{stored}");
+    let reports = riak.typed::<Report>();
+    let report = |title: &str, total| Report { id: 1, title: title.to_owned().into(), total, clock: None };
+    let assert_stored = async |title: &str, total: u32| {
+        let stored = stored(&riak, 1).await;
+        assert!(stored["total"] == total && stored["title"].to_string().contains(title), "{stored}");
+    };
+
+    reports.update_or_create(&report("draft", 7), |report| report.title.set("first".into())).await.unwrap();
+    assert_stored("first", 7).await;
+
+    reports.replace(&report("second", 8)).await.unwrap();
+    assert_stored("second", 8).await;
+
+    let mut read = reports.get(1).await.unwrap().unwrap();
+    read.title.set("third".into());
+    read.total = 9;
+    reports.save(&read).await.unwrap();
+    assert_stored("third", 9).await;
+
+    reports.dropping_undeclared_fields().replace(&report("fourth", 10)).await.unwrap();
+    assert_stored("fourth", 10).await;
+}
+
+#[tokio::test]
+async fn a_save_that_merges_stores_a_field_that_the_type_does_not_read() {
+    #[derive(Serialize, Deserialize, RiakObject)]
+    #[riak(bucket = "tickets", bucket_type = "siblings", merge)]
+    struct Visits {
+        #[riak(key)]
+        id: u32,
+        pages: BTreeSet<u32>,
+        #[serde(skip_deserializing)]
+        #[allow(unfulfilled_lint_expectations, reason = "the derive warns about `skip_deserializing`")]
+        version: u32,
     }
+
+    impl Merge for Visits {
+        fn merge(&mut self, other: Self) {
+            self.pages.extend(other.pages);
+        }
+    }
+
+    let riak = connect().await;
+    for version in [1, 2] {
+        riak.typed::<Visits>().save(&Visits { id: 1, pages: [version].into(), version }).await.unwrap();
+    }
+    assert_eq!(stored(&riak, 1).await, json!({"id": 1, "pages": [1, 2], "version": 2}));
 }
 
 #[derive(Debug, Default, Serialize, Deserialize, RiakObject)]

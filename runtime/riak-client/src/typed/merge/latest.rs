@@ -49,21 +49,25 @@ pub struct Latest<T> {
     origin: Origin,
 }
 
-/// Where a value comes from. That decides whether it is a change if nothing is stored in its place.
+/// Where a value comes from. That decides about its stamp if nothing is stored in its place, as in a new entry of a map.
+///
+/// Two writers can add the same entry, and set different members of it. The values with which one writer has built the entry
+/// must then not replace what the other has set.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Origin {
-    /// An untouched `Latest::default()`. If two writers add the same entry to a map, and each sets another member of it, the
-    /// defaults of one must not replace the values of the other.
+    /// An untouched `Latest::default()`, which gets no stamp.
     Default,
+    /// An untouched `Latest::new`. As a member of a struct, it gets an [initial](Stamp::initial) stamp.
+    New,
     Decoded,
-    /// The program has given the value, or has had a mutable reference to it.
-    Program,
+    /// The program has had a mutable reference to the value.
+    Touched,
 }
 
 impl<T> Latest<T> {
     /// Wraps a value.
     pub const fn new(value: T) -> Self {
-        Self { value, changed_at: Stamp::NONE, origin: Origin::Program }
+        Self { value, changed_at: Stamp::NONE, origin: Origin::New }
     }
 
     /// Replaces the value.
@@ -91,17 +95,18 @@ impl<T: PartialEq + Serialize> MergeMember for Latest<T> {
 
     fn record_changes(&mut self, stored: Option<&Self>, recording: Recording) -> Result<(), ValueFault> {
         let previous = stored.map_or(Stamp::NONE, |stored| stored.changed_at);
-        let is_changed = match (recording.comparison, stored) {
-            (Comparison::ReadBack, original) => {
-                self.origin = original.map_or(self.origin, |original| original.origin);
-                return check_stamps(original.is_none() || self.changed_at == previous);
-            }
-            (_, None) => self.origin != Origin::Default,
-            (Comparison::Creation, _) if self.origin == Origin::Program => true,
-            (_, Some(stored)) => !is_same(&self.value, &stored.value),
+        if recording.comparison == Comparison::ReadBack {
+            self.origin = stored.map_or(self.origin, |original| original.origin);
+            return check_stamps(stored.is_none() || self.changed_at == previous);
+        }
+        self.changed_at = match (stored, self.origin) {
+            _ if recording.keeps_plain && previous.is_none() => previous,
+            (None, Origin::Default) => Stamp::NONE,
+            (None, Origin::New) if recording.is_in_struct => Stamp::initial(),
+            (Some(_), Origin::New | Origin::Touched) if recording.comparison == Comparison::Creation => previous.next(),
+            (Some(stored), _) if is_same(&self.value, &stored.value) => previous,
+            _ => previous.next(),
         };
-        let may_stamp = !recording.keeps_plain || !previous.is_none();
-        self.changed_at = if is_changed && may_stamp { previous.next() } else { previous };
         Ok(())
     }
 }
@@ -186,7 +191,7 @@ impl<T> Deref for Latest<T> {
 
 impl<T> DerefMut for Latest<T> {
     fn deref_mut(&mut self) -> &mut T {
-        self.origin = Origin::Program;
+        self.origin = Origin::Touched;
         &mut self.value
     }
 }

@@ -17,7 +17,9 @@ use crate::typed::ValueFault;
 /// A map whose merge keeps each insertion, edit and removal. Read and change it like a `BTreeMap`, inside an update.
 ///
 /// The values need a merge of their own. With [`Latest`](super::Latest), the last edit replaces the entry. A struct with
-/// [`#[derive(Merge)]`](macro@crate::Merge) keeps concurrent edits of different members. A removal wins over a concurrent edit.
+/// [`#[derive(Merge)]`](macro@crate::Merge) keeps concurrent edits of different members. If two writers insert the same
+/// struct, a member that one of them then changes with [`set`](super::Latest::set) wins over the other's initial value. A removal
+/// wins over a concurrent edit.
 ///
 /// ```
 /// use riak_client::{Latest, MergeMap, RiakObject};
@@ -98,7 +100,8 @@ impl<K: Ord + Clone, V: MergeMember> MergeMember for MergeMap<K, V> {
                 removed.push(removed_key);
             }
             let stored_entry = stored_entries.next_if(|(stored_key, _)| *stored_key == key);
-            value.record_changes(stored_entry.map(|(_, value)| value), recording)?;
+            value
+                .record_changes(stored_entry.map(|(_, value)| value), Recording { is_in_struct: false, ..recording })?;
         }
         removed.extend(stored_entries.map(|(key, _)| key));
         self.removals.record(&stored.removals, removed.into_iter(), recording)

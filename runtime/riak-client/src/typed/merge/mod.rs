@@ -12,7 +12,8 @@
 //! | `MergeSet` | `["a",{"$removed":["b",1799152415123456]},{"$forgotten":1790000000000000}]` |
 //! | `MergeMap` | `{"a":…,"$removed":{"b":1799152415123456},"$forgotten":1790000000000000}` |
 //!
-//! A stamp is the later of the writer's clock, in microseconds since 1970, and the previous stamp plus one. Of values with
+//! A stamp is the later of the writer's clock, in microseconds since 1970, and the previous stamp plus one. The members with
+//! which a struct is inserted into a map get half of the clock's time, so that they lose to any concurrent change. Of values with
 //! equal stamps, that wins whose JSON is greater, compared first with sorted bytes. An entry that is also among the removals was
 //! inserted again. `$forgotten` is the stamp of the last removal that [was forgotten](MergeMap::forget_removals), if any was.
 //!
@@ -154,6 +155,8 @@ pub struct Recording {
     comparison: Comparison,
     /// Whether values without stamps get none, so that programs with the plain types can still read them.
     keeps_plain: bool,
+    /// Whether the value is a member of a struct with `#[derive(Merge)]`, rather than an entry of a map.
+    is_in_struct: bool,
 }
 
 /// Which two versions of an object are compared.
@@ -171,11 +174,17 @@ pub(super) enum Comparison {
 
 impl From<Comparison> for Recording {
     fn from(comparison: Comparison) -> Self {
-        Self { comparison, keeps_plain: false }
+        Self { comparison, keeps_plain: false, is_in_struct: false }
     }
 }
 
 impl Recording {
+    /// Returns the recording for the members of a struct with `#[derive(Merge)]`.
+    #[must_use]
+    pub fn in_struct(self) -> Self {
+        Self { is_in_struct: true, ..self }
+    }
+
     /// Fails with `reason` if a change that a member does not allow was made by an update.
     fn refuse_if(self, is_forbidden_change: impl FnOnce() -> bool, reason: &str) -> Result<(), ValueFault> {
         let is_update = matches!(self.comparison, Comparison::Update | Comparison::Creation);

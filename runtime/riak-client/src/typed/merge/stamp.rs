@@ -26,6 +26,12 @@ impl Stamp {
         Self::ago(Duration::ZERO).max(Self(self.0.saturating_add(1)))
     }
 
+    /// Returns the stamp for an initial value: half of the present time. So it loses to any change, and wins over an earlier
+    /// initial value.
+    pub(super) fn initial() -> Self {
+        Self(Self::NONE.next().0.div_ceil(2))
+    }
+
     pub(super) fn is_none(self) -> bool {
         self == Self::NONE
     }

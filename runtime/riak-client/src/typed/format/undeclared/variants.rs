@@ -11,7 +11,7 @@
 //! | copies `a` to `b` | `{"a":"Paid","b":"Other"}` | refused |
 //! | swaps them | `{"a":"Open","b":"Other"}` | refused |
 
-use super::{Changes, Hashes, Item, Part, Problem, Slot, ValueFault, hidden, tokens};
+use super::{Changes, Hashes, Item, Kind, Part, Problem, Slot, ValueFault, hash, hidden, tokens};
 
 /// `root` is the whole new value with its stored siblings, and `result` has the bytes to write, with these `changes`.
 pub(super) fn refuse_fallbacks<'v>(root: &Slot<'v>, changes: &Changes<'v>, result: &[u8]) -> Result<(), ValueFault> {
@@ -43,7 +43,8 @@ fn refuse_if_written(parts: &[Part<'_>], written: impl Iterator<Item = u64>) -> 
 /// Reports whether the type reads `part` with a scalar that is not stored there, and that is `written`. For `"Paid"`, and for
 /// the set `["Paid","Open"]`, that scalar is `"Other"`.
 fn is_fallback_written(part: Part<'_>, written: &Hashes) -> bool {
-    let stored: Hashes = part.stored.tokens().collect();
+    // The tokens include one for each container, which cannot be a fallback.
+    let stored: Hashes = part.stored.tokens().chain([Kind::Array, Kind::Map].map(hash)).collect();
     part.reencoded
         .into_iter()
         .flat_map(Item::tokens)

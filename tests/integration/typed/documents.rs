@@ -248,12 +248,14 @@ async fn the_initial_values_of_an_entry_do_not_undo_a_concurrent_change() {
     }
 
     let teams = connect().await.typed::<Team>();
-    let mut changes: [fn(&mut Team); 3] = [
-        |team| team.members.entry(1).or_insert_with(guest).role.set("admin".into()),
+    let mut changes: [fn(&mut Team); 5] = [
+        |team| team.members.entry(1).or_insert_with(guest).role = "admin".into(),
         |team| team.members.entry(1).or_insert_with(guest).is_muted.set(true),
         |team| _ = team.members.entry(1).or_default(),
+        |team| _ = team.members.entry(1).or_insert(serde_json::from_value(json!(guest())).unwrap()),
+        |team| _ = team.members.insert(1, guest()),
     ];
-    for id in 0..3 {
+    for id in 0..5 {
         changes.rotate_left(1);
         teams.create(&Team { id, members: MergeMap::new(), clock: None }).await.unwrap();
         let expected = Member { role: "admin".into(), is_muted: true.into(), ..guest() };
@@ -262,71 +264,106 @@ async fn the_initial_values_of_an_entry_do_not_undo_a_concurrent_change() {
 }
 
 #[tokio::test]
-async fn each_write_stores_a_field_that_the_type_does_not_read() {
-    #[derive(Serialize, Deserialize, RiakObject)]
+async fn a_write_of_a_copy_refuses_a_value_that_the_type_does_not_read() {
+    #[derive(Default, Serialize, Deserialize, RiakObject)]
     #[riak(bucket = "tickets", bucket_type = "siblings")]
     struct Report {
         #[riak(key)]
         id: u32,
         #[riak(merge)]
-        title: Latest<String>,
+        summary: Latest<Summary>,
         #[serde(skip_deserializing)]
-        #[allow(unfulfilled_lint_expectations, reason = "the derive warns about `skip_deserializing`")]
-        #[riak(merge = riak_client::typed::merge::max)]
-        total: u32,
+        #[riak(skip)]
+        session: String,
         #[serde(skip)]
         #[riak(vclock)]
         clock: Option<VClock>,
     }
 
+    #[derive(Default, Serialize, Deserialize, RiakObject)]
+    #[riak(bucket = "tickets", bucket_type = "siblings", merge)]
+    struct MergedReport {
+        #[riak(key)]
+        id: u32,
+        summary: Summary,
+    }
+
+    impl Merge for MergedReport {
+        fn merge(&mut self, _: Self) {}
+    }
+
+    #[derive(Default, PartialEq, Serialize, Deserialize)]
+    struct Summary {
+        #[serde(skip_deserializing)]
+        total: u32,
+    }
+
     let riak = connect().await;
-    let reports = riak.typed::<Report>();
-    let report = |title: &str, total| Report { id: 1, title: title.to_owned().into(), total, clock: None };
-    let assert_stored = async |title: &str, total: u32| {
-        let stored = stored(&riak, 1).await;
-        assert!(stored["total"] == total && stored["title"].to_string().contains(title), "{stored}");
+    let (reports, merged) = (riak.typed::<Report>(), riak.typed::<MergedReport>());
+    let report = |total| Report { id: 1, summary: Summary { total }.into(), session: "secret".into(), clock: None };
+    let assert_refused = |result: Result<(), riak_client::ObjectError>| {
+        let error = result.unwrap_err().to_string();
+        assert!(error.contains("`summary.total`") && error.contains("remove `skip_deserializing`"), "{error}");
     };
 
-    reports.update_or_create(&report("draft", 7), |report| report.title.set("first".into())).await.unwrap();
-    assert_stored("first", 7).await;
-
-    reports.replace(&report("second", 8)).await.unwrap();
-    assert_stored("second", 8).await;
-
-    let mut read = reports.get(1).await.unwrap().unwrap();
-    read.title.set("third".into());
-    read.total = 9;
-    reports.save(&read).await.unwrap();
-    assert_stored("third", 9).await;
-
-    reports.dropping_undeclared_fields().replace(&report("fourth", 10)).await.unwrap();
-    assert_stored("fourth", 10).await;
+    assert_refused(reports.update_or_create(&report(7), |_| ()).await.map(drop));
+    reports.update_or_create(&report(0), |_| ()).await.unwrap();
+    assert_refused(reports.replace(&report(7)).await);
+    assert_refused(reports.save(&Report { clock: reports.get(1).await.unwrap().unwrap().clock, ..report(7) }).await);
+    assert_refused(merged.save(&MergedReport { id: 1, summary: Summary { total: 7 } }).await);
+    assert_eq!(stored(&riak, 1).await, json!({"id": 1, "summary": {"total": 0}, "session": ""}));
 }
 
 #[tokio::test]
-async fn a_save_that_merges_stores_a_field_that_the_type_does_not_read() {
+async fn a_save_does_not_take_its_rounding_for_a_change() {
     #[derive(Serialize, Deserialize, RiakObject)]
-    #[riak(bucket = "tickets", bucket_type = "siblings", merge)]
-    struct Visits {
+    #[riak(bucket = "tickets", bucket_type = "siblings")]
+    struct Rated {
         #[riak(key)]
         id: u32,
-        pages: BTreeSet<u32>,
-        #[serde(skip_deserializing)]
-        #[allow(unfulfilled_lint_expectations, reason = "the derive warns about `skip_deserializing`")]
-        version: u32,
+        #[riak(merge)]
+        rating: Latest<Rating>,
+        #[serde(skip)]
+        #[riak(vclock)]
+        clock: Option<VClock>,
     }
 
-    impl Merge for Visits {
-        fn merge(&mut self, other: Self) {
-            self.pages.extend(other.pages);
-        }
+    #[derive(PartialEq, Serialize, Deserialize)]
+    struct Rating {
+        text: String,
+        #[serde(serialize_with = "in_tens")]
+        percent: u32,
+    }
+
+    #[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]
+    fn in_tens<S: serde::Serializer>(percent: &u32, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_u32(percent / 10 * 10)
     }
 
     let riak = connect().await;
-    for version in [1, 2] {
-        riak.typed::<Visits>().save(&Visits { id: 1, pages: [version].into(), version }).await.unwrap();
+    add_sibling(&riak, 1, &json!({"id": 1, "rating": {"text": "good", "percent": 87}})).await;
+    let merged = race(&riak.typed::<Rated>(), 1, &[|rated| rated.rating.text.push('!'), |_| ()]).await;
+    assert_eq!(merged.rating.text, "good!");
+}
+
+#[tokio::test]
+async fn a_nan_does_not_count_as_a_change() {
+    #[derive(Debug, Serialize, Deserialize, RiakObject)]
+    #[riak(bucket = "tickets", bucket_type = "siblings", format = cbor)]
+    struct Readings {
+        #[riak(key)]
+        id: u32,
+        #[riak(merge = immutable)]
+        first: f64,
+        #[riak(merge = grow_only)]
+        all: Vec<f64>,
     }
-    assert_eq!(stored(&riak, 1).await, json!({"id": 1, "pages": [1, 2], "version": 2}));
+
+    let readings = connect().await.typed::<Readings>();
+    readings.create(&Readings { id: 1, first: f64::NAN, all: vec![f64::NAN] }).await.unwrap();
+    assert_eq!(readings.update(1, |readings| readings.all.push(1.0)).await.unwrap().all.len(), 2);
+    readings.update(1, |readings| readings.all[0] = 2.0).await.unwrap_err();
+    readings.update(1, |readings| readings.first = 2.0).await.unwrap_err();
 }
 
 #[derive(Debug, Default, Serialize, Deserialize, RiakObject)]

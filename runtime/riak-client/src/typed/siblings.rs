@@ -11,7 +11,6 @@ use riak_runtime::client::Call;
 
 use super::index_range::IndexRange;
 use super::object::comparable_name;
-use super::replace::Draft;
 use super::{MergeRule, ObjectError, RiakObject, Typed, has_several_values};
 use crate::object::time_limit::TimeLimit;
 use crate::object::{BucketCheck, Changed, PutRules, Stored};
@@ -87,7 +86,7 @@ impl<T: RiakObject, C: Call> Typed<T, C> {
             return Ok(None);
         }
         let Some(merged) = self.merge_read(location.key(), siblings, None)? else { return Ok(None) };
-        let content = self.encode(&Draft::of(&merged), siblings)?;
+        let content = self.encode(&merged, siblings)?;
         let entry = |pair: &RpbPair| (comparable_name(&pair.key), pair.value.clone());
         let listed: HashSet<_> = siblings.iter().flat_map(|sibling| &sibling.indexes).map(entry).collect();
         let is_needed = need == Need::Always || content.indexes.iter().any(|pair| !listed.contains(&entry(pair)));

@@ -8,7 +8,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::plain_form::{Form, Marked};
 use super::stamp::Stamp;
-use super::{Comparison, MergeMember, Recording, check_stamps};
+use super::{Comparison, MergeMember, Recording, check_stamps, has_nan};
 use crate::typed::{Terms, ValueFault};
 
 /// A value of which the last change wins. A concurrent write that has not changed the value cannot undo a change.
@@ -57,17 +57,17 @@ pub struct Latest<T> {
 enum Origin {
     /// An untouched `Latest::default()`, which gets no stamp.
     Default,
-    /// An untouched `Latest::new`. As a member of a struct, it gets an [initial](Stamp::initial) stamp.
-    New,
+    /// The value has come into a map with its entry, and is untouched since. It gets an [initial](Stamp::initial) stamp.
+    Initial,
     Decoded,
-    /// The program has had a mutable reference to the value.
-    Touched,
+    /// The program has given the value, or has had a mutable reference to it.
+    Program,
 }
 
 impl<T> Latest<T> {
     /// Wraps a value.
     pub const fn new(value: T) -> Self {
-        Self { value, changed_at: Stamp::NONE, origin: Origin::New }
+        Self { value, changed_at: Stamp::NONE, origin: Origin::Program }
     }
 
     /// Replaces the value.
@@ -99,11 +99,19 @@ impl<T: PartialEq + Serialize> MergeMember for Latest<T> {
             self.origin = stored.map_or(self.origin, |original| original.origin);
             return check_stamps(stored.is_none() || self.changed_at == previous);
         }
+        if recording.comparison == Comparison::Insertion {
+            if self.origin != Origin::Default {
+                self.origin = if recording.is_inserted_entry { Origin::Program } else { Origin::Initial };
+            }
+            return Ok(());
+        }
         self.changed_at = match (stored, self.origin) {
             _ if recording.keeps_plain && previous.is_none() => previous,
             (None, Origin::Default) => Stamp::NONE,
-            (None, Origin::New) if recording.is_in_struct => Stamp::initial(),
-            (Some(_), Origin::New | Origin::Touched) if recording.comparison == Comparison::Creation => previous.next(),
+            (None, Origin::Initial) => Stamp::initial(),
+            (Some(_), Origin::Initial | Origin::Program) if recording.comparison == Comparison::Creation => {
+                previous.next()
+            }
             (Some(stored), _) if is_same(&self.value, &stored.value) => previous,
             _ => previous.next(),
         };
@@ -112,10 +120,7 @@ impl<T: PartialEq + Serialize> MergeMember for Latest<T> {
 }
 
 fn is_same<T: PartialEq + Serialize>(value: &T, stored: &T) -> bool {
-    // A value that contains a NaN is not even equal to itself.
-    #[expect(clippy::eq_op)]
-    let has_nan = || stored != stored && value != value;
-    value == stored || has_nan() && rank(value) == rank(stored)
+    value == stored || (has_nan(value) && has_nan(stored) && rank(value) == rank(stored))
 }
 
 /// Orders values with the same stamp alike in all programs. The sorted bytes come first, because a `HashMap` writes its
@@ -191,7 +196,7 @@ impl<T> Deref for Latest<T> {
 
 impl<T> DerefMut for Latest<T> {
     fn deref_mut(&mut self) -> &mut T {
-        self.origin = Origin::Touched;
+        self.origin = Origin::Program;
         &mut self.value
     }
 }

@@ -9,6 +9,7 @@ use serde::de::{self, DeserializeOwned, MapAccess, SeqAccess, Visitor};
 use serde::ser::{self, SerializeMap};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
+use super::entry::{self, Entry};
 use super::key::Key;
 use super::removals::{FORGOTTEN, REMOVED, Removals};
 use super::{GrowOnly, MergeMember, Recording};
@@ -17,9 +18,7 @@ use crate::typed::ValueFault;
 /// A map whose merge keeps each insertion, edit and removal. Read and change it like a `BTreeMap`, inside an update.
 ///
 /// The values need a merge of their own. With [`Latest`](super::Latest), the last edit replaces the entry. A struct with
-/// [`#[derive(Merge)]`](macro@crate::Merge) keeps concurrent edits of different members. If two writers insert the same
-/// struct, a member that one of them then changes with [`set`](super::Latest::set) wins over the other's initial value. A removal
-/// wins over a concurrent edit.
+/// [`#[derive(Merge)]`](macro@crate::Merge) keeps concurrent edits of different members. A removal wins over a concurrent edit.
 ///
 /// ```
 /// use riak_client::{Latest, MergeMap, RiakObject};
@@ -82,6 +81,19 @@ impl<K: Ord, V> MergeMap<K, V> {
     }
 }
 
+impl<K: Ord, V: MergeMember> MergeMap<K, V> {
+    /// Inserts a value, and returns the previous one. If the value is a struct, and a concurrent write adds the same key, the
+    /// members that it changes afterwards win over those of `value`.
+    pub fn insert(&mut self, key: K, value: V) -> Option<V> {
+        self.entries.insert(key, entry::inserted(value))
+    }
+
+    /// Returns the entry of a key, to change its value after inserting an initial one if there is none.
+    pub fn entry(&mut self, key: K) -> Entry<'_, K, V> {
+        Entry(self.entries.entry(key))
+    }
+}
+
 impl<K: Ord + Clone, V: MergeMember> MergeMember for MergeMap<K, V> {
     fn merge_sibling(&mut self, mut older: Self) {
         self.entries.retain(|key, _| !older.removals.is_removed_since(&self.removals, key));
@@ -100,8 +112,7 @@ impl<K: Ord + Clone, V: MergeMember> MergeMember for MergeMap<K, V> {
                 removed.push(removed_key);
             }
             let stored_entry = stored_entries.next_if(|(stored_key, _)| *stored_key == key);
-            value
-                .record_changes(stored_entry.map(|(_, value)| value), Recording { is_in_struct: false, ..recording })?;
+            value.record_changes(stored_entry.map(|(_, value)| value), recording.of_children())?;
         }
         removed.extend(stored_entries.map(|(key, _)| key));
         self.removals.record(&stored.removals, removed.into_iter(), recording)
@@ -168,7 +179,7 @@ impl<'de, K: Ord + Deserialize<'de>, V: Deserialize<'de>> Visitor<'de> for MapVi
         let key_of = self.key_of.ok_or_else(|| de::Error::invalid_type(de::Unexpected::Seq, &self))?;
         let mut map = MergeMap::new();
         while let Some(element) = stored.next_element()? {
-            if map.insert(key_of(&element), element).is_some() {
+            if map.entries.insert(key_of(&element), element).is_some() {
                 return Err(de::Error::custom(
                     "two elements of the list have the same key, as after a union of edited elements: remove one while \
                      the member is a list, as the documentation of `deserialize_list_or_map` shows",

@@ -12,8 +12,8 @@
 //! | `MergeSet` | `["a",{"$removed":["b",1799152415123456]},{"$forgotten":1790000000000000}]` |
 //! | `MergeMap` | `{"a":…,"$removed":{"b":1799152415123456},"$forgotten":1790000000000000}` |
 //!
-//! A stamp is the later of the writer's clock, in microseconds since 1970, and the previous stamp plus one. The members with
-//! which a struct is inserted into a map get half of the clock's time, so that they lose to any concurrent change. Of values with
+//! A stamp is the later of the writer's clock, in microseconds since 1970, and the previous stamp plus one. The initial values
+//! of a new entry of a map get half of the clock's time, so that they lose to any concurrent change. Of values with
 //! equal stamps, that wins whose JSON is greater, compared first with sorted bytes. An entry that is also among the removals was
 //! inserted again. `$forgotten` is the stamp of the last removal that [was forgotten](MergeMap::forget_removals), if any was.
 //!
@@ -21,6 +21,7 @@
 //! refused. The exception is [`max`], whose name says which value wins.
 
 mod check;
+mod entry;
 mod grow_only;
 mod key;
 mod latest;
@@ -36,6 +37,7 @@ mod stamp;
 mod tests;
 
 pub use self::check::{MergeFault, check_merge};
+pub use self::entry::Entry;
 #[doc(hidden)]
 pub use self::grow_only::GrowOnly;
 pub use self::latest::Latest;
@@ -115,6 +117,7 @@ pub trait Merge {
             currency, and `#[derive(Merge)]` before a struct whose members change independently",
     note = "write `#[riak(merge = grow_only)]` for a collection to which you only add, and `#[riak(merge = immutable)]` \
             for a value that never changes",
+    note = "the `T` in `Latest<T>` needs `PartialEq` and `Serialize`",
     note = "for counts, use `#[derive(RiakMap)]`"
 )]
 pub trait MergeMember: Sized {
@@ -155,8 +158,8 @@ pub struct Recording {
     comparison: Comparison,
     /// Whether values without stamps get none, so that programs with the plain types can still read them.
     keeps_plain: bool,
-    /// Whether the value is a member of a struct with `#[derive(Merge)]`, rather than an entry of a map.
-    is_in_struct: bool,
+    /// Whether the value is a whole entry that the program inserts into a map, and so is meant as a change.
+    is_inserted_entry: bool,
 }
 
 /// Which two versions of an object are compared.
@@ -168,21 +171,23 @@ pub(super) enum Comparison {
     Creation,
     /// An object that may overwrite any member, and the stored one.
     Replacement,
+    /// A value that is put into a map, and nothing. Nothing is stamped, and its parts are marked as initial values.
+    Insertion,
     /// An object that was encoded and decoded, and the original. Nothing is stamped, and lost stamps are an error.
     ReadBack,
 }
 
 impl From<Comparison> for Recording {
     fn from(comparison: Comparison) -> Self {
-        Self { comparison, keeps_plain: false, is_in_struct: false }
+        Self { comparison, keeps_plain: false, is_inserted_entry: false }
     }
 }
 
 impl Recording {
-    /// Returns the recording for the members of a struct with `#[derive(Merge)]`.
+    /// Returns the recording for the members of a struct with `#[derive(Merge)]`, or for the entries of a map.
     #[must_use]
-    pub fn in_struct(self) -> Self {
-        Self { is_in_struct: true, ..self }
+    pub fn of_children(self) -> Self {
+        Self { is_inserted_entry: false, ..self }
     }
 
     /// Fails with `reason` if a change that a member does not allow was made by an update.
@@ -216,9 +221,15 @@ pub fn keep_newer<T>(_newer: &mut T, _older: T) {}
 /// Fails if a member with `#[riak(merge = immutable)]` has changed.
 #[doc(hidden)]
 pub fn refuse_change<T: PartialEq>(value: &mut T, stored: Option<&T>, recording: Recording) -> Result<(), ValueFault> {
-    let reason = "not stored, since the member has changed, but has `merge = immutable`: to change it, make it a `Latest` \
-                  with `#[riak(merge)]`";
-    recording.refuse_if(|| stored.is_some_and(|stored| stored != value), reason)
+    let reason = "not stored, since the member has changed, but has `merge = immutable`: to change it, or to give it a \
+                  default that varies, such as the present time, make it a `Latest` with `#[riak(merge)]`";
+    recording.refuse_if(|| stored.is_some_and(|stored| stored != value && !(has_nan(stored) && has_nan(value))), reason)
+}
+
+/// Reports whether a value contains a NaN, and so is not even equal to itself.
+#[expect(clippy::eq_op)]
+fn has_nan<T: PartialEq>(value: &T) -> bool {
+    value != value
 }
 
 /// Puts the name of a member before the place of a fault inside that member.

@@ -90,6 +90,9 @@ impl<K: Ord> Removals<K> {
                 self.removed_at == stored.removed_at && self.forgotten_until == stored.forgotten_until,
             );
         }
+        if recording.comparison == Comparison::Insertion {
+            return Ok(());
+        }
         // Old instances can read the collection only while it has no removals.
         if recording.keeps_plain && stored.is_plain() {
             *self = Self::new();

@@ -20,7 +20,8 @@ pub(super) fn combine<'v>(
 ) -> Result<Vec<Child<'v>>, ValueFault> {
     let written: Vec<_> = new.children().iter().map(|element| value_hash(prober, element)).collect();
     let empty_slot = |new| Slot { new, sources: Vec::with_capacity(lists.len()) };
-    let (mut slots, mut removed) = (Vec::from_iter(new.children().iter().map(empty_slot)), Vec::new());
+    let mut slots: Vec<_> = new.children().iter().map(empty_slot).collect();
+    let mut removed = Vec::new();
     for elements in lists {
         let read: Vec<_> = elements.iter().map(|it| value_hash(prober, it.reencoded.unwrap_or(it.stored))).collect();
         let mut pairs = Pairs::new(read.len(), written.len());

@@ -4,8 +4,9 @@
 //! *discards* them. While a closure runs, `UnknownFields::kept_in` and `Ignore::discards_in` collect these fields from
 //! the protobuf decoder of the thread. They find none for a format of the program's own, whose value is therefore replaced.
 //!
-//! If only an older sibling has the unknown field 7, a merge that keeps the newest message lacks it. Field 7 is restored if
-//! it belongs to the outermost message. In a nested message, it has no certain place, so the write is refused.
+//! Suppose that only an older sibling has the unknown field 7, and that the merge keeps the newest message. If field 7 belongs
+//! to the outermost message, it is restored. A nested message with field 7 has to be in the merge as it is, or the write is
+//! refused, because it is unknown which message of the merge stands for it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -39,42 +40,54 @@ fn discards_fields(codec: &Codec<'_>, message: &Blob) -> bool {
     Ignore::discards_in(|| is_readable = (codec.is_readable)(message)) && is_readable
 }
 
-/// Returns the unknown fields that the type keeps when it decodes `message`, at any depth; `None` if it cannot decode it.
-fn kept_fields(codec: &Codec<'_>, message: &Blob) -> Option<FieldCounts> {
-    let mut is_readable = false;
-    let fields = UnknownFields::kept_in(|| is_readable = (codec.is_readable)(message));
-    is_readable.then(|| count(fields))
+/// Returns the unknown fields that the type keeps when it decodes `message`, at any depth.
+fn kept_fields(codec: &Codec<'_>, message: &[u8]) -> Vec<Vec<u8>> {
+    UnknownFields::kept_in(|| _ = (codec.is_readable)(&Blob::copy_from_slice(message)))
+}
+
+/// Returns all fields of the outermost message. `UnknownFields` declares no field, so it keeps each as a whole.
+fn outermost_fields(message: &Blob) -> Vec<Vec<u8>> {
+    UnknownFields::kept_in(|| _ = UnknownFields::decode(message))
+}
+
+/// Counts the fields of the outermost message that are unknown, or contain an unknown field.
+fn fields_to_protect(codec: &Codec<'_>, message: &Blob) -> FieldCounts {
+    // A single field is a message too, so the type can decode it alone.
+    let protect = |field: Vec<u8>| match &kept_fields(codec, &field)[..] {
+        [] => None,
+        [kept] if *kept == field => Some(field),
+        // Another program may write the fields of a nested message in another order.
+        _ => Some((codec.recode)(&field).map_or(field, |reencoded| reencoded.to_vec())),
+    };
+    count(outermost_fields(message).into_iter().filter_map(protect).collect())
 }
 
 /// Returns `merged` with the unknown fields that only some `siblings` have.
 fn with_fields_of_siblings(codec: &Codec<'_>, siblings: &[Blob], mut merged: Blob) -> Result<Blob, ValueFault> {
-    let siblings: Vec<_> = siblings.iter().filter_map(|it| Some((it, kept_fields(codec, it)?))).collect();
+    let readable = siblings.iter().filter(|sibling| (codec.is_readable)(sibling));
+    let siblings: Vec<_> = readable.map(|sibling| (sibling, fields_to_protect(codec, sibling))).collect();
     for (sibling, fields) in &siblings {
-        let (in_merged, mut lost) = (kept_fields(codec, &merged).unwrap_or_default(), fields.clone());
+        let (in_merged, mut lost) = (fields_to_protect(codec, &merged), fields.clone());
         // A repeated field can occur several times, so these closures compare counts.
         let is_missing = |field: &[u8]| in_merged.get(field) < fields.get(field);
-        // If all siblings have a field, then the program has removed it, and not the merge.
+        // A merge keeps what all siblings have. So if such a field is missing, the program has removed it.
         let is_in_all = |field: &[u8]| siblings.iter().all(|(_, others)| others.get(field) == fields.get(field));
         lost.retain(|field, _| is_missing(field) && !is_in_all(field));
-        merged = restore(&merged, &lost, sibling)?;
+        merged = restore(codec, &merged, &lost, sibling)?;
     }
     Ok(merged)
 }
 
-/// Returns `message` with the `lost` fields of `sibling`. Fails if one of them belongs to a nested message, or has a number
-/// that `message` uses.
-fn restore(message: &Blob, lost: &FieldCounts, sibling: &Blob) -> Result<Blob, ValueFault> {
+/// Returns `message` with the `lost` fields of `sibling`. Fails if one of them is a nested message, or has a number that
+/// `message` uses.
+fn restore(codec: &Codec<'_>, message: &Blob, lost: &FieldCounts, sibling: &Blob) -> Result<Blob, ValueFault> {
     let numbers: BTreeSet<_> = lost.keys().filter_map(|field| number(field)).collect();
-    // `UnknownFields` declares no field, so it keeps all fields of the outermost message, and decodes no nested one.
-    let outermost_with_numbers = |message: &Blob| {
-        let mut fields = UnknownFields::kept_in(|| _ = UnknownFields::decode(message));
-        fields.retain(|field| number(field).is_some_and(|number| numbers.contains(&number)));
-        fields
-    };
-    let restored = outermost_with_numbers(sibling);
-    let is_any_nested = count(restored.clone()) != *lost;
-    let is_any_number_in_use = !outermost_with_numbers(message).is_empty();
-    if is_any_nested || is_any_number_in_use {
+    let has_lost_number = |field: &Vec<u8>| number(field).is_some_and(|number| numbers.contains(&number));
+    let restored: Vec<_> = outermost_fields(sibling).into_iter().filter(has_lost_number).collect();
+    let are_all_unknown = count(kept_fields(codec, &restored.concat())) == *lost;
+    if !are_all_unknown || outermost_fields(message).iter().any(has_lost_number) {
+        let unknown = lost.keys().flat_map(|field| kept_fields(codec, field));
+        let numbers: BTreeSet<_> = unknown.filter_map(|field| number(&field)).collect();
         return Err(ValueFault::new(format!(
             "not stored, since siblings differ in the fields of a member with `#[riak(unknown)]`, and the merge would lose \
              those with the numbers {}: declare them, or drop them {DROP_ADVICE}",

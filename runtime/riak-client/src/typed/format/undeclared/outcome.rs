@@ -31,7 +31,7 @@ pub(super) fn decide<'v>(slot: &Slot<'v>, source: Part<'v>) -> Result<Outcome<'v
     let layout = if has_same_kind { source.layout() } else { Layout::Opaque };
     let outcome = match layout {
         Layout::Opaque => decide_for_opaque(source, slot.new)?,
-        _ if is_changed_struct(source, slot.new) && hidden::find(source, Scope::All).is_some() => {
+        _ if is_changed_struct_with_hidden_data(source, slot.new) => {
             // The struct may change if its only hidden data are unknown variants, because the program may overwrite them.
             hidden::find(source, Scope::ExceptVariants).map_or(Ok(()), |hidden| Err(Problem::CHANGED.at(hidden)))?;
             Outcome::DropHiddenData
@@ -61,12 +61,17 @@ fn decide_for_opaque<'v>(source: Part<'v>, new: &'v Item<'v>) -> Result<Outcome<
     }
 }
 
-/// Reports whether `source` is a nested struct or tuple that differs from `new`.
-fn is_changed_struct<'v>(source: Part<'v>, new: &'v Item<'v>) -> bool {
-    let Some(reencoded) = source.reencoded else { return false };
-    // An array whose length has changed is no tuple, so the type need not be asked.
-    let may_be_struct = reencoded.kind == Kind::Map || reencoded.children().len() == new.children().len();
-    may_be_struct && !source.is_unchanged(new) && source.prober.is_nested_struct(reencoded)
+/// Reports whether `source` is a nested struct or tuple that has hidden data at any depth, and differs from `new`.
+fn is_changed_struct_with_hidden_data<'v>(source: Part<'v>, new: &'v Item<'v>) -> bool {
+    let Part { prober, stored, .. } = source;
+    // An array whose length has changed is no tuple.
+    let may_be_nested_struct =
+        !prober.is_outermost(stored) && (stored.kind == Kind::Map || stored.children().len() == new.children().len());
+    // The slower tests come later.
+    may_be_nested_struct
+        && !source.is_unchanged(new)
+        && hidden::find(source, Scope::All).is_some()
+        && prober.is_nested_struct(stored)
 }
 
 /// Reports whether `outcome` would lose hidden data because the siblings disagree about it. `slot.new` is the result of

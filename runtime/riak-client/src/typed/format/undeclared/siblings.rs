@@ -16,7 +16,7 @@ pub(super) fn write_over(
 ) -> Result<Blob, ValueFault> {
     let mut encodings = Vec::new();
     for stored in siblings {
-        let stored = dropped.iter().fold(stored, |it, name| without_field(codec, notation, &it, name).unwrap_or(it));
+        let stored = without_fields(codec, notation, stored, dropped);
         match (codec.recode)(&stored) {
             Some(reencoded) => encodings.push((stored, reencoded)),
             // The type can read the sibling but not write it, so its hidden data cannot be found.
@@ -46,6 +46,11 @@ pub(super) fn write_over(
         }
     }
     verify::patch_and_verify(&prober, &Slot { new: &new, sources })
+}
+
+/// Returns `stored` without the fields of the outermost struct that have these names.
+pub(super) fn without_fields(codec: &Codec<'_>, notation: Notation, stored: Blob, names: &[&str]) -> Blob {
+    names.iter().fold(stored, |stored, name| without_field(codec, notation, &stored, name).unwrap_or(stored))
 }
 
 /// Returns `stored` without a field; `None` if it has no such field, or if the type cannot be read without it, as when a

@@ -41,20 +41,16 @@ impl<'v> Prober<'v> {
         Some(answer)
     }
 
-    /// Reports whether a container is a list, a set or a map, rather than a struct or a tuple. An empty one counts as a struct.
+    /// Reports whether the containers at the place of this one are lists, sets or maps, rather than structs or tuples. An empty
+    /// container counts as a struct.
     pub(crate) fn is_collection(&self, container: &'v Item<'v>) -> bool {
         self.is_collection_at(self.place_of(container), container)
     }
 
     fn is_collection_at(&self, place: u64, container: &'v Item<'v>) -> bool {
-        let Some(first) = container.children().first() else { return false };
-        // With an `untagged` enum, one place can hold a struct in one element, and a map in the next. So maps share an answer only if
-        // they begin with the same key.
-        let first_key = (container.kind == Kind::Map && !has_many_entries(container)).then_some(first.hash);
-        let probe = || {
-            if container.kind == Kind::Map { self.behaves_as_map(container) } else { self.behaves_as_list(container) }
-        };
-        self.ask_at(place, ("is_collection", container.kind, first_key), probe).unwrap_or(false)
+        let probe = || self.behaves_as_collection(container);
+        !container.children().is_empty()
+            && self.ask_at(place, ("is_collection", container.kind), probe).unwrap_or(false)
     }
 
     /// Returns a hash of the place of an item. This asks, from the outermost container inwards, whether each is a collection.

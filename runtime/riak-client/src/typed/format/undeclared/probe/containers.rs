@@ -2,50 +2,67 @@
 //!
 //! Each question modifies the container, and lets the type read and write the whole value. What it writes is the *output*.
 //! The *baseline* is the output without a modification. Answers are cached by `ask`, which returns `None` after too many
-//! questions. The answer is then no, because more writes are refused for a struct, and for an array of unknown order.
+//! questions. Each question then assumes the answer with which more writes are refused.
 //!
 //! | question | modification | the answer is yes if |
 //! |--|--|--|
 //! | is `[1]` a list or a set, and no tuple? | `[1,1]`, and `[]` | the type can read both |
-//! | is `{"a":1}` a map, and no struct? | `{"a":1,"a":1}`, and `{"a":1,"junk":1}` | the type can read the first, and does not ignore `junk` |
+//! | is `{"a":1}` a map, and no struct? | `{"a":1,"a":1}`, and `{"a":1,"junk":1}` | the first has the baseline as its output, and the second has not |
 //! | is `[1]` a set? | `[1,1]` | the output has `[1]` |
 //! | does `[1,2]` keep its order? | `[2,1]` | the output changes |
 
-use super::{Item, JUNK, Prober};
+use super::{Blob, Item, JUNK, Kind, Prober};
 
 impl<'v> Prober<'v> {
     /// Reports whether a container is a struct or a tuple, other than the outermost one.
     pub(crate) fn is_nested_struct(&self, container: &'v Item<'v>) -> bool {
-        container.address() != self.round_trip_of(container).input.address() && !self.is_collection(container)
+        let Some(first) = container.children().first() else { return !self.is_outermost(container) };
+        // With an `untagged` enum, one element of a list can be a struct, and the next one a map. So maps share this answer only
+        // if they begin with the same key. That can cost a probe for each map, so callers ask only if the answer matters.
+        let question = ("is_struct", (container.kind == Kind::Map).then_some(first.hash));
+        !self.is_outermost(container)
+            && self.ask(container, question, || !self.behaves_as_collection(container)).unwrap_or(true)
     }
 
-    /// Reports whether an array with at least one element is a list or a set.
-    pub(super) fn behaves_as_list(&self, array: &'v Item<'v>) -> bool {
+    pub(crate) fn is_outermost(&self, item: &Item<'_>) -> bool {
+        item.address() == self.round_trip_of(item).input.address()
+    }
+
+    /// Tests whether a container with at least one child is a list, a set or a map.
+    pub(super) fn behaves_as_collection(&self, container: &'v Item<'v>) -> bool {
+        if container.kind == Kind::Map { self.behaves_as_map(container) } else { self.behaves_as_list(container) }
+    }
+
+    fn behaves_as_list(&self, array: &'v Item<'v>) -> bool {
         let elements = array.children();
         let accepts_more = self.output_with_children(array, elements.iter().chain(&elements[..1])).is_some();
         // A tuple whose elements have defaults accepts `[]` too, but then writes as many elements as before.
         accepts_more && self.output_with_children(array, []).is_some_and(|it| !self.has_baseline_size(array, &it))
     }
 
-    /// Reports whether an encoded map with at least one entry is a map in Rust too, such as a `HashMap`.
-    pub(super) fn behaves_as_map(&self, map: &'v Item<'v>) -> bool {
-        // A struct refuses repeated keys, but an `untagged` enum around it may then try another variant, and succeed. So the
-        // second test is whether the type ignores an unknown key.
+    fn behaves_as_map(&self, map: &'v Item<'v>) -> bool {
+        // A map keeps one of two equal keys. A struct refuses them, but an `untagged` enum around it may then read a
+        // `serde_json::Value`, which keeps more of a stored struct than the baseline has.
+        let drops_repeated_keys =
+            self.output_with_repeated_keys(map).is_some_and(|it| self.has_baseline_size(map, &it));
+        // A struct that is read through a `Value` never sees the repeated keys. But unlike a map, it ignores an unknown key.
         let (junk_key, first_value) = (map.notation().short_text(JUNK), map.children()[1].bytes);
         let with_junk: Vec<_> =
             map.children().iter().map(|child| child.bytes).chain([&junk_key, first_value]).collect();
         let output_with_junk = || self.output_with(map, &map.with_children(&with_junk));
-        self.accepts_repeated_keys(map) && !output_with_junk().is_some_and(|it| self.has_baseline_size(map, &it))
+        drops_repeated_keys && !output_with_junk().is_some_and(|it| self.has_baseline_size(map, &it))
     }
 
-    /// Reports whether an encoded map may be a map in Rust too. Unlike `is_collection`, this answers yes in case of doubt, as
-    /// for a map whose keys are variants with `#[serde(other)]`.
+    /// Reports whether an encoded map with at least one entry may be a map in Rust too. Unlike `is_collection`, this answers yes
+    /// in case of doubt, as for a map whose keys are variants with `#[serde(other)]`.
     pub(crate) fn may_be_map(&self, map: &'v Item<'v>) -> bool {
-        self.ask(map, ("may_be_map", map.keys_hash()), || self.accepts_repeated_keys(map)).unwrap_or(true)
+        let question = ("may_be_map", map.children().first().map(|key| key.hash));
+        self.is_collection(map)
+            || self.ask(map, question, || self.output_with_repeated_keys(map).is_some()).unwrap_or(true)
     }
 
-    fn accepts_repeated_keys(&self, map: &'v Item<'v>) -> bool {
-        self.output_with_children(map, map.children().iter().chain(map.children())).is_some()
+    fn output_with_repeated_keys(&self, map: &'v Item<'v>) -> Option<Blob> {
+        self.output_with_children(map, map.children().iter().chain(map.children()))
     }
 
     /// Reports whether the type drops a repeated element of an array that it has written.

@@ -71,7 +71,8 @@ impl<'v> Prober<'v> {
 
     /// Reports whether `output` equals the *baseline*, which is the output without a modification of `item`.
     fn is_baseline(&self, item: &Item<'_>, output: Option<Blob>) -> bool {
-        output.is_some_and(|output| compare(self, self.round_trip_of(item), &output) != Agreement::Different)
+        // The comparison would overlook junk in a part that varies, such as a `HashSet` of structs with a nonce.
+        output.is_some_and(|it| !has_junk(&it) && compare(self, self.round_trip_of(item), &it) != Agreement::Different)
     }
 
     /// Reports whether `output` has as many items as the baseline.

@@ -31,6 +31,12 @@ impl<'v> Prober<'v> {
             && self.ask(stored, ("loses_name", written.hash), probe).unwrap_or(true)
     }
 
+    /// Reports whether the type writes `new` after reading `stored` in its place, as it writes `"Other"` for `"Paid"`.
+    pub(crate) fn reads_as(&self, stored: &Item<'_>, new: &'v Item<'v>) -> bool {
+        let probe = || self.is_baseline(new, self.output_with(new, stored.bytes));
+        self.ask(new, ("reads_as", stored.hash, new.hash), probe).unwrap_or(true)
+    }
+
     /// Reports whether the type can read any text in place of a stored item. A field with `skip_deserializing` can, and an enum
     /// of numbers cannot.
     pub(crate) fn accepts_text(&self, stored: &'v Item<'v>) -> bool {

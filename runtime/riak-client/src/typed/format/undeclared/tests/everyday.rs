@@ -134,15 +134,15 @@ fn renamed_fields_can_be_edited_at_any_level_and_in_an_older_sibling() {
 }
 
 #[test]
-fn a_nested_earlier_version_can_be_edited_if_its_version_has_an_effect() {
+fn a_nested_earlier_version_can_be_edited() {
     let price = |version, amount| json!({"version": version, "amount": amount});
     let add = |prices: &mut Vec<Price>| prices[0].amount += 5;
     assert_eq!(update(&json!([price(1, 2)]), add), Ok(json!([price(2, 205)])));
     let add_to_all = |prices: &mut BTreeMap<String, Price>| prices.values_mut().for_each(|price| price.amount += 5);
     assert_eq!(update(&json!({"a": price(1, 2)}), add_to_all), Ok(json!({"a": price(2, 205)})));
 
-    // Beside an amount of zero, the version cannot be told from an unknown variant.
-    assert_refused(update(&json!([price(1, 0)]), add), "`[0]`", "`version`");
+    // Beside an amount of zero, the version has no effect.
+    assert_eq!(update(&json!([price(1, 0)]), add), Ok(json!([price(2, 5)])));
 }
 
 #[test]
@@ -240,4 +240,41 @@ fn a_set_can_be_changed_after_its_elements_have_got_a_field() {
 
     let stored = json!([{"user": 2}, {"user": 1, "level": "Read"}]);
     assert_eq!(update(&stored, |grants: &mut BTreeSet<Grant>| _ = grants.pop_last()), Ok(json!([stored[1]])));
+}
+
+#[test]
+fn the_fallback_of_an_unknown_variant_can_be_written_where_it_cannot_stand_for_that_variant() {
+    #[derive(Serialize, Deserialize)]
+    enum State {
+        Open,
+        #[serde(other)]
+        Other,
+    }
+
+    #[derive(Serialize, Deserialize)]
+    struct Task {
+        state: State,
+        topic: String,
+    }
+
+    let written = update(&json!({"state": "Paid", "topic": ""}), |task: &mut Task| task.topic = "Other".into());
+    assert_eq!(written, Ok(json!({"state": "Paid", "topic": "Other"})));
+    let written = update(&written.unwrap(), |task: &mut Task| task.state = State::Open);
+    assert_eq!(written, Ok(json!({"state": "Open", "topic": "Other"})));
+}
+
+#[test]
+fn a_thousand_maps_in_a_map_are_decoded_as_often_as_ten() {
+    let decodes = |len: u32| {
+        let inner = |id: u32| json!({id.to_string(): ["2026-01-01T00:00:00.000Z"]});
+        let stored: Value = (0..len).map(|id| (id.to_string(), inner(id))).collect();
+        DECODES.set(0);
+        let add_times = |maps: &mut BTreeMap<u32, BTreeMap<u32, Vec<Time>>>| {
+            maps.values_mut().flat_map(BTreeMap::values_mut).for_each(|times| times.push(Time("0Z".into())));
+        };
+        let written = update_bytes::<CountedJson, _>(&[stored.to_string().into()], add_times).unwrap();
+        assert_eq!(written.to_string_lossy().matches(".000Z").count(), len as usize);
+        DECODES.get()
+    };
+    assert_eq!(decodes(1000), decodes(10));
 }

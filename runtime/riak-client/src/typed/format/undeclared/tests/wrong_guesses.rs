@@ -208,14 +208,17 @@ fn an_unknown_variant_in_a_reordered_set_is_not_copied_as_other() {
 fn a_struct_with_a_fallback_is_not_taken_for_a_map() {
     #[derive(Serialize, Deserialize)]
     #[serde(untagged)]
-    enum Place {
-        Known { city: String },
-        Unknown(Value),
+    enum OrRaw<T> {
+        Known(T),
+        Raw(Value),
     }
 
-    let assign =
-        |places: &mut BTreeMap<String, Place>| drop(places.insert("a".into(), Place::Known { city: "Rom".into() }));
-    assert_refused(update(&json!({"a": ulm()}), assign), "`a`", "`zip`");
+    #[derive(Serialize, Deserialize)]
+    #[serde(deny_unknown_fields)]
+    struct Strict {
+        age: u32,
+        home: Address,
+    }
 
     #[derive(Serialize, Deserialize)]
     struct Lenient(#[serde(deserialize_with = "or_none")] Option<Address>);
@@ -224,8 +227,15 @@ fn a_struct_with_a_fallback_is_not_taken_for_a_map() {
         Ok(Address::deserialize(Value::deserialize(deserializer)?).ok())
     }
 
-    let assign = |homes: &mut BTreeMap<String, Lenient>| drop(homes.insert("a".into(), Lenient(Some(address("Rom")))));
-    assert_refused(update(&json!({"a": ulm()}), assign), "`a`", "`zip`");
+    fn assign<T>(value: impl Fn() -> T) -> impl Fn(&mut BTreeMap<String, T>) {
+        move |map| drop(map.insert("a".into(), value()))
+    }
+
+    let stored = json!({"a": ulm()});
+    assert_refused(update(&stored, assign(|| OrRaw::Known(address("Rom")))), "`a`", "`zip`");
+    assert_refused(update(&stored, assign(|| Lenient(Some(address("Rom"))))), "`a`", "`zip`");
+    let older = || OrRaw::Known(Strict { age: 2, home: address("Ulm") });
+    assert_refused(update(&json!({"a": {"age": 1, "home": ulm()}}), assign(older)), "`a.home`", "`zip`");
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! Compares the CPU time of calls with a `#[derive(RiakObject)]` type to that of the same calls written by hand, and
 //! measures what it costs an update to take its turn, to check its bucket, to keep undeclared fields, and to stamp changes.
+//! It also measures thousands of updates that wait for one key.
 //!
 //! `cargo bench -p riak-client --features derive --bench typed` prints the CPU time of the client's thread for each
 //! call, with 64 calls in flight over one connection to a server that sends the same bytes in response to each request.
@@ -11,7 +12,9 @@ use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpListener, TcpStream};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::thread;
+use std::time::{Duration, Instant};
 
+use futures_util::FutureExt;
 use riak_client::client::{Connection, ConnectionConfig};
 use riak_client::frame::{FrameReader, WriteBuffer};
 use riak_client::riak::{RpbBucketProps, RpbGetBucketReq, RpbGetBucketResp, RpbPair};
@@ -182,6 +185,42 @@ async fn round(riak: &Riak<Connection>, variant: Variant) -> u64 {
     }
     tasks.join_all().await;
     (cpu_time() - start_time) / u64::from(CALLS_IN_FLIGHT * CALLS_PER_TASK)
+}
+
+/// Spawns `count` updates of one key.
+fn spawn_updates(riak: &Riak<Connection>, location: &Location, count: u32) -> JoinSet<()> {
+    let update = async |(riak, location)| update_safely(&riak, &location).await;
+    (0..count).map(|_| (riak.clone(), location.clone())).map(update).collect()
+}
+
+/// Returns how long the first of `polled` updates takes behind `parked` updates that were polled only once.
+async fn time_to_overtake(riak: &Riak<Connection>, location: &Location, parked: u32, polled: u32) -> Duration {
+    let mut parked: Vec<_> = (0..parked).map(|_| Box::pin(update_safely(riak, location))).collect();
+    for update in &mut parked {
+        assert!(update.now_or_never().is_none());
+    }
+    let (mut updates, start) = (spawn_updates(riak, location, polled), Instant::now());
+    updates.join_next().await.expect("a task").expect("an update");
+    let time = start.elapsed();
+    updates.shutdown().await;
+    time
+}
+
+async fn compare_waiters() {
+    let riak = Riak::connect_one(serve(content(&user())), ConnectionConfig::new()).await.expect("a server");
+    let location = Location::new("users", "ada").of_type("accounts");
+    println!(
+        "\n{:<20} {:>12} {:>24} {:>24}",
+        "updates of one key", "each", "overtake one parked", "overtake all parked"
+    );
+    for count in [1000, 10_000, 30_000] {
+        let start_time = cpu_time();
+        spawn_updates(&riak, &location, count).join_all().await;
+        let each = (cpu_time() - start_time) / u64::from(count);
+        let behind_one = time_to_overtake(&riak, &location, 1, count).await;
+        let behind_all = time_to_overtake(&riak, &location, count, 1).await;
+        println!("{count:<20} {each:>9} ns {behind_one:>24.0?} {behind_all:>24.0?}");
+    }
 }
 
 #[derive(Serialize, Deserialize)]
@@ -398,6 +437,7 @@ fn main() {
         "requests for each update: {:.3}",
         ratio(requests_of_last_round, (CALLS_IN_FLIGHT * CALLS_PER_TASK).into())
     );
+    runtime.block_on(compare_waiters());
     runtime.block_on(compare_updates());
     runtime.block_on(compare_tickets());
 }

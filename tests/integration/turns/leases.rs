@@ -4,10 +4,10 @@ use std::sync::Mutex;
 use std::time::Duration;
 
 use futures_util::future::join_all;
+use futures_util::stream::FuturesUnordered;
 use futures_util::{FutureExt, StreamExt, stream};
 use riak_client::{Quorum, Quorums, Riak};
 use riak_testkit::ConditionalPutMode;
-use tokio::runtime::Builder;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::{
@@ -63,6 +63,21 @@ async fn any_number_of_parked_edits_delay_another_by_a_fraction_of_a_second() {
         assert!(counts.into_iter().eq(2..=302), "{millis}");
         assert_eq!(count(&riak).await, 302);
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn thousands_of_waiters_overtake_a_parked_update_within_a_fraction_of_a_second() {
+    let (_node, riak) = start("").await;
+    let _parked = park_after(10, append(&riak, 0)).await;
+    let started = Instant::now();
+    let mut updates: FuturesUnordered<_> = (1..5000).map(|entry| append(&riak, entry)).collect();
+    assert_eq!(updates.next().await.unwrap().unwrap(), 1);
+    assert!(started.elapsed() < Duration::from_millis(200), "{:?}", started.elapsed());
+
+    // Now all of them are parked.
+    let started = Instant::now();
+    assert_eq!(append(&riak, 0).await.unwrap(), 2);
+    assert!(started.elapsed() < Duration::from_millis(500), "{:?}", started.elapsed());
 }
 
 #[tokio::test(start_paused = true)]
@@ -163,55 +178,4 @@ async fn a_function_that_waits_for_a_write_of_its_own_key_gets_an_error_that_say
         assert!(error.to_string().contains("must not wait for another write of that key"), "{error}");
         assert!(!may_have_been_applied(&error), "{error}");
     }
-}
-
-#[test]
-fn a_call_that_was_cancelled_on_an_idle_runtime_does_not_block_another_runtime() {
-    let current_thread = || Builder::new_current_thread().enable_all().build().unwrap();
-    let (idle, other) = (current_thread(), current_thread());
-    let background = Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
-    let node = background.block_on(nodes().start()).unwrap();
-    let riak = idle.block_on(async {
-        let riak = Riak::connect(node.addr()).await.unwrap();
-        // The edit is cancelled in the poll after which its update waits to be written to the socket.
-        let (has_run, function_ran) = tokio::sync::oneshot::channel();
-        let edit = riak.typed_map::<Visits>("visits", "home").edit(|visits| {
-            visits.count += 100;
-            has_run.send(()).unwrap();
-        });
-        let (mut edit, mut function_ran) = (Box::pin(edit), function_ran);
-        std::future::poll_fn(|cx| {
-            assert!(edit.as_mut().poll(cx).is_pending());
-            function_ran.poll_unpin(cx).map(Result::unwrap)
-        })
-        .await;
-        drop(edit);
-        riak
-    });
-    assert_eq!(other.block_on(visit(&riak)).unwrap(), 1);
-    // The cancelled update is not sent when its runtime runs again.
-    assert_eq!(idle.block_on(visit(&riak)).unwrap(), 2);
-    assert_eq!(idle.block_on(count(&riak)), 2);
-}
-
-#[test]
-fn a_call_on_a_busy_runtime_keeps_its_connection() {
-    let current_thread =
-        |is_paused| Builder::new_current_thread().enable_all().start_paused(is_paused).build().unwrap();
-    let (busy, other) = (current_thread(false), current_thread(true));
-    let background = Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
-    let node = background.block_on(nodes().start()).unwrap();
-    let riak = busy.block_on(Riak::connect(node.addr())).unwrap();
-    let (has_run, mut function_ran) = tokio::sync::oneshot::channel();
-    let mut edit = Box::pin(riak.typed_map::<Visits>("visits", "home").edit(|visits| {
-        visits.count += 100;
-        has_run.send(()).unwrap();
-    }));
-    busy.block_on(std::future::poll_fn(|cx| {
-        assert!(edit.as_mut().poll(cx).is_pending());
-        function_ran.poll_unpin(cx).map(Result::unwrap)
-    }));
-    let error = other.block_on(visit(&riak)).unwrap_err();
-    assert!(error.to_string().contains("has had no response") && !may_have_been_applied(&error), "{error}");
-    assert_eq!(busy.block_on(edit).unwrap().count, 100);
 }

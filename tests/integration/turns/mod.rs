@@ -4,6 +4,7 @@ mod groups;
 mod leases;
 mod ledger;
 mod partition;
+mod runtimes;
 mod seeded;
 
 use std::collections::BTreeSet;

@@ -64,6 +64,7 @@ pub(crate) fn is_deleted(content: &RpbContent) -> bool {
 }
 
 impl From<RpbGetResp> for Fetched {
+    #[inline]
     fn from(response: RpbGetResp) -> Self {
         let RpbGetResp { mut content, vclock, unchanged, .. } = response;
         let vclock = vclock.and_then(VClock::from_bytes);

@@ -82,6 +82,7 @@ impl Location {
         RpbGetReq { head: Some(true), ..self.get() }
     }
 
+    #[inline]
     pub(super) fn put(&self, content: RpbContent) -> RpbPutReq {
         RpbPutReq {
             r#type: self.bucket_type.clone(),

@@ -77,6 +77,11 @@ pub enum ConnectionError {
         /// The number of these outstanding responses.
         count: usize,
     },
+    /// The runtime that drives the connection did not run, while another runtime waited for the end of one of its writes.
+    IdleRuntime {
+        /// The time limit.
+        after: Duration,
+    },
     /// Connecting took too long.
     ConnectTimeout {
         /// The time limit.
@@ -200,7 +205,12 @@ impl ConnectionError {
     pub(crate) fn is_caused_by_client(&self) -> bool {
         matches!(
             self,
-            Self::Abandoned { .. } | Self::Broken { .. } | Self::Crashed { .. } | Self::Owed { .. } | Self::Stopped
+            Self::Abandoned { .. }
+                | Self::Broken { .. }
+                | Self::Crashed { .. }
+                | Self::Owed { .. }
+                | Self::IdleRuntime { .. }
+                | Self::Stopped
         )
     }
 
@@ -287,6 +297,11 @@ impl fmt::Display for ConnectionError {
                 "{count} calls were dropped or timed out after they had been sent, and their responses are \
                  outstanding: give up fewer calls, or raise max_owed"
             ),
+            Self::IdleRuntime { after } => write!(
+                f,
+                "the connection was closed, because its runtime did not run for {after:?} while another runtime waited \
+                 for a write: keep a runtime running until its calls have ended, and do not block its threads"
+            ),
             Self::ConnectTimeout { after } => {
                 write!(f, "connecting took longer than {after:?}: check that the node is up and can be reached")
             }
@@ -317,8 +332,9 @@ macro_rules! impl_debug {
         crate::debug_as_text! {
             ConnectionError: Io(error) Unresolved(error) Unreachable(error) Closed { within_frame } Frame(error)
                 UnexpectedCode { code, expected, operation } Unasked { code } Interrupted(error) Broken { operation }
-                StreamEnd(error) Abandoned { operation } Crashed { operation } Owed { count } ConnectTimeout { after }
-                SetupTimeout { after, step } Refused(error) Malformed(error) Stopped {} $($optional)*
+                StreamEnd(error) Abandoned { operation } Crashed { operation } Owed { count } IdleRuntime { after }
+                ConnectTimeout { after } SetupTimeout { after, step } Refused(error) Malformed(error) Stopped {}
+                $($optional)*
         }
     };
 }

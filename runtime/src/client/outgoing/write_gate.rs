@@ -30,7 +30,7 @@ pub trait WriteGate: Send + Sync {
 
     /// Records that a [`Call`](crate::client::Call) has read the request's message, and so may send a copy without this
     /// gate.
-    fn record_copy(&self);
+    fn record_possible_copy(&self);
 }
 
 impl fmt::Debug for dyn WriteGate {

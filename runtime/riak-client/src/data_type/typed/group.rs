@@ -1,58 +1,46 @@
-//! [`EditGroup`]: one read and one write for the edits of a map that have waited for the same key.
+//! [`EditGroup`]: one write for the edits of a map that have waited for the same key, and its result for each of them.
 //!
-//! Each edit runs its function in a turn of its own, on the result of the edit before it. For example, A, B and C are called
-//! at once:
+//! The operations on a key take *turns*. Each edit runs its function in a turn of its own, on the result of the edit before it.
+//! For example, A, B and C are called at once:
 //!
-//! | turn | |
+//! | turn of | |
 //! |--|--|
-//! | A | reads the map, and runs its function |
-//! | B | runs its function on the map with the changes of A |
-//! | C | runs its function on the map with the changes of A and B |
-//! | the edit with the latest deadline | sends all changes in one update, and all three edits return |
+//! | A | reads the map, runs its function, and waits in [`EditGroup::finish`] |
+//! | B | runs its function on the map with the changes of A, and waits |
+//! | C | runs its function on the map with the changes of A and B, and waits |
+//! | the *sender*, which is the edit with the latest deadline | writes all changes in [`EditGroup::send`]; all three edits return |
 //!
-//! If the sender is cancelled or no longer polled, the next edit learns the outcome from the [`WriteRecord`]. It sends the
-//! update again only if the update was certainly not applied.
+//! If the sender is cancelled, or is *overtaken* because its future is no longer polled, the next edit becomes the sender. It
+//! writes again only if the earlier write was certainly not applied.
 //!
 //! Invariants:
-//! - the update is applied at most once, and before any later turn reads the map;
+//! - the changes are applied at most once, and before any later turn reads the map;
 //! - an edit that has seen unsent changes returns its own result only if these changes were applied.
 
 use std::sync::{Arc, Mutex};
 
+use riak_runtime::Owned;
 use riak_runtime::client::{Call, CallError, ConnectionError, Excerpt, NotSent};
-use riak_runtime::{Frame, Owned};
 
-use super::{StoredMap, changes, combine, lost_changes};
-use crate::Location;
-use crate::data_type::{Context, Update, update_request};
+use super::edited_map::EditedMap;
 use crate::object::turn::{MemberWait, Step, Turn, WriteOutcome, WriteRecord, lock};
-use crate::riak_dt::{DtOp, DtUpdateReq, DtUpdateResp, MapEntry, MapUpdate};
+use crate::riak_dt::DtUpdateResp;
 
 pub(super) struct EditGroup {
-    pub(super) location: Location,
-    /// `None` if there was no map.
-    read: Option<StoredMap>,
-    state: Mutex<State>,
+    pub(super) map: EditedMap,
+    write: Mutex<WriteState>,
 }
 
-#[derive(Default)]
-struct State {
-    /// `None` until an edit changes the map.
-    changes: Option<Changes>,
-    /// The last write of the changes.
-    write: Option<Arc<WriteRecord>>,
-    /// The result of the write, if its sender has seen it within its turn.
-    result: Option<Result<(), CallError>>,
+#[derive(Clone)]
+enum WriteState {
+    NotBegun,
+    /// A sender has begun to write, and has not reported a result. If it never does, the record shows what has happened.
+    Begun(Arc<WriteRecord>),
+    /// A sender has reported this result within its turn.
+    Ended(Result<(), CallError>),
 }
 
-/// The changes of all edits so far.
-struct Changes {
-    update: MapUpdate,
-    /// The map after `update`.
-    map: Arc<MapEntry>,
-}
-
-/// What an edit has done in its turn.
+/// What the function of an edit has added to the group's write.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Contribution {
     Changes,
@@ -61,134 +49,107 @@ pub(super) enum Contribution {
 }
 
 impl EditGroup {
-    pub(super) fn new(location: Location, read: Option<StoredMap>) -> Self {
-        Self { location, read, state: Mutex::default() }
+    pub(super) fn new(map: EditedMap) -> Self {
+        Self { map, write: Mutex::new(WriteState::NotBegun) }
     }
 
-    fn stored_map(&self) -> Option<&Arc<MapEntry>> {
-        self.read.as_ref().map(|read| &read.map)
-    }
-
-    /// Returns the map with the changes so far; `None` if there is no map.
-    pub(super) fn map(&self) -> Option<Arc<MapEntry>> {
-        lock(&self.state).changes.as_ref().map(|changes| &changes.map).or(self.stored_map()).cloned()
-    }
-
-    /// Adds the update of an edit. `map` is its result.
-    pub(super) fn add(&self, update: MapUpdate, map: MapEntry) {
-        let changes = &mut lock(&self.state).changes;
-        let update = match changes.take() {
-            Some(earlier) => combine::combine(earlier.update, update, self.stored_map().map(|map| &**map)),
-            None => update,
-        };
-        *changes = Some(Changes { update, map: Arc::new(map) });
-    }
-
-    /// Waits until the changes that an edit has made or seen are written, and sends them if the turn comes to this edit.
+    /// Ends an edit whose function has run: waits until the changes that it has made or seen are written.
     pub(super) async fn finish<C: Call>(
         &self,
         mut turn: Turn<'_, C>,
         contribution: Contribution,
     ) -> Result<(), CallError> {
-        if lock(&self.state).changes.is_none() {
+        if !self.map.has_changes() {
             return Ok(());
         }
         turn.join_group();
         let result = loop {
             match turn.wait_as_member().await {
-                MemberWait::Turn => {
-                    if let Step::Done(result) = self.send(&mut turn).await {
-                        break result;
-                    }
-                }
-                MemberWait::GroupEnded => break self.known_result().unwrap_or_else(|| Err(self.overtaken())),
-                // Another edit may have sent the changes, or may still do so.
-                MemberWait::TimedOut => break Err(turn.timeout()),
+                MemberWait::Turn => match self.send(&mut turn).await {
+                    Step::Done(result) => break result,
+                    Step::Overtaken => {}
+                },
+                // Without a result, an operation that cannot send the changes has overtaken all edits of the group.
+                MemberWait::GroupEnded => break self.known_result().unwrap_or_else(|| Err(self.overtaken_error())),
+                MemberWait::GaveUp(error) => break Err(error),
             }
         };
         match result {
+            // "May have been applied" would be untrue for an edit without changes.
             Err(error) if contribution == Contribution::Nothing && error.may_have_been_applied() => {
-                Err(self.based_on_unconfirmed_changes(&error))
+                Err(self.unconfirmed_changes_error(&error))
             }
             result => result,
         }
     }
 
-    /// Sends the changes unless they may have been sent already, and ends the group.
+    /// Acts as the sender: writes the changes unless an earlier sender may have done so, and ends the group.
+    ///
+    /// After [`Step::Overtaken`], the group goes on, and its [`WriteState`] shows whether the changes were written.
     pub(super) async fn send<C: Call>(&self, turn: &mut Turn<'_, C>) -> Step<Result<(), CallError>> {
         turn.close_group();
-        let result = match (self.known_result(), self.request()) {
-            (Some(result), _) => result,
-            (None, None) => Ok(()),
-            (None, Some(request)) => {
-                let (record, request) = (Some(Arc::clone(lock(&self.state).write.insert(Arc::default()))), &request);
-                match turn.write_and_record(record, |riak| async move { riak.data_types().update(request).await }).await
-                {
-                    Step::Done(result) if turn.has_turn() => result.and_then(|response| self.check(&response)),
-                    // The operation that has the turn now decides for the group.
-                    Step::Done(_) | Step::Overtaken => return Step::Overtaken,
-                }
-            }
+        let result = match self.known_result() {
+            Some(result) => result,
+            None => match self.write_changes(turn).await {
+                Step::Done(result) if turn.has_turn() => result,
+                // Even with a result, only the operation that has the turn may end the group.
+                Step::Done(_) | Step::Overtaken => return Step::Overtaken,
+            },
         };
-        lock(&self.state).result = Some(result.clone());
+        *lock(&self.write) = WriteState::Ended(result.clone());
         turn.end_group();
         Step::Done(result)
     }
 
-    /// Returns the request that writes the changes; `None` if there are none.
-    fn request(&self) -> Option<DtUpdateReq> {
-        let update = lock(&self.state).changes.as_ref()?.update.clone();
-        let context = self.read.as_ref().and_then(|read| read.context.clone());
-        let context = context.or_else(|| changes::disables_flag(&update).then(Context::initial));
-        let update = Update { op: DtOp { map_op: update.map_op, ..DtOp::default() }, context };
-        Some(DtUpdateReq { return_body: Some(true), ..update_request(&self.location, update) })
+    async fn write_changes<C: Call>(&self, turn: &mut Turn<'_, C>) -> Step<Result<(), CallError>> {
+        let Some(request) = &self.map.request() else { return Step::Done(Ok(())) };
+        let record = Arc::<WriteRecord>::default();
+        *lock(&self.write) = WriteState::Begun(Arc::clone(&record));
+        match turn.write_and_record(Some(record), |riak| async move { riak.data_types().update(request).await }).await {
+            Step::Done(result) => Step::Done(result.and_then(|response| self.map.check_response(&response))),
+            Step::Overtaken => Step::Overtaken,
+        }
     }
 
-    /// Returns the result of the write; `None` if no sender has reported one, and the write was not applied.
+    /// Returns the result of the group's write; `None` if the changes have yet to be written.
     fn known_result(&self) -> Option<Result<(), CallError>> {
-        let state = lock(&self.state);
-        let (reported, write) = (state.result.clone(), state.write.clone());
-        drop(state);
-        reported.or_else(|| match write?.outcome() {
-            WriteOutcome::Acknowledged(response) => Some(self.check_frame(&response)),
-            WriteOutcome::Unknown(error) => Some(Err(error.unwrap_or_else(|| self.sender_cancelled()))),
-            WriteOutcome::NotApplied => None,
-        })
+        let state = lock(&self.write).clone();
+        match state {
+            WriteState::NotBegun => None,
+            WriteState::Begun(record) => match record.outcome() {
+                WriteOutcome::NotApplied => None,
+                WriteOutcome::Acknowledged(frame) => {
+                    let response = DtUpdateResp::decode_blob(&frame.body).map_err(CallError::Decode);
+                    Some(response.and_then(|response| self.map.check_response(&response)))
+                }
+                WriteOutcome::Unknown(error) => Some(Err(error.unwrap_or_else(|| self.cancelled_sender_error()))),
+            },
+            WriteState::Ended(result) => Some(result),
+        }
     }
 
-    fn check_frame(&self, response: &Frame) -> Result<(), CallError> {
-        self.check(&DtUpdateResp::decode_blob(&response.body).map_err(CallError::Decode)?)
-    }
-
-    /// Fails if Riak has acknowledged the changes, but has not kept them.
-    fn check(&self, response: &DtUpdateResp) -> Result<(), CallError> {
-        let state = lock(&self.state);
-        let Some(changes) = &state.changes else { return Ok(()) };
-        lost_changes::check(&self.location, &changes.update, &response.map_value)
-    }
-
-    fn overtaken(&self) -> CallError {
+    fn overtaken_error(&self) -> CallError {
         CallError::from(NotSent::Outdated).of_operation(format!(
             "{} was not changed, because the future of this edit was not polled after its function had run, so another \
              write of the same key went first: try again",
-            Excerpt(&self.location)
+            Excerpt(&self.map.location)
         ))
     }
 
-    fn sender_cancelled(&self) -> CallError {
+    fn cancelled_sender_error(&self) -> CallError {
         CallError::Lost(ConnectionError::Stopped).of_operation(format!(
             "{} may have been changed: Riak has not confirmed the write that this edit has shared with an edit that was \
              cancelled",
-            Excerpt(&self.location)
+            Excerpt(&self.map.location)
         ))
     }
 
-    fn based_on_unconfirmed_changes(&self, error: &CallError) -> CallError {
+    fn unconfirmed_changes_error(&self, error: &CallError) -> CallError {
         let cause = if error.is_timeout() { NotSent::Deadline } else { NotSent::Outdated };
         CallError::from(cause).of_operation(format!(
             "{} was not changed by this edit, whose function has seen changes of earlier edits that Riak has not \
              confirmed: try again. The error of those edits is: {error}",
-            Excerpt(&self.location)
+            Excerpt(&self.map.location)
         ))
     }
 }

@@ -3,26 +3,32 @@
 //! Riak checks the condition of a put and writes in two steps, so two concurrent updates can both pass the check. Within
 //! one client, the turns prevent that.
 //!
-//! A turn is a lease. An operation whose future is no longer polled is *overtaken*: the next operation gets the turn. The
-//! overtaken operation then waits for another turn, and reads again.
+//! A turn is a *lease*, which each poll of the operation renews. An operation whose future is no longer polled is *overtaken*:
+//! the next operation gets the turn. So an operation is a loop:
 //!
-//! | file | |
-//! |--|--|
-//! | `table` | finds the queue of a key |
-//! | `queue` | decides which operation has the turn |
-//! | `wait` | waits for the turn, or gives up |
-//! | `write` | keeps an overtaken operation from writing, and the turn from passing while a write is in flight |
-//! | `group` | lets the edits of a map share a read and a write |
+//! ```text
+//! let mut turn = riak.turn(location);
+//! loop {
+//!     let found = turn.read(get).await?;        // Waits for the turn first.
+//!     match turn.write(put(change(found))).await {
+//!         Step::Done(result) => return result,  // Dropping `turn` passes the turn on.
+//!         Step::Overtaken => continue,          // Nothing was written, and `found` may be outdated.
+//!     }
+//! }
+//! ```
 //!
-//! Invariant: an operation that has its turn awaits only the methods of its [`Turn`]. Between them, the queue takes it for
-//! running, and would neither overtake it, nor let another operation wait on the same thread.
+//! Invariant: an operation that has its turn awaits only methods of its [`Turn`], because only these tell the queue that it is
+//! pending. With `sleep(pause).await` in place of `turn.hold_during(sleep(pause)).await`, the queue would assume that the
+//! program's function is running, and could not overtake the operation.
 
+mod gate; // Lets connections send a write only within its turn.
 #[cfg(feature = "derive")]
-mod group;
-mod queue;
-mod table;
-mod wait;
-mod write;
+mod group; // Adds the methods with which the edits of a map share a read and a write.
+mod queue; // Decides which operation on a key has the turn.
+mod record; // The outcome of a shared write.
+mod table; // Finds the queue of a key.
+mod wait; // Adds `Turn::wait`.
+mod write; // Adds `Turn::write`.
 
 use std::future::poll_fn;
 use std::pin::{Pin, pin};
@@ -33,17 +39,14 @@ use riak_runtime::client::{Call, CallError, With};
 use super::Location;
 use super::time_limit::TimeLimit;
 use crate::Riak;
-use queue::{KeyQueue, LEASE_CHECKS, Operation, Role, TurnNumber};
+use queue::{KeyQueue, LeaseLength, Operation, Role, Suspension, TurnNumber};
 
 pub(crate) use table::KeyQueues;
 #[cfg(feature = "derive")]
 pub(crate) use {
     group::{MemberWait, OpenGroup},
-    write::{WriteOutcome, WriteRecord},
+    record::{WriteOutcome, WriteRecord},
 };
-
-/// The longest lease. Leases are measured in the checks that waiters make every 25 ms, or less often if there are many.
-const MAX_LEASE_CHECKS: u64 = 3 * LEASE_CHECKS;
 
 /// Locks a mutex, and ignores poisoning, because no code of the program runs under these locks.
 pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
@@ -58,10 +61,11 @@ pub(crate) struct Turn<'c, C> {
     pub(crate) limit: TimeLimit,
     queue: Arc<KeyQueue>,
     operation: Operation,
-    /// The turn that the operation has while it runs; `None` before its first turn, and after it was overtaken.
-    current: Option<TurnNumber>,
-    /// Grows whenever the operation is overtaken, so that a task on a busy runtime does not read again for ever.
-    lease_checks: u64,
+    /// The turn that the operation had when it last asked the queue; `None` if it had none. That is up to date while the
+    /// operation runs, because only a pending operation is overtaken.
+    number: Option<TurnNumber>,
+    /// Grows whenever the operation is overtaken, so that an operation that is polled rarely does not start over for ever.
+    lease_length: LeaseLength,
 }
 
 /// How a write, or another step that needs the turn, has ended.
@@ -77,7 +81,7 @@ impl<C: Call> Riak<C> {
     pub(crate) fn turn<'c>(&'c self, location: &'c Location) -> Turn<'c, C> {
         let (queue, ticket) = self.state.key_queues.enter(location);
         let (limit, operation) = (TimeLimit::of(self.carrier()), Operation { ticket, role: Role::Exclusive });
-        Turn { riak: self, location, limit, queue, operation, current: None, lease_checks: LEASE_CHECKS }
+        Turn { riak: self, location, limit, queue, operation, number: None, lease_length: LeaseLength::NORMAL }
     }
 }
 
@@ -88,10 +92,8 @@ impl<'c, C: Call> Turn<'c, C> {
         F: Future<Output = Result<T, CallError>>,
     {
         loop {
-            if !self.try_run() {
-                self.wait().await?;
-            }
-            let reading = pin!(read(self.reader()));
+            self.wait().await?;
+            let reading = pin!(read(self.limit.apply_to(self.riak)));
             let result = self.hold_during(reading).await;
             if self.has_turn() {
                 return result;
@@ -99,37 +101,35 @@ impl<'c, C: Call> Turn<'c, C> {
         }
     }
 
-    /// Returns a client with the time that is left, for [`Turn::hold_during`].
-    pub(crate) fn reader(&self) -> Riak<With<&'c C>> {
-        self.limit.apply_to(self.riak)
-    }
-
     /// Reports whether the operation has the turn. If it has not, what it has read may be outdated.
     pub(crate) fn has_turn(&self) -> bool {
-        self.current.is_some()
+        self.number.is_some()
     }
 
     /// Awaits a future that writes nothing, and renews the lease whenever it is polled. The turn may be lost meanwhile.
     pub(crate) fn hold_during<F: Future>(&mut self, mut future: Pin<&mut F>) -> impl Future<Output = F::Output> {
-        let mut is_suspended = false;
+        let mut was_pending = false;
         poll_fn(move |cx| {
-            if is_suspended {
+            if was_pending {
                 self.resume();
             }
             let poll = future.as_mut().poll(cx);
-            if poll.is_pending() && self.has_turn() {
-                is_suspended = true;
-                self.queue.update(|queue| queue.suspend(cx.waker(), self.lease_checks, None));
+            was_pending = poll.is_pending();
+            if was_pending && self.has_turn() {
+                self.queue.update(|queue| queue.suspend(Suspension::Waiting(self.lease_length), cx.waker()));
             }
             poll
         })
     }
 
-    /// Records that the operation is polled again, and finds out whether it was overtaken meanwhile.
+    /// Tells the queue that the operation is polled again, and learns whether it was overtaken while it was pending.
     fn resume(&mut self) {
-        if self.current.is_some() && !self.queue.update(|queue| queue.resume(self.operation.ticket)) {
-            self.current = None;
-            self.lease_checks = MAX_LEASE_CHECKS.min(self.lease_checks + LEASE_CHECKS);
+        if !self.has_turn() {
+            return;
+        }
+        self.number = self.queue.update(|queue| queue.resume(self.operation.ticket));
+        if !self.has_turn() {
+            self.lease_length = self.lease_length.extended();
         }
     }
 }

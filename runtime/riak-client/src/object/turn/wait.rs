@@ -12,11 +12,11 @@ use std::pin::pin;
 use std::task::Poll;
 use std::time::Duration;
 
-use riak_runtime::client::{Call, CallError, DriverProbe, Excerpt, NotSent};
+use riak_runtime::client::{Call, CallError, Excerpt, NotSent};
 use tokio::time::{Instant, sleep_until};
 
 use super::Turn;
-use super::queue::{Obstacle, Role, Stall, WaitStatus, Waiting};
+use super::queue::{Obstacle, Stall, WaitStatus, Waiting};
 
 /// How long an operation without a timeout waits while other operations make progress.
 pub(super) const MAX_WAIT: Duration = Duration::from_secs(300);
@@ -25,8 +25,14 @@ pub(super) const MAX_WAIT: Duration = Duration::from_secs(300);
 /// after three seconds.
 const MAX_STALL: Duration = Duration::from_secs(5);
 
-/// How long the driver of a connection with a write in flight may ignore being woken. Its runtime then counts as idle.
-const MAX_DRIVER_PAUSE: Duration = Duration::from_secs(1);
+/// How long the runtime of a write in flight may idle. The write would neither be answered nor time out, so its connection is
+/// then closed. The limit is long, because a runtime that is only busy looks the same. It is shorter than [`MAX_STALL`], so
+/// that the waiters get their turns.
+const MAX_IDLE_TIME: Duration = Duration::from_secs(4);
+
+/// The advice for a function that waits for its own key.
+pub(super) const OWN_KEY: &str = "a function that changes a key must not wait for another write of that key: make that \
+                                  write after the update or edit has returned";
 
 /// How a wait has ended.
 pub(super) enum WaitEnd {
@@ -57,10 +63,12 @@ impl<C: Call> Turn<'_, C> {
             .of_operation(format!("{} was not changed, because {reason}", Excerpt(self.location))))
     }
 
-    /// Reports whether the operation has the turn, or has got it because the key was free.
+    /// Takes the turn if that needs no wait, and reports whether the operation has it.
     pub(super) fn try_run(&mut self) -> bool {
-        self.current = self.current.or_else(|| self.queue.update(|queue| queue.try_run(&self.operation)));
-        self.current.is_some()
+        if !self.has_turn() {
+            self.number = self.queue.update(|queue| queue.try_run(&self.operation));
+        }
+        self.has_turn()
     }
 
     pub(super) async fn wait_at_most(&mut self, max_wait: Duration) -> WaitEnd {
@@ -68,12 +76,12 @@ impl<C: Call> Turn<'_, C> {
         let mut timer = pin!(sleep_until(deadline));
         poll_fn(|cx| {
             let now = Instant::now();
-            let Waiting { next_check_at, stall, driver_to_probe } =
+            let Waiting { next_poll_at, stall, driver_to_probe } =
                 match self.queue.update(|queue| queue.poll_waiter(&self.operation, cx.waker(), now)) {
                     // A task that runs late can get the turn after the deadline.
                     WaitStatus::Turn(_) if now > deadline => return Poll::Ready(WaitEnd::TimedOut { after: max_wait }),
                     WaitStatus::Turn(turn) => {
-                        self.current = Some(turn);
+                        self.number = Some(turn);
                         return Poll::Ready(WaitEnd::Turn);
                     }
                     WaitStatus::GroupEnded => return Poll::Ready(WaitEnd::GroupEnded),
@@ -81,12 +89,12 @@ impl<C: Call> Turn<'_, C> {
                     WaitStatus::Waiting(waiting) => waiting,
                 };
             if let Some(driver) = driver_to_probe {
-                self.close_if_idle(&driver);
+                driver.close_if_idle_for(MAX_IDLE_TIME);
             }
             if let Some(end) = self.reason_to_give_up(stall, max_wait, now >= deadline) {
                 return Poll::Ready(end);
             }
-            timer.as_mut().reset(next_check_at.min(deadline));
+            timer.as_mut().reset(next_poll_at.min(deadline));
             if timer.as_mut().poll(cx).is_ready() {
                 cx.waker().wake_by_ref();
             }
@@ -96,30 +104,19 @@ impl<C: Call> Turn<'_, C> {
     }
 
     fn reason_to_give_up(&self, stall: Option<Stall>, max_wait: Duration, is_late: bool) -> Option<WaitEnd> {
-        let is_member = matches!(self.operation.role, Role::Member { .. });
         let has_timeout = self.limit.deadline().is_some();
-        match stall.filter(|_| !is_member) {
+        // The write that a member waits for is its own.
+        match stall.filter(|_| !self.operation.is_member()) {
             Some(stall) if !has_timeout && stall.duration >= MAX_STALL => Some(WaitEnd::Stalled(stall)),
-            // The error blames the obstacle if it has taken most of the wait.
+            // The operation gives up in any case. Its error blames the stall if that has taken most of the wait.
             Some(stall) if is_late && stall.duration >= max_wait / 2 => Some(WaitEnd::Stalled(stall)),
             _ => is_late.then_some(WaitEnd::TimedOut { after: max_wait }),
-        }
-    }
-
-    /// Closes the connection of a cancelled write in flight if its runtime idles, because that write would never end. The write
-    /// then counts like one that has timed out, and is not sent later if it has not been sent yet.
-    fn close_if_idle(&self, driver: &DriverProbe) {
-        let rounds = driver.wake();
-        if self.queue.update(|queue| queue.record_driver_rounds(rounds)) >= MAX_DRIVER_PAUSE {
-            driver.close_connection();
         }
     }
 }
 
 /// Returns the cause and the reason of the error with which an operation gives up.
 fn failure(end: &WaitEnd) -> Option<(NotSent, String)> {
-    const OWN_KEY: &str = "a function that changes a key must not wait for another write of that key: make that write \
-                           after the update or edit has returned";
     Some(match end {
         WaitEnd::Turn | WaitEnd::GroupEnded => return None,
         WaitEnd::WithinHolder => (NotSent::Refused { reason: OWN_KEY }, OWN_KEY.to_owned()),

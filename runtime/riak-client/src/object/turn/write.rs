@@ -1,36 +1,31 @@
-//! [`Turn::write`]: sends a write only within its turn, and keeps the next turn from beginning while it is in flight.
+//! [`Turn::write`]: makes a write within a turn, and decides its result if the turn is lost meanwhile.
 //!
-//! The request carries a [`WriteGate`], which each attempt passes when a connection accepts it. So the queue knows about a
-//! write whose future is dropped or no longer polled. A [`Call`] of the program can bypass the gate only if it reads the
-//! message, and sends a copy:
+//! An operation whose future is no longer polled is *overtaken*: it loses its turn to the next operation on the key. Its write
+//! is then based on an outdated read, and must not be sent any more. So each write has a [`Gate`], which refuses attempts after
+//! the end of the turn, and knows how far the write has come.
 //!
-//! | the write | its operation may be overtaken | polled again after that, the operation |
-//! |--|--|--|
-//! | has not reached a connection | yes | drops the write, which is not applied |
-//! | was read by a `Call`, and has not reached a connection | only after its deadline | reports a timeout |
-//! | is in flight | no | |
-//! | was answered | yes | takes the response; a retry is refused |
+//! Invariant: the result is [`Step::Overtaken`] only if the write was certainly not applied.
 
 use std::future::poll_fn;
-use std::pin::pin;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex};
-use std::task::{Poll, Waker};
+use std::pin::{Pin, pin};
+use std::sync::Arc;
+use std::task::{Context, Poll, Waker};
 
-use riak_runtime::Frame;
-use riak_runtime::client::{Answered, Call, CallError, DriverProbe, FrameStream, NotSent, Outgoing, WriteGate};
+use riak_runtime::client::{Call, CallError};
 use tokio::time::Instant;
 
-use super::queue::{KeyQueue, QueueState, TurnNumber};
+use super::gate::{Gate, Gated, Stage};
+use super::queue::Suspension;
+use super::record::WriteRecord;
 use super::wait::MAX_WAIT;
-use super::{Step, Turn, lock};
+use super::{Step, Turn};
 use crate::Riak;
 
 /// A client whose requests are writes of one turn.
 pub(crate) type Writer<'c, C> = Riak<Gated<'c, C>>;
 
 impl<'c, C: Call> Turn<'c, C> {
-    /// Makes a write with the time that is left. Returns [`Step::Overtaken`] only if the write was not applied.
+    /// Makes a write with the time that is left.
     pub(crate) fn write<T, F>(
         &mut self,
         write: impl FnOnce(Writer<'c, C>) -> F,
@@ -41,7 +36,7 @@ impl<'c, C: Call> Turn<'c, C> {
         self.write_and_record(None, write)
     }
 
-    /// Makes a write that does not depend on a read of this operation, and so may be sent in any turn.
+    /// Waits for the turn, and makes a write that does not depend on a read. If it is overtaken, it uses the next turn.
     pub(crate) async fn write_in_any_turn<T, F>(&mut self, write: impl Fn(Writer<'c, C>) -> F) -> Result<T, CallError>
     where
         F: Future<Output = Result<T, CallError>>,
@@ -63,168 +58,70 @@ impl<'c, C: Call> Turn<'c, C> {
     where
         F: Future<Output = Result<T, CallError>>,
     {
-        let Some(turn) = self.current else { return Step::Overtaken };
-        let (was_admitted, was_read) = Default::default();
-        let gate = Arc::new(Gate { queue: Arc::clone(&self.queue), turn, was_admitted, was_read, record });
-        let gated =
-            Gated { call: self.riak.carrier(), gate: Arc::<Gate>::clone(&gate), deadline: self.limit.deadline() };
-        let mut writing = pin!(write(self.riak.through(gated)));
-        let mut is_suspended = false;
+        let Some(turn) = self.number else { return Step::Overtaken };
+        let gate = Arc::new(Gate::new(Arc::clone(&self.queue), turn, record));
+        let mut writing = pin!(write(self.writer(Arc::clone(&gate))));
+        let mut was_pending = false;
         poll_fn(|cx| {
-            if is_suspended {
+            if was_pending {
                 self.resume();
             }
-            // Polling would let a `Call` of the program send a copy.
-            if self.current.is_none() && !gate.was_admitted.load(Ordering::Relaxed) {
-                return Poll::Ready(if gate.may_have_copy() {
-                    Step::Done(Err(self.timeout()))
-                } else {
-                    Step::Overtaken
-                });
+            if !self.has_turn() {
+                return self.poll_overtaken(gate.stage(), writing.as_mut(), cx);
             }
-            match writing.as_mut().poll(cx) {
-                Poll::Ready(Err(error)) if self.current.is_none() && !error.may_have_been_applied() => {
-                    Poll::Ready(Step::Overtaken)
-                }
-                Poll::Ready(result) => Poll::Ready(Step::Done(result)),
-                Poll::Pending => {
-                    is_suspended = true;
-                    self.suspend_write(&gate, cx.waker());
-                    Poll::Pending
-                }
+            let poll = writing.as_mut().poll(cx);
+            was_pending = poll.is_pending();
+            if was_pending {
+                self.suspend_write(&gate, cx.waker());
             }
+            poll.map(Step::Done)
         })
         .await
     }
 
+    fn writer(&self, gate: Arc<Gate>) -> Writer<'c, C> {
+        self.riak.through(Gated { call: self.riak.carrier(), gate, deadline: self.limit.deadline() })
+    }
+
+    /// Tells the queue that the write is pending, and how long the operation keeps its turn if it is not polled again.
     fn suspend_write(&self, gate: &Gate, waker: &Waker) {
-        if self.current.is_some() {
-            let deadline = || self.limit.deadline().unwrap_or_else(|| Instant::now() + MAX_WAIT);
-            // The gate is read under the lock, because a pool may pass it at the same time.
-            self.queue.update(|queue| queue.suspend(waker, self.lease_checks, gate.may_have_copy().then(deadline)));
+        self.queue.update(|queue| {
+            // Read under the lock of the queue, because a pool may admit the write on another thread.
+            let suspension = match gate.stage() {
+                // The gate refuses an unsent write later, and the queue itself waits for an admitted one.
+                Stage::Unsent | Stage::Admitted => Suspension::Waiting(self.lease_length),
+                // A wrapper of the program may have sent a copy without the gate, whose end the queue would not learn.
+                Stage::PossiblyCopied => Suspension::SendingCopy {
+                    deadline: self.limit.deadline().unwrap_or_else(|| Instant::now() + MAX_WAIT),
+                },
+            };
+            queue.suspend(suspension, waker);
+        });
+    }
+
+    /// Ends a write whose operation was overtaken at `stage`.
+    #[cold]
+    fn poll_overtaken<T>(
+        &self,
+        stage: Stage,
+        writing: Pin<&mut impl Future<Output = Result<T, CallError>>>,
+        cx: &mut Context<'_>,
+    ) -> Poll<Step<Result<T, CallError>>> {
+        match stage {
+            // `writing` is not polled, because a wrapper of the program could then send a copy without the gate.
+            Stage::Unsent => Poll::Ready(Step::Overtaken),
+            // At this stage, the operation has kept its turn until its deadline.
+            Stage::PossiblyCopied => Poll::Ready(Step::Done(Err(self.timeout_error()))),
+            // The attempt has ended before the turn passed on, and its result waits. The gate refuses a retry.
+            Stage::Admitted => writing.poll(cx).map(|result| match result {
+                Err(error) if !error.may_have_been_applied() => Step::Overtaken,
+                result => Step::Done(result),
+            }),
         }
     }
 
     /// Returns the error of an operation whose time has run out, and whose write may be applied.
-    pub(crate) fn timeout(&self) -> CallError {
+    pub(super) fn timeout_error(&self) -> CallError {
         CallError::Timeout { after: self.riak.carrier().timeout().unwrap_or(MAX_WAIT), sent: true }
-    }
-}
-
-/// Carries calls with a gate, and with the deadline of their operation.
-pub(crate) struct Gated<'c, C> {
-    call: &'c C,
-    gate: Arc<dyn WriteGate>,
-    deadline: Option<Instant>,
-}
-
-impl<C: Call> Call for Gated<'_, C> {
-    async fn unary(&self, request: &Outgoing<'_>) -> Result<Answered, CallError> {
-        let request = request.with_gate(Some(&self.gate));
-        self.call.unary(&self.deadline.map_or(request, |deadline| request.with_deadline(deadline.into_std()))).await
-    }
-
-    // Needs no gate, because all writes are unary calls.
-    async fn stream(&self, request: &Outgoing<'_>) -> Result<FrameStream, CallError> {
-        self.call.stream(request).await
-    }
-
-    fn wrapped_call(&self) -> Option<&(impl Call + ?Sized)> {
-        Some(self.call)
-    }
-}
-
-/// The gate of one write.
-struct Gate {
-    queue: Arc<KeyQueue>,
-    turn: TurnNumber,
-    /// Whether any attempt has passed. It is set under the lock of the queue.
-    was_admitted: AtomicBool,
-    /// Whether a `Call` of the program has read the message.
-    was_read: AtomicBool,
-    record: Option<Arc<WriteRecord>>,
-}
-
-impl Gate {
-    fn may_have_copy(&self) -> bool {
-        self.was_read.load(Ordering::Relaxed) && !self.was_admitted.load(Ordering::Relaxed)
-    }
-
-    fn record(&self, change: impl FnOnce(&mut Attempts)) {
-        if let Some(record) = &self.record {
-            change(&mut lock(&record.0));
-        }
-    }
-}
-
-impl WriteGate for Gate {
-    fn admit(&self, driver: DriverProbe) -> Result<(), NotSent> {
-        self.queue.update(|queue| {
-            if !queue.admit_attempt(self.turn, driver) {
-                // Not `Outdated`, which a cluster would retry.
-                return Err(NotSent::Refused {
-                    reason: "its future was not polled, so a later write of the key went first",
-                });
-            }
-            self.was_admitted.store(true, Ordering::Relaxed);
-            self.record(|attempts| attempts.admitted += 1);
-            Ok(())
-        })
-    }
-
-    fn record_result(&self, result: Result<&Frame, &CallError>) {
-        self.record(|attempts| match result {
-            Ok(response) => attempts.response = Some(response.clone()),
-            Err(error) if error.may_have_been_applied() => attempts.error = Some(error.clone()),
-            Err(_) => attempts.not_applied += 1,
-        });
-    }
-
-    fn release(&self) {
-        self.queue.update(QueueState::release_attempt);
-    }
-
-    fn record_copy(&self) {
-        self.was_read.store(true, Ordering::Relaxed);
-        self.record(|attempts| attempts.was_read = true);
-    }
-}
-
-/// What has become of a write, for other operations than its sender.
-#[derive(Default)]
-pub(crate) struct WriteRecord(Mutex<Attempts>);
-
-#[derive(Default)]
-struct Attempts {
-    was_read: bool,
-    admitted: usize,
-    /// How many of the admitted attempts were certainly not applied.
-    not_applied: usize,
-    /// The last error after which the write may have been applied.
-    error: Option<CallError>,
-    response: Option<Frame>,
-}
-
-#[cfg(feature = "derive")]
-pub(crate) enum WriteOutcome {
-    Acknowledged(Frame),
-    /// The write may have been applied. There is no error if its sender was cancelled first.
-    Unknown(Option<CallError>),
-    NotApplied,
-}
-
-#[cfg(feature = "derive")]
-impl WriteRecord {
-    /// Returns the outcome, which is final once the turn of the write has passed on.
-    pub(crate) fn outcome(&self) -> WriteOutcome {
-        let attempts = lock(&self.0);
-        let may_have_copy = attempts.was_read && attempts.admitted == 0;
-        match &attempts.response {
-            Some(response) => WriteOutcome::Acknowledged(response.clone()),
-            None if may_have_copy || attempts.admitted > attempts.not_applied => {
-                WriteOutcome::Unknown(attempts.error.clone())
-            }
-            None => WriteOutcome::NotApplied,
-        }
     }
 }

@@ -71,8 +71,13 @@ impl Pipeline {
 
     /// Like [`Pipeline::fail_all`], when the program closes the connection.
     pub(crate) fn stop(&mut self) {
+        self.stop_with(&ConnectionError::Stopped);
+    }
+
+    /// Like [`Pipeline::fail_all`], from outside of the driver.
+    pub(crate) fn stop_with(&mut self, error: &ConnectionError) {
         self.count_taken_bytes_as_written();
-        self.finish(&ConnectionError::Stopped, self.bytes_written);
+        self.finish(error, self.bytes_written);
     }
 
     /// Fails all calls, given that the server has processed at most the first `bytes_seen` bytes of the connection.

@@ -10,6 +10,7 @@
 
 use std::task::Waker;
 
+use crate::client::connection::driver_probe::IgnoredProbes;
 use crate::client::outgoing::Admission;
 
 #[derive(Debug, Default)]
@@ -20,8 +21,8 @@ pub(crate) struct Wakers {
     pub(super) is_driver_needed: bool,
     /// The wakers of the callers for whom a response or an error has arrived.
     pub(super) callers: Vec<Waker>,
-    /// How often the driver has registered.
-    driver_rounds: u64,
+    /// `None` unless the driver was probed after it last registered.
+    pub(in crate::client::connection) ignored_probes: Option<IgnoredProbes>,
     pub(crate) discarded: Vec<Discarded>,
 }
 
@@ -38,7 +39,7 @@ impl Wakers {
     /// Stores the waker of the driver, which has seen all work so far.
     pub(crate) fn register_driver(&mut self, waker: &Waker) {
         self.is_driver_needed = false;
-        self.driver_rounds += 1;
+        self.ignored_probes = None;
         let replaced = replace_waker(&mut self.driver, waker);
         self.discard(replaced);
     }
@@ -53,10 +54,10 @@ impl Wakers {
         self.discarded.push(Discarded::Admission(admission));
     }
 
-    /// Has the driver woken, and returns how often it has registered so far.
-    pub(crate) fn probe_driver(&mut self) -> u64 {
+    /// Has the driver woken, and keeps `probes` until it runs.
+    pub(in crate::client::connection) fn probe_driver(&mut self, probes: IgnoredProbes) {
         self.is_driver_needed = true;
-        self.driver_rounds
+        self.ignored_probes = Some(probes);
     }
 
     /// Returns the driver's waker if the driver has to be woken.

@@ -12,7 +12,7 @@ use std::task::Waker;
 use riak_runtime::client::RequestSettings;
 use tokio::time::Instant;
 
-use super::{Operation, Place, QueueState, Role, Ticket, TurnNumber};
+use super::{LeaseLength, Operation, QueueState, Role, Ticket, TurnNumber, Waiter};
 
 /// The maximum number of edits in a group. It limits the size of their write, and how many of them fail together.
 const MAX_GROUP_LEN: usize = 256;
@@ -20,7 +20,7 @@ const MAX_GROUP_LEN: usize = 256;
 /// Edits of a map that share a read and a write.
 pub(super) struct Group {
     /// The turn that has read the map.
-    pub(super) id: TurnNumber,
+    id: TurnNumber,
     /// The map and the unsent changes. The queue only hands them on.
     data: Arc<dyn Any + Send + Sync>,
     settings: RequestSettings,
@@ -29,7 +29,7 @@ pub(super) struct Group {
     /// How many further edits may join.
     room: usize,
     /// How many members have neither returned nor been dropped.
-    pub(super) members: usize,
+    members: usize,
 }
 
 impl Group {
@@ -39,9 +39,19 @@ impl Group {
             && self.room > 0
     }
 
+    fn has_member(&self, operation: &Operation) -> bool {
+        matches!(operation.role, Role::Member { group, .. } if group == self.id)
+    }
+
+    pub(super) fn remove_if_member(&mut self, operation: &Operation) {
+        if self.has_member(operation) {
+            self.members -= 1;
+        }
+    }
+
     /// Reports whether the group goes on when this operation gets the turn. An edit that is too late to join still sends
-    /// the changes of members that are parked.
-    pub(super) fn survives(&self, next: &Operation) -> bool {
+    /// the changes of members that are no longer polled.
+    fn survives(&self, next: &Operation) -> bool {
         match next.role {
             Role::Exclusive => false,
             Role::Edit(settings) => self.admits(next) || (settings == self.settings && self.members > 0),
@@ -50,25 +60,25 @@ impl Group {
     }
 }
 
-/// A group, as the holder sees it.
-pub(in crate::object::turn) struct GroupView {
-    pub(in crate::object::turn) data: Arc<dyn Any + Send + Sync>,
-    pub(in crate::object::turn) admits_holder: bool,
+/// A group, as the operation that has the turn sees it.
+pub(crate) struct GroupView {
+    pub(crate) data: Arc<dyn Any + Send + Sync>,
+    pub(crate) admits_holder: bool,
 }
 
-// Only the running holder calls these methods.
+// For the holder, which is the operation that has the turn, while it runs.
 impl QueueState {
     /// Returns the ticket of the last operation that has been called, as far as the queue knows.
-    pub(in crate::object::turn) fn last_ticket(&self, holder: &Operation) -> Ticket {
-        self.waiters.last_key_value().map_or(0, |(_, waiter)| waiter.operation.ticket).max(holder.ticket)
+    pub(crate) fn last_ticket(&self, holder: &Operation) -> Ticket {
+        self.waiters.last().map_or(holder.ticket, |last| last.ticket.max(holder.ticket))
     }
 
-    pub(in crate::object::turn) fn group(&self, holder: &Operation) -> Option<GroupView> {
+    pub(crate) fn group(&self, holder: &Operation) -> Option<GroupView> {
         let group = self.group.as_ref()?;
         Some(GroupView { data: Arc::clone(&group.data), admits_holder: group.admits(holder) })
     }
 
-    pub(in crate::object::turn) fn begin_group(
+    pub(crate) fn begin_group(
         &mut self,
         data: Arc<dyn Any + Send + Sync>,
         settings: RequestSettings,
@@ -79,30 +89,53 @@ impl QueueState {
     }
 
     /// Makes the holder a member, and passes the turn on if another operation waits.
-    pub(in crate::object::turn) fn join_group(&mut self, holder: &mut Operation, deadline: Option<Instant>) {
+    pub(crate) fn join_group(&mut self, holder: &mut Operation, deadline: Option<Instant>) {
         let Some(group) = &mut self.group else { return };
         (group.room, group.members) = (group.room - 1, group.members + 1);
         holder.role = Role::Member { group: group.id, deadline };
         if !self.waiters.is_empty() {
             self.holder = None;
             // The member polls at once, and replaces this waker.
-            self.add_waiter(holder, Waker::noop());
+            let (waker, lease) = (Waker::noop().clone(), self.clock.lease(LeaseLength::NORMAL));
+            self.waiters.insert(Waiter { operation: *holder, waker, lease });
+            self.advance();
         }
     }
 
     /// Lets no further edit join.
-    pub(in crate::object::turn) fn close_group(&mut self) {
+    pub(crate) fn close_group(&mut self) {
         if let Some(group) = &mut self.group {
             group.room = 0;
         }
     }
 
     /// Removes the group, and wakes its members.
-    pub(in crate::object::turn) fn end_group(&mut self) {
+    pub(crate) fn end_group(&mut self) {
         self.group = None;
-        while let Some(member) = self.waiters.first_entry().filter(|first| matches!(first.key(), Place::Member { .. }))
-        {
-            self.to_wake.push(member.remove().waker);
+        while let Some(member) = self.waiters.pop_member() {
+            self.to_wake.push(member.waker);
+        }
+    }
+}
+
+// For the rest of the queue.
+impl QueueState {
+    /// Reports whether the operation is a member of a group that has ended.
+    pub(super) fn has_group_ended(&self, operation: &Operation) -> bool {
+        operation.is_member() && self.group.as_ref().is_none_or(|group| !group.has_member(operation))
+    }
+
+    /// Prepares the turn of `next`.
+    pub(super) fn end_group_unless_it_survives(&mut self, next: &Operation) {
+        if self.group.as_ref().is_some_and(|group| !group.survives(next)) {
+            self.end_group();
+        }
+    }
+
+    /// Ends a group that has no members left, unless a holder may still join it.
+    pub(super) fn end_group_if_abandoned(&mut self) {
+        if self.holder.is_none() && self.group.as_ref().is_some_and(|group| group.members == 0) {
+            self.end_group();
         }
     }
 }

@@ -1,65 +1,45 @@
-//! Counts the attempts at a write that are in flight, during which no turn begins.
+//! [`WriteInFlight`]: keeps the turn on a key from passing on until its write has ended.
 //!
-//! The response to a write is read by the *driver* of its connection, a task that counts its *rounds* of I/O. If the driver's
-//! runtime idles, a cancelled write never ends. So waiters wake the driver at each check, and watch whether its count grows.
-
-use std::time::Duration;
+//! A write consists of one or more *attempts*, because it can be retried. A connection asks the queue to *admit* each attempt
+//! before it sends it. It *releases* the attempt when that is answered, fails or times out, even if the operation that has
+//! sent it was cancelled meanwhile.
 
 use riak_runtime::client::DriverProbe;
 
-use super::{Activity, LEASE_CHECKS, QueueState, TurnNumber};
+use super::{QueueState, TurnNumber};
 
-/// The driver of a connection that has a write in flight.
-pub(super) struct Driver {
-    probe: DriverProbe,
-    /// How many rounds it had run at the last check.
-    rounds: u64,
-    /// The duration of the stall at the first check that found this number.
-    unchanged_since: Duration,
+pub(super) struct WriteInFlight {
+    /// How many attempts are admitted and not released. Never zero.
+    attempts: usize,
+    /// The task that owns the socket of the latest attempt.
+    pub(super) driver: DriverProbe,
 }
 
+/// The turn in which a write was computed has ended, so the write must not be sent.
+pub(crate) struct TurnEnded;
+
 impl QueueState {
-    /// Counts an attempt at a write as in flight, unless its turn has ended. Reports whether it may be sent.
-    pub(in crate::object::turn) fn admit_attempt(&mut self, turn: TurnNumber, driver: DriverProbe) -> bool {
-        let Some(holder) = self.holder.as_mut().filter(|_| self.turn == turn) else { return false };
-        if let Activity::SendingCopy { .. } = holder.activity {
-            // The program's `Call` has only looked at the request.
-            holder.activity = Activity::Pending { lease_end: self.checks + LEASE_CHECKS };
+    /// Counts an attempt at the write of `turn` as in flight.
+    #[inline]
+    pub(crate) fn admit_attempt(&mut self, turn: TurnNumber, driver: DriverProbe) -> Result<(), TurnEnded> {
+        let holder = self.holder.as_mut().filter(|_| self.turn == turn).ok_or(TurnEnded)?;
+        // The original request has reached a connection, so the program's wrappers have not replaced it with a copy.
+        holder.rule_out_copy(&self.clock);
+        let earlier_attempts = self.write_in_flight.as_ref().map_or(0, |write| write.attempts);
+        self.write_in_flight = Some(WriteInFlight { attempts: earlier_attempts + 1, driver });
+        Ok(())
+    }
+
+    /// Ends an admitted attempt. After the last one, the turn may pass on.
+    #[inline]
+    pub(crate) fn release_attempt(&mut self) {
+        match &mut self.write_in_flight {
+            Some(write) if write.attempts > 1 => write.attempts -= 1,
+            _ => {
+                self.write_in_flight = None;
+                self.stall = None;
+                self.advance();
+            }
         }
-        self.attempts += 1;
-        self.driver = Some(Driver { probe: driver, rounds: 0, unchanged_since: self.stalled_for() });
-        true
-    }
-
-    pub(in crate::object::turn) fn release_attempt(&mut self) {
-        self.attempts -= 1;
-        if self.attempts == 0 {
-            (self.driver, self.stall) = (None, None);
-            self.advance();
-        }
-    }
-
-    fn stalled_for(&self) -> Duration {
-        self.stall.map_or(Duration::ZERO, |stall| stall.duration)
-    }
-
-    /// Returns the driver of a cancelled write that an earlier check has found in flight, too.
-    pub(super) fn driver_of_stalled_write(&self) -> Option<DriverProbe> {
-        // An operation that still waits for its response may only be on a busy runtime.
-        let is_cancelled = self.holder.is_none();
-        self.driver
-            .as_ref()
-            .filter(|_| is_cancelled && !self.stalled_for().is_zero())
-            .map(|driver| driver.probe.clone())
-    }
-
-    /// Records how many rounds the driver of the write in flight has run. Returns for how long it has run none.
-    pub(in crate::object::turn) fn record_driver_rounds(&mut self, rounds: u64) -> Duration {
-        let stalled_for = self.stalled_for();
-        let Some(driver) = &mut self.driver else { return Duration::ZERO };
-        if driver.rounds != rounds {
-            (driver.rounds, driver.unchanged_since) = (rounds, stalled_for);
-        }
-        stalled_for.saturating_sub(driver.unchanged_since)
     }
 }

@@ -12,9 +12,22 @@ use crate::riak_kv::RpbContent;
 pub(crate) const LINE_BREAK: &str =
     "it has a line break, which would damage Riak's HTTP responses: remove or encode the line break";
 
+/// Searches blocks of a fixed length, which the compiler compares at once. The last block overlaps the block before it.
 #[inline]
 pub(crate) fn has_line_break(text: &[u8]) -> bool {
-    text.iter().any(|byte| matches!(byte, b'\r' | b'\n'))
+    if let Some(last) = text.last_chunk::<8>() {
+        text.as_chunks::<8>().0.iter().any(|block| is_in_block(block)) || is_in_block(last)
+    } else if let (Some(first), Some(last)) = (text.first_chunk::<4>(), text.last_chunk::<4>()) {
+        is_in_block(first) || is_in_block(last)
+    } else {
+        is_in_block(text)
+    }
+}
+
+/// Reports whether a line break is in `block`. Does not return early, because that would need a branch for each byte.
+#[inline]
+fn is_in_block(block: &[u8]) -> bool {
+    block.iter().fold(false, |found, &byte| found | (byte == b'\r') | (byte == b'\n'))
 }
 
 /// Reports whether the metadata of `content` has a line break.
@@ -53,4 +66,23 @@ fn find_header(content: &RpbContent, matches: impl Fn(&[u8]) -> bool) -> Option<
     }
     let pair = usermeta.iter().find(|pair| matches(&pair.key) || pair.value.as_deref().is_some_and(&matches));
     pair.or_else(|| indexes.iter().find(|pair| matches(&pair.key))).map(|pair| &*pair.key)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_line_break_is_found_at_any_position() {
+        for len in 0..30 {
+            // The bytes between those of the two line breaks.
+            let text: Vec<u8> = [11, 12].into_iter().cycle().take(len).collect();
+            assert!(!has_line_break(&text));
+            for (position, byte) in (0..len).flat_map(|position| [(position, b'\r'), (position, b'\n')]) {
+                let mut text = text.clone();
+                text[position] = byte;
+                assert!(has_line_break(&text), "{text:?}");
+            }
+        }
+    }
 }

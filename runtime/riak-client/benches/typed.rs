@@ -10,11 +10,13 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpListener, TcpStream};
+use std::pin::pin;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use futures_util::FutureExt;
+use futures_util::stream::FuturesUnordered;
+use futures_util::{FutureExt, StreamExt};
 use riak_client::client::{Connection, ConnectionConfig};
 use riak_client::frame::{FrameReader, WriteBuffer};
 use riak_client::riak::{RpbBucketProps, RpbGetBucketReq, RpbGetBucketResp, RpbPair};
@@ -187,23 +189,17 @@ async fn round(riak: &Riak<Connection>, variant: Variant) -> u64 {
     (cpu_time() - start_time) / u64::from(CALLS_IN_FLIGHT * CALLS_PER_TASK)
 }
 
-/// Spawns `count` updates of one key.
-fn spawn_updates(riak: &Riak<Connection>, location: &Location, count: u32) -> JoinSet<()> {
-    let update = async |(riak, location)| update_safely(&riak, &location).await;
-    (0..count).map(|_| (riak.clone(), location.clone())).map(update).collect()
-}
-
-/// Returns how long the first of `polled` updates takes behind `parked` updates that were polled only once.
-async fn time_to_overtake(riak: &Riak<Connection>, location: &Location, parked: u32, polled: u32) -> Duration {
-    let mut parked: Vec<_> = (0..parked).map(|_| Box::pin(update_safely(riak, location))).collect();
-    for update in &mut parked {
-        assert!(update.now_or_never().is_none());
-    }
-    let (mut updates, start) = (spawn_updates(riak, location, polled), Instant::now());
-    updates.join_next().await.expect("a task").expect("an update");
-    let time = start.elapsed();
-    updates.shutdown().await;
-    time
+/// Returns how long `count` updates take to overtake one that is no longer polled, and how long another update takes to
+/// overtake all of them.
+async fn times_to_overtake(riak: &Riak<Connection>, location: &Location, count: u32) -> [Duration; 2] {
+    let mut parked = pin!(update_safely(riak, location));
+    assert!((&mut parked).now_or_never().is_none());
+    let start = Instant::now();
+    let mut updates: FuturesUnordered<_> = (0..count).map(|_| update_safely(riak, location)).collect();
+    updates.next().await;
+    let (behind_one, start) = (start.elapsed(), Instant::now());
+    update_safely(riak, location).await;
+    [behind_one, start.elapsed()]
 }
 
 async fn compare_waiters() {
@@ -213,13 +209,13 @@ async fn compare_waiters() {
         "\n{:<20} {:>12} {:>24} {:>24}",
         "updates of one key", "each", "overtake one parked", "overtake all parked"
     );
-    for count in [1000, 10_000, 30_000] {
+    for count in [100, 1000, 10_000, 30_000] {
         let start_time = cpu_time();
-        spawn_updates(&riak, &location, count).join_all().await;
+        let update = async |(riak, location)| update_safely(&riak, &location).await;
+        (0..count).map(|_| (riak.clone(), location.clone())).map(update).collect::<JoinSet<_>>().join_all().await;
         let each = (cpu_time() - start_time) / u64::from(count);
-        let behind_one = time_to_overtake(&riak, &location, 1, count).await;
-        let behind_all = time_to_overtake(&riak, &location, count, 1).await;
-        println!("{count:<20} {each:>9} ns {behind_one:>24.0?} {behind_all:>24.0?}");
+        let [behind_one, behind_all] = times_to_overtake(&riak, &location, count).await;
+        println!("{count:<20} {each:>9} ns {behind_one:>24.2?} {behind_all:>24.2?}");
     }
 }
 

@@ -98,6 +98,7 @@ impl<K: Eq + Hash, V: Copy> BoundedMap<K, V> {
 
 impl BucketCache {
     /// Returns the kind of the bucket type if the cache shows that the bucket passes `check`.
+    #[inline]
     pub(super) fn cached_approval(&self, location: &Location, check: BucketCheck) -> Option<TypeKind> {
         match check {
             BucketCheck::LastWriteMayWin => self.cached_kind(location),

@@ -75,8 +75,9 @@ impl From<RpbGetResp> for Fetched {
         if content.iter().all(is_deleted) {
             return vclock.map_or(Self::NotFound, Self::Tombstone);
         }
-        if content.len() == 1 {
-            let content = content.remove(0);
+        if content.len() == 1
+            && let Some(content) = content.pop()
+        {
             return Self::Found(Object { content, vclock });
         }
         Self::Siblings(Siblings { contents: content, vclock })
@@ -110,6 +111,7 @@ impl Fetched {
     /// Returns the value, if there is one, and the clock with which to store another value.
     ///
     /// `resolve` is called only if there are two or more values, not counting tombstones.
+    #[inline]
     pub fn resolve(self, resolve: &(impl Resolve + ?Sized)) -> (Option<RpbContent>, Option<VClock>) {
         match self {
             Self::NotFound | Self::Unchanged => (None, None),

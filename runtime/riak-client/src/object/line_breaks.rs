@@ -12,22 +12,35 @@ use crate::riak_kv::RpbContent;
 pub(crate) const LINE_BREAK: &str =
     "it has a line break, which would damage Riak's HTTP responses: remove or encode the line break";
 
-/// Searches blocks of a fixed length, which the compiler compares at once. The last block overlaps the block before it.
-#[inline]
+#[inline(always)]
+#[expect(
+    clippy::inline_always,
+    reason = "each write searches several short texts, and a call costs as much as a search"
+)]
 pub(crate) fn has_line_break(text: &[u8]) -> bool {
-    if let Some(last) = text.last_chunk::<8>() {
-        text.as_chunks::<8>().0.iter().any(|block| is_in_block(block)) || is_in_block(last)
-    } else if let (Some(first), Some(last)) = (text.first_chunk::<4>(), text.last_chunk::<4>()) {
-        is_in_block(first) || is_in_block(last)
+    // Most texts are ruled out eight bytes at a time. The words may overlap.
+    let is_suspect = if let (Some((&first, rest)), Some(&last)) = (text.split_first_chunk(), text.last_chunk()) {
+        let is_suspect = |word| has_low_byte(u64::from_ne_bytes(word));
+        is_suspect(first) || is_suspect(last) || (rest.len() > 8 && rest.as_chunks().0.iter().copied().any(is_suspect))
+    } else if let (Some(&first), Some(&last)) = (text.first_chunk(), text.last_chunk()) {
+        has_low_byte(u64::from(u32::from_ne_bytes(first)) << 32 | u64::from(u32::from_ne_bytes(last)))
     } else {
-        is_in_block(text)
-    }
+        true
+    };
+    is_suspect && search_each_byte(text)
 }
 
-/// Reports whether a line break is in `block`. Does not return early, because that would need a branch for each byte.
+/// Reports whether any byte of `word` is at most `\r`, which includes `\n`. Only such a byte starts a borrow in the
+/// subtraction, which sets its high bit.
 #[inline]
-fn is_in_block(block: &[u8]) -> bool {
-    block.iter().fold(false, |found, &byte| found | (byte == b'\r') | (byte == b'\n'))
+fn has_low_byte(word: u64) -> bool {
+    let each_byte = |byte| u64::from_ne_bytes([byte; 8]);
+    word.wrapping_sub(each_byte(b'\r' + 1)) & !word & each_byte(0x80) != 0
+}
+
+#[inline(never)]
+fn search_each_byte(text: &[u8]) -> bool {
+    text.iter().any(|byte| matches!(byte, b'\r' | b'\n'))
 }
 
 /// Reports whether the metadata of `content` has a line break.
@@ -46,11 +59,16 @@ pub(crate) fn new_line_break<'c>(content: &'c RpbContent, stored: &[RpbContent])
 }
 
 /// Fails if `content` has a line break in its metadata that none of the `stored` siblings has.
+#[inline]
 pub(super) fn check(location: &Location, content: &RpbContent, stored: &[RpbContent]) -> Result<(), CallError> {
-    let Some(name) = new_line_break(content, stored) else { return Ok(()) };
+    new_line_break(content, stored).map_or(Ok(()), |name| Err(refusal(location, name)))
+}
+
+#[cold]
+fn refusal(location: &Location, name: &[u8]) -> CallError {
     let name = Excerpt(name.escape_ascii());
     let text = format!("{}: `{name}`: not stored, because {LINE_BREAK}", Excerpt(location));
-    Err(CallError::from(NotSent::Refused { reason: LINE_BREAK }).of_operation(text))
+    CallError::from(NotSent::Refused { reason: LINE_BREAK }).of_operation(text)
 }
 
 /// Tests each text that becomes a part of a header, and returns the name of the first match.
@@ -59,10 +77,20 @@ pub(super) fn check(location: &Location, content: &RpbContent, stored: &[RpbCont
 #[inline]
 fn find_header(content: &RpbContent, matches: impl Fn(&[u8]) -> bool) -> Option<&[u8]> {
     let RpbContent { content_type, charset, content_encoding, usermeta, indexes, .. } = content;
-    for (name, text) in [("content_type", content_type), ("charset", charset), ("content_encoding", content_encoding)] {
-        if text.as_deref().is_some_and(&matches) {
-            return Some(name.as_bytes());
-        }
+    if let Some(text) = content_type
+        && matches(text)
+    {
+        return Some(b"content_type");
+    }
+    if let Some(text) = charset
+        && matches(text)
+    {
+        return Some(b"charset");
+    }
+    if let Some(text) = content_encoding
+        && matches(text)
+    {
+        return Some(b"content_encoding");
     }
     let pair = usermeta.iter().find(|pair| matches(&pair.key) || pair.value.as_deref().is_some_and(&matches));
     pair.or_else(|| indexes.iter().find(|pair| matches(&pair.key))).map(|pair| &*pair.key)
@@ -74,9 +102,8 @@ mod tests {
 
     #[test]
     fn a_line_break_is_found_at_any_position() {
-        for len in 0..30 {
-            // The bytes between those of the two line breaks.
-            let text: Vec<u8> = [11, 12].into_iter().cycle().take(len).collect();
+        for (len, other_byte) in (0..30).flat_map(|len| [0, 11, 14, b'a', 0x8a, 0xff].map(|byte| (len, byte))) {
+            let text = vec![other_byte; len];
             assert!(!has_line_break(&text));
             for (position, byte) in (0..len).flat_map(|position| [(position, b'\r'), (position, b'\n')]) {
                 let mut text = text.clone();

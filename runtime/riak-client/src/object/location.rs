@@ -6,7 +6,7 @@ use std::fmt;
 
 use riak_runtime::Blob;
 
-use crate::riak_kv::{RpbContent, RpbDelReq, RpbGetReq, RpbPutReq};
+use crate::riak_kv::{RpbDelReq, RpbGetReq, RpbPutReq};
 
 /// The name of the default bucket type.
 pub(super) const DEFAULT_TYPE: &[u8] = b"default";
@@ -82,13 +82,11 @@ impl Location {
         RpbGetReq { head: Some(true), ..self.get() }
     }
 
+    /// Returns a put without its content.
     #[inline]
-    pub(super) fn put(&self, content: RpbContent) -> RpbPutReq {
-        RpbPutReq {
-            r#type: self.bucket_type.clone(),
-            key: Some(self.key.clone()),
-            ..RpbPutReq::new(self.bucket.clone(), content)
-        }
+    pub(super) fn put(&self) -> RpbPutReq {
+        let Self { bucket_type, bucket, key } = self.clone();
+        RpbPutReq { r#type: bucket_type, bucket, key: Some(key), ..RpbPutReq::default() }
     }
 
     pub(super) fn delete(&self) -> RpbDelReq {

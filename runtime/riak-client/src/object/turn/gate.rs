@@ -12,14 +12,13 @@
 //! A wrapper that only logs the body begins with the same call. So a copy is possible from that call until the original
 //! request reaches a connection.
 
-use std::mem;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU8, Ordering};
 
 use riak_runtime::Frame;
 use riak_runtime::client::{Answered, Call, CallError, DriverProbe, FrameStream, NotSent, Outgoing, WriteGate};
 use tokio::time::Instant;
 
-use super::lock;
 use super::queue::{KeyQueue, QueueState, TurnNumber};
 use super::record::WriteRecord;
 
@@ -30,31 +29,46 @@ const OVERTAKEN: NotSent =
 /// How far a write has come. It never returns to an earlier stage.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Stage {
-    Unsent,
+    Unsent = 0,
     /// A wrapper has read the message, and may have sent a copy.
-    PossiblyCopied,
+    PossiblyCopied = 1,
     /// At least one attempt has passed the gate.
-    Admitted,
+    Admitted = 2,
+}
+
+impl Stage {
+    fn from_number(number: u8) -> Self {
+        match number {
+            0 => Self::Unsent,
+            1 => Self::PossiblyCopied,
+            _ => Self::Admitted,
+        }
+    }
 }
 
 /// The gate of one write.
 pub(super) struct Gate {
     queue: Arc<KeyQueue>,
     turn: TurnNumber,
-    /// Becomes `Admitted` only under the lock of the queue.
-    stage: Mutex<Stage>,
+    /// The number of a [`Stage`]. It becomes `Admitted` only under the lock of the queue.
+    stage: AtomicU8,
     /// `None` unless other operations share the write.
     record: Option<Arc<WriteRecord>>,
 }
 
 impl Gate {
     pub(super) fn new(queue: Arc<KeyQueue>, turn: TurnNumber, record: Option<Arc<WriteRecord>>) -> Self {
-        Self { queue, turn, stage: Mutex::new(Stage::Unsent), record }
+        Self { queue, turn, stage: AtomicU8::new(Stage::Unsent as u8), record }
     }
 
     #[inline]
     pub(super) fn stage(&self) -> Stage {
-        *lock(&self.stage)
+        Stage::from_number(self.stage.load(Ordering::Relaxed))
+    }
+
+    /// Sets the stage, unless the write is at a later one. Returns the previous stage.
+    fn advance_to(&self, stage: Stage) -> Stage {
+        Stage::from_number(self.stage.fetch_max(stage as u8, Ordering::Relaxed))
     }
 
     fn record_attempt(&self) {
@@ -66,9 +80,7 @@ impl Gate {
 
 impl WriteGate for Gate {
     fn record_possible_copy(&self) {
-        let mut stage = lock(&self.stage);
-        if *stage == Stage::Unsent {
-            *stage = Stage::PossiblyCopied;
+        if self.advance_to(Stage::PossiblyCopied) == Stage::Unsent {
             self.record_attempt();
         }
     }
@@ -76,7 +88,7 @@ impl WriteGate for Gate {
     fn admit(&self, driver: DriverProbe) -> Result<(), NotSent> {
         self.queue.update(|queue| {
             queue.admit_attempt(self.turn, driver).map_err(|_| OVERTAKEN)?;
-            let previous_stage = mem::replace(&mut *lock(&self.stage), Stage::Admitted);
+            let previous_stage = self.advance_to(Stage::Admitted);
             // A possible copy is recorded already, and has turned out to be this attempt.
             if previous_stage != Stage::PossiblyCopied {
                 self.record_attempt();

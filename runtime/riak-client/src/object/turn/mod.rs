@@ -92,7 +92,10 @@ impl<'c, C: Call> Turn<'c, C> {
         F: Future<Output = Result<T, CallError>>,
     {
         loop {
-            self.wait().await?;
+            // Tested first for speed.
+            if !self.try_run() {
+                self.wait().await?;
+            }
             let reading = pin!(read(self.limit.apply_to(self.riak)));
             let result = self.hold_during(reading).await;
             if self.has_turn() {
@@ -123,6 +126,7 @@ impl<'c, C: Call> Turn<'c, C> {
     }
 
     /// Tells the queue that the operation is polled again, and learns whether it was overtaken while it was pending.
+    #[inline]
     fn resume(&mut self) {
         if !self.has_turn() {
             return;

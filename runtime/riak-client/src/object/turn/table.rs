@@ -29,7 +29,7 @@ impl KeyQueues {
     /// write uses it.
     pub(super) fn enter(&self, location: &Location) -> (Arc<KeyQueue>, Ticket) {
         let Table { queues, cleanup_len, last_ticket } = &mut *lock(&self.0);
-        let hash = queues.hasher().hash_one((location.type_name(), location.bucket(), location.key()));
+        let hash = queues.hasher().hash_one([location.type_name(), location.bucket(), location.key()]);
         if queues.len() >= *cleanup_len {
             queues.retain(|_, queue| Arc::strong_count(queue) > 1);
             *cleanup_len = 2 * queues.len() + 16;

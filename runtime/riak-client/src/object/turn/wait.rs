@@ -64,6 +64,7 @@ impl<C: Call> Turn<'_, C> {
     }
 
     /// Takes the turn if that needs no wait, and reports whether the operation has it.
+    #[inline]
     pub(super) fn try_run(&mut self) -> bool {
         if !self.has_turn() {
             self.number = self.queue.update(|queue| queue.try_run(&self.operation));

@@ -84,6 +84,7 @@ impl<'c, C: Call> Turn<'c, C> {
     }
 
     /// Tells the queue that the write is pending, and how long the operation keeps its turn if it is not polled again.
+    #[inline]
     fn suspend_write(&self, gate: &Gate, waker: &Waker) {
         self.queue.update(|queue| {
             // Read under the lock of the queue, because a pool may admit the write on another thread.

@@ -82,6 +82,7 @@ struct NextCheck {
 
 impl LeaseClock {
     /// Returns a lease that begins now.
+    #[inline]
     pub(super) fn lease(&self, length: LeaseLength) -> Lease {
         Lease { start: self.checks, length }
     }

@@ -1,9 +1,11 @@
 //! Edits of a map that wait for the same key share a read and a write.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::Duration;
 
 use fastrand::Rng;
+use futures_util::FutureExt;
 use futures_util::future::join_all;
 use riak_client::riak_dt::DtUpdateReq;
 use riak_client::{CallOptions, Coded, Counter, MapUpdate, ObjectError, Quorum, Quorums, Retry, Riak, RiakMap};
@@ -153,6 +155,17 @@ async fn the_other_edits_succeed_if_the_sender_of_their_write_is_cancelled() {
         sender.unwrap_err();
         assert_eq!((second.unwrap(), third.unwrap(), count(&riak).await, riak.carrier().writes()), (3, 4, 4, 1));
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_function_that_waits_for_an_earlier_edit_of_its_group_gets_an_error_that_says_so() {
+    let (_node, riak) = start("").await;
+    let visits = riak.typed_map::<Visits>("visits", "home");
+    let earlier = visit(&riak).map(|result| Arc::new(result.unwrap_err())).shared();
+    let waiting = visits.edit(|_| assert!(earlier.clone().now_or_never().is_some()));
+    let (_, error, waiting) = tokio::join!(biased; visits.edit(|_| ()), earlier.clone(), waiting);
+    assert!(error.to_string().contains("must not wait for another write") && may_have_been_applied(&error), "{error}");
+    assert_eq!((waiting.unwrap().count.value(), count(&riak).await), (2, 2));
 }
 
 #[derive(Clone, Debug, Default, PartialEq, RiakMap)]

@@ -4,7 +4,7 @@
 //! order of their calls. The order depends only on the operation, so a waiter that was removed returns to its old place.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::btree_map::{BTreeMap, OccupiedEntry};
 use std::task::Waker;
 
 use tokio::time::Instant;
@@ -76,6 +76,6 @@ impl Waiters {
     }
 
     pub(super) fn pop_member(&mut self) -> Option<Waiter> {
-        self.0.first_entry().filter(|first| first.get().operation.is_member()).map(|first| first.remove())
+        self.0.first_entry().filter(|first| first.get().operation.is_member()).map(OccupiedEntry::remove)
     }
 }

@@ -53,25 +53,20 @@ fn outermost_fields(message: &Blob) -> Vec<Vec<u8>> {
 /// Counts the fields of the outermost message that are unknown, or contain an unknown field.
 fn fields_to_protect(codec: &Codec<'_>, message: &Blob) -> FieldCounts {
     // A single field is a message too, so the type can decode it alone.
-    let protect = |field: Vec<u8>| match &kept_fields(codec, &field)[..] {
-        [] => None,
-        [kept] if *kept == field => Some(field),
-        // Another program may write the fields of a nested message in another order.
-        _ => Some((codec.recode)(&field).map_or(field, |reencoded| reencoded.to_vec())),
-    };
-    count(outermost_fields(message).into_iter().filter_map(protect).collect())
+    count(outermost_fields(message).into_iter().filter(|field| !kept_fields(codec, field).is_empty()))
 }
 
 /// Returns `merged` with the unknown fields that only some `siblings` have.
 fn with_fields_of_siblings(codec: &Codec<'_>, siblings: &[Blob], mut merged: Blob) -> Result<Blob, ValueFault> {
-    let readable = siblings.iter().filter(|sibling| (codec.is_readable)(sibling));
-    let siblings: Vec<_> = readable.map(|sibling| (sibling, fields_to_protect(codec, sibling))).collect();
-    for (sibling, fields) in &siblings {
+    // Another program may have written the fields in another order, so the siblings are encoded again, as `merged` is.
+    let reencoded = siblings.iter().filter_map(|sibling| (codec.recode)(sibling));
+    let siblings: Vec<_> = reencoded.map(|sibling| (fields_to_protect(codec, &sibling), sibling)).collect();
+    for (fields, sibling) in &siblings {
         let (in_merged, mut lost) = (fields_to_protect(codec, &merged), fields.clone());
         // A repeated field can occur several times, so these closures compare counts.
         let is_missing = |field: &[u8]| in_merged.get(field) < fields.get(field);
         // A merge keeps what all siblings have. So if such a field is missing, the program has removed it.
-        let is_in_all = |field: &[u8]| siblings.iter().all(|(_, others)| others.get(field) == fields.get(field));
+        let is_in_all = |field: &[u8]| siblings.iter().all(|(others, _)| others.get(field) == fields.get(field));
         lost.retain(|field, _| is_missing(field) && !is_in_all(field));
         merged = restore(codec, &merged, &lost, sibling)?;
     }
@@ -84,8 +79,8 @@ fn restore(codec: &Codec<'_>, message: &Blob, lost: &FieldCounts, sibling: &Blob
     let numbers: BTreeSet<_> = lost.keys().filter_map(|field| number(field)).collect();
     let has_lost_number = |field: &Vec<u8>| number(field).is_some_and(|number| numbers.contains(&number));
     let restored: Vec<_> = outermost_fields(sibling).into_iter().filter(has_lost_number).collect();
-    let are_all_unknown = count(kept_fields(codec, &restored.concat())) == *lost;
-    if !are_all_unknown || outermost_fields(message).iter().any(has_lost_number) {
+    let is_any_nested = lost.keys().any(|field| !kept_fields(codec, field).contains(field));
+    if is_any_nested || outermost_fields(message).iter().any(has_lost_number) {
         let unknown = lost.keys().flat_map(|field| kept_fields(codec, field));
         let numbers: BTreeSet<_> = unknown.filter_map(|field| number(&field)).collect();
         return Err(ValueFault::new(format!(
@@ -98,7 +93,7 @@ fn restore(codec: &Codec<'_>, message: &Blob, lost: &FieldCounts, sibling: &Blob
     Ok([&restored.concat(), message.as_slice()].concat().into())
 }
 
-fn count(fields: Vec<Vec<u8>>) -> FieldCounts {
+fn count(fields: impl Iterator<Item = Vec<u8>>) -> FieldCounts {
     let mut counts = FieldCounts::new();
     for field in fields {
         *counts.entry(field).or_default() += 1;

@@ -1,9 +1,16 @@
-//! Warnings about a merge that no attribute selects, so that it is never called.
+//! Warns about an `impl Merge` that is never called, because no `#[riak(merge)]` selects it.
 //!
-//! | the merge is that of | no warning with |
-//! |--|--|
-//! | the struct | `merge` without a value before the struct |
-//! | the type of a stored member | that, or any `merge` before the member |
+//! ```text
+//! #[riak(merge = newest)]
+//! struct Ticket { tags: Tags }
+//!
+//! impl Merge for Ticket { … }  // A warning, unless the struct has `#[riak(merge)]`.
+//! impl Merge for Tags { … }    // A warning, unless the struct has `#[riak(merge)]`, or `tags` has any `merge`.
+//! ```
+//!
+//! In stable Rust, a macro can neither emit a warning, nor see which traits a type implements. So it emits code that
+//! `#[expect]`s a lint, and that causes this lint only if the type has no merge. If the type has one, the compiler warns that
+//! the expected lint is missing, and prints the `reason` of the attribute. That reason is the text of our warning.
 
 use proc_macro2::{Span, TokenStream};
 use quote::{quote, quote_spanned};
@@ -42,9 +49,7 @@ pub(super) fn warnings(object: &Object<'_>) -> TokenStream {
     warnings
 }
 
-/// Emits a warning at a span, if the type of `place` has a merge. In `place`, `object` is a reference to the struct.
-///
-/// A macro cannot see the traits of a type, so the emitted code lets the compiler decide. For a member `tags`, it is in short:
+/// Emits the code that warns at `span` if the type of `place` has a merge. For the place `object.tags`, that is in short:
 ///
 /// ```text
 /// #[expect(enum_intrinsics_non_enums, reason = "the text of the warning")]
@@ -53,17 +58,16 @@ pub(super) fn warnings(object: &Object<'_>) -> TokenStream {
 /// }
 /// ```
 ///
-/// | the type has | the argument of `discriminant` is | the expected lint | the user sees |
-/// |--|--|--|--|
-/// | a merge | an enum | is missing | a warning about the missing lint, with the `reason` |
-/// | no merge | a struct | occurs | nothing |
+/// Indexing the probe with `[()]` gives an enum if `Tags` has a merge, and otherwise a struct. `discriminant` of a struct causes
+/// the expected lint.
 ///
 /// The probe takes the member and not its type, because that type may contain `Self` or cause lints of its own.
 fn warning_if_merges(object: &Object<'_>, place: &TokenStream, span: Span, text: &str) -> TokenStream {
     let (client, ident) = (&object.client, call_site_ident(object.input));
     let (parameters, arguments, predicates) = object.input.generics.split_for_impl();
     let signature = without_lints(quote!(#parameters(object: &#ident #arguments) #predicates));
-    // The path of the client keeps its spans, because they decide what a leading `::` means.
+    // `client` is the path of the crate `riak_client`. It keeps its spans, because in edition 2015, its leading `::` means
+    // something else.
     let probe = without_lints(quote!(::typed::merge::probe::MergeProbe::of(&raw const #place)[()]));
     let probe = quote!(&#client #probe);
     // Only these tokens get the user's span, without which the compiler would report neither lint.
@@ -71,7 +75,8 @@ fn warning_if_merges(object: &Object<'_>, place: &TokenStream, span: Span, text:
     let call = quote_spanned!(span=> discriminant(#probe));
     quote! {
         const _: () = {
-            // `object` is imported for the reason in `local_names`.
+            // If the user has a constant named `object`, the parameter would be a pattern that matches it. A function of that
+            // name hides the constant, and can itself be shadowed by the parameter.
             use ::core::mem::{discriminant, drop as object};
 
             #expectation

@@ -4,6 +4,15 @@
 //! is then based on an outdated read, and must not be sent any more. So each write has a [`Gate`], which refuses attempts after
 //! the end of the turn, and knows how far the write has come.
 //!
+//! The program can wrap the client in a [`Call`] of its own, which may read the request and send a *copy* that has no gate. The
+//! queue then learns neither that the copy is in flight, nor when it is answered. So the result depends on the [`Stage`]:
+//!
+//! | stage of the write | if it is no longer polled, the operation is overtaken | its result then is |
+//! |--|--|--|
+//! | `Unsent` | when its lease ends | `Overtaken` |
+//! | `PossiblyCopied` | after its deadline, because a copy may be in flight until then | a timeout |
+//! | `Admitted` | when its lease has ended, and the write is no longer in flight | that of the write |
+//!
 //! Invariant: the result is [`Step::Overtaken`] only if the write was certainly not applied.
 
 use std::future::poll_fn;
@@ -89,9 +98,7 @@ impl<'c, C: Call> Turn<'c, C> {
         self.queue.update(|queue| {
             // Read under the lock of the queue, because a pool may admit the write on another thread.
             let suspension = match gate.stage() {
-                // The gate refuses an unsent write later, and the queue itself waits for an admitted one.
                 Stage::Unsent | Stage::Admitted => Suspension::Waiting(self.lease_length),
-                // A wrapper of the program may have sent a copy without the gate, whose end the queue would not learn.
                 Stage::PossiblyCopied => Suspension::SendingCopy {
                     deadline: self.limit.deadline().unwrap_or_else(|| Instant::now() + MAX_WAIT),
                 },
@@ -109,11 +116,10 @@ impl<'c, C: Call> Turn<'c, C> {
         cx: &mut Context<'_>,
     ) -> Poll<Step<Result<T, CallError>>> {
         match stage {
-            // `writing` is not polled, because a wrapper of the program could then send a copy without the gate.
+            // The write is dropped without another poll, in which a wrapper could send a copy.
             Stage::Unsent => Poll::Ready(Step::Overtaken),
-            // At this stage, the operation has kept its turn until its deadline.
             Stage::PossiblyCopied => Poll::Ready(Step::Done(Err(self.timeout_error()))),
-            // The attempt has ended before the turn passed on, and its result waits. The gate refuses a retry.
+            // The poll takes the response or the error that has arrived meanwhile. If the client retries, the gate refuses that.
             Stage::Admitted => writing.poll(cx).map(|result| match result {
                 Err(error) if !error.may_have_been_applied() => Step::Overtaken,
                 result => Step::Done(result),

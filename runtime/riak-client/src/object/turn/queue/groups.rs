@@ -1,9 +1,18 @@
 //! [`Group`]: the edits of a map that share a read and a write, as their queue sees them.
 //!
-//! An edit becomes a *member* when its function has run, and then gives up its turn. The turn goes to the next edit that may
-//! join, and then to the member that sends the write.
+//! Suppose that the edits A, B and C of one map are called at the same time, followed by the delete D:
 //!
-//! Invariant: a group ends before any operation that could not send its changes gets the turn.
+//! | turn of | what happens | method |
+//! |--|--|--|
+//! | A | reads the map, and begins a group | `begin_group` |
+//! | A | runs its function, becomes a *member*, and passes the turn on | `join_group` |
+//! | B, then C | runs its function on the map with A's changes, and becomes a member | `join_group` |
+//! | the first member | lets no further edit join, and sends all changes in one write | `close_group` |
+//! | the same | wakes the other members, which return the result of that write | `end_group` |
+//! | D | deletes the map | |
+//!
+//! Invariant: if an operation such as D gets the turn while the members are no longer polled, the group ends first. So its
+//! unsent changes are never written after D.
 
 use std::any::Any;
 use std::sync::Arc;
@@ -23,8 +32,10 @@ pub(super) struct Group {
     id: TurnNumber,
     /// The map and the unsent changes. The queue only hands them on.
     data: Arc<dyn Any + Send + Sync>,
+    /// The quorums and the rule for retries, which all members have in common.
     settings: RequestSettings,
-    /// The last operation that was called before the read began. A later edit could miss a write that preceded its call.
+    /// The last operation that was called before the read began. A later edit must not join, because the map may lack what
+    /// another client has written between the read and the call of that edit.
     last_ticket: Ticket,
     /// How many further edits may join.
     room: usize,
@@ -43,18 +54,22 @@ impl Group {
         matches!(operation.role, Role::Member { group, .. } if group == self.id)
     }
 
+    /// Stops counting an operation that has returned or was dropped. Its changes stay in the group.
     pub(super) fn remove_if_member(&mut self, operation: &Operation) {
         if self.has_member(operation) {
             self.members -= 1;
         }
     }
 
-    /// Reports whether the group goes on when this operation gets the turn. An edit that is too late to join still sends
-    /// the changes of members that are no longer polled.
+    /// Reports whether the group goes on when `next` gets the turn.
     fn survives(&self, next: &Operation) -> bool {
         match next.role {
+            // An update or a delete cannot send the changes of the group.
             Role::Exclusive => false,
-            Role::Edit(settings) => self.admits(next) || (settings == self.settings && self.members > 0),
+            Role::Edit(_) if self.admits(next) => true,
+            // This edit cannot join, and gets the turn only because the members are no longer polled. It sends their changes
+            // before it reads, so that they need not fail.
+            Role::Edit(settings) => settings == self.settings && self.members > 0,
             Role::Member { .. } => true,
         }
     }
@@ -88,7 +103,8 @@ impl QueueState {
         self.group = Some(Box::new(group));
     }
 
-    /// Makes the holder a member, and passes the turn on if another operation waits.
+    /// Makes the holder a member, and passes the turn on if another operation waits. The group has to admit the holder, so it has
+    /// room for it.
     pub(crate) fn join_group(&mut self, holder: &mut Operation, deadline: Option<Instant>) {
         let Some(group) = &mut self.group else { return };
         (group.room, group.members) = (group.room - 1, group.members + 1);
@@ -125,7 +141,7 @@ impl QueueState {
         operation.is_member() && self.group.as_ref().is_none_or(|group| !group.has_member(operation))
     }
 
-    /// Prepares the turn of `next`.
+    /// Is called before `next` gets the turn.
     pub(super) fn end_group_unless_it_survives(&mut self, next: &Operation) {
         if self.group.as_ref().is_some_and(|group| !group.survives(next)) {
             self.end_group();

@@ -1,8 +1,8 @@
 //! [`QueueState::poll_waiter`]: what happens when an operation that waits for the turn on a key is polled.
 //!
 //! The queue has no task of its own, so the waiters watch the *holder*, which is the operation that has the turn. Every few
-//! milliseconds, one of them makes a *check*, which wakes the holder. A holder that is not polled for several checks loses
-//! the turn.
+//! milliseconds, one of them makes a *check*, which wakes the holder. A holder that is not polled for several checks is
+//! *parked*, and loses the turn. Each waiter has a *lease* too, which shows that it is still polled.
 
 use std::task::Waker;
 
@@ -16,7 +16,7 @@ pub(crate) enum WaitStatus {
     Turn(TurnNumber),
     /// The operation has waited for the shared write of a group, and that group has ended.
     GroupEnded,
-    /// The operation is polled from within the holder's function, so the holder cannot end first.
+    /// The program's function in the holder's update waits for this operation, so waiting for the holder would never end.
     WithinHolder,
     Waiting(Waiting),
 }
@@ -25,7 +25,8 @@ pub(crate) enum WaitStatus {
 pub(crate) struct Waiting {
     pub(crate) next_poll_at: Instant,
     pub(crate) stall: Option<Stall>,
-    /// The task that has to read the response to the write in flight, if it is time to find out whether that task still runs.
+    /// The *driver* is the task that reads the response to the write in flight. If this is set, the waiter has to test whether
+    /// that task still runs.
     pub(crate) driver_to_probe: Option<DriverProbe>,
 }
 
@@ -46,25 +47,38 @@ impl QueueState {
         if duty == CheckDuty::Now {
             self.check(operation.ticket, now);
         }
-        let sleep = self.clock.sleep(operation.ticket, self.waiters.len(), now);
-        self.waiters.insert(Waiter { operation: *operation, waker: waker.clone(), lease: sleep.lease });
-
-        // If the holder has left or is parked, this may give the turn to this very operation.
+        // After the check, so that the new lease counts from it.
+        let next_poll_at = self.renew_waiter(operation, waker, now);
+        // After the renewal, so that this operation can get the turn if the check has found the holder parked.
         self.advance();
-        if let Some(turn) = self.resume(operation.ticket) {
-            return WaitStatus::Turn(turn);
+        match self.resume(operation.ticket) {
+            Some(turn) => WaitStatus::Turn(turn),
+            None => WaitStatus::Waiting(Waiting {
+                next_poll_at,
+                stall: self.stall,
+                driver_to_probe: self.driver_to_probe(duty),
+            }),
         }
-        let driver_to_probe = match duty {
-            CheckDuty::NotDue => None,
-            // Also without a check, because a waiter that finds a long stall gives up at its first poll.
-            CheckDuty::Now | CheckDuty::AtNextPoll => self.write_in_flight.as_ref().map(|write| write.driver.clone()),
-        };
-        WaitStatus::Waiting(Waiting { next_poll_at: sleep.until, stall: self.stall, driver_to_probe })
     }
 
+    /// Puts an operation into the queue with a new lease, and returns when it has to be polled again.
+    fn renew_waiter(&mut self, operation: &Operation, waker: &Waker, now: Instant) -> Instant {
+        let sleep = self.clock.sleep(operation.ticket, self.waiters.len(), now);
+        self.waiters.insert(Waiter { operation: *operation, waker: waker.clone(), lease: sleep.lease });
+        sleep.until
+    }
+
+    /// Returns the driver of the write in flight whenever a check is due, even if this waiter does not make the check. After a
+    /// long stall, each new waiter gives up at its first poll, so no waiter makes checks any more.
+    fn driver_to_probe(&self, duty: CheckDuty) -> Option<DriverProbe> {
+        self.write_in_flight.as_ref().filter(|_| duty != CheckDuty::NotDue).map(|write| write.driver.clone())
+    }
+
+    /// Counts a check, wakes the holder, and records what keeps the turn from passing on.
     fn check(&mut self, checker: Ticket, now: Instant) {
         self.clock.record_check(checker, now);
         if let Some(holder) = &mut self.holder {
+            // A holder whose write the queue cannot follow keeps the turn only until its deadline.
             if holder.has_overdue_copy(now) {
                 holder.rule_out_copy(&self.clock);
             }

@@ -4,9 +4,14 @@
 //! *discards* them. While a closure runs, `UnknownFields::kept_in` and `Ignore::discards_in` collect these fields from
 //! the protobuf decoder of the thread. They find none for a format of the program's own, whose value is therefore replaced.
 //!
-//! Suppose that only an older sibling has the unknown field 7, and that the merge keeps the newest message. If field 7 belongs
-//! to the outermost message, it is restored. A nested message with field 7 has to be in the merge as it is, or the write is
-//! refused, because it is unknown which message of the merge stands for it.
+//! A merge that keeps the newest of two siblings lacks the unknown fields of the older one. If the type does not declare the
+//! field 7, and declares the field 1 as a message:
+//!
+//! | newest | older | result |
+//! |--|--|--|
+//! | `{}` | `{7:"a"}` | `{7:"a"}` |
+//! | `{7:"b"}` | `{7:"a"}` | refused, because the siblings differ |
+//! | `{1:{}}` | `{1:{7:"a"}}` | refused, because the two nested messages need not be versions of the same one |
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -53,7 +58,11 @@ fn outermost_fields(message: &Blob) -> Vec<Vec<u8>> {
 /// Counts the fields of the outermost message that are unknown, or contain an unknown field.
 fn fields_to_protect(codec: &Codec<'_>, message: &Blob) -> FieldCounts {
     // A single field is a message too, so the type can decode it alone.
-    count(outermost_fields(message).into_iter().filter(|field| !kept_fields(codec, field).is_empty()))
+    let mut counts = FieldCounts::new();
+    for field in outermost_fields(message).into_iter().filter(|field| !kept_fields(codec, field).is_empty()) {
+        *counts.entry(field).or_default() += 1;
+    }
+    counts
 }
 
 /// Returns `merged` with the unknown fields that only some `siblings` have.
@@ -68,37 +77,31 @@ fn with_fields_of_siblings(codec: &Codec<'_>, siblings: &[Blob], mut merged: Blo
         // A merge keeps what all siblings have. So if such a field is missing, the program has removed it.
         let is_in_all = |field: &[u8]| siblings.iter().all(|(others, _)| others.get(field) == fields.get(field));
         lost.retain(|field, _| is_missing(field) && !is_in_all(field));
-        merged = restore(codec, &merged, &lost, sibling)?;
+        if !can_restore(codec, &merged, &lost) {
+            return Err(refusal(codec, &lost));
+        }
+        // The last member of a oneof wins. So the unknown fields come first, and cannot override a member that the program has set.
+        let restored = outermost_fields(sibling).into_iter().filter(|field| lost.contains_key(field));
+        merged = restored.flatten().chain(merged.iter().copied()).collect::<Vec<_>>().into();
     }
     Ok(merged)
 }
 
-/// Returns `message` with the `lost` fields of `sibling`. Fails if one of them is a nested message, or has a number that
-/// `message` uses.
-fn restore(codec: &Codec<'_>, message: &Blob, lost: &FieldCounts, sibling: &Blob) -> Result<Blob, ValueFault> {
-    let numbers: BTreeSet<_> = lost.keys().filter_map(|field| number(field)).collect();
-    let has_lost_number = |field: &Vec<u8>| number(field).is_some_and(|number| numbers.contains(&number));
-    let restored: Vec<_> = outermost_fields(sibling).into_iter().filter(has_lost_number).collect();
-    let is_any_nested = lost.keys().any(|field| !kept_fields(codec, field).contains(field));
-    if is_any_nested || outermost_fields(message).iter().any(has_lost_number) {
-        let unknown = lost.keys().flat_map(|field| kept_fields(codec, field));
-        let numbers: BTreeSet<_> = unknown.filter_map(|field| number(&field)).collect();
-        return Err(ValueFault::new(format!(
-            "not stored, since siblings differ in the fields of a member with `#[riak(unknown)]`, and the merge would lose \
-             those with the numbers {}: declare them, or drop them {DROP_ADVICE}",
-            Excerpt(format!("{:?}", Vec::from_iter(&numbers)))
-        )));
-    }
-    // Of the members of a oneof, the last one wins. So unknown fields come first, and a member that the program has set stays.
-    Ok([&restored.concat(), message.as_slice()].concat().into())
+/// Reports whether the `lost` fields can be added to `message`: none is a declared message, or has a number that is in use.
+fn can_restore(codec: &Codec<'_>, message: &Blob, lost: &FieldCounts) -> bool {
+    let used_numbers: BTreeSet<_> = outermost_fields(message).iter().map(|field| number(field)).collect();
+    let is_unknown_as_a_whole = |field: &Vec<u8>| kept_fields(codec, field).contains(field);
+    lost.keys().all(|field| is_unknown_as_a_whole(field) && !used_numbers.contains(&number(field)))
 }
 
-fn count(fields: impl Iterator<Item = Vec<u8>>) -> FieldCounts {
-    let mut counts = FieldCounts::new();
-    for field in fields {
-        *counts.entry(field).or_default() += 1;
-    }
-    counts
+fn refusal(codec: &Codec<'_>, lost: &FieldCounts) -> ValueFault {
+    let unknown_fields = lost.keys().flat_map(|field| kept_fields(codec, field));
+    let numbers: BTreeSet<_> = unknown_fields.filter_map(|field| number(&field)).collect();
+    ValueFault::new(format!(
+        "not stored, since siblings differ in the fields of a member with `#[riak(unknown)]`, and the merge would lose those \
+         with the numbers {}: declare them, or drop them {DROP_ADVICE}",
+        Excerpt(format!("{:?}", Vec::from_iter(numbers)))
+    ))
 }
 
 /// Returns the number of an encoded field: its first varint, without the wire type.

@@ -13,7 +13,7 @@ pub(super) enum Outcome<'v> {
     CombineFields(StoredMap<'v>),
     /// The source and the new item are arrays, and each element gets an outcome of its own.
     CombineElements(Vec<Part<'v>>),
-    /// The source has no hidden data: `1.50` becomes `2`.
+    /// The source has no hidden data, so the new item can simply be written.
     WriteNew,
     /// The source has hidden data, and is unchanged. So the stored `"Paid"` is written, and not the new `"Other"`.
     KeepStored,
@@ -32,7 +32,8 @@ pub(super) fn decide<'v>(slot: &Slot<'v>, source: Part<'v>) -> Result<Outcome<'v
     let outcome = match layout {
         Layout::Opaque => decide_for_opaque(source, slot.new)?,
         _ if is_changed_struct_with_hidden_data(source, slot.new) => {
-            // The struct may change if its only hidden data are unknown variants, because the program may overwrite them.
+            // A program may overwrite an unknown variant. So if the struct has no other hidden data, the new struct is written
+            // as it is. If it still has an `Other`, the caller's check for moves refuses the write.
             hidden::find(source, Scope::ExceptVariants).map_or(Ok(()), |hidden| Err(Problem::CHANGED.at(hidden)))?;
             Outcome::DropHiddenData
         }
@@ -88,8 +89,8 @@ fn conflicts_with_sibling<'v>(slot: &Slot<'v>, source: Part<'v>, outcome: &Outco
     let mut differing = slot.sources.iter().filter(|other| other.stored.hash != source.stored.hash);
     match outcome {
         Outcome::CombineFields(_) | Outcome::CombineElements(_) | Outcome::WriteNew => false,
-        Outcome::KeepStored => differing.any(|other| !(slot.new.is_container() && other.is_written_back())),
-        Outcome::DropHiddenData => differing.next().is_some(),
+        Outcome::KeepStored if slot.new.is_container() => differing.any(|other| !other.is_written_back()),
+        Outcome::KeepStored | Outcome::DropHiddenData => differing.next().is_some(),
         Outcome::OverwriteDefault => differing.any(|other| other.is_unchanged(slot.new)),
     }
 }

@@ -13,43 +13,49 @@
 
 use super::{Changes, Hashes, Item, Kind, Part, Problem, Scope, Slot, ValueFault, hash, hidden, tokens};
 
-/// `root` is the whole new value with its stored siblings, and `result` has the bytes to write, with these `changes`.
+/// `root` has the whole new value, and the stored siblings. `result` has the bytes to write, which differ by `changes`.
 pub(super) fn refuse_fallbacks<'v>(root: &Slot<'v>, changes: &Changes<'v>, result: &[u8]) -> Result<(), ValueFault> {
-    // A copy: any stored variant can be the origin of an `Other` that the write adds.
-    refuse_if_written(&root.sources, &changes.added, changes.added.iter().flat_map(|item| item.tokens()))?;
-    // A move: a removed variant can be the origin of any `Other`, even of one that was stored before.
-    refuse_if_written(&changes.removed, &[root.new], tokens(root.new.notation(), result))
+    // An `Other` that the write adds may be a copy of any stored variant.
+    let added = changes.added.iter().flat_map(|item| item.tokens());
+    refuse_if_written(&root.sources, added, &changes.added)?;
+    // A removed variant may have moved to any place, even to one in which `Other` was stored. The scalars are taken from the
+    // result, because the new value also has an `Other` for each unknown variant that the result keeps.
+    refuse_if_written(&changes.removed, tokens(root.new.notation(), result), &[root.new])
 }
 
-/// Fails if one of the `origins` contains an unknown variant that may have got into one of the new `targets`. `written` yields a
-/// hash for each scalar that is written for the targets.
+/// Fails if one of the stored `parts` contains an unknown variant that meets two conditions:
+///
+/// 1. The hash of its fallback is among the `written` ones.
+/// 2. One of the new `items` has that fallback in a place that can hold the variant.
 fn refuse_if_written<'v>(
-    origins: &[Part<'v>],
-    targets: &[&'v Item<'v>],
+    parts: &[Part<'v>],
     written: impl Iterator<Item = u64>,
+    items: &[&'v Item<'v>],
 ) -> Result<(), ValueFault> {
-    let leaves: Vec<_> = origins.iter().flat_map(|part| part.rewritten_leaves()).collect();
+    let leaves: Vec<_> = parts.iter().flat_map(|part| part.rewritten_leaves()).collect();
     // The usual case, in which `written` need not be computed.
     if leaves.is_empty() {
         return Ok(());
     }
-    let (written, mut checked): (Hashes, _) = (written.collect(), Hashes::default());
+    let written: Hashes = written.collect();
+    // A list can have the same variant thousands of times, and each search of the items takes linear time.
+    let mut checked = Hashes::default();
     for leaf in leaves {
-        let mut fallbacks = possible_fallbacks(leaf);
-        fallbacks.retain(|fallback| written.contains(fallback));
-        // A field with `skip_deserializing` is read as its default, which is no variant.
-        if fallbacks.is_empty() || leaf.is_read_as_default() {
-            continue;
-        }
-        // The leaf may be only another spelling, such as the alias `"open"` for `"Open"`.
-        let Some(variant) = hidden::find(leaf, Scope::All) else { continue };
-        // A list can have the same variant thousands of times.
-        let is_first = checked.insert(hash((leaf.stored.hash, leaf.reencoded.map(|it| it.hash))));
-        if is_first && targets.iter().any(|target| may_stand_for(target, variant, &fallbacks)) {
+        let fallbacks = possible_fallbacks(leaf);
+        if !fallbacks.is_disjoint(&written)
+            && let Some(variant) = unknown_variant_in(leaf)
+            && checked.insert(hash((leaf.stored.hash, leaf.reencoded.map(|it| it.hash))))
+            && items.iter().any(|item| may_stand_for(item, variant, &fallbacks))
+        {
             return Err(Problem::VARIANT_REPLACED.at(variant));
         }
     }
     Ok(())
+}
+
+/// Returns `None` for another spelling, such as the alias `"open"` for `"Open"`, and for a field with `skip_deserializing`.
+fn unknown_variant_in(leaf: Part<'_>) -> Option<Part<'_>> {
+    if leaf.is_read_as_default() { None } else { hidden::find(leaf, Scope::All) }
 }
 
 /// Returns the hashes of the scalars that the type writes for `leaf`, although they are not stored there. For `"Paid"`, and for

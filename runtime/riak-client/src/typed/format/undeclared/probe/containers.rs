@@ -7,9 +7,17 @@
 //! | question | modification | the answer is yes if |
 //! |--|--|--|
 //! | is `[1]` a list or a set, and no tuple? | `[1,1]`, and `[]` | the type can read both |
-//! | is `{"a":1}` a map, and no struct? | `{"a":1,"a":1}`, and `{"a":1,"junk":1}` | the first has the baseline as its output, and the second has not |
+//! | is `{"a":1}` a map, and no struct? | `{"a":1,"a":1}`, and `{"a":1,"junk":1}` | the output has one `a`, and does not just lack `junk` |
 //! | is `[1]` a set? | `[1,1]` | the output has `[1]` |
 //! | does `[1,2]` keep its order? | `[2,1]` | the output changes |
+//!
+//! Three methods ask whether a map is a struct. They differ in which mistake their callers can afford:
+//!
+//! | method | is used to | in doubt, the map is |
+//! |--|--|--|
+//! | `is_nested_struct` | refuse the change of a struct with hidden data | a struct |
+//! | `may_be_map` | refuse a map whose keys the type has replaced | a map |
+//! | `is_collection`, in `answers.rs` | share answers between the entries of a map | what the first map at its place is |
 
 use super::{Blob, Item, JUNK, Kind, Prober};
 
@@ -40,21 +48,19 @@ impl<'v> Prober<'v> {
         accepts_more && self.output_with_children(array, []).is_some_and(|it| !self.has_baseline_size(array, &it))
     }
 
+    /// A plain struct refuses repeated keys. The two tests also recognize a struct whose errors are caught:
+    ///
+    /// | the struct is | with repeated keys, the type | with an unknown key, the type |
+    /// |--|--|--|
+    /// | in an `untagged` enum that falls back to a `Value` | writes that `Value`, which has more fields than the baseline | |
+    /// | read from a `Value` by `deserialize_with` | writes the baseline | ignores the key |
     fn behaves_as_map(&self, map: &'v Item<'v>) -> bool {
-        // A map keeps one of two equal keys. A struct refuses them, but an `untagged` enum around it may then read a
-        // `serde_json::Value`, which keeps more of a stored struct than the baseline has.
-        let drops_repeated_keys =
-            self.output_with_repeated_keys(map).is_some_and(|it| self.has_baseline_size(map, &it));
-        // A struct that is read through a `Value` never sees the repeated keys. But unlike a map, it ignores an unknown key.
-        let (junk_key, first_value) = (map.notation().short_text(JUNK), map.children()[1].bytes);
-        let with_junk: Vec<_> =
-            map.children().iter().map(|child| child.bytes).chain([&junk_key, first_value]).collect();
-        let output_with_junk = || self.output_with(map, &map.with_children(&with_junk));
-        drops_repeated_keys && !output_with_junk().is_some_and(|it| self.has_baseline_size(map, &it))
+        let is_ignored = |output: Option<Blob>| output.is_some_and(|output| self.has_baseline_size(map, &output));
+        is_ignored(self.output_with_repeated_keys(map)) && !is_ignored(self.output_with_unknown_key(map))
     }
 
-    /// Reports whether an encoded map with at least one entry may be a map in Rust too. Unlike `is_collection`, this answers yes
-    /// in case of doubt, as for a map whose keys are variants with `#[serde(other)]`.
+    /// Reports whether the type accepts repeated keys in a map. Unlike `is_collection`, this is also true if the keys are
+    /// variants with `#[serde(other)]`, where an unknown key seems to be ignored.
     pub(crate) fn may_be_map(&self, map: &'v Item<'v>) -> bool {
         let question = ("may_be_map", map.children().first().map(|key| key.hash));
         self.is_collection(map)
@@ -63,6 +69,12 @@ impl<'v> Prober<'v> {
 
     fn output_with_repeated_keys(&self, map: &'v Item<'v>) -> Option<Blob> {
         self.output_with_children(map, map.children().iter().chain(map.children()))
+    }
+
+    fn output_with_unknown_key(&self, map: &'v Item<'v>) -> Option<Blob> {
+        let (key, first_value) = (map.notation().short_text(JUNK), map.children()[1].bytes);
+        let children: Vec<_> = map.children().iter().map(|child| child.bytes).chain([&key, first_value]).collect();
+        self.output_with(map, &map.with_children(&children))
     }
 
     /// Reports whether the type drops a repeated element of an array that it has written.

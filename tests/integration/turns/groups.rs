@@ -7,8 +7,12 @@ use std::time::Duration;
 use fastrand::Rng;
 use futures_util::FutureExt;
 use futures_util::future::join_all;
+use riak_client::client::{Call, Cluster};
 use riak_client::riak_dt::DtUpdateReq;
-use riak_client::{CallOptions, Coded, Counter, MapUpdate, ObjectError, Quorum, Quorums, Retry, Riak, RiakMap};
+use riak_client::{
+    CallError, CallOptions, Coded, Counter, MapUpdate, ObjectError, Quorum, Quorums, Retry, Riak, RiakMap,
+};
+use riak_runtime::client::{Answered, FrameStream, Outgoing};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -108,6 +112,34 @@ async fn only_edits_with_the_same_quorums_and_retries_share_a_write() {
         visit(&limited),
     );
     assert_eq!((counts.unwrap(), riak.carrier().writes()), ((2, 3, 4, 5, 6, 7), 4));
+}
+
+#[tokio::test(start_paused = true)]
+async fn edits_share_no_write_through_a_call_that_may_treat_its_callers_differently() {
+    tokio::task_local!(static TENANT: usize);
+
+    struct Tenants([Cluster; 2]);
+
+    impl Call for Tenants {
+        async fn unary(&self, request: &Outgoing<'_>) -> Result<Answered, CallError> {
+            self.0[TENANT.get()].unary(request).await
+        }
+
+        async fn stream(&self, request: &Outgoing<'_>) -> Result<FrameStream, CallError> {
+            self.0[TENANT.get()].stream(request).await
+        }
+
+        fn wrapped_call(&self) -> Option<&(impl Call + ?Sized)> {
+            Some(&self.0[0])
+        }
+    }
+
+    let ((_first_node, first), (_second_node, second)) = (start("").await, start("").await);
+    let riak = Riak::over(Tenants([first.carrier().clone(), second.carrier().clone()]));
+    for result in join_all([0, 1, 0, 1, 0].map(|tenant| TENANT.scope(tenant, visit(&riak)))).await {
+        result.unwrap();
+    }
+    assert_eq!((count(&first).await, count(&second).await), (4, 3));
 }
 
 #[tokio::test(start_paused = true)]

@@ -6,7 +6,8 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use futures_util::stream::FuturesUnordered;
 use futures_util::{FutureExt, StreamExt, stream};
-use riak_client::{Quorum, Quorums, Riak};
+use riak_client::riak_dt::DtUpdateReq;
+use riak_client::{Coded, Quorum, Quorums, Riak};
 use riak_testkit::ConditionalPutMode;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -105,6 +106,53 @@ async fn an_overtaken_edit_whose_function_has_run_fails_as_not_applied() {
         assert!(error.to_string().starts_with("maps/visits/home was not changed, because the future of this edit"));
         assert!(!may_have_been_applied(&error) && error.call_error().unwrap().is_retryable(), "{error}");
         assert_eq!((count(&riak).await, riak.carrier().writes()), (2, 1), "{forwarding:?}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_overtaken_edit_is_not_repeated_by_a_call_of_the_program() {
+    let (node, riak) = start("").await;
+    let riak = OwnCall::client(&riak, Duration::from_millis(100), Forwarding::CopiedAfterError);
+    node.fail_next(DtUpdateReq::CODE, "{precommit_fail,no}", 1);
+    // It is parked between its refused write and the copy.
+    let parked = park_after(190, visit(&riak)).await;
+    assert_eq!(visit(&riak).await.unwrap(), 3, "this edit also sends the changes of the parked one");
+    assert_eq!((parked.await.unwrap(), count(&riak).await), (2, 3));
+}
+
+/// Polls an update only at this interval, while another task keeps writing its key.
+async fn update_beside_a_writer(
+    interval: Duration,
+    pause_of_writer: Duration,
+) -> Result<usize, riak_client::ObjectError> {
+    let (_node, riak) = start("").await;
+    let writer = tokio::spawn({
+        let riak = riak.clone();
+        async move {
+            for entry in 1.. {
+                append(&riak, entry).await.unwrap();
+                sleep(pause_of_writer).await;
+            }
+        }
+    });
+    let mut update = Box::pin(append(&riak, 0));
+    for _ in 0..50 {
+        if let Some(result) = update.as_mut().now_or_never() {
+            assert!(!writer.is_finished());
+            writer.abort();
+            return result;
+        }
+        sleep(interval).await;
+    }
+    panic!("the update does not end");
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_update_that_is_polled_rarely_succeeds_or_gets_an_error_that_says_so() {
+    for pause in [Duration::ZERO, Duration::from_millis(100)] {
+        update_beside_a_writer(Duration::from_secs(1), pause).await.unwrap();
+        let error = update_beside_a_writer(Duration::from_secs(4), pause).await.unwrap_err();
+        assert!(error.to_string().contains("spawn it as a task") && !may_have_been_applied(&error), "{error}");
     }
 }
 

@@ -104,6 +104,8 @@ enum Forwarding {
     Inspected,
     /// Sends a new request with the same bytes.
     Copied,
+    /// Passes the request on. If that fails, waits again, and sends a new request with the same bytes.
+    CopiedAfterError,
 }
 
 impl OwnCall {
@@ -123,6 +125,13 @@ impl Call for OwnCall {
         }
         sleep(self.delay).await;
         self.writes.fetch_add(1, Ordering::Relaxed);
+        if self.forwarding == Forwarding::CopiedAfterError {
+            if let Ok(answered) = self.cluster.unary(request).await {
+                return Ok(answered);
+            }
+            sleep(self.delay).await;
+            return self.cluster.unary(&Outgoing::raw_unary(request.operation(), &request.body().unwrap())).await;
+        }
         let body = (self.forwarding != Forwarding::Unchanged).then(|| request.body().unwrap());
         match body.filter(|_| self.forwarding == Forwarding::Copied) {
             Some(body) => self.cluster.unary(&Outgoing::raw_unary(request.operation(), &body)).await,
@@ -132,6 +141,10 @@ impl Call for OwnCall {
 
     async fn stream(&self, request: &Outgoing<'_>) -> Result<FrameStream, CallError> {
         self.cluster.stream(request).await
+    }
+
+    fn allows_shared_requests(&self) -> bool {
+        self.cluster.allows_shared_requests()
     }
 
     fn wrapped_call(&self) -> Option<&(impl Call + ?Sized)> {

@@ -12,8 +12,9 @@
 //! A wrapper that only logs the body begins with the same call. So a copy is possible from that call until the original
 //! request reaches a connection.
 
-use std::sync::Arc;
-use std::sync::atomic::{AtomicU8, Ordering};
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::{AtomicBool, AtomicUsize};
+use std::sync::{Arc, OnceLock};
 
 use riak_runtime::Frame;
 use riak_runtime::client::{Answered, Call, CallError, DriverProbe, FrameStream, NotSent, Outgoing, WriteGate};
@@ -26,49 +27,55 @@ use super::record::WriteRecord;
 const OVERTAKEN: NotSent =
     NotSent::Refused { reason: "its future was not polled, so a later write of the key went first" };
 
-/// How far a write has come. It never returns to an earlier stage.
+/// How far a write has come.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Stage {
-    Unsent = 0,
-    /// A wrapper has read the message, and may have sent a copy.
-    PossiblyCopied = 1,
-    /// At least one attempt has passed the gate.
-    Admitted = 2,
+    /// No attempt has passed the gate, or each was certainly not applied.
+    NotApplied,
+    /// Like `NotApplied`, but a wrapper has read the message since, and may have sent a copy.
+    PossiblyCopied,
+    /// An attempt is in flight, or has failed and may have been applied.
+    Unconfirmed,
+    Acknowledged,
 }
 
-impl Stage {
-    fn from_number(number: u8) -> Self {
-        match number {
-            0 => Self::Unsent,
-            1 => Self::PossiblyCopied,
-            _ => Self::Admitted,
-        }
-    }
-}
-
-/// The gate of one write.
+/// The gate of one write. Its atomics are not in a mutex, because that would slow down each update.
 pub(super) struct Gate {
     queue: Arc<KeyQueue>,
     turn: TurnNumber,
-    /// The number of a [`Stage`]. It becomes `Admitted` only under the lock of the queue.
-    stage: AtomicU8,
+    /// How many attempts have passed the gate, and are not known not to be applied.
+    live_attempts: AtomicUsize,
+    is_possibly_copied: AtomicBool,
+    is_acknowledged: AtomicBool,
+    /// The first error after which the write may have been applied.
+    error: OnceLock<Box<CallError>>,
     /// `None` unless other operations share the write.
     record: Option<Arc<WriteRecord>>,
 }
 
 impl Gate {
     pub(super) fn new(queue: Arc<KeyQueue>, turn: TurnNumber, record: Option<Arc<WriteRecord>>) -> Self {
-        Self { queue, turn, stage: AtomicU8::new(Stage::Unsent as u8), record }
+        let (live_attempts, is_possibly_copied, is_acknowledged, error) = Default::default();
+        Self { queue, turn, live_attempts, is_possibly_copied, is_acknowledged, error, record }
     }
 
+    /// The stage is final once the turn has passed on, because the lock of the queue orders all updates before that.
     #[inline]
     pub(super) fn stage(&self) -> Stage {
-        Stage::from_number(self.stage.load(Ordering::Relaxed))
+        if self.is_acknowledged.load(Relaxed) {
+            Stage::Acknowledged
+        } else if self.live_attempts.load(Relaxed) > 0 {
+            Stage::Unconfirmed
+        } else if self.is_possibly_copied.load(Relaxed) {
+            Stage::PossiblyCopied
+        } else {
+            Stage::NotApplied
+        }
     }
 
-    /// Sets the stage, unless the write is at a later one. Returns the previous stage.
-    fn advance_to(&self, stage: Stage) -> Stage {
-        Stage::from_number(self.stage.fetch_max(stage as u8, Ordering::Relaxed))
+    /// Returns the error of an unconfirmed write, if its connection has reported one.
+    pub(super) fn error(&self) -> Option<CallError> {
+        self.error.get().map(|error| CallError::clone(error))
     }
 
     fn record_attempt(&self) {
@@ -80,7 +87,8 @@ impl Gate {
 
 impl WriteGate for Gate {
     fn record_possible_copy(&self) {
-        if self.advance_to(Stage::PossiblyCopied) == Stage::Unsent {
+        if self.stage() == Stage::NotApplied {
+            self.is_possibly_copied.store(true, Relaxed);
             self.record_attempt();
         }
     }
@@ -88,7 +96,9 @@ impl WriteGate for Gate {
     fn admit(&self, driver: DriverProbe) -> Result<(), NotSent> {
         self.queue.update(|queue| {
             queue.admit_attempt(self.turn, driver).map_err(|_| OVERTAKEN)?;
-            let previous_stage = self.advance_to(Stage::Admitted);
+            let previous_stage = self.stage();
+            self.live_attempts.fetch_add(1, Relaxed);
+            self.is_possibly_copied.store(false, Relaxed);
             // A possible copy is recorded already, and has turned out to be this attempt.
             if previous_stage != Stage::PossiblyCopied {
                 self.record_attempt();
@@ -98,6 +108,11 @@ impl WriteGate for Gate {
     }
 
     fn record_result(&self, result: Result<&Frame, &CallError>) {
+        match result {
+            Ok(_) => self.is_acknowledged.store(true, Relaxed),
+            Err(error) if error.may_have_been_applied() => _ = self.error.set(Box::new(error.clone())),
+            Err(_) => _ = self.live_attempts.fetch_sub(1, Relaxed),
+        }
         if let Some(record) = &self.record {
             record.end_attempt(result);
         }

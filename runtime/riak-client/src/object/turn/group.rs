@@ -17,8 +17,9 @@ use std::pin::pin;
 use std::sync::Arc;
 
 use riak_runtime::client::{Call, CallError, Excerpt, With};
+use tokio::time::Instant;
 
-use super::queue::{QueueState, Role};
+use super::queue::{GroupKey, QueueState, Role};
 use super::wait::{MAX_WAIT, OWN_KEY, WaitEnd};
 use super::{Step, Turn};
 use crate::{Location, Riak};
@@ -45,7 +46,7 @@ impl<C: Call> Riak<C> {
     /// Begins an edit of a map, as [`Riak::turn`] begins other operations.
     pub(crate) fn turn_of_edit<'c>(&'c self, location: &'c Location) -> Turn<'c, C> {
         let mut turn = self.turn(location);
-        turn.operation.role = Role::Edit(self.carrier().request_settings());
+        turn.operation.role = Role::Edit(turn.group_key());
         turn
     }
 }
@@ -82,14 +83,14 @@ impl<'c, C: Call> Turn<'c, C> {
         if !self.has_turn() {
             return Ok(Step::Overtaken);
         }
-        let (data, settings) = (Arc::new(result?), self.riak.carrier().request_settings());
-        self.queue.update(|queue| queue.begin_group(Arc::<G>::clone(&data), settings, last_ticket));
+        let (data, key) = (Arc::new(result?), self.group_key());
+        self.queue.update(|queue| queue.begin_group(Arc::<G>::clone(&data), key, last_ticket));
         Ok(Step::Done(data))
     }
 
     /// Makes the edit a member of the open group, and gives up its turn, so that further edits can join.
     pub(crate) fn join_group(&mut self) {
-        self.queue.update(|queue| queue.join_group(&mut self.operation, self.limit.deadline()));
+        self.queue.update(|queue| queue.join_group(&mut self.operation, self.limit.deadline(), Instant::now()));
         self.number = None;
     }
 
@@ -114,12 +115,27 @@ impl<C: Call> Turn<'_, C> {
         match Box::pin(self.wait_at_most(self.limit.time_left().unwrap_or(MAX_WAIT))).await {
             WaitEnd::Turn => MemberWait::Turn,
             WaitEnd::GroupEnded => MemberWait::GroupEnded,
-            WaitEnd::Stalled(_) | WaitEnd::TimedOut { .. } => MemberWait::GaveUp(self.timeout_error()),
+            WaitEnd::Stalled(_) | WaitEnd::TimedOut { .. } | WaitEnd::OvertakenTooOften => {
+                MemberWait::GaveUp(self.timeout_error().of_operation(format!(
+                    "{} may still be changed by this edit, whose time ran out while it waited for the functions of other edits \
+                     of that key, or for the response to their shared write: allow more time",
+                    Excerpt(self.location)
+                )))
+            }
             // The cause is a timeout, too, because the outcome is unknown.
             WaitEnd::WithinHolder => {
                 let text = format!("{} may still be changed by this edit, but {OWN_KEY}", Excerpt(self.location));
                 MemberWait::GaveUp(self.timeout_error().of_operation(text))
             }
+        }
+    }
+
+    fn group_key(&self) -> GroupKey {
+        let call = self.riak.carrier();
+        if call.allows_shared_requests() {
+            GroupKey::Settings(call.request_settings())
+        } else {
+            GroupKey::Alone(self.operation.ticket)
         }
     }
 

@@ -39,7 +39,7 @@ use riak_runtime::client::{Call, CallError, With};
 use super::Location;
 use super::time_limit::TimeLimit;
 use crate::Riak;
-use queue::{KeyQueue, LeaseLength, Operation, Role, Suspension, TurnNumber};
+use queue::{KeyQueue, Operation, Role, Suspension, TurnNumber};
 
 pub(crate) use table::KeyQueues;
 #[cfg(feature = "derive")]
@@ -64,8 +64,6 @@ pub(crate) struct Turn<'c, C> {
     /// The turn that the operation had when it last asked the queue; `None` if it had none. That is up to date while the
     /// operation runs, because only a pending operation is overtaken.
     number: Option<TurnNumber>,
-    /// Grows whenever the operation is overtaken, so that an operation that is polled rarely does not start over for ever.
-    lease_length: LeaseLength,
 }
 
 /// How a write, or another step that needs the turn, has ended.
@@ -81,7 +79,7 @@ impl<C: Call> Riak<C> {
     pub(crate) fn turn<'c>(&'c self, location: &'c Location) -> Turn<'c, C> {
         let (queue, ticket) = self.state.key_queues.enter(location);
         let (limit, operation) = (TimeLimit::of(self.carrier()), Operation { ticket, role: Role::Exclusive });
-        Turn { riak: self, location, limit, queue, operation, number: None, lease_length: LeaseLength::NORMAL }
+        Turn { riak: self, location, limit, queue, operation, number: None }
     }
 }
 
@@ -119,7 +117,7 @@ impl<'c, C: Call> Turn<'c, C> {
             let poll = future.as_mut().poll(cx);
             was_pending = poll.is_pending();
             if was_pending && self.has_turn() {
-                self.queue.update(|queue| queue.suspend(Suspension::Waiting(self.lease_length), cx.waker()));
+                self.queue.update(|queue| queue.suspend(Suspension::Waiting, cx.waker()));
             }
             poll
         })
@@ -128,12 +126,8 @@ impl<'c, C: Call> Turn<'c, C> {
     /// Tells the queue that the operation is polled again, and learns whether it was overtaken while it was pending.
     #[inline]
     fn resume(&mut self) {
-        if !self.has_turn() {
-            return;
-        }
-        self.number = self.queue.update(|queue| queue.resume(self.operation.ticket));
-        if !self.has_turn() {
-            self.lease_length = self.lease_length.extended();
+        if self.has_turn() {
+            self.number = self.queue.update(|queue| queue.resume(self.operation.ticket));
         }
     }
 }

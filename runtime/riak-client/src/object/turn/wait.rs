@@ -5,6 +5,7 @@
 //! | has a timeout | after half of the time that is left |
 //! | has none | when one write or one function has blocked the key for [`MAX_STALL`], or after [`MAX_WAIT`] |
 //! | is polled by a function that changes the same key | at once |
+//! | has lost several turns, because it is polled rarely | at once |
 //! | is a member of a group, and so waits for its own write | at its deadline, or after [`MAX_WAIT`] |
 
 use std::future::poll_fn;
@@ -39,6 +40,7 @@ pub(super) enum WaitEnd {
     Turn,
     GroupEnded,
     WithinHolder,
+    OvertakenTooOften,
     Stalled(Stall),
     TimedOut { after: Duration },
 }
@@ -87,6 +89,7 @@ impl<C: Call> Turn<'_, C> {
                     }
                     WaitStatus::GroupEnded => return Poll::Ready(WaitEnd::GroupEnded),
                     WaitStatus::WithinHolder => return Poll::Ready(WaitEnd::WithinHolder),
+                    WaitStatus::OvertakenTooOften => return Poll::Ready(WaitEnd::OvertakenTooOften),
                     WaitStatus::Waiting(waiting) => waiting,
                 };
             if let Some(driver) = driver_to_probe {
@@ -121,6 +124,12 @@ fn failure(end: &WaitEnd) -> Option<(NotSent, String)> {
     Some(match end {
         WaitEnd::Turn | WaitEnd::GroupEnded => return None,
         WaitEnd::WithinHolder => (NotSent::Refused { reason: OWN_KEY }, OWN_KEY.to_owned()),
+        WaitEnd::OvertakenTooOften => (
+            NotSent::Deadline,
+            "the future of this call was repeatedly not polled for seconds, so other changes of the same key went first: \
+             spawn it as a task, and do not block the threads of its runtime"
+                .to_owned(),
+        ),
         WaitEnd::Stalled(Stall { obstacle: Obstacle::Function, duration }) => (
             NotSent::Deadline,
             format!(
@@ -131,7 +140,7 @@ fn failure(end: &WaitEnd) -> Option<(NotSent, String)> {
             NotSent::Deadline,
             format!(
                 "this client's earlier write of the same key has had no response for {duration:.0?}, as when a node is \
-                 frozen or the runtime of that write does not run: try again later"
+                 frozen, or the future or the runtime of that write does not run: try again later"
             ),
         ),
         WaitEnd::TimedOut { after } => (

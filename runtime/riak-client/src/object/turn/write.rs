@@ -9,9 +9,10 @@
 //!
 //! | stage of the write | if it is no longer polled, the operation is overtaken | its result then is |
 //! |--|--|--|
-//! | `Unsent` | when its lease ends | `Overtaken` |
+//! | `NotApplied` | when its lease ends | `Overtaken` |
 //! | `PossiblyCopied` | after its deadline, because a copy may be in flight until then | a timeout |
-//! | `Admitted` | when its lease has ended, and the write is no longer in flight | that of the write |
+//! | `Unconfirmed` | when its lease has ended, and the write is no longer in flight | the error of the write |
+//! | `Acknowledged` | when its lease ends | the response |
 //!
 //! Invariant: the result is [`Step::Overtaken`] only if the write was certainly not applied.
 
@@ -76,7 +77,7 @@ impl<'c, C: Call> Turn<'c, C> {
                 self.resume();
             }
             if !self.has_turn() {
-                return self.poll_overtaken(gate.stage(), writing.as_mut(), cx);
+                return self.poll_overtaken(&gate, writing.as_mut(), cx);
             }
             let poll = writing.as_mut().poll(cx);
             was_pending = poll.is_pending();
@@ -98,7 +99,7 @@ impl<'c, C: Call> Turn<'c, C> {
         self.queue.update(|queue| {
             // Read under the lock of the queue, because a pool may admit the write on another thread.
             let suspension = match gate.stage() {
-                Stage::Unsent | Stage::Admitted => Suspension::Waiting(self.lease_length),
+                Stage::NotApplied | Stage::Unconfirmed | Stage::Acknowledged => Suspension::Waiting,
                 Stage::PossiblyCopied => Suspension::SendingCopy {
                     deadline: self.limit.deadline().unwrap_or_else(|| Instant::now() + MAX_WAIT),
                 },
@@ -107,23 +108,21 @@ impl<'c, C: Call> Turn<'c, C> {
         });
     }
 
-    /// Ends a write whose operation was overtaken at `stage`.
+    /// Ends a write whose operation was overtaken. Unless it has succeeded, `writing` is not polled again, because a
+    /// wrapper could then repeat it as a copy.
     #[cold]
     fn poll_overtaken<T>(
         &self,
-        stage: Stage,
+        gate: &Gate,
         writing: Pin<&mut impl Future<Output = Result<T, CallError>>>,
         cx: &mut Context<'_>,
     ) -> Poll<Step<Result<T, CallError>>> {
-        match stage {
-            // The write is dropped without another poll, in which a wrapper could send a copy.
-            Stage::Unsent => Poll::Ready(Step::Overtaken),
-            Stage::PossiblyCopied => Poll::Ready(Step::Done(Err(self.timeout_error()))),
-            // The poll takes the response or the error that has arrived meanwhile. If the client retries, the gate refuses that.
-            Stage::Admitted => writing.poll(cx).map(|result| match result {
-                Err(error) if !error.may_have_been_applied() => Step::Overtaken,
-                result => Step::Done(result),
-            }),
+        match gate.stage() {
+            Stage::NotApplied => Poll::Ready(Step::Overtaken),
+            Stage::PossiblyCopied | Stage::Unconfirmed => {
+                Poll::Ready(Step::Done(Err(gate.error().unwrap_or_else(|| self.timeout_error()))))
+            }
+            Stage::Acknowledged => writing.poll(cx).map(Step::Done),
         }
     }
 

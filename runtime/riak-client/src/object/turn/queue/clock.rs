@@ -29,16 +29,17 @@ const WAITERS_PER_CHECK: usize = 1000;
 
 /// How many checks a lease lasts.
 #[derive(Clone, Copy)]
-pub(crate) struct LeaseLength(usize);
+pub(super) struct LeaseLength(usize);
 
 impl LeaseLength {
     /// Three checks span two whole intervals.
-    pub(crate) const NORMAL: Self = Self(3);
-    const MAX: Self = Self(9);
+    pub(super) const NORMAL: Self = Self(3);
 
-    /// Returns the length for an operation that has lost its turn once more.
-    pub(crate) fn extended(self) -> Self {
-        Self(Self::MAX.0.min(self.0 + Self::NORMAL.0))
+    /// Returns the length for the turn of an operation that has lost this many turns. It doubles up to 2.4 s, so that an operation
+    /// that is polled rarely does not start over for ever.
+    #[inline]
+    pub(super) fn after(lost_turns: u32) -> Self {
+        Self(Self::NORMAL.0 << lost_turns.min(5))
     }
 }
 

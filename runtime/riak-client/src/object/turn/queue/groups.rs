@@ -18,10 +18,9 @@ use std::any::Any;
 use std::sync::Arc;
 use std::task::Waker;
 
-use riak_runtime::client::RequestSettings;
 use tokio::time::Instant;
 
-use super::{LeaseLength, Operation, QueueState, Role, Ticket, TurnNumber, Waiter};
+use super::{GroupKey, LeaseLength, Operation, QueueState, Role, Ticket, TurnNumber, Waiter};
 
 /// The maximum number of edits in a group. It limits the size of their write, and how many of them fail together.
 const MAX_GROUP_LEN: usize = 256;
@@ -32,22 +31,30 @@ pub(super) struct Group {
     id: TurnNumber,
     /// The map and the unsent changes. The queue only hands them on.
     data: Arc<dyn Any + Send + Sync>,
-    /// The quorums and the rule for retries, which all members have in common.
-    settings: RequestSettings,
+    key: GroupKey,
     /// The last operation that was called before the read began. A later edit must not join, because the map may lack what
     /// another client has written between the read and the call of that edit.
     last_ticket: Ticket,
     /// How many further edits may join.
     room: usize,
+    /// No edit joins after this time, so that the functions of later edits leave each member half of its time for the write.
+    closes_at: Option<Instant>,
     /// How many members have neither returned nor been dropped.
     members: usize,
 }
 
 impl Group {
     pub(super) fn admits(&self, operation: &Operation) -> bool {
-        matches!(operation.role, Role::Edit(settings) if settings == self.settings)
+        matches!(operation.role, Role::Edit(key) if key == self.key)
             && operation.ticket <= self.last_ticket
             && self.room > 0
+    }
+
+    fn add_member(&mut self, deadline: Option<Instant>, now: Instant) {
+        let half_time = deadline.map(|deadline| now + deadline.saturating_duration_since(now) / 2);
+        self.closes_at = self.closes_at.into_iter().chain(half_time).min();
+        self.room = if self.closes_at.is_some_and(|time| time <= now) { 0 } else { self.room - 1 };
+        self.members += 1;
     }
 
     fn has_member(&self, operation: &Operation) -> bool {
@@ -69,7 +76,7 @@ impl Group {
             Role::Edit(_) if self.admits(next) => true,
             // This edit cannot join, and gets the turn only because the members are no longer polled. It sends their changes
             // before it reads, so that they need not fail.
-            Role::Edit(settings) => settings == self.settings && self.members > 0,
+            Role::Edit(key) => key == self.key && self.members > 0,
             Role::Member { .. } => true,
         }
     }
@@ -93,21 +100,16 @@ impl QueueState {
         Some(GroupView { data: Arc::clone(&group.data), admits_holder: group.admits(holder) })
     }
 
-    pub(crate) fn begin_group(
-        &mut self,
-        data: Arc<dyn Any + Send + Sync>,
-        settings: RequestSettings,
-        last_ticket: Ticket,
-    ) {
-        let group = Group { id: self.turn, data, settings, last_ticket, room: MAX_GROUP_LEN, members: 0 };
+    pub(crate) fn begin_group(&mut self, data: Arc<dyn Any + Send + Sync>, key: GroupKey, last_ticket: Ticket) {
+        let group = Group { id: self.turn, data, key, last_ticket, room: MAX_GROUP_LEN, closes_at: None, members: 0 };
         self.group = Some(Box::new(group));
     }
 
     /// Makes the holder a member, and passes the turn on if another operation waits. The group has to admit the holder, so it has
     /// room for it.
-    pub(crate) fn join_group(&mut self, holder: &mut Operation, deadline: Option<Instant>) {
+    pub(crate) fn join_group(&mut self, holder: &mut Operation, deadline: Option<Instant>, now: Instant) {
         let Some(group) = &mut self.group else { return };
-        (group.room, group.members) = (group.room - 1, group.members + 1);
+        group.add_member(deadline, now);
         holder.role = Role::Member { group: group.id, deadline };
         if !self.waiters.is_empty() {
             self.holder = None;
@@ -153,5 +155,25 @@ impl QueueState {
         if self.holder.is_none() && self.group.as_ref().is_some_and(|group| group.members == 0) {
             self.end_group();
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use super::*;
+
+    #[test]
+    fn later_edits_leave_a_member_half_of_its_time() {
+        let (mut queue, key, start) = (QueueState::default(), GroupKey::Settings(<_>::default()), Instant::now());
+        let after = |millis| start + Duration::from_millis(millis);
+        queue.begin_group(Arc::new(()), key, Ticket::MAX);
+        let (group, next) = (queue.group.as_mut().unwrap(), Operation { ticket: 9, role: Role::Edit(key) });
+        group.add_member(Some(after(500)), start);
+        group.add_member(None, after(249));
+        assert!(group.admits(&next));
+        group.add_member(None, after(250));
+        assert!(!group.admits(&next));
     }
 }

@@ -18,6 +18,7 @@ use super::stall::Obstacle;
 pub(super) struct Holder {
     pub(super) ticket: Ticket,
     activity: Activity,
+    lease_length: LeaseLength,
     /// `None` until the holder has waited for something.
     pub(super) waker: Option<Waker>,
 }
@@ -35,8 +36,8 @@ enum Activity {
 /// Why the future of the holder has returned `Pending`.
 #[derive(Clone, Copy)]
 pub(crate) enum Suspension {
-    /// It waits for anything but a copy, and asks for a lease of this length.
-    Waiting(LeaseLength),
+    /// It waits for anything but a copy.
+    Waiting,
     /// A wrapper of the program around the client may have sent a copy of the write. The queue would not learn when that
     /// copy is answered, so it counts as in flight until `deadline`.
     SendingCopy { deadline: Instant },
@@ -54,13 +55,13 @@ fn current_thread() -> ThreadId {
 impl Holder {
     /// Creates a holder that is being polled.
     #[inline]
-    pub(super) fn running(ticket: Ticket) -> Self {
-        Self { ticket, activity: Activity::Running(current_thread()), waker: None }
+    pub(super) fn running(ticket: Ticket, lease_length: LeaseLength) -> Self {
+        Self { ticket, activity: Activity::Running(current_thread()), lease_length, waker: None }
     }
 
     /// Creates a holder that has waited for its turn, and has yet to be polled.
-    pub(super) fn pending(ticket: Ticket, waker: Waker, clock: &LeaseClock) -> Self {
-        Self { ticket, activity: Activity::Pending(clock.lease(LeaseLength::NORMAL)), waker: Some(waker) }
+    pub(super) fn pending(ticket: Ticket, lease_length: LeaseLength, waker: Waker, clock: &LeaseClock) -> Self {
+        Self { ticket, activity: Activity::Pending(clock.lease(lease_length)), lease_length, waker: Some(waker) }
     }
 
     #[inline]
@@ -71,7 +72,7 @@ impl Holder {
     #[inline]
     pub(super) fn suspend(&mut self, suspension: Suspension, waker: &Waker, clock: &LeaseClock) {
         self.activity = match suspension {
-            Suspension::Waiting(length) => Activity::Pending(clock.lease(length)),
+            Suspension::Waiting => Activity::Pending(clock.lease(self.lease_length)),
             Suspension::SendingCopy { deadline } => Activity::SendingCopy { deadline },
         };
         match &mut self.waker {
@@ -84,7 +85,7 @@ impl Holder {
     #[inline]
     pub(super) fn rule_out_copy(&mut self, clock: &LeaseClock) {
         if let Activity::SendingCopy { .. } = self.activity {
-            self.activity = Activity::Pending(clock.lease(LeaseLength::NORMAL));
+            self.activity = Activity::Pending(clock.lease(self.lease_length));
         }
     }
 

@@ -29,21 +29,24 @@ mod operation;
 mod stall;
 mod waiters;
 
+use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard};
 use std::task::Waker;
 
 use super::lock;
-use clock::LeaseClock;
+use clock::{LeaseClock, LeaseLength};
 use groups::Group;
 use holder::Holder;
 use waiters::{Waiter, Waiters};
 use writes::WriteInFlight;
 
-pub(super) use clock::LeaseLength;
 pub(super) use holder::Suspension;
-pub(super) use operation::{Operation, Role, Ticket, TurnNumber};
+pub(super) use operation::{GroupKey, Operation, Role, Ticket, TurnNumber};
 pub(super) use polls::{WaitStatus, Waiting};
 pub(super) use stall::{Obstacle, Stall};
+
+/// An operation that has lost this many turns fails, because its future is polled too rarely even for the longest lease.
+const MAX_LOST_TURNS: u32 = 8;
 
 /// The queue of a key.
 #[derive(Default)]
@@ -80,6 +83,8 @@ pub(super) struct QueueState {
     group: Option<Box<Group>>,
     /// Can outlast the holder that has sent it.
     write_in_flight: Option<WriteInFlight>,
+    /// How many turns each operation has lost because it was parked. Has no entry for the other operations.
+    lost_turns: BTreeMap<Ticket, u32>,
     /// Decides which operations are parked.
     clock: LeaseClock,
     /// The write or function that waiters have found blocking the key. Reset when it ends.
@@ -93,8 +98,8 @@ impl QueueState {
     #[inline]
     pub(super) fn try_run(&mut self, operation: &Operation) -> Option<TurnNumber> {
         // A member that finds the key free has outlived its group, and so has nothing left to do in a turn.
-        if self.is_free() && !operation.is_member() {
-            self.begin_turn(Holder::running(operation.ticket));
+        if self.is_free() && !operation.is_member() && !self.is_overtaken_too_often(operation) {
+            self.begin_turn(Holder::running(operation.ticket, self.lease_length(operation)));
             return Some(self.turn);
         }
         self.resume(operation.ticket)
@@ -124,6 +129,9 @@ impl QueueState {
         } else {
             self.waiters.remove(operation);
         }
+        if !self.lost_turns.is_empty() {
+            self.lost_turns.remove(&operation.ticket);
+        }
         if let Some(group) = &mut self.group {
             group.remove_if_member(operation);
         }
@@ -136,6 +144,16 @@ impl QueueState {
     #[inline]
     fn is_free(&self) -> bool {
         self.holder.is_none() && self.write_in_flight.is_none() && self.waiters.is_empty() && self.group.is_none()
+    }
+
+    #[inline]
+    fn lease_length(&self, operation: &Operation) -> LeaseLength {
+        LeaseLength::after(self.lost_turns.get(&operation.ticket).copied().unwrap_or(0))
+    }
+
+    #[inline]
+    fn is_overtaken_too_often(&self, operation: &Operation) -> bool {
+        self.lost_turns.get(&operation.ticket).is_some_and(|&count| count >= MAX_LOST_TURNS)
     }
 
     fn may_pass_turn(&self) -> bool {
@@ -160,7 +178,7 @@ impl QueueState {
             self.to_wake.push(waker.clone());
             if !self.clock.has_expired(lease) {
                 self.end_group_unless_it_survives(&operation);
-                self.begin_turn(Holder::pending(operation.ticket, waker, &self.clock));
+                self.begin_turn(Holder::pending(operation.ticket, self.lease_length(&operation), waker, &self.clock));
                 return;
             }
         }
@@ -176,6 +194,7 @@ impl QueueState {
     #[inline]
     fn begin_turn(&mut self, holder: Holder) {
         if let Some(overtaken) = self.holder.replace(holder) {
+            *self.lost_turns.entry(overtaken.ticket).or_default() += 1;
             self.to_wake.extend(overtaken.waker);
         }
         self.turn += 1;

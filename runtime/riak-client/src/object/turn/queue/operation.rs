@@ -20,14 +20,23 @@ pub(crate) struct Operation {
 pub(crate) enum Role {
     /// Is not an edit, and so never joins a group.
     Exclusive,
-    /// An edit whose function has not run yet. It may join a group with the same settings.
-    Edit(RequestSettings),
+    /// An edit whose function has not run yet. It may join a group with the same key.
+    Edit(GroupKey),
     /// An edit whose function has run, and which waits for the write of its group.
     Member {
         /// The turn in which the group has read the map.
         group: TurnNumber,
         deadline: Option<Instant>,
     },
+}
+
+/// What the edits of a group have in common.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum GroupKey {
+    /// The quorums and the rule for retries.
+    Settings(RequestSettings),
+    /// The `Call` of this edit allows no shared requests, so the edit is alone in its group.
+    Alone(Ticket),
 }
 
 impl Operation {

@@ -18,6 +18,8 @@ pub(crate) enum WaitStatus {
     GroupEnded,
     /// The program's function in the holder's update waits for this operation, so waiting for the holder would never end.
     WithinHolder,
+    /// The operation is polled so rarely that it has lost each of several turns.
+    OvertakenTooOften,
     Waiting(Waiting),
 }
 
@@ -38,6 +40,9 @@ impl QueueState {
         }
         if let Some(turn) = self.try_run(operation) {
             return WaitStatus::Turn(turn);
+        }
+        if self.is_overtaken_too_often(operation) {
+            return WaitStatus::OvertakenTooOften;
         }
         if self.holder.as_ref().is_some_and(Holder::is_running_on_this_thread) {
             return WaitStatus::WithinHolder;
@@ -95,7 +100,7 @@ impl QueueState {
 #[cfg(test)]
 mod tests {
     use super::super::clock::CHECK_INTERVAL;
-    use super::super::{LeaseLength, Role, Suspension};
+    use super::super::{Role, Suspension};
     use super::*;
 
     /// One pass of the executor through its tasks takes twelve intervals, in each of which it polls one waiter.
@@ -111,7 +116,7 @@ mod tests {
         };
         for _ in 0..20 {
             assert_eq!(queue.try_run(&operation(0)), Some(1));
-            queue.suspend(Suspension::Waiting(LeaseLength::NORMAL), Waker::noop());
+            queue.suspend(Suspension::Waiting, Waker::noop());
             assert!(!poll_waiters(&mut queue));
         }
         assert!((0..4).any(|_| poll_waiters(&mut queue)));

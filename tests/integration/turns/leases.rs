@@ -156,6 +156,27 @@ async fn an_update_that_is_polled_rarely_succeeds_or_gets_an_error_that_says_so(
     }
 }
 
+/// The turn passes on only between the polls of the update, after its lease as a waiter has ended.
+#[tokio::test(start_paused = true)]
+async fn a_waiter_that_is_polled_rarely_gets_a_turn() {
+    let (node, riak) = start("").await;
+    node.set_delay(Duration::from_millis(500));
+    let writers = [1, 2].map(|entry| {
+        let riak = riak.clone();
+        tokio::spawn(async move { while append(&riak, entry).await.is_ok() {} })
+    });
+    sleep(Duration::from_millis(300)).await;
+    let mut update = Box::pin(append(&riak, 0));
+    for _ in 0..30 {
+        if let Some(result) = update.as_mut().now_or_never() {
+            assert_eq!(result.unwrap(), 3);
+            return writers.iter().for_each(tokio::task::JoinHandle::abort);
+        }
+        sleep(Duration::from_secs(1)).await;
+    }
+    panic!("the update does not end");
+}
+
 /// A pool sends a queued request without polling its future.
 #[tokio::test(start_paused = true)]
 async fn a_write_that_is_overtaken_in_the_queue_of_a_pool_is_not_sent() {

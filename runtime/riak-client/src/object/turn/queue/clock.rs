@@ -35,7 +35,7 @@ impl LeaseLength {
     /// Three checks span two whole intervals.
     pub(super) const NORMAL: Self = Self(3);
 
-    /// Returns the length for the turn of an operation that has lost this many turns. It doubles up to 2.4 s, so that an operation
+    /// Returns the length for an operation that has lost this many turns. It doubles up to 2.4 s, so that an operation
     /// that is polled rarely does not start over for ever.
     #[inline]
     pub(super) fn after(lost_turns: u32) -> Self {
@@ -109,7 +109,7 @@ impl LeaseClock {
     }
 
     /// Returns the sleep of a waiter, in a queue of `waiter_count` waiters.
-    pub(super) fn sleep(&self, waiter: Ticket, waiter_count: usize, now: Instant) -> Sleep {
+    pub(super) fn sleep(&self, waiter: Ticket, length: LeaseLength, waiter_count: usize, now: Instant) -> Sleep {
         let (next_check_at, skipped_checks) = match self.future_check(now) {
             // The check is overdue, so this waiter may be the only one that is polled.
             None => (now + CHECK_INTERVAL, 0),
@@ -122,7 +122,7 @@ impl LeaseClock {
         };
         Sleep {
             until: next_check_at + CHECK_INTERVAL * u32::try_from(skipped_checks).unwrap_or(u32::MAX),
-            lease: self.lease(LeaseLength(LeaseLength::NORMAL.0 + skipped_checks)),
+            lease: self.lease(LeaseLength(length.0 + skipped_checks)),
         }
     }
 
@@ -141,7 +141,9 @@ mod tests {
         let (mut clock, now) = (LeaseClock::default(), Instant::now());
         clock.record_check(0, now);
         for count in [10, 1000, 30_000] {
-            let checks_slept = |ticket| (clock.sleep(ticket, count, now).until - now).div_duration_f64(CHECK_INTERVAL);
+            let checks_slept = |ticket| {
+                (clock.sleep(ticket, LeaseLength::NORMAL, count, now).until - now).div_duration_f64(CHECK_INTERVAL)
+            };
             assert!(checks_slept(0) < 1.5, "the checker sleeps through no check");
             let polls_per_check: f64 = (1..).take(count).map(|ticket| 1.0 / checks_slept(ticket)).sum();
             assert!(polls_per_check < 2000.0, "{count}: {polls_per_check}");

@@ -172,6 +172,14 @@ impl QueueState {
 
     /// Gives the turn to the next waiter that is not parked. If there is none, a parked holder keeps its turn.
     fn pass_turn(&mut self) {
+        // At most one operation counts as having lost this turn: the parked holder, or else the first waiter. If all skipped
+        // waiters did, each future of a parked stream would get a long lease, and block the key for that long.
+        if self.holder.is_none()
+            && let Some(first) = self.next_waiter().and_then(|next| self.waiters.get(&next))
+            && self.clock.has_expired(first.lease)
+        {
+            *self.lost_turns.entry(first.operation.ticket).or_default() += 1;
+        }
         while let Some(Waiter { operation, waker, lease }) = self.next_waiter().and_then(|it| self.waiters.remove(&it))
         {
             // A parked waiter is woken too, so that it returns to the queue when its future is polled again.

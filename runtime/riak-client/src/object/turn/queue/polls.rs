@@ -68,7 +68,7 @@ impl QueueState {
 
     /// Puts an operation into the queue with a new lease, and returns when it has to be polled again.
     fn renew_waiter(&mut self, operation: &Operation, waker: &Waker, now: Instant) -> Instant {
-        let sleep = self.clock.sleep(operation.ticket, self.waiters.len(), now);
+        let sleep = self.clock.sleep(operation.ticket, self.lease_length(operation), self.waiters.len(), now);
         self.waiters.insert(Waiter { operation: *operation, waker: waker.clone(), lease: sleep.lease });
         sleep.until
     }

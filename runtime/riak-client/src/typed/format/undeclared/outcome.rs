@@ -18,7 +18,7 @@ pub(super) enum Outcome<'v> {
     /// The source has hidden data, and is unchanged. So the stored `"Paid"` is written, and not the new `"Other"`.
     KeepStored,
     /// The program has replaced a source with hidden data: `{"city":"Ulm","zip":1}` becomes `null`, or `"Paid"` becomes
-    /// `"Open"`. The caller has to check that the program has not moved the source elsewhere.
+    /// `"Open"`. `removal.rs` and `variants.rs` then check that the program has not moved the source elsewhere.
     DropHiddenData,
     /// The program has set a field that it reads only as its default, as with `skip_deserializing`. It has never seen the
     /// stored value, and so cannot have moved it.
@@ -31,12 +31,7 @@ pub(super) fn decide<'v>(slot: &Slot<'v>, source: Part<'v>) -> Result<Outcome<'v
     let layout = if has_same_kind { source.layout() } else { Layout::Opaque };
     let outcome = match layout {
         Layout::Opaque => decide_for_opaque(source, slot.new)?,
-        _ if is_changed_struct_with_hidden_data(source, slot.new) => {
-            // A program may overwrite an unknown variant. So if the struct has no other hidden data, the new struct is written
-            // as it is. If it still has an `Other`, the caller's check for moves refuses the write.
-            hidden::find(source, Scope::ExceptVariants).map_or(Ok(()), |hidden| Err(Problem::CHANGED.at(hidden)))?;
-            Outcome::DropHiddenData
-        }
+        _ if is_changed_struct_with_hidden_data(source, slot.new) => decide_for_changed_struct(source)?,
         Layout::Fields(map) => Outcome::CombineFields(map),
         Layout::Elements(elements) => Outcome::CombineElements(elements),
     };
@@ -44,6 +39,15 @@ pub(super) fn decide<'v>(slot: &Slot<'v>, source: Part<'v>) -> Result<Outcome<'v
         hidden::ensure_none(source, Problem::SIBLINGS_DIFFER)?;
     }
     Ok(outcome)
+}
+
+/// Refuses the change, unless the only hidden data of the struct are unknown variants, which a program may overwrite. So
+/// `{"state":"Paid"}` can become `{"state":"Open"}`. If the new struct still has an `Other`, `variants.rs` refuses the write.
+fn decide_for_changed_struct(source: Part<'_>) -> Result<Outcome<'_>, ValueFault> {
+    match hidden::find(source, Scope::ExceptVariants) {
+        Some(hidden) => Err(Problem::CHANGED.at(hidden)),
+        None => Ok(Outcome::DropHiddenData),
+    }
 }
 
 /// Decides for a source that can only be kept or replaced as a whole, such as a scalar, or a set that the type has reordered.

@@ -10,6 +10,9 @@
 //! | overwrites `a` | `{"a":"Open","b":"Open"}` | accepted |
 //! | copies `a` to `b` | `{"a":"Paid","b":"Other"}` | refused |
 //! | swaps them | `{"a":"Open","b":"Other"}` | refused |
+//!
+//! A *leaf* is a stored scalar that the type writes as another one, or a set in which it does so. `tokens` yields the hash of each
+//! scalar in an encoding, so that two encodings can be compared without parsing them.
 
 use super::{Changes, Hashes, Item, Kind, Part, Problem, Scope, Slot, ValueFault, hash, hidden, tokens};
 

@@ -1,7 +1,10 @@
 //! Questions about the Rust type behind an encoded array or map.
 //!
 //! Each question modifies the container, and lets the type read and write the whole value. What it writes is the *output*.
-//! The *baseline* is the output without a modification. Answers are cached by `ask`, which returns `None` after too many
+//! The *baseline* is the output without a modification. Outputs are often compared by their size, which is their number of items,
+//! because their bytes can differ in the order of a set, or in a nonce.
+//!
+//! Answers are cached by `ask`, which returns `None` after too many
 //! questions. Each question then assumes the answer with which more writes are refused.
 //!
 //! | question | modification | the answer is yes if |
@@ -55,8 +58,11 @@ impl<'v> Prober<'v> {
     /// | in an `untagged` enum that falls back to a `Value` | writes that `Value`, which has more fields than the baseline | |
     /// | read from a `Value` by `deserialize_with` | writes the baseline | ignores the key |
     fn behaves_as_map(&self, map: &'v Item<'v>) -> bool {
-        let is_ignored = |output: Option<Blob>| output.is_some_and(|output| self.has_baseline_size(map, &output));
-        is_ignored(self.output_with_repeated_keys(map)) && !is_ignored(self.output_with_unknown_key(map))
+        let has_no_effect = |output: Blob| self.has_baseline_size(map, &output);
+        let merges_repeated_keys = self.output_with_repeated_keys(map).is_some_and(has_no_effect);
+        let ignores_unknown_key = || self.output_with_unknown_key(map).is_some_and(has_no_effect);
+        // A map keeps an unknown key, or refuses it because its keys are numbers.
+        merges_repeated_keys && !ignores_unknown_key()
     }
 
     /// Reports whether the type accepts repeated keys in a map. Unlike `is_collection`, this is also true if the keys are

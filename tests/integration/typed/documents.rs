@@ -283,6 +283,7 @@ async fn a_write_of_a_copy_refuses_a_value_that_the_type_does_not_read() {
     #[derive(Default, Serialize, Deserialize, RiakObject)]
     #[riak(bucket = "tickets", bucket_type = "siblings", merge)]
     struct MergedReport {
+        #[serde(skip_deserializing)]
         #[riak(key)]
         id: u32,
         summary: Summary,
@@ -312,6 +313,10 @@ async fn a_write_of_a_copy_refuses_a_value_that_the_type_does_not_read() {
     assert_refused(reports.save(&Report { clock: reports.get(1).await.unwrap().unwrap().clock, ..report(7) }).await);
     assert_refused(merged.save(&MergedReport { id: 1, summary: Summary { total: 7 } }).await);
     assert_eq!(stored(&riak, 1).await, json!({"id": 1, "summary": {"total": 0}, "session": ""}));
+
+    // The copy gets its key from the key of the object.
+    merged.update_or_create(&MergedReport { id: 2, ..MergedReport::default() }, |_| ()).await.unwrap();
+    assert_eq!(stored(&riak, 2).await["id"], 2);
 }
 
 #[tokio::test]

@@ -24,6 +24,9 @@ use super::{Blob, Codec, DROP_ADVICE, ValueFault};
 /// How often a message has each encoded field.
 type FieldCounts = BTreeMap<Vec<u8>, usize>;
 
+/// Limits the recursion in bytes that only look like nested messages.
+const MAX_SORT_DEPTH: usize = 32;
+
 /// Returns the bytes to store in place of `siblings`.
 pub(super) fn write_over(codec: &Codec<'_>, siblings: &[Blob], new: Blob) -> Result<Blob, ValueFault> {
     if !siblings.iter().any(|sibling| discards_fields(codec, sibling)) {
@@ -59,10 +62,34 @@ fn outermost_fields(message: &Blob) -> Vec<Vec<u8>> {
 fn fields_to_protect(codec: &Codec<'_>, message: &Blob) -> FieldCounts {
     // A single field is a message too, so the type can decode it alone.
     let mut counts = FieldCounts::new();
-    for field in outermost_fields(message).into_iter().filter(|field| !kept_fields(codec, field).is_empty()) {
-        *counts.entry(field).or_default() += 1;
+    for field in outermost_fields(message) {
+        let unknown = kept_fields(codec, &field);
+        if unknown.contains(&field) {
+            *counts.entry(field).or_default() += 1;
+        } else if !unknown.is_empty() {
+            *counts.entry(with_sorted_fields(field, MAX_SORT_DEPTH)).or_default() += 1;
+        }
     }
     counts
+}
+
+/// Sorts the fields of an encoded nested message, because a `HashMap` in it writes its entries in another order each time. A field
+/// that is no message stays as it is.
+fn with_sorted_fields(field: Vec<u8>, levels_left: usize) -> Vec<u8> {
+    let Some((tag, tag_len)) = varint::decode(&field) else { return field };
+    let is_length_delimited = tag & 7 == 2;
+    let Some((_, length_len)) = varint::decode(&field[tag_len..]).filter(|_| is_length_delimited && levels_left > 0)
+    else {
+        return field;
+    };
+    let (header, payload) = field.split_at(tag_len + length_len);
+    let children = outermost_fields(&Blob::copy_from_slice(payload));
+    if children.concat() != payload {
+        return field;
+    }
+    let mut children: Vec<_> = children.into_iter().map(|child| with_sorted_fields(child, levels_left - 1)).collect();
+    children.sort_unstable();
+    [header, &children.concat()].concat()
 }
 
 /// Returns `merged` with the unknown fields that only some `siblings` have.

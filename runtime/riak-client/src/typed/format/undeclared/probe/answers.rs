@@ -33,12 +33,17 @@ impl<'v> Prober<'v> {
     fn ask_at(&self, place: u64, question: impl Hash, probe: impl FnOnce() -> bool) -> Option<bool> {
         let key = hash((place, question));
         let cached = self.answers.borrow().get(&key).copied();
-        if cached.is_some() || self.answers.borrow().len() >= MAX_QUESTIONS {
+        if cached.is_some() || self.is_exhausted() {
             return cached;
         }
         let answer = probe();
         self.answers.borrow_mut().insert(key, answer);
         Some(answer)
+    }
+
+    /// Reports whether no further question gets an answer.
+    pub(crate) fn is_exhausted(&self) -> bool {
+        self.answers.borrow().len() >= MAX_QUESTIONS
     }
 
     /// Reports whether the containers at the place of this one are lists, sets or maps, rather than structs or tuples. An empty

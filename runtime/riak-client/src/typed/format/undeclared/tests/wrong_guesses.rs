@@ -273,3 +273,19 @@ fn an_unknown_number_that_is_read_as_zero_is_not_copied_as_zero() {
     let overwrite = |codes: &mut BTreeMap<String, Code>| _ = codes.insert("a".into(), Code(100));
     assert_eq!(update(&json!({"a": 7}), overwrite), Ok(json!({"a": 100})));
 }
+
+#[test]
+fn a_text_in_one_variant_does_not_hide_the_move_of_an_unknown_variant_into_another() {
+    #[derive(Serialize, Deserialize)]
+    #[serde(tag = "type")]
+    enum Event {
+        Import { state: String },
+        Ticket { state: State },
+    }
+
+    let archive = |(state, events): &mut (State, Vec<Event>)| {
+        events.push(Event::Import { state: "Other".into() });
+        events.push(Event::Ticket { state: std::mem::replace(state, State::Open) });
+    };
+    assert_refused(update(&json!(["Paid", []]), archive), "`[0]`", "would store the variant");
+}

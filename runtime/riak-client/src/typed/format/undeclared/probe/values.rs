@@ -34,9 +34,8 @@ impl<'v> Prober<'v> {
     /// Reports whether the type writes `new` after reading `stored` in its place, as it writes `"Other"` for `"Paid"`.
     pub(crate) fn reads_as(&self, stored: &Item<'_>, new: &'v Item<'v>) -> bool {
         let probe = || self.is_baseline(new, self.output_with(new, stored.bytes));
-        // Two variants of an enum can have fields of the same name and of different types, so only equal parents share the answer.
-        let parent = self.round_trip_of(new).input.ancestors_of(new).last().map(|(parent, ..)| parent.hash);
-        self.ask(new, ("reads_as", stored.hash, new.hash, parent), probe).unwrap_or(true)
+        // Two variants of an enum can have fields of the same name and of different types, so no two items share this answer.
+        self.ask(new, ("reads_as", stored.hash, new.address()), probe).unwrap_or(true)
     }
 
     /// Reports whether the type can read any text in place of a stored item. A field with `skip_deserializing` can, and an enum

@@ -43,7 +43,7 @@ pub(super) enum Stage {
 pub(super) struct Gate {
     queue: Arc<KeyQueue>,
     turn: TurnNumber,
-    /// How many attempts have passed the gate, and are not known not to be applied.
+    /// How many admitted attempts are in flight, or may have been applied.
     live_attempts: AtomicUsize,
     is_possibly_copied: AtomicBool,
     is_acknowledged: AtomicBool,

@@ -1,6 +1,6 @@
 //! The methods of a [`Turn`] with which the edits of a map form a *group*, which shares a read and a write.
 //!
-//! An edit is a *member* of the group once its function has run. Only edits with the same quorums and the same rule for retries
+//! An edit is a *member* of the group once its function has run. Only edits with the same [`GroupKey`]
 //! form a group. For example, A and B are called at once:
 //!
 //! | turn of | calls |

@@ -49,7 +49,7 @@ pub struct Latest<T> {
     origin: Origin,
 }
 
-/// Where a value comes from. That decides about its stamp if nothing is stored in its place, as in a new entry of a map.
+/// Where a value comes from. The origin decides the stamp if nothing is stored in its place, as in a new entry of a map.
 ///
 /// Two writers can add the same entry, and set different members of it. The values with which one writer has built the entry
 /// must then not replace what the other has set.

@@ -82,8 +82,8 @@ impl<K: Ord, V> MergeMap<K, V> {
 }
 
 impl<K: Ord, V: MergeMember> MergeMap<K, V> {
-    /// Inserts a value, and returns the previous one. If the value is a struct, and a concurrent write adds the same key, the
-    /// members that it changes afterwards win over those of `value`.
+    /// Inserts a value, and returns the previous one. The members of a struct count as initial values: if another writer adds the
+    /// same key and then changes a member, that change wins.
     pub fn insert(&mut self, key: K, value: V) -> Option<V> {
         self.entries.insert(key, entry::inserted(value))
     }

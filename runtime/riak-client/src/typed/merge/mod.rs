@@ -171,7 +171,7 @@ pub(super) enum Comparison {
     Creation,
     /// An object that may overwrite any member, and the stored one.
     Replacement,
-    /// A value that is put into a map, and nothing. Nothing is stamped, and its parts are marked as initial values.
+    /// No comparison: the value is being inserted into a map. Its members are marked as initial values, and get no stamps yet.
     Insertion,
     /// An object that was encoded and decoded, and the original. Nothing is stamped, and lost stamps are an error.
     ReadBack,

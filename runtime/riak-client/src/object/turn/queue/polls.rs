@@ -1,7 +1,7 @@
 //! [`QueueState::poll_waiter`]: what happens when an operation that waits for the turn on a key is polled.
 //!
-//! The queue has no task of its own, so the waiters watch the *holder*, which is the operation that has the turn. Every few
-//! milliseconds, one of them makes a *check*, which wakes the holder. A holder that is not polled for several checks is
+//! The queue has no task of its own, so the waiters watch the *holder*, which is the operation that has the turn. Every
+//! 25 ms, one waiter makes a *check*, which wakes the holder. A holder that is not polled for several checks is
 //! *parked*, and loses the turn. Each waiter has a *lease* too, which shows that it is still polled.
 
 use std::task::Waker;
@@ -38,6 +38,7 @@ impl QueueState {
         if self.has_group_ended(operation) {
             return WaitStatus::GroupEnded;
         }
+        // The key is free, or the turn was handed to this operation while it slept.
         if let Some(turn) = self.try_run(operation) {
             return WaitStatus::Turn(turn);
         }
@@ -54,7 +55,8 @@ impl QueueState {
         }
         // After the check, so that the new lease counts from it.
         let next_poll_at = self.renew_waiter(operation, waker, now);
-        // After the renewal, so that this operation can get the turn if the check has found the holder parked.
+        // If the holder is parked, `advance` hands the turn to the first waiter, which may be this operation. `resume` then marks it
+        // as running.
         self.advance();
         match self.resume(operation.ticket) {
             Some(turn) => WaitStatus::Turn(turn),

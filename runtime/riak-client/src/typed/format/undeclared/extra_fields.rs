@@ -27,13 +27,11 @@ pub(super) fn select<'v>(
             if differ_in_unused_field(first, field) {
                 return Err(Problem::SIBLINGS_DIFFER.at(field.value));
             }
-            // Asking the type whether it uses the field is slow, so that test comes last.
-            let is_selected = (may_keep_omitted && !may_be_converted(map, field)) || is_unused(field);
-            if !is_selected {
+            match classify(map, field, may_keep_omitted) {
+                Extra::Omitted | Extra::Unused if is_first => selected.push(*field),
+                Extra::Omitted | Extra::Unused => {}
                 // The field may be a struct with an undeclared field, which would be lost with it.
-                hidden::ensure_none(field.value, Problem::CHANGED)?;
-            } else if is_first {
-                selected.push(*field);
+                Extra::Used => hidden::ensure_none(field.value, Problem::CHANGED)?,
             }
         }
     }
@@ -41,13 +39,28 @@ pub(super) fn select<'v>(
 }
 
 /// Reports whether two siblings have different values in a field that the type does not use. No merge has chosen between them.
+/// A hidden field is an unused field that is not null.
 fn differ_in_unused_field(one: &Field<'_>, other: &Field<'_>) -> bool {
     one.value.stored.hash != other.value.stored.hash
         && (hidden::is_hidden_field(one.value) || hidden::is_hidden_field(other.value))
 }
 
-fn is_unused(field: &Field<'_>) -> bool {
-    field.value.prober.is_unused_field(field.value.stored)
+enum Extra {
+    /// Not converted, and so kept without asking the type whether it is omitted or unused. Asking is slow.
+    Omitted,
+    Unused,
+    /// Converted, or omitted where the stored spelling is not kept.
+    Used,
+}
+
+fn classify(map: &StoredMap<'_>, field: &Field<'_>, may_keep_omitted: bool) -> Extra {
+    if may_keep_omitted && !may_be_converted(map, field) {
+        Extra::Omitted
+    } else if field.value.prober.is_unused_field(field.value.stored) {
+        Extra::Unused
+    } else {
+        Extra::Used
+    }
 }
 
 /// A type that converts `"first"` to `"name"` writes an entry that is not stored. An empty field has nothing to convert.

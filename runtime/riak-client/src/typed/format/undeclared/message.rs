@@ -60,9 +60,9 @@ fn outermost_fields(message: &Blob) -> Vec<Vec<u8>> {
 
 /// Counts the fields of the outermost message that are unknown, or contain an unknown field.
 fn fields_to_protect(codec: &Codec<'_>, message: &Blob) -> FieldCounts {
-    // A single field is a message too, so the type can decode it alone.
     let mut counts = FieldCounts::new();
     for field in outermost_fields(message) {
+        // A single field is a message too, so the type can decode it alone.
         let unknown = kept_fields(codec, &field);
         if unknown.contains(&field) {
             *counts.entry(field).or_default() += 1;

@@ -3,6 +3,8 @@
 //! *Hidden data* is stored data that the program's type loses. In the examples, the type does not declare `zip`, and reads the
 //! unknown variant `"Paid"` as `"Other"`.
 //!
+//! *Siblings* are the stored values that concurrent writes have left. A [`Slot`] is a new item with one source from each sibling.
+//!
 //! Invariant: a nested struct that has changed never gets the hidden data of its source. Encodings do not show whether the
 //! program has edited an address, or has assigned another one, to which the `zip` does not belong.
 
@@ -81,20 +83,17 @@ fn is_changed_struct_with_hidden_data<'v>(source: Part<'v>, new: &'v Item<'v>) -
 
 /// Reports whether `outcome` would lose hidden data because the siblings disagree about it. `slot.new` is the result of
 /// their merge, in which the program has seen each `"Paid"` and each `"Held"` as `"Other"`.
-///
-/// | `source` | another sibling | new | outcome | conflict |
-/// |--|--|--|--|--|
-/// | `"Paid"` | `"Held"` | `"Other"` | `KeepStored` | yes, because either could be meant |
-/// | the set `["Paid","Open"]` | a set without hidden data | the same set | `KeepStored` | no |
-/// | `"Paid"` | `"Open"` | `"Open"` | `DropHiddenData` | yes, because the merge has not seen what it drops |
-/// | a total of `7`, read as `0` | `null` | `null` | `OverwriteDefault` | yes, for the same reason |
-/// | a total of `7`, read as `0` | `9`, read as `0` | `12` | `OverwriteDefault` | no, because the program has computed it |
 fn conflicts_with_sibling<'v>(slot: &Slot<'v>, source: Part<'v>, outcome: &Outcome<'v>) -> bool {
     let mut differing = slot.sources.iter().filter(|other| other.stored.hash != source.stored.hash);
     match outcome {
+        // Nothing is lost here. The children of a container get a check of their own.
         Outcome::CombineFields(_) | Outcome::CombineElements(_) | Outcome::WriteNew => false,
+        // Keeping the set `["Paid","Open"]` loses nothing if the type writes back all of each other sibling's set.
         Outcome::KeepStored if slot.new.is_container() => differing.any(|other| !other.is_written_back()),
+        // If another sibling has `"Held"` or `"Open"` in place of `"Paid"`, the merge could not see what it chose between.
         Outcome::KeepStored | Outcome::DropHiddenData => differing.next().is_some(),
+        // Siblings have the totals `7` and `9`, which the type reads as `0`. A new `12` is no sibling's value, so the program has
+        // computed it, and there is no conflict. If the new item is a sibling's value, the merge has chosen it.
         Outcome::OverwriteDefault => differing.any(|other| other.is_unchanged(slot.new)),
     }
 }

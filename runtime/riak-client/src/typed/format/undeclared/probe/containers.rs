@@ -1,18 +1,16 @@
-//! Questions about the Rust type behind an encoded array or map.
+//! Questions about whether an encoded array or map is a collection in Rust, or a struct or a tuple.
 //!
 //! Each question modifies the container, and lets the type read and write the whole value. What it writes is the *output*.
 //! The *baseline* is the output without a modification. Outputs are often compared by their size, which is their number of items,
 //! because their bytes can differ in the order of a set, or in a nonce.
 //!
-//! Answers are cached by `ask`, which returns `None` after too many
-//! questions. Each question then assumes the answer with which more writes are refused.
+//! Answers are cached by `ask`, which returns `None` after too many questions. Each method then returns the answer that makes
+//! the write fail if there is hidden data.
 //!
 //! | question | modification | the answer is yes if |
 //! |--|--|--|
 //! | is `[1]` a list or a set, and no tuple? | `[1,1]`, and `[]` | the type can read both |
 //! | is `{"a":1}` a map, and no struct? | `{"a":1,"a":1}`, and `{"a":1,"junk":1}` | the output has one `a`, and does not just lack `junk` |
-//! | is `[1]` a set? | `[1,1]` | the output has `[1]` |
-//! | does `[1,2]` keep its order? | `[2,1]` | the output changes |
 //!
 //! Three methods ask whether a map is a struct. They differ in which mistake their callers can afford:
 //!
@@ -81,24 +79,5 @@ impl<'v> Prober<'v> {
         let (key, first_value) = (map.notation().short_text(JUNK), map.children()[1].bytes);
         let children: Vec<_> = map.children().iter().map(|child| child.bytes).chain([&key, first_value]).collect();
         self.output_with(map, &map.with_children(&children))
-    }
-
-    /// Reports whether the type drops a repeated element of an array that it has written.
-    pub(crate) fn is_set(&self, array: &'v Item<'v>) -> bool {
-        let Some(first) = array.children().first() else { return false };
-        let output = || self.output_with_children(array, array.children().iter().chain([first]));
-        self.ask(array, "is_set", || output().is_some_and(|it| self.has_baseline_size(array, &it))).unwrap_or(false)
-    }
-
-    /// Reports whether the type writes the elements of an array in the order in which it reads them.
-    pub(crate) fn keeps_order(&self, array: &'v Item<'v>) -> bool {
-        let mut swapped: Vec<_> = array.children().iter().collect();
-        let Some(other) = swapped.iter().position(|it| it.unordered_hash != swapped[0].unordered_hash) else {
-            // The elements look alike, so a swap shows nothing. Only a set could have reordered them.
-            return swapped.len() < 2 || !self.is_set(array);
-        };
-        swapped.swap(0, other);
-        let probe = || !self.is_baseline(array, self.output_with_children(array, swapped));
-        self.ask(array, "keeps_order", probe).unwrap_or(false)
     }
 }

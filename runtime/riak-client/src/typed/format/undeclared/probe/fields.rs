@@ -10,31 +10,26 @@ use super::{Entry, Item, Kind, Prober, Step};
 
 impl<'v> Prober<'v> {
     /// Reports whether a stored field, which the type does not write, has no effect on the output.
-    ///
-    /// | the field | with junk, the type | without the field, the type | answer |
-    /// |--|--|--|--|
-    /// | is undeclared | writes the baseline | | yes |
-    /// | is a text that is converted to another field | writes something else | | no |
-    /// | is empty or zero, and has `skip_serializing_if` | fails | | no |
-    /// | has `skip_serializing` and `default` | fails | writes the baseline | yes |
-    /// | is an optional number that is converted | fails | writes something else | no |
-    /// | has `skip_serializing`, and is required | fails | fails, and cannot read the baseline either | yes |
-    /// | is a required number that is converted | fails | fails, but can read the baseline | no |
     pub(crate) fn is_unused_field(&self, value: &'v Item<'v>) -> bool {
         let is_blank = value.is_blank();
         let probe = || match self.output_with_junk(value) {
+            // The junk has no effect in an undeclared field. It has one in a text that the type converts to another field.
             Some(output) => self.is_baseline(value, Some(output)),
+            // The type refuses the junk, so it declares the field. An empty one is only left out by `skip_serializing_if`.
             None if is_blank => false,
-            None => self.has_skip_serializing(value),
+            // The field either has `skip_serializing`, or is a number that the type converts to another field.
+            None => self.is_declared_but_dropped(value),
         };
         self.ask(value, ("is_unused", value.kind, is_blank), probe).unwrap_or(true)
     }
 
-    /// The last four rows of the table at [`is_unused_field`](Self::is_unused_field).
-    fn has_skip_serializing(&self, value: &'v Item<'v>) -> bool {
+    /// Reports whether the content of a declared field is missing from the output, rather than converted to another field.
+    fn is_declared_but_dropped(&self, value: &'v Item<'v>) -> bool {
         let (map, key) = self.map_and_key_of(value);
         match self.output_with_children(map, without(map, key)) {
+            // The field is optional. If the type converted it, the output would change without it.
             Some(output) => self.is_baseline(map, Some(output)),
+            // The field is required. A type that converts it can read its own output, and a type that drops it cannot.
             None => (self.recode)(self.round_trip_of(map).output.bytes).is_none(),
         }
     }

@@ -4,11 +4,13 @@
 //! encodes it again, and looks at this *output*. For example, if `{"a":1,"zip":"x"}` and `{"a":1,"zip":"junk"}` both have the
 //! output `{"a":1}`, the type does not use `zip`.
 //!
-//! This file runs probes. [`containers`], [`fields`] and [`values`] have the questions, and [`answers`] caches their answers.
+//! This file runs probes. [`containers`], [`order`], [`fields`] and [`values`] have the questions, and
+//! [`answers`] caches their answers.
 
 mod answers;
 mod containers;
 mod fields;
+mod order;
 mod values;
 
 use std::cell::RefCell;

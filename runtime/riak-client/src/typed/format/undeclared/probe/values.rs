@@ -18,17 +18,25 @@ impl<'v> Prober<'v> {
     ///
     /// If the type cannot be asked any more, the answer is yes, so that the item is protected.
     pub(crate) fn is_lost(&self, stored: &'v Item<'v>, reencoded: Option<&'v Item<'v>>) -> bool {
-        let probe = || self.is_baseline(stored, self.output_with_junk(stored));
         let written = reencoded.unwrap_or(stored);
-        if is_unlikely_name(written) {
-            // A list can have thousands of different times, and each probe decodes the whole value. So they share one answer.
-            return self.ask(stored, "loses_values", probe).unwrap_or(true);
-        }
-        // In one list, `"Paid"` can be lost while `"open"` is not, so each name is a question of its own. These questions are
-        // needless if the type refuses junk or writes it back, as a `String` does.
+        if is_time_number_or_struct(written) { self.loses_values(stored) } else { self.loses_name(stored, written) }
+    }
+
+    /// A list can have thousands of different times, and each probe decodes the whole value. So all of them share one answer.
+    fn loses_values(&self, stored: &'v Item<'v>) -> bool {
+        self.ask(stored, "loses_values", || self.reads_like_junk(stored)).unwrap_or(true)
+    }
+
+    /// In one list, `"Paid"` can be lost while `"open"` is not. So each `name` that the type writes has its own answer.
+    fn loses_name(&self, stored: &'v Item<'v>, name: &Item<'_>) -> bool {
+        // If the type refuses junk, or writes it back as a `String` does, it loses no name. That saves a probe for each name.
         let replaces_junk = || self.output_with_junk(stored).is_some_and(|output| !has_junk(&output));
         self.ask(stored, "replaces_junk", replaces_junk).unwrap_or(true)
-            && self.ask(stored, ("loses_name", written.hash), probe).unwrap_or(true)
+            && self.ask(stored, ("loses_name", name.hash), || self.reads_like_junk(stored)).unwrap_or(true)
+    }
+
+    fn reads_like_junk(&self, stored: &Item<'_>) -> bool {
+        self.is_baseline(stored, self.output_with_junk(stored))
     }
 
     /// Reports whether the type writes `new` after reading `stored` in its place, as it writes `"Other"` for `"Paid"`.
@@ -61,7 +69,7 @@ impl<'v> Prober<'v> {
 }
 
 /// Reports whether an item looks like a time, a number or a struct, rather than the name of a variant or an empty default.
-fn is_unlikely_name(item: &Item<'_>) -> bool {
+fn is_time_number_or_struct(item: &Item<'_>) -> bool {
     let has_digit = item.text().is_some_and(|text| text.contains(|letter: char| letter.is_ascii_digit()));
     has_digit || (item.is_container() && !item.is_blank())
 }

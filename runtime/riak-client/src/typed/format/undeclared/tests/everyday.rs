@@ -1,5 +1,6 @@
 //! Updates that need no guess, and so have to succeed.
 
+use super::wrong_guesses::State;
 use super::*;
 
 /// A number that is written with another nonce each time.
@@ -244,13 +245,6 @@ fn a_set_can_be_changed_after_its_elements_have_got_a_field() {
 
 #[test]
 fn the_fallback_of_an_unknown_variant_can_be_written_where_it_cannot_stand_for_that_variant() {
-    #[derive(Serialize, Deserialize)]
-    enum State {
-        Open,
-        #[serde(other)]
-        Other,
-    }
-
     #[derive(Serialize, Deserialize)]
     struct Task {
         state: State,

@@ -1,6 +1,7 @@
 //! Parts of a value that look alike but have different types, so that they must not share the answer of a probe.
 
 use super::everyday::Price;
+use super::wrong_guesses::State;
 use super::*;
 
 const ALPHABET: &str = "abcdefghijklmnopqrstuvwxyz";
@@ -164,13 +165,6 @@ fn dropping_a_field_leaves_fields_with_similar_names() {
 
 #[test]
 fn a_converted_struct_does_not_replace_the_unknown_variant_beside_it() {
-    #[derive(Serialize, Deserialize)]
-    enum State {
-        Open,
-        #[serde(other)]
-        Other,
-    }
-
     #[derive(Serialize, Deserialize)]
     struct Order {
         price: Price,

@@ -4,7 +4,7 @@ use super::everyday::{Encrypted, Price};
 use super::*;
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-enum State {
+pub(super) enum State {
     Open,
     #[serde(other)]
     Other,

@@ -6,7 +6,7 @@
 //! Each item has two hashes. Both ignore the order of maps. `hash` depends on the order of all arrays, and `unordered_hash` on
 //! that of none.
 
-use super::{Item, Kind, Prober, hash};
+use super::{Item, Kind, Prober, Shape, hash};
 
 /// Reports whether two items differ at most in the order of maps and sets.
 pub(super) fn is_unchanged<'v>(prober: &Prober<'v>, before: &'v Item<'v>, after: &'v Item<'v>) -> bool {
@@ -25,7 +25,7 @@ pub(super) fn value_hash<'v>(prober: &Prober<'v>, item: &'v Item<'v>) -> u64 {
     // A sum is the same in any order, and a chain of hashes is not.
     let children = match item.kind {
         Kind::Map => entries.fold(0, u64::wrapping_add),
-        _ if item.children().len() > 1 && prober.is_set(item) => elements.fold(0, u64::wrapping_add),
+        _ if item.children().len() > 1 && prober.shape(item) == Shape::Set => elements.fold(0, u64::wrapping_add),
         _ => elements.fold(0, |earlier, element| hash((earlier, element))),
     };
     // `unordered_hash` adds the kind and the tags of the container.

@@ -5,65 +5,43 @@
 //! | extra field | example | is written again |
 //! |--|--|--|
 //! | *unused* | an undeclared `"note":1` | yes; the write is refused if a sibling has another `note` |
-//! | *omitted* | `"tags":[]` with `skip_serializing_if` | only that of the newest sibling, and only with [`Spelling::Stored`] |
-//! | *converted* | `"first"` and `"last"`, which become `"name"` | no, because the new fields have its content |
+//! | *omitted* | `"tags":[]`, with `skip_serializing_if` | only if the write keeps the [stored spelling](Spelling::Stored) |
+//! | *converted* | `"first"` and `"last"`, which the type writes as `"name"` | no, because `name` has its content |
 
-use super::{ByHash, Entry, Field, Problem, Spelling, StoredMap, ValueFault, hidden};
+use super::{ByHash, Field, Problem, Spelling, StoredMap, ValueFault, hidden};
 
-/// Returns the extra fields to write, with each key once. `maps` has the struct as each sibling stores it, from the newest
-/// to the oldest.
+/// Returns the fields to write, with each name once. `extra` has the extra fields of all siblings, each with its
+/// map, from the newest sibling to the oldest.
 pub(super) fn select<'v>(
-    maps: &[StoredMap<'v>],
-    new_entries: &ByHash<Entry<'v>>,
+    extra: &[(&StoredMap<'v>, Field<'v>)],
     spelling: Spelling,
 ) -> Result<Vec<Field<'v>>, ValueFault> {
-    let is_extra = |field: &&Field<'v>| field.value.reencoded.is_none() && !new_entries.contains_key(&field.name_hash);
-    let (mut selected, mut first_with_name) = (Vec::new(), ByHash::default());
-    for (index, map) in maps.iter().enumerate() {
-        let may_keep_omitted = spelling == Spelling::Stored && index == 0;
-        for field in map.fields.iter().filter(is_extra) {
-            let first = *first_with_name.entry(field.name_hash).or_insert(field);
-            let is_first = std::ptr::eq(first, field);
-            if differ_in_unused_field(first, field) {
-                return Err(Problem::SIBLINGS_DIFFER.at(field.value));
-            }
-            match classify(map, field, may_keep_omitted) {
-                Extra::Omitted | Extra::Unused if is_first => selected.push(*field),
-                Extra::Omitted | Extra::Unused => {}
-                // The field may be a struct with an undeclared field, which would be lost with it.
-                Extra::Used => hidden::ensure_none(field.value, Problem::CHANGED)?,
-            }
+    let (mut selected, mut selected_by_name) = (Vec::new(), ByHash::default());
+    for &(map, field) in extra {
+        if !is_written_again(map, field, spelling) {
+            // A converted field can be a struct with an undeclared field, which would be lost with it.
+            hidden::ensure_none(field.value, Problem::CHANGED)?;
+            continue;
+        }
+        match selected_by_name.insert(field.name_hash, field) {
+            None => selected.push(field),
+            Some(newer) if is_conflict(newer, field) => return Err(Problem::SIBLINGS_DIFFER.at(field.value)),
+            Some(_) => {}
         }
     }
     Ok(selected)
 }
 
-/// Reports whether two siblings have different values in a field that the type does not use. No merge has chosen between them.
-/// A hidden field is an unused field that is not null.
-fn differ_in_unused_field(one: &Field<'_>, other: &Field<'_>) -> bool {
+fn is_written_again(map: &StoredMap<'_>, field: Field<'_>, spelling: Spelling) -> bool {
+    // A type that converts `"first"` to `"name"` writes an entry that is not stored. An empty field has nothing to convert.
+    let is_unused_or_omitted = map.added_entries.is_empty() || field.value.stored.is_blank();
+    // The first test saves the slow second one.
+    (is_unused_or_omitted && spelling == Spelling::Stored) || field.value.prober.is_unused_field(field.value.stored)
+}
+
+/// Reports whether two siblings have different values in a field that the type does not use, so that no merge has chosen
+/// between them. Two spellings of an omitted field, such as `[]` and `null`, are no conflict.
+fn is_conflict(one: Field<'_>, other: Field<'_>) -> bool {
     one.value.stored.hash != other.value.stored.hash
         && (hidden::is_hidden_field(one.value) || hidden::is_hidden_field(other.value))
-}
-
-enum Extra {
-    /// Not converted, and so kept without asking the type whether it is omitted or unused. Asking is slow.
-    Omitted,
-    Unused,
-    /// Converted, or omitted where the stored spelling is not kept.
-    Used,
-}
-
-fn classify(map: &StoredMap<'_>, field: &Field<'_>, may_keep_omitted: bool) -> Extra {
-    if may_keep_omitted && !may_be_converted(map, field) {
-        Extra::Omitted
-    } else if field.value.prober.is_unused_field(field.value.stored) {
-        Extra::Unused
-    } else {
-        Extra::Used
-    }
-}
-
-/// A type that converts `"first"` to `"name"` writes an entry that is not stored. An empty field has nothing to convert.
-fn may_be_converted(map: &StoredMap<'_>, field: &Field<'_>) -> bool {
-    map.has_added_entries && !field.value.stored.is_blank()
 }

@@ -1,6 +1,7 @@
 //! [`combine`]: decides which entries a struct or a map gets, from its new value and from the maps that siblings store.
 //!
-//! In these examples, the program's type declares `email` with the alias `mail`, and `work` and `fax` as `Option`s:
+//! In these examples, the program's type declares `email` with the alias `mail`, and `work` and `fax` as `Option`s. It
+//! does not declare `note`, which is therefore *hidden data*:
 //!
 //! | stored | new | result |
 //! |--|--|--|
@@ -9,61 +10,52 @@
 //! | absent | `"fax":null` | stays absent |
 //! | `"note":1` | absent | copied, if [`extra_fields`] selects it |
 
+use std::iter;
+
 use super::{ByHash, Child, Entry, Field, Item, Kind, Part, Problem, Slot, Spelling, StoredMap, ValueFault};
 use super::{extra_fields, hidden};
 
 /// Returns the keys and values to write for `new` in turn, and adds the values that the program has removed to `removed`.
 /// `maps` is not empty, and begins with the map of the newest sibling.
-pub(super) fn combine<'v>(
+pub(super) fn combine<'v, 'm>(
     new: &'v Item<'v>,
-    maps: &[StoredMap<'v>],
+    maps: &'m [StoredMap<'v>],
     spelling: Spelling,
     removed: &mut Vec<Part<'v>>,
-) -> Result<Vec<Child<'v>>, ValueFault> {
-    let new_entries = new.entries_by_key();
-    let mut sources = ByHash::<Vec<Field<'v>>>::default();
-    for &field in maps.iter().flat_map(|map| &map.fields) {
-        if new_entries.contains_key(&field.name_hash) {
-            sources.entry(field.name_hash).or_default().push(field);
-        } else if let Some(reencoded) = field.value.reencoded {
-            // A program cannot remove a field of the type `Address`. If that field is absent, the program has emptied the
-            // address, and `skip_serializing_if` has left it out. So the address has changed.
-            if field.value.prober.is_required_struct(reencoded) {
-                hidden::ensure_none(field.value, Problem::CHANGED)?;
-            }
-            removed.push(field.value);
+) -> Result<impl Iterator<Item = Child<'v>> + use<'v, 'm>, ValueFault> {
+    // For each key of `new`, the fields that the siblings store for it.
+    let mut sources: ByHash<_> = new.entries().map(|it| (it.key.hash, Vec::with_capacity(maps.len()))).collect();
+    let mut extra = Vec::new();
+    for (map, &field) in maps.iter().flat_map(|map| iter::repeat(map).zip(&map.fields)) {
+        match (sources.get_mut(&field.name_hash), field.value.reencoded) {
+            (Some(fields), _) => fields.push(field),
+            // The type writes the field neither before nor after the change.
+            (None, None) => extra.push((map, field)),
+            (None, Some(before)) if field.value.prober.can_be_removed(before) => removed.push(field.value),
+            // The field has a type such as `Address`, which the program has emptied, so that `skip_serializing_if` leaves
+            // it out. That is a change of the address.
+            (None, Some(_)) => hidden::ensure_none(field.value, Problem::CHANGED)?,
         }
     }
-    let extra = extra_fields::select(maps, &new_entries, spelling)?;
-    let (leading, trailing) = extra.split_at(count_leading(&extra, &maps[0]));
-    let copy = |field: &Field<'v>| [Child::Stored(field.key), Child::Stored(field.value.stored)];
-    let entries = declared_entries(new, &maps[0], sources);
-    Ok(leading.iter().flat_map(copy).chain(entries).chain(trailing.iter().flat_map(copy)).collect())
+    let (newest, mut leading) = (&maps[0], extra_fields::select(&extra, spelling)?);
+    // The extra fields with which the stored map begins stay there, because some programs need their `$type` first.
+    let count = leading.iter().zip(&newest.fields).take_while(|(one, other)| std::ptr::eq(one.key, other.key)).count();
+    let trailing = leading.split_off(count);
+
+    let copy = |field: Field<'v>| [Child::Stored(field.key), Child::Stored(field.value.stored)];
+    let declared = new.entries().filter_map(move |entry| declared_entry(entry, &sources[&entry.key.hash], newest));
+    Ok(leading.into_iter().map(copy).chain(declared).chain(trailing.into_iter().map(copy)).flatten())
 }
 
-/// Returns how many of the `extra` fields `map` begins with. They stay there, because some programs need their `$type` first.
-fn count_leading<'v>(extra: &[Field<'v>], map: &StoredMap<'v>) -> usize {
-    extra.iter().zip(&map.fields).take_while(|(extra, stored)| std::ptr::eq(extra.key, stored.key)).count()
-}
-
-/// Returns the keys and values of `new` in turn. `sources` has the stored fields for each of its keys.
-fn declared_entries<'v>(
-    new: &'v Item<'v>,
-    newest: &StoredMap<'v>,
-    mut sources: ByHash<Vec<Field<'v>>>,
-) -> Vec<Child<'v>> {
-    let (before, mut children) = (newest.reencoded.entries_by_key(), Vec::new());
-    for Entry { key, value } in new.entries() {
-        let sources = sources.remove(&key.hash).unwrap_or_default();
-        let was_null = before.get(&key.hash).is_some_and(|entry| entry.value.kind == Kind::Null);
-        children.push(match sources.first() {
-            Some(stored) => Child::Stored(stored.key),
-            // Suppose that a later version of the type has renamed `fax` to `phone`, with an alias, and has stored a `phone`.
-            // If this version added `"fax":null`, the later one would find the field twice, and could not read the value.
-            None if was_null && value.kind == Kind::Null => continue,
-            None => Child::New(Slot { new: key, sources: Vec::new() }),
-        });
-        children.push(Child::New(Slot { new: value, sources: sources.iter().map(|field| field.value).collect() }));
-    }
-    children
+/// Returns the key and the value to write for a new entry; `None` if the entry stays absent.
+fn declared_entry<'v>(new: Entry<'v>, sources: &[Field<'v>], newest: &StoredMap<'v>) -> Option<[Child<'v>; 2]> {
+    let was_null = || newest.added_entries.get(&new.key.hash).is_some_and(|entry| entry.value.kind == Kind::Null);
+    let key = match sources.first() {
+        Some(stored) => Child::Stored(stored.key),
+        // Suppose that a later version of the type has renamed `fax` to `phone`, with an alias, and has stored a `phone`.
+        // If this version added `"fax":null`, the later one would find the field twice, and could not read the value.
+        None if new.value.kind == Kind::Null && was_null() => return None,
+        None => Child::New(Slot { new: new.key, sources: Vec::new() }),
+    };
+    Some([key, Child::New(Slot { new: new.value, sources: sources.iter().map(|field| field.value).collect() })])
 }

@@ -13,7 +13,7 @@
 //! | `{"work":null,"former":[{"city":"Ulm"}]}` | the new element | refused |
 
 use super::change::{is_unchanged, value_hash};
-use super::{ByHash, Item, Kind, Part, Prober, Problem, Scope, Slot, ValueFault, hidden};
+use super::{Item, Kind, Part, Prober, Problem, Scope, Slot, ValueFault, count, hidden};
 
 /// `root` has the whole new value, and the stored values that it replaces. `removed` are the stored parts that it lacks.
 pub(super) fn refuse_moves<'v>(prober: &Prober<'v>, root: &Slot<'v>, removed: &[Part<'v>]) -> Result<(), ValueFault> {
@@ -35,32 +35,25 @@ fn has_destination<'v>(prober: &Prober<'v>, new: &'v Item<'v>, originals: &[&'v 
         _ if originals.iter().any(|original| is_unchanged(prober, original, new)) => false,
         // The bytes of a member that is encrypted with a nonce are an array too, which has other elements in each write.
         Kind::Array => has_added_element(prober, new, originals) && !prober.has_nonce(new),
-        // A `HashMap` that has become `{}`. The next arm would take it for a struct.
+        // A `HashMap` that has become `{}`. The last arm would take it for a struct.
         Kind::Map if new.is_blank() && originals.iter().any(|original| prober.is_collection(original)) => false,
-        // A new or changed struct, such as `"home":{"city":"Ulm"}`, may be the removed one.
-        Kind::Map if prober.is_nested_struct(new) => true,
         // The outermost struct or a `HashMap` is no destination itself, but one of its values may be.
-        Kind::Map => {
+        Kind::Map if prober.is_outermost(new) || prober.is_collection(new) => {
             let maps: Vec<_> = originals.iter().map(|original| original.entries_by_key()).collect();
             let values_at = |key| maps.iter().filter_map(|map| Some(map.get(&key)?.value)).collect::<Vec<_>>();
             new.entries().any(|entry| has_destination(prober, entry.value, &values_at(entry.key.hash)))
         }
+        // A new or changed struct, such as `"home":{"city":"Ulm"}`, may be the removed one.
+        Kind::Map => true,
     }
 }
 
 /// Reports whether an element occurs more often in `new` than in each of the `originals`, as `a` does in `[a, a]` for `[a]`.
 fn has_added_element<'v>(prober: &Prober<'v>, new: &'v Item<'v>, originals: &[&'v Item<'v>]) -> bool {
+    let count_elements =
+        |array: &'v Item<'v>| count(array.children().iter().map(|element| value_hash(prober, element)));
     let arrays = originals.iter().filter(|original| original.kind == Kind::Array);
-    let original_counts: Vec<_> = arrays.map(|array| count_elements(prober, array)).collect();
-    let is_added = |(element, count)| original_counts.iter().all(|counts| counts.get(element) < Some(count));
-    count_elements(prober, new).iter().any(is_added)
-}
-
-/// Returns how often an array has each element, by the hash of that element.
-fn count_elements<'v>(prober: &Prober<'v>, array: &'v Item<'v>) -> ByHash<usize> {
-    let mut counts = ByHash::default();
-    for element in array.children() {
-        *counts.entry(value_hash(prober, element)).or_default() += 1;
-    }
-    counts
+    let original_counts: Vec<_> = arrays.map(|array| count_elements(array)).collect();
+    let is_added = |(element, in_new)| original_counts.iter().all(|counts| counts.get(element) < Some(in_new));
+    count_elements(new).iter().any(is_added)
 }

@@ -3,12 +3,12 @@
 //! Each sibling is also *reencoded*: decoded as the program's type, and encoded again. The data that is missing after that
 //! is the *hidden data*, which the write has to keep.
 
-use super::{Blob, Codec, Entry, Item, Notation, Part, Prober, Problem, RoundTrip, Slot, ValueFault};
-use super::{hidden, not_comparable, verify};
+use super::refusal::{not_comparable, not_copied};
+use super::{Blob, Codec, Item, Notation, Part, Prober, Problem, Scope, Slot, ValueFault, hidden, verify};
 
 /// Returns `new` with the hidden data of `siblings`, apart from the fields of the outermost struct that are `dropped`.
 pub(super) fn write_over(
-    codec: &Codec<'_>,
+    codec: Codec,
     notation: Notation,
     siblings: Vec<Blob>,
     new: Blob,
@@ -29,42 +29,46 @@ pub(super) fn write_over(
     if encodings.iter().all(|(stored, reencoded)| stored == reencoded) {
         return Ok(new);
     }
-    let items = encodings
-        .iter()
-        .map(|(stored, reencoded)| parse_stored(notation, stored).zip(Item::parse(notation, reencoded)));
-    let items: Vec<_> = items.collect::<Option<_>>().ok_or_else(not_comparable)?;
-    let new = Item::parse(notation, &new).ok_or_else(not_comparable)?;
-    let prober = Prober::new(items.iter().map(|(input, output)| RoundTrip { input, output }), &new, codec.recode);
+    let parse_both = |(stored, reencoded)| Ok([parse(notation, stored)?, parse(notation, reencoded)?]);
+    let items = encodings.iter().map(|(stored, reencoded)| parse_both((stored, reencoded)));
+    let (items, new) = (items.collect::<Result<Vec<_>, ValueFault>>()?, parse(notation, &new)?);
+    let prober = Prober::new(codec, &items, &new);
 
-    let mut sources = Vec::new();
-    for (stored, reencoded) in &items {
-        let sibling = Part { prober: &prober, stored, reencoded: Some(reencoded) };
-        if can_be_copied(stored, notation) {
-            sources.push(sibling);
-        } else {
-            hidden::ensure_none(sibling, Problem::OTHER_NOTATION)?;
-        }
-    }
+    let siblings = items.iter().map(|[stored, reencoded]| Part { prober: &prober, stored, reencoded: Some(reencoded) });
+    let (sources, replaced): (Vec<_>, Vec<_>) = siblings.partition(|sibling| can_be_copied(sibling.stored, notation));
+    replaced.into_iter().try_for_each(|sibling| hidden::ensure_none(sibling, Problem::OTHER_NOTATION))?;
     verify::patch_and_verify(&prober, &Slot { new: &new, sources })
 }
 
-/// Returns `stored` without the fields of the outermost struct that have these names.
-pub(super) fn without_fields(codec: &Codec<'_>, notation: Notation, stored: Blob, names: &[&str]) -> Blob {
-    names.iter().fold(stored, |stored, name| without_field(codec, notation, &stored, name).unwrap_or(stored))
+/// Fails if the program's own `encoded` value would have hidden data as a sibling, apart from the `dropped` fields.
+pub(super) fn refuse_unread_fields(
+    codec: Codec,
+    notation: Notation,
+    encoded: Blob,
+    dropped: &[&str],
+) -> Result<(), ValueFault> {
+    let encoded = without_fields(codec, notation, encoded, dropped);
+    // If the type cannot decode the value, the caller gets that error when it makes its copy.
+    let Some(reencoded) = (codec.recode)(&encoded).filter(|reencoded| *reencoded != encoded) else { return Ok(()) };
+    let items @ [[stored, reencoded]] = &[[parse(notation, &encoded)?, parse(notation, &reencoded)?]];
+    let value = Part { prober: &Prober::new(codec, items, reencoded), stored, reencoded: Some(reencoded) };
+    hidden::find(value, Scope::All).map_or(Ok(()), |unread| Err(not_copied(unread)))
 }
 
-/// Returns `stored` without a field; `None` if it has no such field, or if the type cannot be read without it, as when a
-/// flattened struct declares a field of the same name.
-fn without_field(codec: &Codec<'_>, notation: Notation, stored: &Blob, name: &str) -> Option<Blob> {
-    let item = parse_stored(notation, stored)?;
-    let (named, others): (Vec<_>, Vec<_>) = item.entries().partition(|it| it.key.text().as_deref() == Some(name));
-    let others: Vec<_> = others.into_iter().flat_map(Entry::bytes).collect();
-    (!named.is_empty()).then(|| item.with_children(&others).into()).filter(codec.is_readable)
+/// Returns `stored` without the fields of the outermost struct that have these names. A field stays if the type cannot be
+/// read without it, as when a flattened struct declares a field of the same name.
+fn without_fields(codec: Codec, notation: Notation, stored: Blob, names: &[&str]) -> Blob {
+    let without_field = |stored: &Blob, name: &str| {
+        let map = parse(notation, stored).ok()?;
+        let field = map.entries().find(|entry| entry.key.text().as_deref() == Some(name))?;
+        Some(map.with_children(map.children_without(field.key)).into()).filter(codec.is_readable)
+    };
+    names.iter().fold(stored, |stored, name| without_field(&stored, name).unwrap_or(stored))
 }
 
 /// Tries the other notations too, because a format of the program's own can read another one than it writes.
-fn parse_stored(notation: Notation, stored: &[u8]) -> Option<Item<'_>> {
-    [&notation].into_iter().chain(Notation::ALL).find_map(|&notation| Item::parse(notation, stored))
+fn parse(notation: Notation, bytes: &[u8]) -> Result<Item<'_>, ValueFault> {
+    [&notation].into_iter().chain(Notation::ALL).find_map(|&it| Item::parse(it, bytes)).ok_or_else(not_comparable)
 }
 
 /// Reports whether the bytes of a stored value are valid inside a value in `notation`. JSON in Latin-1 is not.

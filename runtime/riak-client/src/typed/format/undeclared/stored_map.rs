@@ -9,15 +9,14 @@
 //! | a collection | `AB-12` | `ab12` | paired, because these are two spellings of an id |
 //! | a collection | `Paid` | `Other` | no entry is paired, and the map is [opaque](Layout::Opaque) |
 
-use super::{ByHash, Entry, Item, Layout, Part, hash};
+use super::{ByHash, Entry, Item, Layout, Part, Shape, hash};
 
 /// A stored struct, or a stored collection such as a `HashMap`.
 pub(super) struct StoredMap<'v> {
-    pub(super) reencoded: &'v Item<'v>,
     /// In their stored order.
     pub(super) fields: Vec<Field<'v>>,
-    /// Whether the type writes entries that belong to no stored one, such as defaults.
-    pub(super) has_added_entries: bool,
+    /// The reencoded entries that are paired with no stored one, such as defaults, by the hashes of their keys.
+    pub(super) added_entries: ByHash<Entry<'v>>,
 }
 
 /// An entry of a stored map.
@@ -29,60 +28,54 @@ pub(super) struct Field<'v> {
     pub(super) value: Part<'v>,
 }
 
-impl<'v> Field<'v> {
-    fn is_unpaired(&self) -> bool {
-        self.value.reencoded.is_none()
-    }
-
-    /// Pairs this field with the entry of `unpaired` whose key has this hash, if there is one, and removes that entry.
-    fn pair_with(&mut self, key_hash: u64, unpaired: &mut ByHash<Entry<'v>>) {
-        if let Some(entry) = unpaired.remove(&key_hash) {
-            (self.name_hash, self.value.reencoded) = (key_hash, Some(entry.value));
-        }
-    }
-}
-
 /// Returns the layout of the stored `map`.
 pub(super) fn pair<'v>(map: Part<'v>, reencoded: &'v Item<'v>) -> Layout<'v> {
-    let new_field = |Entry { key, value }| Field { key, name_hash: key.hash, value: map.child(value, None) };
-    let mut fields: Vec<_> = map.stored.entries().map(new_field).collect();
-    let mut unpaired = reencoded.entries_by_key();
-    for field in &mut fields {
-        field.pair_with(field.key.hash, &mut unpaired);
+    let prober = map.prober;
+    let fields =
+        map.stored.entries().map(|it| Field { key: it.key, name_hash: it.key.hash, value: map.child(it.value, None) });
+    let mut paired = StoredMap { fields: fields.collect(), added_entries: reencoded.entries_by_key() };
+    paired.pair_by(|field, _| Some(field.key.hash));
+    if paired.added_entries.is_empty() || !paired.has_unpaired_fields() {
+        return Layout::Fields(paired);
     }
-
-    let may_have_changed_keys = !unpaired.is_empty() && fields.iter().any(Field::is_unpaired);
-    if may_have_changed_keys && map.prober.may_be_map(reencoded) {
-        pair_ids(&mut fields, &mut unpaired);
-        if fields.iter().any(Field::is_unpaired) {
-            return Layout::Opaque;
-        }
-    } else if may_have_changed_keys {
-        pair_aliases(&mut fields, reencoded, &mut unpaired);
+    // `shape` comes first, because `exact_shape` is slow for many collections.
+    if prober.shape(reencoded) == Shape::Struct && prober.exact_shape(reencoded) == Shape::Struct {
+        paired.pair_by(|field, added_entries| aliased_key(field, reencoded, added_entries));
+        return Layout::Fields(paired);
     }
-    Layout::Fields(StoredMap { reencoded, fields, has_added_entries: !unpaired.is_empty() })
+    let keys_by_id: ByHash<_> = reencoded.entries().filter_map(|it| Some((id_hash(it.key)?, it.key.hash))).collect();
+    paired.pair_by(|field, _| keys_by_id.get(&id_hash(field.key)?).copied());
+    if paired.has_unpaired_fields() { Layout::Opaque } else { Layout::Fields(paired) }
 }
 
-/// Pairs keys that differ only in letter case and hyphens, as the spellings of a UUID do.
-fn pair_ids<'v>(fields: &mut [Field<'v>], unpaired: &mut ByHash<Entry<'v>>) {
-    let normalize = |key: &Item<'_>| key.text().map(|text| hash(text.replace('-', "").to_lowercase()));
-    let key_hashes: ByHash<_> = unpaired.values().filter_map(|it| Some((normalize(it.key)?, it.key.hash))).collect();
-    for field in fields.iter_mut().filter(|field| field.is_unpaired()) {
-        if let Some(&key_hash) = normalize(field.key).and_then(|id| key_hashes.get(&id)) {
-            field.pair_with(key_hash, unpaired);
+impl<'v> StoredMap<'v> {
+    fn has_unpaired_fields(&self) -> bool {
+        self.fields.iter().any(|field| field.value.reencoded.is_none())
+    }
+
+    /// Pairs each unpaired field with the one of `added_entries` whose key has the hash that `find_key` returns.
+    fn pair_by(&mut self, find_key: impl Fn(Field<'v>, &ByHash<Entry<'v>>) -> Option<u64>) {
+        for field in self.fields.iter_mut().filter(|field| field.value.reencoded.is_none()) {
+            if let Some(entry) = find_key(*field, &self.added_entries).and_then(|key| self.added_entries.remove(&key)) {
+                (field.name_hash, field.value.reencoded) = (entry.key.hash, Some(entry.value));
+            }
         }
     }
 }
 
-/// Pairs each field that is stored under an alias. A field that the type does not use is no alias.
-fn pair_aliases<'v>(fields: &mut [Field<'v>], reencoded: &'v Item<'v>, unpaired: &mut ByHash<Entry<'v>>) {
-    for field in fields.iter_mut().filter(|it| it.is_unpaired() && !it.value.prober.is_unused_field(it.value.stored)) {
-        let Part { prober, stored, .. } = field.value;
-        let mut candidates: Vec<_> = reencoded.entries().filter(|it| unpaired.contains_key(&it.key.hash)).collect();
-        // Each test decodes the whole value, so the likely candidates, which have the same value, come first.
-        candidates.sort_by_key(|candidate| candidate.value.hash != stored.hash);
-        if let Some(entry) = candidates.into_iter().find(|&candidate| prober.is_alias(stored, candidate)) {
-            field.pair_with(entry.key.hash, unpaired);
-        }
+/// Returns the hash of the key in `added_entries` of which the key of `field` is an alias.
+fn aliased_key<'v>(field: Field<'v>, reencoded: &'v Item<'v>, added_entries: &ByHash<Entry<'v>>) -> Option<u64> {
+    let Part { prober, stored, .. } = field.value;
+    if prober.is_unused_field(stored) {
+        return None;
     }
+    let mut candidates: Vec<_> = reencoded.entries().filter(|it| added_entries.contains_key(&it.key.hash)).collect();
+    // Each test decodes the whole value, so the likely candidates, which have the same value, come first.
+    candidates.sort_by_key(|candidate| candidate.value.hash != stored.hash);
+    candidates.into_iter().find(|&candidate| prober.is_alias(stored, candidate)).map(|entry| entry.key.hash)
+}
+
+/// Returns a hash of a key that ignores letter case and hyphens, in which the spellings of a UUID differ.
+fn id_hash(key: &Item<'_>) -> Option<u64> {
+    key.text().map(|text| hash(text.replace('-', "").to_lowercase()))
 }

@@ -14,16 +14,16 @@
 //! A *leaf* is a stored scalar that the type writes as another one, or a set in which it does so. `tokens` yields the hash of each
 //! scalar in an encoding, so that two encodings can be compared without parsing them.
 
-use super::{Changes, Hashes, Item, Kind, Part, Problem, Scope, Slot, ValueFault, hash, hidden, tokens};
+use super::{Hashes, Item, Kind, Part, Patch, Problem, Scope, Slot, ValueFault, hash, hidden, tokens};
 
-/// `root` has the whole new value, and the stored siblings. `result` has the bytes to write, which differ by `changes`.
-pub(super) fn refuse_fallbacks<'v>(root: &Slot<'v>, changes: &Changes<'v>, result: &[u8]) -> Result<(), ValueFault> {
+/// `root` has the whole new value, and the stored siblings. `result` has the bytes to write, which `patch` has built.
+pub(super) fn refuse_fallbacks<'v>(root: &Slot<'v>, patch: &Patch<'v>, result: &[u8]) -> Result<(), ValueFault> {
     // An `Other` that the write adds may be a copy of any stored variant.
-    let added = changes.added.iter().flat_map(|item| item.tokens());
-    refuse_if_written(&root.sources, added, &changes.added)?;
+    let added = patch.added.iter().flat_map(|item| item.tokens());
+    refuse_if_written(&root.sources, added, &patch.added)?;
     // A removed variant may have moved to any place, even to one in which `Other` was stored. The scalars are taken from the
     // result, because the new value also has an `Other` for each unknown variant that the result keeps.
-    refuse_if_written(&changes.removed, tokens(root.new.notation(), result), &[root.new])
+    refuse_if_written(&patch.removed, tokens(root.new.notation(), result), &[root.new])
 }
 
 /// Fails if one of the stored `parts` contains an unknown variant that meets two conditions:

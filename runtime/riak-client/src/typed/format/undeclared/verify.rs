@@ -1,8 +1,8 @@
 //! [`patch_and_verify`]: accepts a patched value only if the program's type reads it as the new value.
 //!
 //! A patch writes the fields that the program has changed, and copies the others from the stored value. This mixture can
-//! mislead a type that converts earlier versions.
-//! Suppose that version 1 stores euros, and version 2 cents, and that the program adds 5 cents:
+//! mislead a type that converts earlier versions. Suppose that version 1 stores euros, that version 2 stores cents, and
+//! that the program adds 5 cents:
 //!
 //! | | value | is read as |
 //! |--|--|--|
@@ -10,20 +10,26 @@
 //! | new | `{"version":2,"amount":205}` | 205 cents |
 //! | first attempt, with [`Spelling::Stored`] | `{"version":1,"amount":205,"note":"x"}` | 20,500 cents: rejected |
 //! | second attempt, with [`Spelling::New`] | `{"version":2,"amount":205,"note":"x"}` | 205 cents: accepted |
+//!
+//! Both attempts keep the *hidden data*, which is stored data that the type loses, such as `note`.
 
-use super::agreement::{Agreement, compare};
-use super::{Blob, Changes, Item, Prober, Problem, RoundTrip, Slot, Spelling, ValueFault};
-use super::{hidden, patch, removal, variants};
+use super::probe::Agreement;
+use super::{Blob, Item, Patch, Prober, Problem, Slot, Spelling, ValueFault, hidden, removal, variants};
 
 /// Returns the bytes to store. `root` is the whole new value, with the stored siblings as its sources.
 pub(super) fn patch_and_verify<'v>(prober: &Prober<'v>, root: &Slot<'v>) -> Result<Blob, ValueFault> {
     for spelling in [Spelling::Stored, Spelling::New] {
-        let mut changes = Changes::default();
-        let result = Blob::from(patch::apply(root, spelling, &mut changes)?.into_owned());
+        let mut patch = Patch { spelling, removed: Vec::new(), added: Vec::new() };
+        let result = Blob::from(patch.apply(root)?.into_owned());
         // These refusals do not depend on the spelling, so they end the write without a second attempt.
-        removal::refuse_moves(prober, root, &changes.removed)?;
-        variants::refuse_fallbacks(root, &changes, &result)?;
-        if is_read_as_new(prober, root, spelling, &result) {
+        removal::refuse_moves(prober, root, &patch.removed)?;
+        variants::refuse_fallbacks(root, &patch, &result)?;
+        let is_read_as_new = match prober.read_back(&result, root.new) {
+            Agreement::Equal => true,
+            Agreement::EqualWhereComparable => !may_keep_earlier_version(root, spelling),
+            Agreement::Different => false,
+        };
+        if is_read_as_new {
             return Ok(result);
         }
     }
@@ -32,30 +38,18 @@ pub(super) fn patch_and_verify<'v>(prober: &Prober<'v>, root: &Slot<'v>) -> Resu
     Ok(Blob::copy_from_slice(root.new.bytes))
 }
 
-fn is_read_as_new<'v>(prober: &Prober<'v>, root: &Slot<'v>, spelling: Spelling, result: &Blob) -> bool {
-    if result.as_slice() == root.new.bytes {
-        return true;
-    }
-    let expected = RoundTrip { input: root.new, output: root.new };
-    match (prober.recode)(result).map(|output| compare(prober, expected, &output)) {
-        Some(Agreement::Equal) => true,
-        Some(Agreement::EqualWhereComparable) => !risks_stale_version(prober, root, spelling),
-        Some(Agreement::Different) | None => false,
-    }
-}
-
 /// Reports whether the patch has copied what may be a version number: an integer that the type writes as another integer.
 ///
 /// This matters if the amount in the example above is encrypted with a nonce. Its bytes then differ in each write, so a
 /// comparison does not show that 205 cents are read as 20,500.
-fn risks_stale_version<'v>(prober: &Prober<'v>, root: &Slot<'v>, spelling: Spelling) -> bool {
+fn may_keep_earlier_version(root: &Slot<'_>, spelling: Spelling) -> bool {
     let rewritten = root.sources.iter().flat_map(|sibling| sibling.rewritten_leaves());
     let mut versions = rewritten.filter(|it| it.stored.is_integer() && it.reencoded.is_some_and(Item::is_integer));
     match spelling {
         // The first attempt copies each unchanged integer, such as `"version":1`.
         Spelling::Stored => versions.next().is_some(),
-        // The second attempt writes `"version":2`, unless the stored `1` looks like hidden data. It does if another number in
-        // its place changes nothing that can be compared.
-        Spelling::New => versions.any(|it| prober.is_lost(it.stored, it.reencoded)),
+        // The second attempt copies only hidden data. But a version that affects only an encrypted amount seems to have
+        // no effect, and so is mistaken for hidden data.
+        Spelling::New => versions.any(hidden::exists),
     }
 }

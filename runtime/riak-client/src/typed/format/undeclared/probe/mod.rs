@@ -1,85 +1,117 @@
 //! [`Prober`]: finds out how the program's type reads an item of an encoded value, by trying it.
 //!
-//! `serde` does not tell which fields a type declares. So a *probe* modifies one item, decodes the whole value as the type,
-//! encodes it again, and looks at this *output*. For example, if `{"a":1,"zip":"x"}` and `{"a":1,"zip":"junk"}` both have the
-//! output `{"a":1}`, the type does not use `zip`.
+//! `serde` does not tell which fields a type declares. So a *probe* makes an [`Edit`] to one item, decodes the whole value as
+//! the type, and encodes it again. It compares this output with the *baseline*, which is the output without the edit. For
+//! example, if `{"a":1,"zip":"x"}` and `{"a":1,"zip":"junk"}` both have the output `{"a":1}`, the type ignores `zip`.
 //!
-//! This file runs probes. [`containers`], [`order`], [`fields`] and [`values`] have the questions, and
-//! [`answers`] caches their answers.
+//! This file runs probes and caches their effects. [`questions`], [`lost_values`] and [`shape`] interpret the effects.
+//!
+//! Invariant: a write runs at most [`MAX_PROBES`] probes, so that its time is linear in the size of the value.
 
-mod answers;
-mod containers;
-mod fields;
-mod order;
-mod values;
+mod agreement;
+mod differences;
+mod edit;
+mod lost_values;
+mod questions;
+mod shape;
 
-use std::cell::RefCell;
+use std::cell::{OnceCell, RefCell};
+use std::hash::Hash;
 
-use super::agreement::{Agreement, compare};
-use super::difference::differences;
-use super::{Blob, ByHash, Entry, Item, JUNK, Kind, Recode, Step, has_junk, hash, tokens};
+pub(super) use self::agreement::Agreement;
+use self::edit::Edit;
+pub(super) use self::shape::Shape;
+use super::{ByHash, Codec, Entry, Item, JUNK, Kind, Step, VARIATION_SAMPLES, has_junk, hash, tokens};
 
-/// A whole value, and what the type writes after reading it.
-#[derive(Clone, Copy)]
-pub(super) struct RoundTrip<'v> {
-    pub(super) input: &'v Item<'v>,
-    pub(super) output: &'v Item<'v>,
+const MAX_PROBES: usize = 512;
+
+/// What an [`Edit`] does to the output.
+#[derive(Clone, Copy, PartialEq)]
+enum Effect {
+    /// The type cannot read the edited value.
+    Refused,
+    /// The output equals the baseline.
+    Ignored,
+    /// The output contains the text of [`Edit::Junk`].
+    JunkWritten,
+    /// The output differs from the baseline in another way.
+    Changed,
+    /// The write has run too many probes. The caller has to assume the effect with which no data can be lost.
+    Unknown,
+}
+
+/// A whole encoded value, whose items can be probed.
+struct Input<'v> {
+    root: &'v Item<'v>,
+    baseline: &'v Item<'v>,
+    /// The cache of `hash_in_sample`.
+    samples: [OnceCell<ByHash<u64>>; VARIATION_SAMPLES],
 }
 
 pub(super) struct Prober<'v> {
-    /// The items of these inputs can be probed.
-    round_trips: Vec<RoundTrip<'v>>,
-    /// Decodes a whole value as the type, and encodes it again.
-    pub(super) recode: Recode<'v>,
-    /// The cache of [`Prober::ask`].
-    answers: RefCell<ByHash<bool>>,
+    codec: Codec,
+    inputs: Vec<Input<'v>>,
+    effects: RefCell<ByHash<Effect>>,
 }
 
 impl<'v> Prober<'v> {
-    /// Returns a prober for the items of each sibling's input and output, and for those of the `new` value.
-    pub(super) fn new(siblings: impl Iterator<Item = RoundTrip<'v>>, new: &'v Item<'v>, recode: Recode<'v>) -> Self {
-        // The items that the type has written can be probed too. Reading them again is assumed to change nothing.
-        let of_encoding = |item| RoundTrip { input: item, output: item };
-        let round_trips = siblings.flat_map(|it| [it, of_encoding(it.output)]).chain([of_encoding(new)]).collect();
-        Self { round_trips, recode, answers: RefCell::default() }
+    /// Each of `siblings` has a stored value, and what the type writes after reading it. `new` is the value to write.
+    pub(super) fn new(codec: Codec, siblings: &'v [[Item<'v>; 2]], new: &'v Item<'v>) -> Self {
+        let input = |root, baseline| Input { root, baseline, samples: [const { OnceCell::new() }; VARIATION_SAMPLES] };
+        // A value that the type has written is its own baseline.
+        let inputs = siblings.iter().flat_map(|[stored, written]| [input(stored, written), input(written, written)]);
+        Self { codec, inputs: inputs.chain([input(new, new)]).collect(), effects: RefCell::default() }
     }
 
-    /// Returns the round trip whose input contains `item`. Items are identified by the address of their bytes, so this panics
-    /// for an item from any other buffer.
-    pub(super) fn round_trip_of(&self, item: &Item<'_>) -> RoundTrip<'v> {
-        let found = self.round_trips.iter().find(|it| it.input.addresses().contains(&item.address()));
-        *found.expect("each item is a part of an input")
+    /// Returns the whole value that contains `item`.
+    pub(super) fn root_of(&self, item: &Item<'_>) -> &'v Item<'v> {
+        self.input_of(item).root
     }
 
-    /// Returns the output with `bytes` in place of `item`; `None` if the type refuses that value.
-    fn output_with(&self, item: &Item<'_>, bytes: &[u8]) -> Option<Blob> {
-        (self.recode)(&self.round_trip_of(item).input.with_replaced(item, bytes))
+    pub(super) fn is_outermost(&self, item: &Item<'_>) -> bool {
+        item.address() == self.root_of(item).address()
     }
 
-    /// Returns the output with *junk* in place of `item`: another number or boolean, or a text that no value is expected to have.
-    fn output_with_junk(&self, item: &Item<'_>) -> Option<Blob> {
-        self.output_with(item, &item.other_value(JUNK))
+    pub(super) fn is_exhausted(&self) -> bool {
+        self.effects.borrow().len() >= MAX_PROBES
     }
 
-    /// Returns the output with other elements, or with other keys and values in turn, in `parent`.
-    fn output_with_children(
-        &self,
-        parent: &Item<'_>,
-        children: impl IntoIterator<Item = &'v Item<'v>>,
-    ) -> Option<Blob> {
-        let children: Vec<_> = children.into_iter().map(|child| child.bytes).collect();
-        self.output_with(parent, &parent.with_children(&children))
+    /// Items are identified by the address of their bytes, so this panics for an item from any other buffer.
+    fn input_of(&self, item: &Item<'_>) -> &Input<'v> {
+        let found = self.inputs.iter().find(|input| input.root.addresses().contains(&item.address()));
+        found.expect("each item is a part of an input")
     }
 
-    /// Reports whether `output` equals the *baseline*, which is the output without a modification of `item`.
-    fn is_baseline(&self, item: &Item<'_>, output: Option<Blob>) -> bool {
-        // The comparison would overlook junk in a part that varies, such as a `HashSet` of structs with a nonce.
-        output.is_some_and(|it| !has_junk(&it) && compare(self, self.round_trip_of(item), &it) != Agreement::Different)
+    /// Returns the effect of an edit to `item`.
+    ///
+    /// One probe stands for all items that have the same [place](Self::place_of) and the same `group`. So `group` has to
+    /// contain whatever else can change the effect, including the arguments of `edit`.
+    fn effect(&self, item: &'v Item<'v>, edit: Edit<'v>, group: impl Hash) -> Effect {
+        self.effect_at(self.place_of(item), item, edit, group)
     }
 
-    /// Reports whether `output` has as many items as the baseline.
-    fn has_baseline_size(&self, item: &Item<'_>, output: &[u8]) -> bool {
-        let baseline = self.round_trip_of(item).output;
-        tokens(baseline.notation(), output).count() == baseline.tokens().count()
+    fn effect_at(&self, place: u64, item: &'v Item<'v>, edit: Edit<'v>, group: impl Hash) -> Effect {
+        let key = hash((place, item.kind, std::mem::discriminant(&edit), group));
+        let cached = self.effects.borrow().get(&key).copied();
+        if cached.is_some() || self.is_exhausted() {
+            return cached.unwrap_or(Effect::Unknown);
+        }
+        let effect = self.probe(item, edit);
+        self.effects.borrow_mut().insert(key, effect);
+        effect
+    }
+
+    fn probe(&self, item: &'v Item<'v>, edit: Edit<'v>) -> Effect {
+        let Input { root, baseline, .. } = self.input_of(item);
+        let Some(output) = (self.codec.recode)(&edit.apply(root, item)) else { return Effect::Refused };
+        let is_ignored = match edit {
+            // `compare` uses these two edits to find sets. To end that recursion, they only count the items.
+            Edit::RepeatChildren | Edit::AddUnknownKey => {
+                tokens(baseline.notation(), &output).count() == baseline.tokens().count()
+            }
+            _ if has_junk(&output) => return Effect::JunkWritten,
+            _ => self.compare(baseline, &output) != Agreement::Different,
+        };
+        if is_ignored { Effect::Ignored } else { Effect::Changed }
     }
 }

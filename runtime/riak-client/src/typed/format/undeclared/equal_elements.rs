@@ -1,0 +1,36 @@
+//! [`refuse_ambiguous`]: refuses the change of a list if it is unknown which of several equal elements has hidden data.
+//!
+//! *Hidden data* is stored data that the program's type loses, such as an undeclared field. In the examples, `a1` and `a2`
+//! are *twins*: they are stored with different hidden data, and the type writes `a` for both.
+
+use super::{Pairs, Part, Problem, ValueFault, count, hidden};
+
+/// `read` has the hash of each element of the stored `list` as the type sees it, and `written` the hash of each new element.
+/// `pairs` has paired the equal hashes of the two, in their order.
+pub(super) fn refuse_ambiguous(
+    list: &[Part<'_>],
+    read: &[u64],
+    written: &[u64],
+    pairs: &Pairs,
+) -> Result<(), ValueFault> {
+    let (read_counts, written_counts) = (count(read.iter().copied()), count(written.iter().copied()));
+    let stored_counts = count(list.iter().map(|element| element.stored.hash));
+    let is_reordered = !(0..written.len()).filter_map(|index| pairs.source_of(index)).is_sorted();
+    for (&element, hash) in list.iter().zip(read) {
+        let has_twin = stored_counts[&element.stored.hash] < read_counts[hash];
+        let is_ambiguous = match written_counts.get(hash) {
+            // `[a1, a2]` to `[]`: both are removed.
+            None => false,
+            // `[a1]` to `[a, a]`: either may be the added one.
+            Some(&written) if written > read_counts[hash] => true,
+            // `[a1, a2]` to `[a]`: either may be the removed one.
+            Some(&written) if written < read_counts[hash] => has_twin,
+            // `[a1, a2, b]` to `[b, a, a]`: the twins may have changed places too.
+            Some(_) => has_twin && is_reordered,
+        };
+        if is_ambiguous {
+            hidden::ensure_none(element, Problem::EQUAL_ELEMENTS)?;
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,68 @@
+//! [`unknown_data`]: finds the fields of an encoded protobuf message that the program's type keeps as unknown fields.
+//!
+//! An encoded field is a tag and a value, and a message is a sequence of fields. So a single field is a message too.
+
+use riak_runtime::Decode;
+use riak_runtime::wire::{UnknownFields, varint};
+
+use super::{Blob, Codec, Hashes, hash};
+
+/// Limits the recursion in bytes that only look like nested messages.
+const MAX_DEPTH: usize = 32;
+
+/// A field of the outermost message that is unknown, or is a declared message with an unknown field at any depth.
+pub(super) struct UnknownData {
+    /// Identifies the whole field of the outermost message.
+    pub(super) hash: u64,
+    /// The number of the first unknown field.
+    pub(super) number: u64,
+    /// The encoded field; `None` if the unknown field is in a nested message.
+    pub(super) outermost_bytes: Option<Vec<u8>>,
+}
+
+/// Returns the unknown data of `message`, in its order.
+pub(super) fn unknown_data(codec: Codec, message: &[u8]) -> Vec<UnknownData> {
+    let find_in = |field: Vec<u8>| {
+        // `kept_in` watches the decoder while the closure runs.
+        let unknown =
+            UnknownFields::kept_in(|| _ = (codec.is_readable)(&Blob::copy_from_slice(&field))).into_iter().next()?;
+        let is_outermost = unknown == field;
+        let hash = if is_outermost { hash(&field) } else { unordered_hash(&field, MAX_DEPTH) };
+        Some(UnknownData { hash, number: number(&unknown)?, outermost_bytes: is_outermost.then_some(field) })
+    };
+    fields(message).into_iter().filter_map(find_in).collect()
+}
+
+/// Returns the numbers of the declared and unknown fields of the outermost message.
+pub(super) fn field_numbers(message: &[u8]) -> Hashes {
+    fields(message).iter().filter_map(|field| number(field)).collect()
+}
+
+/// Splits a message into its fields. `UnknownFields` declares no field, so it keeps each as a whole.
+fn fields(message: &[u8]) -> Vec<Vec<u8>> {
+    UnknownFields::kept_in(|| _ = UnknownFields::decode(message))
+}
+
+/// A tag has the number of its field, and in its three lowest bits the wire type.
+fn number(field: &[u8]) -> Option<u64> {
+    varint::decode(field).map(|(tag, _)| tag >> 3)
+}
+
+/// Returns a hash of a field that ignores the order of the fields in it, because a `HashMap` writes its entries in another
+/// order each time.
+fn unordered_hash(field: &[u8], levels_left: usize) -> u64 {
+    let Some(children) = nested_fields(field).filter(|_| levels_left > 0) else { return hash(field) };
+    hash((
+        number(field),
+        children.iter().map(|child| unordered_hash(child, levels_left - 1)).fold(0, u64::wrapping_add),
+    ))
+}
+
+/// Returns the fields of the message in `field`; `None` if its value is no message, such as a number or most texts.
+fn nested_fields(field: &[u8]) -> Option<Vec<Vec<u8>>> {
+    let is_length_delimited = |tag: u64| tag & 7 == 2;
+    let (_, tag_len) = varint::decode(field).filter(|&(tag, _)| is_length_delimited(tag))?;
+    let (_, length_len) = varint::decode(&field[tag_len..])?;
+    let payload = &field[tag_len + length_len..];
+    Some(fields(payload)).filter(|fields| fields.concat() == payload)
+}

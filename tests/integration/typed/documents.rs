@@ -352,23 +352,51 @@ async fn a_save_does_not_take_its_rounding_for_a_change() {
 }
 
 #[tokio::test]
-async fn a_nan_does_not_count_as_a_change() {
-    #[derive(Debug, Serialize, Deserialize, RiakObject)]
+async fn a_nan_is_refused_where_it_would_hide_a_change() {
+    type Reading = (f64, u32);
+
+    #[derive(Debug, Default, Serialize, Deserialize, RiakObject)]
     #[riak(bucket = "tickets", bucket_type = "siblings", format = cbor)]
     struct Readings {
         #[riak(key)]
         id: u32,
         #[riak(merge = immutable)]
-        first: f64,
+        first: Reading,
         #[riak(merge = grow_only)]
-        all: Vec<f64>,
+        all: Vec<Reading>,
     }
 
-    let readings = connect().await.typed::<Readings>();
-    readings.create(&Readings { id: 1, first: f64::NAN, all: vec![f64::NAN] }).await.unwrap();
-    assert_eq!(readings.update(1, |readings| readings.all.push(1.0)).await.unwrap().all.len(), 2);
-    readings.update(1, |readings| readings.all[0] = 2.0).await.unwrap_err();
-    readings.update(1, |readings| readings.first = 2.0).await.unwrap_err();
+    #[derive(Debug, Default, Serialize, Deserialize, RiakObject)]
+    #[riak(bucket = "tickets", bucket_type = "siblings", format = cbor)]
+    struct LatestReadings {
+        #[riak(key)]
+        id: u32,
+        #[riak(merge)]
+        first: Latest<Reading>,
+        #[riak(merge)]
+        all: Latest<Vec<Reading>>,
+    }
+
+    let riak = connect().await;
+    let (readings, latest) = (riak.typed::<Readings>(), riak.typed::<LatestReadings>());
+    let nan = (f64::NAN, 0);
+    readings.create(&Readings::default()).await.unwrap();
+    latest.create(&LatestReadings { id: 1, first: nan.into(), ..LatestReadings::default() }).await.unwrap();
+    latest.create(&LatestReadings { id: 2, all: vec![nan].into(), ..LatestReadings::default() }).await.unwrap();
+    for (member, error) in [
+        ("first", readings.update(1, |readings| readings.first.1 += 1).await.unwrap_err()),
+        ("all", readings.update(2, |readings| readings.all[0].1 += 1).await.unwrap_err()),
+        ("first", readings.create(&Readings { id: 3, first: nan, all: vec![] }).await.unwrap_err()),
+        ("all", readings.update(0, |readings| readings.all.push(nan)).await.unwrap_err()),
+    ] {
+        let error = error.to_string();
+        assert!(error.contains(&format!("`{member}`")) && error.contains("NaN"), "{error}");
+    }
+
+    // The two ways out that the error names.
+    assert_eq!(latest.update(1, |readings| readings.first.1 += 1).await.unwrap().first.1, 1);
+    readings.replace(&Readings { id: 2, ..Readings::default() }).await.unwrap();
+    assert_eq!(readings.update(2, |readings| readings.all.push((1.0, 1))).await.unwrap().all, [(1.0, 1)]);
 }
 
 #[derive(Debug, Default, Serialize, Deserialize, RiakObject)]

@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet, VecDeque, btree_map, hash_map};
 use std::hash::{BuildHasher, Hash};
 
-use super::{MergeMember, Recording, ValueFault, has_nan};
+use super::{MergeMember, Recording, ValueFault};
 
 /// A collection with `#[riak(merge = grow_only)]`, or a value in such a map.
 #[diagnostic::on_unimplemented(
@@ -98,13 +98,8 @@ impl<T: PartialEq> GrowOnly for Vec<T> {
     }
 
     fn record_growth(&mut self, stored: Option<&Self>, recording: Recording) -> Result<(), ValueFault> {
-        // An element with a NaN matches no other, so such elements are only counted.
-        let count_nans = |list: &Self| list.iter().filter(|element| has_nan(*element)).count();
-        let has_lost_elements = |stored: &Self| {
-            let missing = are_missing(stored, self).into_iter().filter(|&is_missing| is_missing).count();
-            missing > 0 && missing > count_nans(stored).min(count_nans(self))
-        };
-        recording.refuse_if(|| stored.is_some_and(has_lost_elements), NOT_GROWN)
+        recording.refuse_nan(self)?;
+        recording.refuse_if(|| stored.is_some_and(|stored| are_missing(stored, self).contains(&true)), NOT_GROWN)
     }
 }
 

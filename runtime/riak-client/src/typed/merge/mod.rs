@@ -190,6 +190,16 @@ impl Recording {
         Self { is_inserted_entry: false, ..self }
     }
 
+    /// Fails if a member whose merge compares its values contains a NaN, because no comparison shows whether it has changed.
+    fn refuse_nan(self, value: &impl PartialEq) -> Result<(), ValueFault> {
+        let reason = "not stored, since the member contains a NaN, which `merge = immutable` and `merge = grow_only` cannot \
+                      compare: make the member a `Latest` or a `MergeMap` with `#[riak(merge)]`, or write `None` for a NaN, \
+                      and `replace` an object that has one";
+        // An insertion has no way to report the error. The write that follows it reports it.
+        let is_write = self.comparison != Comparison::Insertion;
+        if is_write && has_nan(value) { Err(ValueFault::new(reason)) } else { Ok(()) }
+    }
+
     /// Fails with `reason` if a change that a member does not allow was made by an update.
     fn refuse_if(self, is_forbidden_change: impl FnOnce() -> bool, reason: &str) -> Result<(), ValueFault> {
         let is_update = matches!(self.comparison, Comparison::Update | Comparison::Creation);
@@ -223,7 +233,8 @@ pub fn keep_newer<T>(_newer: &mut T, _older: T) {}
 pub fn refuse_change<T: PartialEq>(value: &mut T, stored: Option<&T>, recording: Recording) -> Result<(), ValueFault> {
     let reason = "not stored, since the member has changed, but has `merge = immutable`: to change it, or to give it a \
                   default that varies, such as the present time, make it a `Latest` with `#[riak(merge)]`";
-    recording.refuse_if(|| stored.is_some_and(|stored| stored != value && !(has_nan(stored) && has_nan(value))), reason)
+    recording.refuse_nan(value)?;
+    recording.refuse_if(|| stored.is_some_and(|stored| stored != value), reason)
 }
 
 /// Reports whether a value contains a NaN, and so is not even equal to itself.

@@ -156,6 +156,33 @@ async fn an_update_that_is_polled_rarely_succeeds_or_gets_an_error_that_says_so(
     }
 }
 
+#[tokio::test(start_paused = true)]
+async fn an_edit_that_is_polled_rarely_gets_an_error_that_says_so() {
+    for (delay_ms, pause_ms) in [(0, 100), (20, 0), (20, 100), (500, 0)] {
+        let (node, riak) = start("").await;
+        node.set_delay(Duration::from_millis(delay_ms));
+        let writer = tokio::spawn({
+            let riak = riak.clone();
+            async move {
+                while visit(&riak).await.is_ok() {
+                    sleep(Duration::from_millis(pause_ms)).await;
+                }
+            }
+        });
+        let patient = with_timeout(&riak, 3_600_000);
+        let mut edit = Box::pin(visit(&patient));
+        let result = loop {
+            match edit.as_mut().now_or_never() {
+                Some(result) => break result,
+                None => sleep(Duration::from_secs(4)).await,
+            }
+        };
+        writer.abort();
+        let error = result.unwrap_err();
+        assert!(error.to_string().contains("spawn it as a task"), "{error}");
+    }
+}
+
 /// The turn passes on only between the polls of the update, after its lease as a waiter has ended.
 #[tokio::test(start_paused = true)]
 async fn a_waiter_that_is_polled_rarely_gets_a_turn() {

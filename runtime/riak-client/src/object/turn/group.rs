@@ -20,7 +20,7 @@ use riak_runtime::client::{Call, CallError, Excerpt, With};
 use tokio::time::Instant;
 
 use super::queue::{GroupKey, QueueState, Role};
-use super::wait::{MAX_WAIT, OWN_KEY, WaitEnd};
+use super::wait::{MAX_WAIT, OWN_KEY, RARELY_POLLED, WaitEnd};
 use super::{Step, Turn};
 use crate::{Location, Riak};
 
@@ -112,22 +112,20 @@ impl<C: Call> Turn<'_, C> {
             return MemberWait::Turn;
         }
         // Boxed, to keep the future of the common case small.
-        match Box::pin(self.wait_at_most(self.limit.time_left().unwrap_or(MAX_WAIT))).await {
-            WaitEnd::Turn => MemberWait::Turn,
-            WaitEnd::GroupEnded => MemberWait::GroupEnded,
-            WaitEnd::Stalled(_) | WaitEnd::TimedOut { .. } | WaitEnd::OvertakenTooOften => {
-                MemberWait::GaveUp(self.timeout_error().of_operation(format!(
-                    "{} may still be changed by this edit, whose time ran out while it waited for the functions of other edits \
-                     of that key, or for the response to their shared write: allow more time",
-                    Excerpt(self.location)
-                )))
+        let cause = match Box::pin(self.wait_at_most(self.limit.time_left().unwrap_or(MAX_WAIT))).await {
+            WaitEnd::Turn => return MemberWait::Turn,
+            WaitEnd::GroupEnded => return MemberWait::GroupEnded,
+            WaitEnd::Stalled(_) | WaitEnd::TimedOut { .. } => {
+                "whose time ran out while it waited for the functions of other edits of that key, or for the response to their \
+                 shared write: allow more time"
+                    .to_owned()
             }
-            // The cause is a timeout, too, because the outcome is unknown.
-            WaitEnd::WithinHolder => {
-                let text = format!("{} may still be changed by this edit, but {OWN_KEY}", Excerpt(self.location));
-                MemberWait::GaveUp(self.timeout_error().of_operation(text))
-            }
-        }
+            WaitEnd::OvertakenTooOften => format!("but {RARELY_POLLED}"),
+            WaitEnd::WithinHolder => format!("but {OWN_KEY}"),
+        };
+        // Each cause is reported as a timeout, because the outcome is unknown.
+        let text = format!("{} may still be changed by this edit, {cause}", Excerpt(self.location));
+        MemberWait::GaveUp(self.timeout_error().of_operation(text))
     }
 
     fn group_key(&self) -> GroupKey {

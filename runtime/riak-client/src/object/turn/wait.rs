@@ -35,6 +35,10 @@ const MAX_IDLE_TIME: Duration = Duration::from_secs(4);
 pub(super) const OWN_KEY: &str = "a function that changes a key must not wait for another write of that key: make that \
                                   write after the update or edit has returned";
 
+/// The cause and the advice for an operation that has lost too many turns.
+pub(super) const RARELY_POLLED: &str = "the future of this call was repeatedly not polled for seconds, so other changes of \
+    the same key went first: spawn it as a task, and do not block the threads of its runtime";
+
 /// How a wait has ended.
 pub(super) enum WaitEnd {
     Turn,
@@ -124,12 +128,7 @@ fn failure(end: &WaitEnd) -> Option<(NotSent, String)> {
     Some(match end {
         WaitEnd::Turn | WaitEnd::GroupEnded => return None,
         WaitEnd::WithinHolder => (NotSent::Refused { reason: OWN_KEY }, OWN_KEY.to_owned()),
-        WaitEnd::OvertakenTooOften => (
-            NotSent::Deadline,
-            "the future of this call was repeatedly not polled for seconds, so other changes of the same key went first: \
-             spawn it as a task, and do not block the threads of its runtime"
-                .to_owned(),
-        ),
+        WaitEnd::OvertakenTooOften => (NotSent::Deadline, RARELY_POLLED.to_owned()),
         WaitEnd::Stalled(Stall { obstacle: Obstacle::Function, duration }) => (
             NotSent::Deadline,
             format!(

@@ -3,10 +3,13 @@
 //! Bytes do not tell whether a part has changed, because two equal `HashSet`s or `HashMap`s can have different orders.
 //! `[1,2]` equals `[2,1]` if the type reads the array as a set, but not if it is a list or a tuple.
 //!
-//! Each item has two hashes. Both ignore the order of maps. `hash` depends on the order of all arrays, and `unordered_hash` on
-//! that of none.
+//! | hash | ignores the order of | speed |
+//! |--|--|--|
+//! | `Item::hash` | maps | computed by the parser |
+//! | [`value_hash`] | maps and sets | has to ask the type which arrays are sets |
+//! | `Item::unordered_hash` | maps and all arrays | computed by the parser |
 
-use super::{Item, Kind, Prober, Shape, hash};
+use super::{Item, Kind, Prober, hash};
 
 /// Reports whether two items differ at most in the order of maps and sets.
 pub(super) fn is_unchanged<'v>(prober: &Prober<'v>, before: &'v Item<'v>, after: &'v Item<'v>) -> bool {
@@ -25,7 +28,7 @@ pub(super) fn value_hash<'v>(prober: &Prober<'v>, item: &'v Item<'v>) -> u64 {
     // A sum is the same in any order, and a chain of hashes is not.
     let children = match item.kind {
         Kind::Map => entries.fold(0, u64::wrapping_add),
-        _ if item.children().len() > 1 && prober.shape(item) == Shape::Set => elements.fold(0, u64::wrapping_add),
+        _ if item.children().len() > 1 && prober.is_set(item) => elements.fold(0, u64::wrapping_add),
         _ => elements.fold(0, |earlier, element| hash((earlier, element))),
     };
     // `unordered_hash` adds the kind and the tags of the container.

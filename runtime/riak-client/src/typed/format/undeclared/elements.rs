@@ -27,15 +27,15 @@ pub(super) fn combine<'v>(
         removed.extend(pairs.unpaired_sources().map(|index| list[index]));
         paired_lists.push((list, pairs));
     }
-    // Two elements that differ only in hidden data are equal for a merge. So if one sibling has removed one of them, the
-    // merge may have removed the other one.
+    // Suppose that `a1` and `a2` differ only in hidden data. A merge sees the siblings `[a1]` and `[a1, a2]` as `[a]` and
+    // `[a, a]`. So if it removes an element, it cannot have known which one.
     if paired_lists.len() > 1 {
         removed.iter().try_for_each(|&element| hidden::ensure_none(element, Problem::SIBLINGS_DIFFER))?;
     }
     all_removed.extend(&removed);
 
-    // The first element without a source gets the spelling of the first removed one, and so on. That is a guess, so it ends
-    // before the first removed element with hidden data.
+    // The first element without a source gets the spelling of the first removed one, and so on. That is a guess, which is
+    // harmless because a spelling is copied only to an equal value. It ends before the first element with hidden data.
     let mut guessed_sources = removed.into_iter().take_while(|&element| !hidden::exists(element));
     Ok(new.children().iter().enumerate().map(move |(index, new)| {
         let sources = paired_lists.iter().filter_map(|(list, pairs)| Some(list[pairs.source_of(index)?]));

@@ -34,7 +34,7 @@ pub(super) fn select<'v>(
 
 fn is_written_again(map: &StoredMap<'_>, field: Field<'_>, spelling: Spelling) -> bool {
     // A type that converts `"first"` to `"name"` writes an entry that is not stored. An empty field has nothing to convert.
-    let is_unused_or_omitted = map.added_entries.is_empty() || field.value.stored.is_blank();
+    let is_unused_or_omitted = map.unpaired_entries.is_empty() || field.value.stored.is_blank();
     // The first test saves the slow second one.
     (is_unused_or_omitted && spelling == Spelling::Stored) || field.value.prober.is_unused_field(field.value.stored)
 }

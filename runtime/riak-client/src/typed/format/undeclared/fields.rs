@@ -32,15 +32,16 @@ pub(super) fn combine<'v, 'm>(
             // The type writes the field neither before nor after the change.
             (None, None) => extra.push((map, field)),
             (None, Some(before)) if field.value.prober.can_be_removed(before) => removed.push(field.value),
-            // The field has a type such as `Address`, which the program has emptied, so that `skip_serializing_if` leaves
-            // it out. That is a change of the address.
+            // `home: Address` cannot be removed. So the program has emptied the address, and `skip_serializing_if` has left it
+            // out. Like any change of a nested struct, that is refused if the address has hidden data.
             (None, Some(_)) => hidden::ensure_none(field.value, Problem::CHANGED)?,
         }
     }
     let (newest, mut leading) = (&maps[0], extra_fields::select(&extra, spelling)?);
     // The extra fields with which the stored map begins stay there, because some programs need their `$type` first.
-    let count = leading.iter().zip(&newest.fields).take_while(|(one, other)| std::ptr::eq(one.key, other.key)).count();
-    let trailing = leading.split_off(count);
+    let leading_count =
+        leading.iter().zip(&newest.fields).take_while(|(one, other)| std::ptr::eq(one.key, other.key)).count();
+    let trailing = leading.split_off(leading_count);
 
     let copy = |field: Field<'v>| [Child::Stored(field.key), Child::Stored(field.value.stored)];
     let declared = new.entries().filter_map(move |entry| declared_entry(entry, &sources[&entry.key.hash], newest));
@@ -49,7 +50,7 @@ pub(super) fn combine<'v, 'm>(
 
 /// Returns the key and the value to write for a new entry; `None` if the entry stays absent.
 fn declared_entry<'v>(new: Entry<'v>, sources: &[Field<'v>], newest: &StoredMap<'v>) -> Option<[Child<'v>; 2]> {
-    let was_null = || newest.added_entries.get(&new.key.hash).is_some_and(|entry| entry.value.kind == Kind::Null);
+    let was_null = || newest.unpaired_entries.get(&new.key.hash).is_some_and(|entry| entry.value.kind == Kind::Null);
     let key = match sources.first() {
         Some(stored) => Child::Stored(stored.key),
         // Suppose that a later version of the type has renamed `fax` to `phone`, with an alias, and has stored a `phone`.

@@ -13,7 +13,7 @@
 //! A part has a stored item and a *reencoded* item, which is the one that the type writes. A part is *opaque* if the children
 //! of these two items cannot be paired, as in a `HashSet`. Its children are then searched without reencoded items.
 
-use super::{Hashes, Item, Kind, Layout, Part, Problem, Shape, ValueFault};
+use super::{Hashes, Item, Kind, Layout, Part, Problem, ValueFault};
 
 /// Which hidden data a search finds.
 #[derive(Clone, Copy, PartialEq)]
@@ -38,9 +38,10 @@ pub(super) fn find(part: Part<'_>, scope: Scope) -> Option<Part<'_>> {
     if !part.may_lose_data() {
         return None;
     }
-    // A container can be lost as a whole too: the unknown variant `{"Card":{…}}` is read as `"Other"`.
-    let is_single_value = !stored.is_container() || reencoded.is_some_and(|it| !it.is_container());
-    if is_single_value && prober.is_lost(stored, reencoded.unwrap_or(stored)) {
+    // A container is judged by its children, unless it becomes a scalar, as the unknown `{"Card":{…}}` becomes `"Other"`.
+    let stays_container = stored.is_container() && reencoded.is_none_or(Item::is_container);
+    if !stays_container && prober.is_lost(stored, reencoded) {
+        // For an unknown variant the type writes a name or a number. For a skipped field it writes an empty default.
         let is_variant = || reencoded.is_some_and(|it| it.kind == Kind::Scalar) && !part.is_read_as_default();
         return (scope == Scope::All || !is_variant()).then_some(part);
     }
@@ -61,11 +62,11 @@ pub(super) fn is_hidden_field(value: Part<'_>) -> bool {
     value.reencoded.is_none() && value.stored.kind != Kind::Null && value.prober.is_unused_field(value.stored)
 }
 
-/// Returns a stored key that the reencoded map lacks; `None` if the type writes no map.
+/// Returns what is lost from an opaque map that the type writes as a map: a key that it replaces, or else the whole map,
+/// which then has a key twice. Returns `None` if the type writes no map.
 fn replaced_key(map: Part<'_>) -> Option<Part<'_>> {
     let written = map.reencoded.filter(|it| it.kind == Kind::Map)?.entries_by_key();
     let entry = map.stored.entries().find(|entry| !written.contains_key(&entry.key.hash));
-    // If no key is missing, the stored map has one twice.
     Some(entry.map_or(map, |entry| map.child(entry.key, None)))
 }
 
@@ -74,7 +75,7 @@ fn find_in_opaque_array(array: Part<'_>, scope: Scope) -> Option<Part<'_>> {
     if let Some(reencoded) = reencoded.filter(|it| it.children().len() < stored.len()) {
         // A set drops repeated elements, which is no loss. Any other missing element is.
         let distinct: Hashes = stored.iter().map(|element| element.hash).collect();
-        if distinct.len() > reencoded.children().len() || array.prober.shape(reencoded) != Shape::Set {
+        if distinct.len() > reencoded.children().len() || !array.prober.is_set(reencoded) {
             return Some(array);
         }
     }

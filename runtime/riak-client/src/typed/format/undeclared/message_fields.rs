@@ -1,6 +1,9 @@
 //! [`unknown_data`]: finds the fields of an encoded protobuf message that the program's type keeps as unknown fields.
 //!
 //! An encoded field is a tag and a value, and a message is a sequence of fields. So a single field is a message too.
+//!
+//! `UnknownFields::kept_in` runs a closure, and returns each field that the protobuf decoder of this thread has meanwhile put
+//! into an `UnknownFields`, at any depth. That also works if the decoder is called by a format of the program's own.
 
 use riak_runtime::Decode;
 use riak_runtime::wire::{UnknownFields, varint};
@@ -23,9 +26,9 @@ pub(super) struct UnknownData {
 /// Returns the unknown data of `message`, in its order.
 pub(super) fn unknown_data(codec: Codec, message: &[u8]) -> Vec<UnknownData> {
     let find_in = |field: Vec<u8>| {
-        // `kept_in` watches the decoder while the closure runs.
         let unknown =
             UnknownFields::kept_in(|| _ = (codec.is_readable)(&Blob::copy_from_slice(&field))).into_iter().next()?;
+        // If the type does not declare the field itself, it keeps exactly these bytes. Otherwise it keeps a part of them.
         let is_outermost = unknown == field;
         let hash = if is_outermost { hash(&field) } else { unordered_hash(&field, MAX_DEPTH) };
         Some(UnknownData { hash, number: number(&unknown)?, outermost_bytes: is_outermost.then_some(field) })

@@ -44,27 +44,30 @@ pub(super) fn decide<'v>(slot: &Slot<'v>, source: Part<'v>) -> Result<Outcome<'v
 fn is_changed_struct_with_hidden_data<'v>(source: Part<'v>, new: &'v Item<'v>) -> bool {
     let Part { prober, stored, .. } = source;
     // A tuple cannot change its length.
-    let is_list = stored.kind == Kind::Array && stored.children().len() != new.children().len();
+    let has_other_length = stored.kind == Kind::Array && stored.child_count() != new.child_count();
     // The slower tests come later.
-    !(is_list || prober.is_outermost(stored) || source.is_unchanged(new))
+    !(has_other_length || prober.is_outermost(stored) || source.is_unchanged(new))
         && hidden::exists(source)
         && !prober.is_collection(stored)
 }
 
 /// Decides for a source that is kept or replaced as a whole.
-fn decide_for_whole<'v>(Slot { new, sources }: &Slot<'v>, source: Part<'v>) -> Result<Outcome<'v>, ValueFault> {
+fn decide_for_whole<'v>(slot: &Slot<'v>, source: Part<'v>) -> Result<Outcome<'v>, ValueFault> {
     let Some(hidden_data) = hidden::find(source, Scope::All) else { return Ok(Outcome::WriteNew) };
+    let (Slot { new, sources }, is_unchanged) = (slot, source.is_unchanged(slot.new));
 
-    // The program has set a total. It has never seen the stored one, and so cannot have moved it.
-    let is_set_by_program = !sources.iter().any(|source| source.is_unchanged(new));
-    if is_set_by_program && !source.stored.is_container() && source.is_read_as_default() {
+    // The program has assigned a field with `skip_deserializing`. It has never seen a stored value, so it cannot have moved one.
+    let is_assigned = !sources.iter().any(|source| source.is_unchanged(new));
+    if is_assigned && !source.stored.is_container() && source.is_read_as_default() {
         return Ok(Outcome::WriteNew);
     }
-    // The merge of the siblings has chosen between values that it could not see completely.
-    if sources.iter().any(|other| other.stored.hash != source.stored.hash) {
+    // If the siblings differ, their merge has chosen between values that it could not see completely. That is harmless only if
+    // it has kept a container, such as the set `["Paid","Open"]`, and the others, such as `["Open"]`, have no hidden data.
+    let is_harmless = |other: &Part<'v>| other.stored.hash == source.stored.hash || other.is_written_back();
+    if slot.siblings_differ() && !(is_unchanged && new.is_container() && sources.iter().all(is_harmless)) {
         return Err(Problem::SIBLINGS_DIFFER.at(hidden_data));
     }
-    if source.is_unchanged(new) {
+    if is_unchanged {
         return Ok(Outcome::KeepStored);
     }
     // The program may have edited the container, and then expects its hidden data to stay. Unknown variants are an

@@ -9,14 +9,14 @@
 //! | `[2,1]` | `[1,2]` | opaque, because the type has reordered this set |
 //! | `"Paid"` | `"Other"` | opaque, like all scalars |
 
-use super::{Item, Kind, Prober, StoredMap, change, stored_array, stored_map};
+use super::{Item, Kind, Prober, RoundTrip, StoredMap, change, stored_array, stored_map};
 
 #[derive(Clone, Copy)]
 pub(super) struct Part<'v> {
     /// Answers questions about the type.
     pub(super) prober: &'v Prober<'v>,
     pub(super) stored: &'v Item<'v>,
-    /// `None` if the type does not write the item, or if the item is inside an opaque part.
+    /// `None` if no reencoded item is paired with the stored one. The part then does not count as written or as unchanged.
     pub(super) reencoded: Option<&'v Item<'v>>,
 }
 
@@ -28,6 +28,10 @@ pub(super) enum Layout<'v> {
 }
 
 impl<'v> Part<'v> {
+    pub(super) fn outermost(prober: &'v Prober<'v>, value: &'v RoundTrip<Item<'v>>) -> Self {
+        Self { prober, stored: &value.stored, reencoded: Some(&value.reencoded) }
+    }
+
     pub(super) fn child(self, stored: &'v Item<'v>, reencoded: Option<&'v Item<'v>>) -> Self {
         Self { stored, reencoded, ..self }
     }
@@ -45,7 +49,7 @@ impl<'v> Part<'v> {
         self.reencoded.is_some_and(|reencoded| change::is_unchanged(self.prober, reencoded, new))
     }
 
-    /// Reports whether the type writes all that is stored, in any order.
+    /// Reports whether the type writes all that is stored, although perhaps in another order, or `[1.0]` for `[1]`.
     pub(super) fn is_written_back(self) -> bool {
         self.reencoded.is_some_and(|reencoded| reencoded.unordered_hash == self.stored.unordered_hash)
     }
@@ -69,13 +73,15 @@ impl<'v> Part<'v> {
 
     /// Returns the opaque parts at any depth that the type writes as something else, such as `"Paid"` as `"Other"`.
     pub(super) fn rewritten_leaves(self) -> Vec<Self> {
-        let is_rewritten =
-            |reencoded| self.may_lose_data() && !stored_array::has_only_extra_fields(self.stored, reencoded);
-        match self.reencoded.is_some_and(is_rewritten).then(|| self.layout()) {
-            Some(Layout::Fields(map)) => map.fields.iter().flat_map(|field| field.value.rewritten_leaves()).collect(),
-            Some(Layout::Elements(elements)) => elements.into_iter().flat_map(Self::rewritten_leaves).collect(),
-            Some(Layout::Opaque) => vec![self],
-            None => Vec::new(),
+        let Some(reencoded) = self.reencoded else { return Vec::new() };
+        // A list with an undeclared field in each element has none. That is tested first, because `layout` needs memory.
+        if !self.may_lose_data() || stored_array::is_equal_except_for_extra_fields(self.stored, reencoded) {
+            return Vec::new();
+        }
+        match self.layout() {
+            Layout::Fields(map) => map.fields.iter().flat_map(|field| field.value.rewritten_leaves()).collect(),
+            Layout::Elements(elements) => elements.into_iter().flat_map(Self::rewritten_leaves).collect(),
+            Layout::Opaque => vec![self],
         }
     }
 }

@@ -10,38 +10,42 @@
 //! | `[2.50,1]` | `[1,2.5]` | a `BTreeSet` | opaque |
 //! | `[1,2,3]` | `[1,2]` | any | opaque |
 
-use std::iter;
-
 use super::{Item, Kind, Layout, Part};
 
 /// Returns the layout of the stored `array`.
 pub(super) fn pair<'v>(array: Part<'v>, reencoded: &'v Item<'v>) -> Layout<'v> {
     let Part { prober, stored, .. } = array;
-    let pairs = stored.children().iter().zip(reencoded.children());
-    let is_visibly_in_order = || pairs.clone().all(|(stored, reencoded)| has_only_extra_fields(stored, reencoded));
-    // The bytes of an encrypted member are an array too, but change in each write. Asking the type is slow, so it comes last.
+    // The bytes of a member that is encrypted with a nonce are an array too. They change in each write, and so have no pairs.
     let keeps_order = || !prober.has_nonce(reencoded) && prober.keeps_order(reencoded);
-    if stored.children().len() != reencoded.children().len() || !(is_visibly_in_order() || keeps_order()) {
+    // `keeps_order` is slow, so it comes last.
+    let is_in_order = || is_equal_except_for_extra_fields(stored, reencoded) || keeps_order();
+    if stored.child_count() != reencoded.child_count() || !is_in_order() {
         return Layout::Opaque;
     }
+    let pairs = stored.children().iter().zip(reencoded.children());
     Layout::Elements(pairs.map(|(stored, reencoded)| array.child(stored, Some(reencoded))).collect())
 }
 
-/// Reports whether `stored` equals `reencoded`, apart from extra fields of its structs. The common fields have to be in the
-/// same order.
-pub(super) fn has_only_extra_fields(stored: &Item<'_>, reencoded: &Item<'_>) -> bool {
-    if stored.hash == reencoded.hash || stored.kind != reencoded.kind || !stored.is_container() {
-        return stored.hash == reencoded.hash;
+/// Reports whether `stored` equals `reencoded`, except that its structs may have more fields. The common fields have to be in
+/// the same order. Children are parsed one at a time, so that a long array needs no memory.
+pub(super) fn is_equal_except_for_extra_fields(stored: &Item<'_>, reencoded: &Item<'_>) -> bool {
+    match (stored.kind, reencoded.kind) {
+        _ if stored.hash == reencoded.hash => true,
+        (Kind::Array, Kind::Array) if stored.child_count() == reencoded.child_count() => {
+            let mut pairs = stored.parse_children().zip(reencoded.parse_children());
+            pairs.all(|(stored, reencoded)| is_equal_except_for_extra_fields(&stored, &reencoded))
+        }
+        (Kind::Map, Kind::Map) => has_all_fields(stored, reencoded),
+        _ => false,
     }
-    // The children are parsed one at a time, so that a long array needs no memory.
-    let (mut children, mut written) = (stored.parse_children(), reencoded.parse_children());
-    if stored.kind == Kind::Array {
-        return written.all(|written| children.next().is_some_and(|child| has_only_extra_fields(&child, &written)))
-            && children.next().is_none();
-    }
-    let mut entries = iter::from_fn(|| children.next().zip(children.next()));
-    // `find` continues after the previous match, which keeps the time linear.
-    iter::from_fn(|| written.next().zip(written.next())).all(|(key, written)| {
-        entries.find(|entry| entry.0.hash == key.hash).is_some_and(|(_, value)| has_only_extra_fields(&value, &written))
+}
+
+/// Reports whether the `stored` map has each field of the `reencoded` one, in the same order and with an equal value.
+fn has_all_fields(stored: &Item<'_>, reencoded: &Item<'_>) -> bool {
+    let mut stored_entries = stored.parse_entries();
+    reencoded.parse_entries().all(|(key, reencoded_value)| {
+        // `find` continues after the previous match, which keeps the time linear.
+        let stored_entry = stored_entries.find(|(stored_key, _)| stored_key.hash == key.hash);
+        stored_entry.is_some_and(|(_, stored_value)| is_equal_except_for_extra_fields(&stored_value, &reencoded_value))
     })
 }

@@ -9,14 +9,14 @@
 //! | a collection | `AB-12` | `ab12` | paired, because these are two spellings of an id |
 //! | a collection | `Paid` | `Other` | no entry is paired, and the map is [opaque](Layout::Opaque) |
 
-use super::{ByHash, Entry, Item, Layout, Part, Shape, hash};
+use super::{ByHash, Entry, Item, Layout, Part, hash};
 
 /// A stored struct, or a stored collection such as a `HashMap`.
 pub(super) struct StoredMap<'v> {
     /// In their stored order.
     pub(super) fields: Vec<Field<'v>>,
     /// The reencoded entries that are paired with no stored one, such as defaults, by the hashes of their keys.
-    pub(super) added_entries: ByHash<Entry<'v>>,
+    pub(super) unpaired_entries: ByHash<Entry<'v>>,
 }
 
 /// An entry of a stored map.
@@ -28,24 +28,28 @@ pub(super) struct Field<'v> {
     pub(super) value: Part<'v>,
 }
 
-/// Returns the layout of the stored `map`.
-pub(super) fn pair<'v>(map: Part<'v>, reencoded: &'v Item<'v>) -> Layout<'v> {
-    let prober = map.prober;
-    let fields =
-        map.stored.entries().map(|it| Field { key: it.key, name_hash: it.key.hash, value: map.child(it.value, None) });
-    let mut paired = StoredMap { fields: fields.collect(), added_entries: reencoded.entries_by_key() };
-    paired.pair_by(|field, _| Some(field.key.hash));
-    if paired.added_entries.is_empty() || !paired.has_unpaired_fields() {
-        return Layout::Fields(paired);
+/// Returns the layout of `part`, whose stored and `reencoded` items are maps.
+pub(super) fn pair<'v>(part: Part<'v>, reencoded: &'v Item<'v>) -> Layout<'v> {
+    let unpaired_field = |Entry { key, value }| Field { key, name_hash: key.hash, value: part.child(value, None) };
+    let fields = part.stored.entries().map(unpaired_field).collect();
+    let mut map = StoredMap { fields, unpaired_entries: reencoded.entries_by_key() };
+    map.pair_fields(|field, _| Some(field.key.hash));
+
+    let may_have_changed_keys = map.has_unpaired_fields() && !map.unpaired_entries.is_empty();
+    if may_have_changed_keys && part.prober.is_struct(reencoded) {
+        // A field that stays unpaired is undeclared, left out or converted, all of which a write can handle.
+        map.pair_fields(|field, unpaired_entries| find_aliased_key(field, reencoded, unpaired_entries));
+    } else if may_have_changed_keys {
+        let keys_by_id: ByHash<_> =
+            reencoded.entries().filter_map(|it| Some((id_hash(it.key)?, it.key.hash))).collect();
+        map.pair_fields(|field, _| keys_by_id.get(&id_hash(field.key)?).copied());
+        // A collection has no undeclared fields. So the type has replaced a key, and it is unknown by which one.
+        if map.has_unpaired_fields() {
+            return Layout::Opaque;
+        }
     }
-    // `shape` comes first, because `exact_shape` is slow for many collections.
-    if prober.shape(reencoded) == Shape::Struct && prober.exact_shape(reencoded) == Shape::Struct {
-        paired.pair_by(|field, added_entries| aliased_key(field, reencoded, added_entries));
-        return Layout::Fields(paired);
-    }
-    let keys_by_id: ByHash<_> = reencoded.entries().filter_map(|it| Some((id_hash(it.key)?, it.key.hash))).collect();
-    paired.pair_by(|field, _| keys_by_id.get(&id_hash(field.key)?).copied());
-    if paired.has_unpaired_fields() { Layout::Opaque } else { Layout::Fields(paired) }
+    map.unpaired_entries.shrink_to_fit();
+    Layout::Fields(map)
 }
 
 impl<'v> StoredMap<'v> {
@@ -53,23 +57,25 @@ impl<'v> StoredMap<'v> {
         self.fields.iter().any(|field| field.value.reencoded.is_none())
     }
 
-    /// Pairs each unpaired field with the one of `added_entries` whose key has the hash that `find_key` returns.
-    fn pair_by(&mut self, find_key: impl Fn(Field<'v>, &ByHash<Entry<'v>>) -> Option<u64>) {
+    /// Calls `find_key` for each unpaired field. If it returns the hash of a key in `unpaired_entries`, that entry is removed
+    /// from there, and paired with the field.
+    fn pair_fields(&mut self, find_key: impl Fn(Field<'v>, &ByHash<Entry<'v>>) -> Option<u64>) {
         for field in self.fields.iter_mut().filter(|field| field.value.reencoded.is_none()) {
-            if let Some(entry) = find_key(*field, &self.added_entries).and_then(|key| self.added_entries.remove(&key)) {
+            let key_hash = find_key(*field, &self.unpaired_entries);
+            if let Some(entry) = key_hash.and_then(|key_hash| self.unpaired_entries.remove(&key_hash)) {
                 (field.name_hash, field.value.reencoded) = (entry.key.hash, Some(entry.value));
             }
         }
     }
 }
 
-/// Returns the hash of the key in `added_entries` of which the key of `field` is an alias.
-fn aliased_key<'v>(field: Field<'v>, reencoded: &'v Item<'v>, added_entries: &ByHash<Entry<'v>>) -> Option<u64> {
+/// Returns the hash of the `unpaired` key of which the key of `field` is an alias.
+fn find_aliased_key<'v>(field: Field<'v>, reencoded: &'v Item<'v>, unpaired: &ByHash<Entry<'v>>) -> Option<u64> {
     let Part { prober, stored, .. } = field.value;
     if prober.is_unused_field(stored) {
         return None;
     }
-    let mut candidates: Vec<_> = reencoded.entries().filter(|it| added_entries.contains_key(&it.key.hash)).collect();
+    let mut candidates: Vec<_> = reencoded.entries().filter(|entry| unpaired.contains_key(&entry.key.hash)).collect();
     // Each test decodes the whole value, so the likely candidates, which have the same value, come first.
     candidates.sort_by_key(|candidate| candidate.value.hash != stored.hash);
     candidates.into_iter().find(|&candidate| prober.is_alias(stored, candidate)).map(|entry| entry.key.hash)

@@ -21,8 +21,8 @@ pub(super) fn refuse_fallbacks<'v>(root: &Slot<'v>, patch: &Patch<'v>, result: &
     // An `Other` that the write adds may be a copy of any stored variant.
     let added = patch.added.iter().flat_map(|item| item.tokens());
     refuse_if_written(&root.sources, added, &patch.added)?;
-    // A removed variant may have moved to any place, even to one in which `Other` was stored. The scalars are taken from the
-    // result, because the new value also has an `Other` for each unknown variant that the result keeps.
+    // A removed variant may have moved to any place, even to one in which `Other` was stored. If `["Paid","Held"]` loses its
+    // first element, the new value is `["Other"]`, but the result is `["Held"]`. So the scalars are taken from the result.
     refuse_if_written(&patch.removed, tokens(root.new.notation(), result), &[root.new])
 }
 

@@ -11,7 +11,11 @@
 //! | first attempt, with [`Spelling::Stored`] | `{"version":1,"amount":205,"note":"x"}` | 20,500 cents: rejected |
 //! | second attempt, with [`Spelling::New`] | `{"version":2,"amount":205,"note":"x"}` | 205 cents: accepted |
 //!
-//! Both attempts keep the *hidden data*, which is stored data that the type loses, such as `note`.
+//! Both attempts keep the *hidden data*, which is stored data that the type loses, such as the undeclared `note`. If
+//! both are rejected, the new value is stored as it is, provided that there is no hidden data.
+//!
+//! If the amount is encrypted with a nonce, its bytes differ in each write, so no comparison shows that 205 cents are read as
+//! 20,500. An attempt is then rejected if it copies anything that looks like `"version":1`.
 
 use super::probe::Agreement;
 use super::{Blob, Item, Patch, Prober, Problem, Slot, Spelling, ValueFault, hidden, removal, variants};
@@ -26,7 +30,7 @@ pub(super) fn patch_and_verify<'v>(prober: &Prober<'v>, root: &Slot<'v>) -> Resu
         variants::refuse_fallbacks(root, &patch, &result)?;
         let is_read_as_new = match prober.read_back(&result, root.new) {
             Agreement::Equal => true,
-            Agreement::EqualWhereComparable => !may_keep_earlier_version(root, spelling),
+            Agreement::EqualWhereComparable => !copies_possible_version(root, spelling),
             Agreement::Different => false,
         };
         if is_read_as_new {
@@ -38,18 +42,16 @@ pub(super) fn patch_and_verify<'v>(prober: &Prober<'v>, root: &Slot<'v>) -> Resu
     Ok(Blob::copy_from_slice(root.new.bytes))
 }
 
-/// Reports whether the patch has copied what may be a version number: an integer that the type writes as another integer.
-///
-/// This matters if the amount in the example above is encrypted with a nonce. Its bytes then differ in each write, so a
-/// comparison does not show that 205 cents are read as 20,500.
-fn may_keep_earlier_version(root: &Slot<'_>, spelling: Spelling) -> bool {
-    let rewritten = root.sources.iter().flat_map(|sibling| sibling.rewritten_leaves());
-    let mut versions = rewritten.filter(|it| it.stored.is_integer() && it.reencoded.is_some_and(Item::is_integer));
+/// Reports whether an attempt copies what may be the number of an earlier version. That is any stored integer that the type
+/// writes as another integer.
+fn copies_possible_version(root: &Slot<'_>, spelling: Spelling) -> bool {
+    let values = root.sources.iter().flat_map(|&sibling| sibling.rewritten_leaves());
+    let mut integers = values.filter(|it| it.stored.is_integer() && it.reencoded.is_some_and(Item::is_integer));
     match spelling {
-        // The first attempt copies each unchanged integer, such as `"version":1`.
-        Spelling::Stored => versions.next().is_some(),
-        // The second attempt copies only hidden data. But a version that affects only an encrypted amount seems to have
-        // no effect, and so is mistaken for hidden data.
-        Spelling::New => versions.any(hidden::exists),
+        // The first attempt copies all that is unchanged.
+        Spelling::Stored => integers.next().is_some(),
+        // The second one copies only hidden data. `"version":1` is mistaken for that if it affects only the encrypted amount,
+        // because the type then seems to ignore it.
+        Spelling::New => integers.any(hidden::exists),
     }
 }

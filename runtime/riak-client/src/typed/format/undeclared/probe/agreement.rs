@@ -7,7 +7,7 @@
 use super::{ByHash, Item, Kind, Prober, VARIATION_SAMPLES, hash};
 
 /// How many samples have to be equal before an item counts as constant. With two, a random byte would be equal too often.
-const SAMPLES: usize = 4;
+const FEW_SAMPLES: usize = 4;
 
 /// From the best agreement to the worst.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -27,6 +27,7 @@ impl<'v> Prober<'v> {
         (self.codec.recode)(bytes).map_or(Agreement::Different, |actual| self.compare(expected, &actual))
     }
 
+    /// Compares two whole values, of which `actual` is the output of a round trip. The worst of their differences decides.
     pub(super) fn compare(&self, expected: &'v Item<'v>, actual: &[u8]) -> Agreement {
         if actual == expected.bytes {
             return Agreement::Equal;
@@ -41,8 +42,8 @@ impl<'v> Prober<'v> {
         let first_sample = self.hash_in_sample(expected, 0);
         // A `HashSet` of two elements that is written as one text has the same order half of the time. So two items that
         // have the same bytes in another order get more samples.
-        let sum_of_bytes = |item: &Item<'_>| item.bytes.iter().map(hash).fold(0, u64::wrapping_add);
-        let count = if sum_of_bytes(expected) == sum_of_bytes(actual) { VARIATION_SAMPLES } else { SAMPLES };
+        let unordered_hash = |item: &Item<'_>| item.bytes.iter().map(hash).fold(0, u64::wrapping_add);
+        let count = if unordered_hash(expected) == unordered_hash(actual) { VARIATION_SAMPLES } else { FEW_SAMPLES };
         let varies = || (1..count).any(|index| self.hash_in_sample(expected, index) != first_sample);
         if first_sample == actual.hash {
             // For example, `expected` is a `5` with `skip_deserializing`, which the type reads as `0` from either encoding.
@@ -58,8 +59,8 @@ impl<'v> Prober<'v> {
     pub(crate) fn has_nonce(&self, written: &'v Item<'v>) -> bool {
         let varies = |item: &Item<'_>| self.hash_in_sample(item, 0) != item.hash;
         // A struct around such a member varies too, but its other members can be compared.
-        let is_scalar_or_bytes = written.kind != Kind::Map && written.children().iter().all(Item::is_integer);
-        is_scalar_or_bytes && (varies(written) || written.children().iter().any(varies))
+        let is_bytes = written.kind == Kind::Array && written.parse_children().all(|byte| byte.is_integer());
+        (!written.is_container() || is_bytes) && (varies(written) || written.children().iter().any(varies))
     }
 
     /// Returns the hash of what the sample with this index has in place of an item.

@@ -5,7 +5,7 @@
 //! | `{"a":1,"b":[2,3]}` | `{"b":[2,4],"a":1}` | `3` and `4` |
 //! | `{"a":[1]}` | `{"a":[1,2]}` | `[1]` and `[1,2]`, because their elements cannot be paired |
 
-use super::{Item, Kind, Prober, Shape};
+use super::{Item, Kind, Prober};
 
 impl<'v> Prober<'v> {
     /// Returns the innermost items of `first` that differ, each with the item that `second` has in its place.
@@ -16,7 +16,7 @@ impl<'v> Prober<'v> {
     ) -> Vec<(&'v Item<'v>, &'s Item<'s>)> {
         let (mut found, mut pending) = (Vec::new(), vec![(first, second)]);
         while let Some((first, second)) = pending.pop() {
-            let has_same_length = || first.children().len() == second.children().len();
+            let has_same_length = || first.child_count() == second.child_count();
             match (first.kind, second.kind) {
                 _ if first.hash == second.hash => {}
                 (Kind::Map, Kind::Map) if first.keys_hash() == second.keys_hash() => {
@@ -24,10 +24,9 @@ impl<'v> Prober<'v> {
                     pending.extend(first.entries().filter_map(|it| Some((it.value, entries.get(&it.key.hash)?.value))));
                 }
                 // The same set in another order.
-                (Kind::Array, _)
-                    if first.unordered_hash == second.unordered_hash && self.shape(first) == Shape::Set => {}
+                (Kind::Array, _) if first.unordered_hash == second.unordered_hash && self.is_set(first) => {}
                 (Kind::Array, Kind::Array) if has_same_length() => {
-                    pending.extend(first.children().iter().zip(second.children()))
+                    pending.extend(first.children().iter().zip(second.children()));
                 }
                 _ => found.push((first, second)),
             }

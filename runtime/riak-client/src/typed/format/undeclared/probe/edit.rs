@@ -1,8 +1,8 @@
 //! [`Edit`]: a small change to one item of an encoded value, which shows how the program's type reads that item.
 
-use super::{Entry, Item, JUNK, Step};
+use super::{Entry, Item, JUNK, Step, hash};
 
-/// The examples for a field show the struct around the item, which is the `1`.
+/// The last four edits change a field. They have to be applied to its value, which is the `1` in their examples.
 #[derive(Clone, Copy)]
 pub(super) enum Edit<'v> {
     /// Replaces a number or a boolean by another one, and any other item by a text that no value is expected to have.
@@ -27,7 +27,46 @@ pub(super) enum Edit<'v> {
     ReplaceField(Entry<'v>),
 }
 
+/// What an edit does to the *output*, which the type writes after reading the edited value.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Effect {
+    /// The type cannot read the edited value.
+    Refused,
+    /// The output is the same as without the edit.
+    Ignored,
+    /// The output contains the junk text.
+    JunkWritten,
+    /// The output changes in another way.
+    Changed,
+    /// The edit was not tried, because the write has tried too many.
+    Unknown,
+}
+
+impl Effect {
+    /// Reports whether the type has certainly read the edited value.
+    pub(super) fn is_accepted(self) -> bool {
+        !matches!(self, Self::Refused | Self::Unknown)
+    }
+
+    /// Includes an unknown effect, because an item that the type ignores is protected from being lost.
+    pub(super) fn may_be_ignored(self) -> bool {
+        matches!(self, Self::Ignored | Self::Unknown)
+    }
+}
+
 impl<'v> Edit<'v> {
+    /// Returns a hash of this edit, with the arguments on which its effect depends.
+    pub(super) fn id(self) -> u64 {
+        let argument = match self {
+            Self::Replace(bytes) => hash(bytes),
+            // These test a key, so the elements of a list share them although their values differ.
+            Self::AddBesideField(entry) | Self::ReplaceField(entry) => entry.key.hash,
+            // That includes `SwapElements`, whose effect is the same for any two different elements.
+            _ => 0,
+        };
+        hash((std::mem::discriminant(&self), argument))
+    }
+
     /// Returns the bytes of the whole value `root`, with this edit to its descendant `item`.
     pub(super) fn apply(self, root: &'v Item<'v>, item: &'v Item<'v>) -> Vec<u8> {
         let junk_text = item.notation().short_text(JUNK);

@@ -4,41 +4,30 @@
 //! the type, and encodes it again. It compares this output with the *baseline*, which is the output without the edit. For
 //! example, if `{"a":1,"zip":"x"}` and `{"a":1,"zip":"junk"}` both have the output `{"a":1}`, the type ignores `zip`.
 //!
-//! This file runs probes and caches their effects. [`questions`], [`lost_values`] and [`shape`] interpret the effects.
+//! The methods of the prober are in these files. Each row calls the rows below it, and `effect` and `compare` call back into
+//! [`shape`]:
 //!
-//! Invariant: a write runs at most [`MAX_PROBES`] probes, so that its time is linear in the size of the value.
+//! | files | job | methods |
+//! |--|--|--|
+//! | [`fields`], [`values`], [`shape`] | answer the questions of other modules | `is_unused_field`, `is_lost`, `is_set`, … |
+//! | [`cache`] | shares a probe between similar items | `effect` |
+//! | this one, and [`edit`] | run one probe | `probe` |
+//! | [`agreement`], [`differences`] | compare an output with the baseline | `compare` |
 
 mod agreement;
+mod cache;
 mod differences;
 mod edit;
-mod lost_values;
-mod questions;
+mod fields;
 mod shape;
+mod values;
 
 use std::cell::{OnceCell, RefCell};
-use std::hash::Hash;
 
 pub(super) use self::agreement::Agreement;
-use self::edit::Edit;
-pub(super) use self::shape::Shape;
-use super::{ByHash, Codec, Entry, Item, JUNK, Kind, Step, VARIATION_SAMPLES, has_junk, hash, tokens};
-
-const MAX_PROBES: usize = 512;
-
-/// What an [`Edit`] does to the output.
-#[derive(Clone, Copy, PartialEq)]
-enum Effect {
-    /// The type cannot read the edited value.
-    Refused,
-    /// The output equals the baseline.
-    Ignored,
-    /// The output contains the text of [`Edit::Junk`].
-    JunkWritten,
-    /// The output differs from the baseline in another way.
-    Changed,
-    /// The write has run too many probes. The caller has to assume the effect with which no data can be lost.
-    Unknown,
-}
+use self::cache::Sharing;
+use self::edit::{Edit, Effect};
+use super::{ByHash, Codec, Entry, Item, JUNK, Kind, RoundTrip, Step, VARIATION_SAMPLES, has_junk, hash, tokens};
 
 /// A whole encoded value, whose items can be probed.
 struct Input<'v> {
@@ -51,16 +40,20 @@ struct Input<'v> {
 pub(super) struct Prober<'v> {
     codec: Codec,
     inputs: Vec<Input<'v>>,
+    /// The cache of [`Prober::effect`].
     effects: RefCell<ByHash<Effect>>,
 }
 
 impl<'v> Prober<'v> {
-    /// Each of `siblings` has a stored value, and what the type writes after reading it. `new` is the value to write.
-    pub(super) fn new(codec: Codec, siblings: &'v [[Item<'v>; 2]], new: &'v Item<'v>) -> Self {
+    /// Returns a prober for the items of each stored and each reencoded sibling, and for those of the `new` value.
+    pub(super) fn new(codec: Codec, siblings: &'v [RoundTrip<Item<'v>>], new: &'v Item<'v>) -> Self {
         let input = |root, baseline| Input { root, baseline, samples: [const { OnceCell::new() }; VARIATION_SAMPLES] };
         // A value that the type has written is its own baseline.
-        let inputs = siblings.iter().flat_map(|[stored, written]| [input(stored, written), input(written, written)]);
-        Self { codec, inputs: inputs.chain([input(new, new)]).collect(), effects: RefCell::default() }
+        let mut inputs = vec![input(new, new)];
+        for RoundTrip { stored, reencoded } in siblings {
+            inputs.extend([input(stored, reencoded), input(reencoded, reencoded)]);
+        }
+        Self { codec, inputs, effects: RefCell::default() }
     }
 
     /// Returns the whole value that contains `item`.
@@ -72,46 +65,25 @@ impl<'v> Prober<'v> {
         item.address() == self.root_of(item).address()
     }
 
-    pub(super) fn is_exhausted(&self) -> bool {
-        self.effects.borrow().len() >= MAX_PROBES
-    }
-
     /// Items are identified by the address of their bytes, so this panics for an item from any other buffer.
     fn input_of(&self, item: &Item<'_>) -> &Input<'v> {
         let found = self.inputs.iter().find(|input| input.root.addresses().contains(&item.address()));
         found.expect("each item is a part of an input")
     }
 
-    /// Returns the effect of an edit to `item`.
-    ///
-    /// One probe stands for all items that have the same [place](Self::place_of) and the same `group`. So `group` has to
-    /// contain whatever else can change the effect, including the arguments of `edit`.
-    fn effect(&self, item: &'v Item<'v>, edit: Edit<'v>, group: impl Hash) -> Effect {
-        self.effect_at(self.place_of(item), item, edit, group)
-    }
-
-    fn effect_at(&self, place: u64, item: &'v Item<'v>, edit: Edit<'v>, group: impl Hash) -> Effect {
-        let key = hash((place, item.kind, std::mem::discriminant(&edit), group));
-        let cached = self.effects.borrow().get(&key).copied();
-        if cached.is_some() || self.is_exhausted() {
-            return cached.unwrap_or(Effect::Unknown);
-        }
-        let effect = self.probe(item, edit);
-        self.effects.borrow_mut().insert(key, effect);
-        effect
-    }
-
+    /// Runs a probe, without the cache.
     fn probe(&self, item: &'v Item<'v>, edit: Edit<'v>) -> Effect {
         let Input { root, baseline, .. } = self.input_of(item);
         let Some(output) = (self.codec.recode)(&edit.apply(root, item)) else { return Effect::Refused };
-        let is_ignored = match edit {
-            // `compare` uses these two edits to find sets. To end that recursion, they only count the items.
+        let is_baseline = match edit {
+            // These edits add children, so the number of items shows whether the type has kept them. They must not use
+            // `compare`, which needs their effect to recognize sets.
             Edit::RepeatChildren | Edit::AddUnknownKey => {
                 tokens(baseline.notation(), &output).count() == baseline.tokens().count()
             }
             _ if has_junk(&output) => return Effect::JunkWritten,
             _ => self.compare(baseline, &output) != Agreement::Different,
         };
-        if is_ignored { Effect::Ignored } else { Effect::Changed }
+        if is_baseline { Effect::Ignored } else { Effect::Changed }
     }
 }

@@ -4,70 +4,72 @@
 //!
 //! | the type reads | and then | shape |
 //! |--|--|--|
-//! | `[1,2,1,2]`, or `{"a":1,"a":1}` | fails | [`Shape::Struct`] |
+//! | `[1,2,1,2]`, or `{"a":1,"a":1}` | fails | [`Shape::StructOrTuple`] |
 //! | `[1,2,1,2]` | writes four elements | [`Shape::List`] |
 //! | `[1,2,1,2]` | writes two elements | [`Shape::Set`] |
 //! | `{"a":1,"a":1}` | writes one entry | [`Shape::Map`] |
 //!
-//! Such a *probe* decodes the whole value, so all items at one *place* share it. A place is a path without the steps into
-//! collections: `lines[0].tags` and `lines[1].tags` are one place, but the fields `home` and `work` are two.
+//! Such a probe decodes the whole value. So containers at one *place*, such as the elements of a list, [share](Sharing) it.
 
-use super::{Edit, Effect, Item, Kind, Prober, Step, hash};
-
-/// A map with more entries is not expected to be a plain struct.
-const MAX_STRUCT_FIELDS: usize = 32;
+use super::{Edit, Effect, Item, Kind, Prober, Sharing};
 
 #[derive(Clone, Copy, PartialEq)]
-pub(crate) enum Shape {
-    /// A struct or a tuple.
-    Struct,
+pub(super) enum Shape {
+    StructOrTuple,
     List,
     Set,
     Map,
-    /// For example, an empty container, or a struct in an `untagged` enum that falls back to a `Value`.
+    /// For example, an empty container, or a struct in an `untagged` enum that falls back to a `Value`. It is neither a
+    /// collection nor a struct, so a write treats it as the one of the two that allows less.
     Unknown,
 }
 
+impl Shape {
+    pub(super) fn is_collection(self) -> bool {
+        matches!(self, Self::List | Self::Set | Self::Map)
+    }
+}
+
 impl<'v> Prober<'v> {
-    /// Returns the shape of the containers at the place of this one.
-    pub(crate) fn shape(&self, container: &'v Item<'v>) -> Shape {
-        self.probe_shape(self.place_of(container), container, None)
-    }
-
-    /// Like [`shape`](Self::shape), but right even if one element of a list is a struct and the next one a map, as with an
-    /// `untagged` enum. Only maps with the same first key share their probe, so this can be slow for many maps.
-    pub(crate) fn exact_shape(&self, container: &'v Item<'v>) -> Shape {
-        let first_key = container.entries().next().map(|entry| entry.key.hash);
-        self.probe_shape(self.place_of(container), container, first_key)
-    }
-
-    /// Reports whether a container is certainly a list, a set or a map.
     pub(crate) fn is_collection(&self, container: &'v Item<'v>) -> bool {
-        matches!(self.exact_shape(container), Shape::List | Shape::Set | Shape::Map)
+        self.shape(container).is_collection()
     }
 
-    /// Returns a hash of the place of an item.
-    pub(super) fn place_of(&self, item: &Item<'_>) -> u64 {
-        self.root_of(item).ancestors_of(item).fold(0, |place, (parent, step, child)| {
-            // The children of a map are its keys and its values.
-            let is_wide = parent.children().len() > 2 * MAX_STRUCT_FIELDS;
-            match (self.probe_shape(place, parent, None), step) {
-                (Shape::List | Shape::Set | Shape::Map, _) => hash(place),
-                // A struct with a flattened `HashMap` can have thousands of entries. Values with the same keys share a place.
-                _ if is_wide && child.kind == Kind::Map => hash((place, child.keys_hash())),
-                (_, Step::Key(key)) => hash((place, key.hash)),
-                (_, Step::Index(index)) => hash((place, index)),
-            }
-        })
+    pub(crate) fn is_set(&self, array: &'v Item<'v>) -> bool {
+        self.shape(array) == Shape::Set
     }
 
-    fn probe_shape(&self, place: u64, container: &'v Item<'v>, group: Option<u64>) -> Shape {
-        if container.is_blank() {
+    pub(crate) fn is_struct(&self, map: &'v Item<'v>) -> bool {
+        // The second test alone would be right, but needs a probe for each of a thousand `HashMap`s with different keys.
+        let is_collection_at_place = self.shape_at(self.place_of(map), map, Sharing::All).is_collection();
+        !is_collection_at_place && self.shape(map) == Shape::StructOrTuple
+    }
+
+    /// Reports whether the type writes the elements of an array in the order in which it reads them, and does not sort them.
+    pub(crate) fn keeps_order(&self, array: &'v Item<'v>) -> bool {
+        let elements = array.children();
+        match elements.iter().position(|element| element.unordered_hash != elements[0].unordered_hash) {
+            Some(other) => !self.effect(array, Edit::SwapElements(other), Sharing::All).may_be_ignored(),
+            // The elements look alike, so a swap would show nothing.
+            None => elements.len() < 2 || !self.is_set(array),
+        }
+    }
+
+    /// With an `untagged` enum, one element of a list can be a struct and the next one a map. So maps share the probe only
+    /// if they have the same first key.
+    fn shape(&self, container: &'v Item<'v>) -> Shape {
+        let sharing = container.entries().next().map_or(Sharing::All, |first| Sharing::Same(first.key.hash));
+        self.shape_at(self.place_of(container), container, sharing)
+    }
+
+    /// Like [`shape`](Self::shape), for a caller that has the place of the container, and chooses how the probe is shared.
+    pub(super) fn shape_at(&self, place: u64, container: &'v Item<'v>, sharing: Sharing) -> Shape {
+        if container.child_count() == 0 {
             return Shape::Unknown;
         }
-        let effect = |edit| self.effect_at(place, container, edit, group);
+        let effect = |edit| self.effect_at(place, container, edit, sharing);
         match (container.kind, effect(Edit::RepeatChildren)) {
-            (_, Effect::Refused) => Shape::Struct,
+            (_, Effect::Refused) => Shape::StructOrTuple,
             (Kind::Array, Effect::Changed) => Shape::List,
             (Kind::Array, Effect::Ignored) => Shape::Set,
             // A struct that is read from a `Value` accepts repeated keys too. But unlike a map, it ignores an unknown key.

@@ -272,3 +272,30 @@ fn a_thousand_maps_in_a_map_are_decoded_as_often_as_ten() {
     };
     assert_eq!(decodes(1000), decodes(10));
 }
+
+#[test]
+fn floats_that_are_stored_as_integers_stay_integers_in_a_changed_list() {
+    let change = |floats: &mut Vec<f32>| {
+        floats.reverse();
+        floats[1] = 0.5;
+    };
+    assert_eq!(update(&json!([1, 2, 3, 1]), change), Ok(json!([1, 0.5, 2, 1])));
+}
+
+#[test]
+fn ten_thousand_times_can_be_converted_from_numbers_to_texts() {
+    #[derive(Serialize, Deserialize)]
+    #[serde(from = "Value")]
+    struct Seconds(String);
+
+    impl From<Value> for Seconds {
+        fn from(stored: Value) -> Self {
+            Self(stored.as_str().map_or_else(|| format!("{stored} s"), str::to_owned))
+        }
+    }
+
+    let rows = |id: u32| (1..=10_000).map(|at| json!([id, at])).collect::<Value>();
+    let renumber = |rows: &mut Vec<(u32, Seconds)>| rows.iter_mut().for_each(|row| row.0 = 2);
+    let written = update_bytes::<Json, _>(&[rows(1).to_string().into()], renumber).unwrap();
+    assert!(Json::decode(&written) == Ok(rows(2)));
+}

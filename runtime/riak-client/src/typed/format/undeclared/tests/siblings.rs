@@ -74,3 +74,11 @@ fn a_merge_does_not_remove_an_element_with_hidden_data() {
     let siblings = [json!([{"city": "Rom"}]), json!([{"city": "Rom"}, ulm()])];
     assert_refused(merge(&siblings, |_: &mut Vec<Address>| ()), "`[1]`", "(`zip`), and siblings differ");
 }
+
+#[test]
+fn a_container_that_is_kept_whole_conflicts_only_with_other_hidden_data() {
+    let unchanged = |_: &mut BTreeSet<Address>| ();
+    let (newest, rome) = (json!([ulm(), {"city": "Bonn"}]), json!({"city": "Rom", "floor": 3}));
+    assert_eq!(merge(&[newest.clone(), json!([{"city": "Bonn"}])], unchanged), Ok(newest.clone()));
+    assert_refused(merge(&[newest, json!([rome])], unchanged), "`[0]`", "siblings differ");
+}

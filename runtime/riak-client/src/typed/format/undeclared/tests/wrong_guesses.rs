@@ -131,7 +131,7 @@ fn an_element_that_equals_one_with_hidden_data_cannot_be_added() {
 #[test]
 fn a_map_with_an_unknown_variant_as_its_key_cannot_be_changed() {
     let count = |counts: &mut BTreeMap<State, u32>| counts.values_mut().for_each(|count| *count += 1);
-    assert_refused(update(&json!({"Open": 1, "Paid": 2}), count), "not stored", "has changed");
+    assert_refused(update(&json!({"Open": 1, "Paid": 2}), count), "not stored", "(`Paid`)");
 }
 
 #[test]

@@ -1,0 +1,48 @@
+//! [`Prober::is_lost`]: whether a stored value that the program's type writes as another one is lost, or only respelled.
+//!
+//! To find out, the type reads *junk* in place of the value: another number, or a random text. If it then writes the same
+//! as before, it has not really read the value.
+//!
+//! | stored | written | for junk, the type | is lost |
+//! |--|--|--|--|
+//! | `"Paid"`, an undeclared variant | `"Other"` | writes `"Other"` | yes |
+//! | `7`, with `skip_deserializing` | `0` | writes `0` | yes |
+//! | `"open"`, an alias | `"Open"` | writes `"Other"`, or fails | no |
+//! | `"Ann"`, which it makes lowercase | `"ann"` | writes the junk | no |
+//! | `"10:00:00.000"`, a time | `"10:00:00"` | fails | no |
+//!
+//! Each such probe decodes the whole value. [`Sharing`] says which elements of a list get the same answer.
+
+use super::{Edit, Effect, Item, Prober, Sharing, hash};
+
+impl<'v> Prober<'v> {
+    /// Reports whether the type loses the `stored` item, because junk in its place makes no difference. `written` is what
+    /// the type writes for the item, if that is known.
+    pub(crate) fn is_lost(&self, stored: &'v Item<'v>, written: Option<&'v Item<'v>>) -> bool {
+        let shared_effect = self.effect(stored, Edit::Junk, Sharing::All);
+        let written = written.unwrap_or(stored);
+        // `"Other"` and `0` in the table are substitutes: the type writes a name or an empty default for what it does not know.
+        let may_be_substitute = written.is_blank() || (stored.is_string() && written.is_string());
+        match shared_effect {
+            // The last two rows. A type that checks or keeps any text in this place loses no value there.
+            Effect::Refused | Effect::JunkWritten => false,
+            // One list can have both a lost `"Paid"` and a respelled `"open"`. So `"Other"` and `"Open"` each get a probe.
+            _ if may_be_substitute => self.effect(stored, Edit::Junk, Sharing::Same(written.hash)).may_be_ignored(),
+            // A list can have thousands of different numbers, which is too many for a probe each.
+            _ => shared_effect.may_be_ignored(),
+        }
+    }
+
+    /// Reports whether the type writes `new` after reading `stored` in its place, as it writes `"Other"` for `"Paid"`. The
+    /// replacement then has no effect on what it writes.
+    pub(crate) fn reads_as(&self, stored: &'v Item<'v>, new: &'v Item<'v>) -> bool {
+        // Two variants of an enum can have fields of the same name and of different types, so no other item shares the probe.
+        self.effect(new, Edit::Replace(stored.bytes), Sharing::Same(hash(new.address()))).may_be_ignored()
+    }
+
+    /// Reports whether the type accepts any text in place of an item. A field with `skip_deserializing` does, and an enum of
+    /// numbers does not.
+    pub(crate) fn accepts_text(&self, stored: &'v Item<'v>) -> bool {
+        self.effect(stored, Edit::JunkText, Sharing::All).is_accepted()
+    }
+}

@@ -14,44 +14,46 @@
 
 use riak_runtime::wire::Ignore;
 
-use super::message_fields::{UnknownData, field_numbers, unknown_data};
-use super::{Blob, Codec, Counts, ValueFault, refusal};
+use super::message_fields::{UnknownData, field_numbers};
+use super::{Blob, Codec, Origin, ValueFault, refusal};
 
 /// Returns the bytes to store in place of `siblings`.
-pub(super) fn write(codec: Codec, siblings: &[Blob], new: Blob) -> Result<Blob, ValueFault> {
-    // `discards_in` watches the decoder while the closure runs.
+pub(super) fn write(codec: Codec, siblings: &[Blob], new: Blob, origin: Origin) -> Result<Blob, ValueFault> {
+    // `discards_in` watches the decoder while the closure runs. A sibling that cannot be read is replaced anyway.
     let discards_fields = |it| Ignore::discards_in(|| _ = (codec.is_readable)(it)) && (codec.is_readable)(it);
-    if !siblings.iter().any(discards_fields) {
-        return if siblings.len() > 1 { with_fields_of_siblings(codec, siblings, new) } else { Ok(new) };
-    }
+    let has_discarded_fields = siblings.iter().any(discards_fields);
     match siblings {
         // The program has changed nothing, so the stored bytes can stay.
-        [stored] if (codec.recode)(stored).is_some_and(|reencoded| reencoded == new) => Ok(stored.clone()),
-        _ => Err(refusal::fields_discarded()),
+        [stored] if has_discarded_fields && (codec.recode)(stored).is_some_and(|it| it == new) => Ok(stored.clone()),
+        _ if has_discarded_fields => Err(refusal::fields_discarded()),
+        // Without a merge, the new message has the unknown fields that the program wants it to have.
+        [_] if origin == Origin::Program => Ok(new),
+        _ => {
+            // Another program may have encoded the declared fields differently, so the siblings are encoded again, as `new` is.
+            let mut inputs: Vec<_> =
+                siblings.iter().filter_map(|it| Some(UnknownData::of(codec, &(codec.recode)(it)?))).collect();
+            // The program's own message is an input of the merge, too. Its unknown fields need no protection.
+            inputs.extend((origin == Origin::MergeWithStored).then(|| UnknownData::of(codec, &[])));
+            inputs.iter().try_fold(new, |merged, input| restore(codec, &merged, input, &inputs))
+        }
     }
 }
 
-/// Returns `merged` with the unknown fields that only some `siblings` have.
-fn with_fields_of_siblings(codec: Codec, siblings: &[Blob], mut merged: Blob) -> Result<Blob, ValueFault> {
-    // Another program may have encoded the declared fields differently, so the siblings are encoded again, as `merged` is.
-    let siblings: Vec<_> = siblings.iter().filter_map(|it| Some(unknown_data(codec, &(codec.recode)(it)?))).collect();
-    // A repeated field can occur several times, so fields are counted.
-    let count_fields = |fields: &[UnknownData]| Counts::of(fields.iter().map(|field| field.hash));
-    let counts: Vec<_> = siblings.iter().map(|fields| count_fields(fields)).collect();
-    for (fields, in_sibling) in siblings.iter().zip(&counts) {
-        let (in_merged, used_numbers) = (count_fields(&unknown_data(codec, &merged)), field_numbers(&merged));
-        let is_missing = |hash| in_merged.count(hash) < in_sibling.count(hash);
-        // A merge keeps what all siblings have. So if such a field is missing, the program has removed it.
-        let is_in_all = |hash| counts.iter().all(|in_other| in_other.count(hash) == in_sibling.count(hash));
-        let mut restored = Vec::new();
-        for field in fields.iter().filter(|field| is_missing(field.hash) && !is_in_all(field.hash)) {
-            match &field.outermost_bytes {
-                Some(bytes) if !used_numbers.contains(&field.number) => restored.extend(bytes),
-                _ => return Err(refusal::field_lost_in_merge(field.number)),
-            }
+/// Returns `merged` with the unknown fields that it has lost from `input`, which is one of `all_inputs` of the merge.
+fn restore(codec: Codec, merged: &[u8], input: &UnknownData, all_inputs: &[UnknownData]) -> Result<Blob, ValueFault> {
+    let (in_merged, numbers_in_use) = (UnknownData::of(codec, merged), field_numbers(merged));
+    let mut restored = Vec::new();
+    for field in &input.fields {
+        // A repeated field can occur several times, so counts are compared.
+        let is_present = in_merged.count(field) >= input.count(field);
+        // A merge does not drop what all of its inputs have. So if such a field is missing, the program has removed it.
+        let is_in_all_inputs = all_inputs.iter().all(|other| other.count(field) == input.count(field));
+        match &field.outermost_bytes {
+            _ if is_present || is_in_all_inputs => {}
+            Some(bytes) if !numbers_in_use.contains(&field.number) => restored.extend(bytes),
+            _ => return Err(refusal::field_lost_in_merge(field.number)),
         }
-        // The last member of a oneof wins. So the unknown fields come first, and cannot override a member that is set.
-        merged = [&restored, merged.as_slice()].concat().into();
     }
-    Ok(merged)
+    // The last member of a oneof wins. So the unknown fields come first, and cannot override a member that is set.
+    Ok([&restored, merged].concat().into())
 }

@@ -1,4 +1,4 @@
-//! [`unknown_data`]: finds the fields of an encoded protobuf message that the program's type keeps as unknown fields.
+//! [`UnknownData`]: the fields of an encoded protobuf message that the program's type keeps as unknown fields.
 //!
 //! An encoded field is a tag and a value, and a message is a sequence of fields. So a single field is a message too.
 //!
@@ -8,32 +8,48 @@
 use riak_runtime::Decode;
 use riak_runtime::wire::{UnknownFields, varint};
 
-use super::{Blob, Codec, Hashes, hash};
+use super::{Blob, Codec, Counts, Hashes, hash};
 
 /// Limits the recursion in bytes that only look like nested messages.
 const MAX_DEPTH: usize = 32;
 
-/// A field of the outermost message that is unknown, or is a declared message with an unknown field at any depth.
+/// The fields of one message that have unknown data, in their order.
 pub(super) struct UnknownData {
-    /// Identifies the whole field of the outermost message.
-    pub(super) hash: u64,
+    pub(super) fields: Vec<Field>,
+    counts: Counts,
+}
+
+/// A field of the outermost message that is unknown, or is a declared message with an unknown field at any depth. If the type
+/// declares only the field 1, both `7:"a"` and `1:{7:"a"}` have the `number` 7.
+pub(super) struct Field {
+    /// The hash of the whole field, including its declared parts.
+    hash: u64,
     /// The number of the first unknown field.
     pub(super) number: u64,
-    /// The encoded field; `None` if the unknown field is in a nested message.
+    /// The encoding of `7:"a"`, which can be added to another message. `None` for `1:{7:"a"}`.
     pub(super) outermost_bytes: Option<Vec<u8>>,
 }
 
-/// Returns the unknown data of `message`, in its order.
-pub(super) fn unknown_data(codec: Codec, message: &[u8]) -> Vec<UnknownData> {
-    let find_in = |field: Vec<u8>| {
-        let unknown =
-            UnknownFields::kept_in(|| _ = (codec.is_readable)(&Blob::copy_from_slice(&field))).into_iter().next()?;
-        // If the type does not declare the field itself, it keeps exactly these bytes. Otherwise it keeps a part of them.
-        let is_outermost = unknown == field;
-        let hash = if is_outermost { hash(&field) } else { unordered_hash(&field, MAX_DEPTH) };
-        Some(UnknownData { hash, number: number(&unknown)?, outermost_bytes: is_outermost.then_some(field) })
-    };
-    fields(message).into_iter().filter_map(find_in).collect()
+impl UnknownData {
+    pub(super) fn of(codec: Codec, message: &[u8]) -> Self {
+        let fields: Vec<_> = fields(message).into_iter().filter_map(|field| examine(codec, field)).collect();
+        Self { counts: Counts::of(fields.iter().map(|field| field.hash)), fields }
+    }
+
+    /// Returns how often this message has a field, which can be from another message.
+    pub(super) fn count(&self, field: &Field) -> usize {
+        self.counts.count(field.hash)
+    }
+}
+
+/// Returns `None` if the type declares all of an encoded field.
+fn examine(codec: Codec, field: Vec<u8>) -> Option<Field> {
+    let unknown_fields = UnknownFields::kept_in(|| _ = (codec.is_readable)(&Blob::copy_from_slice(&field)));
+    // If the type does not declare the field itself, it keeps exactly these bytes. Otherwise it keeps a part of them.
+    let is_outermost = unknown_fields.contains(&field);
+    let number = number(unknown_fields.first()?)?;
+    let hash = if is_outermost { hash(&field) } else { unordered_hash(&field, MAX_DEPTH) };
+    Some(Field { hash, number, outermost_bytes: is_outermost.then_some(field) })
 }
 
 /// Returns the numbers of the declared and unknown fields of the outermost message.

@@ -71,15 +71,17 @@ fn replaced_key(map: Part<'_>) -> Option<Part<'_>> {
 }
 
 fn find_in_opaque_array(array: Part<'_>, scope: Scope) -> Option<Part<'_>> {
-    let (stored, reencoded) = (array.stored.children(), array.reencoded.filter(|it| it.kind == Kind::Array));
-    if let Some(reencoded) = reencoded.filter(|it| it.children().len() < stored.len()) {
+    let (stored, mut written) = (array.stored.children(), Hashes::default());
+    if let Some(reencoded) = array.reencoded.filter(|it| it.kind == Kind::Array).map(Item::children) {
         // A set drops repeated elements, which is no loss. Any other missing element is.
-        let distinct: Hashes = stored.iter().map(|element| element.hash).collect();
-        if distinct.len() > reencoded.children().len() || !array.prober.is_set(reencoded) {
+        if stored.iter().map(|element| element.hash).collect::<Hashes>().len() > reencoded.len() {
             return Some(array);
         }
+        // Elements that are written back need no search. But the unread end of `[1,2,1]` only looks written back.
+        if stored.len() == reencoded.len() {
+            written.extend(reencoded.iter().map(|element| element.unordered_hash));
+        }
     }
-    let written: Hashes = reencoded.into_iter().flat_map(Item::children).map(|it| it.unordered_hash).collect();
     let mut not_written = stored.iter().filter(|element| !written.contains(&element.unordered_hash));
     not_written.find_map(|element| find(array.child(element, None), scope))
 }

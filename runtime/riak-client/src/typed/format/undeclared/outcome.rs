@@ -72,9 +72,10 @@ fn decide_for_whole<'v>(slot: &Slot<'v>, source: Part<'v>) -> Result<Outcome<'v>
     }
     // The program may have edited the container, and then expects its hidden data to stay. Unknown variants are an
     // exception, because the program sees them as `Other`, and overwrites them on purpose.
-    let may_be_edited = source.stored.is_container() && new.is_container() && !new.is_blank();
+    let is_cleared_collection = || new.is_blank() && !source.prober.is_struct(source.stored);
+    let may_be_edited = || source.stored.is_container() && new.is_container() && !is_cleared_collection();
     match hidden::find(source, Scope::ExceptVariants) {
-        Some(hidden_data) if may_be_edited => Err(Problem::CHANGED.at(hidden_data)),
+        Some(hidden_data) if may_be_edited() => Err(Problem::CHANGED.at(hidden_data)),
         _ => Ok(Outcome::Remove),
     }
 }

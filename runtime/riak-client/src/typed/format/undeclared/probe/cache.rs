@@ -11,9 +11,9 @@
 //!
 //! Invariant: a write runs at most [`MAX_PROBES`] probes.
 
-use super::{Edit, Effect, Item, Kind, Prober, Step, hash};
+use super::{Edit, Effect, Item, Kind, Prober, Shape, Step, hash};
 
-const MAX_PROBES: usize = 512;
+const MAX_PROBES: usize = 1024;
 
 /// A map with more keys and values than this is not expected to be a plain struct.
 const MAX_CHILDREN_OF_STRUCT: usize = 64;
@@ -59,7 +59,7 @@ impl<'v> Prober<'v> {
         let mut place = 0;
         for (parent, step, child) in self.root_of(item).ancestors_of(item) {
             place = match step {
-                _ if self.shape_at(place, parent, Sharing::All).is_collection() => hash(place),
+                _ if self.shape_at(place, parent, Sharing::All) == Shape::Collection => hash(place),
                 // `{"size":2,"ada":{…},"bob":{…},…}` is a struct with a flattened `HashMap`. Its thousands of values would
                 // each have a place of their own, so those with the same keys get the same place.
                 _ if parent.child_count() > MAX_CHILDREN_OF_STRUCT && child.kind == Kind::Map => {

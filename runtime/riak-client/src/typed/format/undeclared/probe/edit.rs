@@ -13,6 +13,10 @@ pub(super) enum Edit<'v> {
     Replace(&'v [u8]),
     /// `[1,2]` to `[1,2,1,2]`, and `{"a":1}` to `{"a":1,"a":1}`.
     RepeatChildren,
+    /// `[1,2]` to `[1,2,1]`.
+    RepeatFirstElement,
+    /// `[1,2]` to `[]`.
+    RemoveChildren,
     /// `{"a":1}` to `{"a":1,"junk":1}`. The map must not be empty.
     AddUnknownKey,
     /// Exchanges the first element of an array with the one at this index.
@@ -76,6 +80,8 @@ impl<'v> Edit<'v> {
             Self::JunkText => junk_text,
             Self::Replace(bytes) => bytes.to_vec(),
             Self::RepeatChildren => item.with_children(children(item).chain(children(item))),
+            Self::RepeatFirstElement => item.with_children(children(item).chain(children(item).take(1))),
+            Self::RemoveChildren => item.with_children(children(item).take(0)),
             Self::AddUnknownKey => {
                 let first_value = item.children()[1].bytes;
                 item.with_children(item.children().iter().map(|child| child.bytes).chain([&junk_text, first_value]))

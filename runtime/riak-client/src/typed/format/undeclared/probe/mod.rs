@@ -27,13 +27,14 @@ use std::cell::{OnceCell, RefCell};
 pub(super) use self::agreement::Agreement;
 use self::cache::Sharing;
 use self::edit::{Edit, Effect};
+use self::shape::Shape;
 use super::{ByHash, Codec, Entry, Item, JUNK, Kind, RoundTrip, Step, VARIATION_SAMPLES, has_junk, hash, tokens};
 
 /// A whole encoded value, whose items can be probed.
 struct Input<'v> {
     root: &'v Item<'v>,
     baseline: &'v Item<'v>,
-    /// The cache of `hash_in_sample`.
+    /// Further outputs for `root`, each as its differences from `baseline`. [`agreement`] takes them when it needs them.
     samples: [OnceCell<ByHash<u64>>; VARIATION_SAMPLES],
 }
 
@@ -73,16 +74,16 @@ impl<'v> Prober<'v> {
 
     /// Runs a probe, without the cache.
     fn probe(&self, item: &'v Item<'v>, edit: Edit<'v>) -> Effect {
-        let Input { root, baseline, .. } = self.input_of(item);
+        let input @ Input { root, baseline, .. } = self.input_of(item);
         let Some(output) = (self.codec.recode)(&edit.apply(root, item)) else { return Effect::Refused };
         let is_baseline = match edit {
-            // These edits add children, so the number of items shows whether the type has kept them. They must not use
+            // These edits add or remove children, so the number of items shows their effect. They must not use
             // `compare`, which needs their effect to recognize sets.
-            Edit::RepeatChildren | Edit::AddUnknownKey => {
+            Edit::RepeatChildren | Edit::RepeatFirstElement | Edit::RemoveChildren | Edit::AddUnknownKey => {
                 tokens(baseline.notation(), &output).count() == baseline.tokens().count()
             }
             _ if has_junk(&output) => return Effect::JunkWritten,
-            _ => self.compare(baseline, &output) != Agreement::Different,
+            _ => self.compare(input, &output) != Agreement::Different,
         };
         if is_baseline { Effect::Ignored } else { Effect::Changed }
     }

@@ -1,13 +1,11 @@
 //! [`Shape`]: whether an encoded array or map is a collection in Rust, or a struct or a tuple.
 //!
-//! The program's type shows this by what it does if the children of the container are repeated:
-//!
-//! | the type reads | and then | shape |
+//! | container | is | if the program's type |
 //! |--|--|--|
-//! | `[1,2,1,2]`, or `{"a":1,"a":1}` | fails | [`Shape::StructOrTuple`] |
-//! | `[1,2,1,2]` | writes four elements | [`Shape::List`] |
-//! | `[1,2,1,2]` | writes two elements | [`Shape::Set`] |
-//! | `{"a":1,"a":1}` | writes one entry | [`Shape::Map`] |
+//! | `[1,2]` | a collection | reads `[1,2,1]`, and writes fewer elements for `[]` |
+//! | `[1,2]` | a set | writes two elements for `[1,2,1,2]` |
+//! | `{"a":1}` | a struct | refuses `{"a":1,"a":1}` |
+//! | `{"a":1}` | a collection | writes one entry for `{"a":1,"a":1}`, and does not ignore an unknown key |
 //!
 //! Such a probe decodes the whole value. So containers at one *place*, such as the elements of a list, [share](Sharing) it.
 
@@ -15,34 +13,26 @@ use super::{Edit, Effect, Item, Kind, Prober, Sharing};
 
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum Shape {
-    StructOrTuple,
-    List,
-    Set,
-    Map,
-    /// For example, an empty container, or a struct in an `untagged` enum that falls back to a `Value`. It is neither a
-    /// collection nor a struct, so a write treats it as the one of the two that allows less.
-    Unknown,
-}
-
-impl Shape {
-    pub(super) fn is_collection(self) -> bool {
-        matches!(self, Self::List | Self::Set | Self::Map)
-    }
+    /// A list, a set or a map.
+    Collection,
+    Struct,
+    /// A tuple, an empty container, or a struct whose errors are caught, as in an `untagged` enum that falls back to a `Value`.
+    /// Unlike a collection, it cannot be changed if it has hidden data. Unlike a struct, it has no aliases.
+    Other,
 }
 
 impl<'v> Prober<'v> {
     pub(crate) fn is_collection(&self, container: &'v Item<'v>) -> bool {
-        self.shape(container).is_collection()
-    }
-
-    pub(crate) fn is_set(&self, array: &'v Item<'v>) -> bool {
-        self.shape(array) == Shape::Set
+        self.shape(container) == Shape::Collection
     }
 
     pub(crate) fn is_struct(&self, map: &'v Item<'v>) -> bool {
         // The second test alone would be right, but needs a probe for each of a thousand `HashMap`s with different keys.
-        let is_collection_at_place = self.shape_at(self.place_of(map), map, Sharing::All).is_collection();
-        !is_collection_at_place && self.shape(map) == Shape::StructOrTuple
+        self.shape_at(self.place_of(map), map, Sharing::All) != Shape::Collection && self.shape(map) == Shape::Struct
+    }
+
+    pub(crate) fn is_set(&self, array: &'v Item<'v>) -> bool {
+        array.child_count() > 0 && self.effect(array, Edit::RepeatChildren, Sharing::All) == Effect::Ignored
     }
 
     /// Reports whether the type writes the elements of an array in the order in which it reads them, and does not sort them.
@@ -64,17 +54,18 @@ impl<'v> Prober<'v> {
 
     /// Like [`shape`](Self::shape), for a caller that has the place of the container, and chooses how the probe is shared.
     pub(super) fn shape_at(&self, place: u64, container: &'v Item<'v>, sharing: Sharing) -> Shape {
-        if container.child_count() == 0 {
-            return Shape::Unknown;
-        }
         let effect = |edit| self.effect_at(place, container, edit, sharing);
-        match (container.kind, effect(Edit::RepeatChildren)) {
-            (_, Effect::Refused) => Shape::StructOrTuple,
-            (Kind::Array, Effect::Changed) => Shape::List,
-            (Kind::Array, Effect::Ignored) => Shape::Set,
-            // A struct that is read from a `Value` accepts repeated keys too. But unlike a map, it ignores an unknown key.
-            (Kind::Map, Effect::Ignored) if !effect(Edit::AddUnknownKey).may_be_ignored() => Shape::Map,
-            _ => Shape::Unknown,
+        let is_list =
+            || effect(Edit::RepeatFirstElement).is_accepted() && effect(Edit::RemoveChildren) == Effect::Changed;
+        // A struct that is read from a `Value` accepts repeated keys too. But unlike a map, it ignores an unknown key.
+        let is_map =
+            || effect(Edit::RepeatChildren) == Effect::Ignored && !effect(Edit::AddUnknownKey).may_be_ignored();
+        match container.kind {
+            _ if container.child_count() == 0 => Shape::Other,
+            Kind::Array if is_list() => Shape::Collection,
+            Kind::Map if is_map() => Shape::Collection,
+            Kind::Map if effect(Edit::RepeatChildren) == Effect::Refused => Shape::Struct,
+            _ => Shape::Other,
         }
     }
 }

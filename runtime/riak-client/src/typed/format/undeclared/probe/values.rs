@@ -19,25 +19,26 @@ impl<'v> Prober<'v> {
     /// Reports whether the type loses the `stored` item, because junk in its place makes no difference. `written` is what
     /// the type writes for the item, if that is known.
     pub(crate) fn is_lost(&self, stored: &'v Item<'v>, written: Option<&'v Item<'v>>) -> bool {
-        let shared_effect = self.effect(stored, Edit::Junk, Sharing::All);
         let written = written.unwrap_or(stored);
-        // `"Other"` and `0` in the table are substitutes: the type writes a name or an empty default for what it does not know.
-        let may_be_substitute = written.is_blank() || (stored.is_string() && written.is_string());
-        match shared_effect {
-            // The last two rows. A type that checks or keeps any text in this place loses no value there.
+        let is_name = is_name_or_empty(written);
+        // The variants of an enum can have a time and a name in the same place, so these two do not share a probe.
+        match self.effect(stored, Edit::Junk, Sharing::Same(hash(is_name))) {
+            // A type that checks or keeps any text in this place loses no value there.
             Effect::Refused | Effect::JunkWritten => false,
             // One list can have both a lost `"Paid"` and a respelled `"open"`. So `"Other"` and `"Open"` each get a probe.
-            _ if may_be_substitute => self.effect(stored, Edit::Junk, Sharing::Same(written.hash)).may_be_ignored(),
-            // A list can have thousands of different numbers, which is too many for a probe each.
-            _ => shared_effect.may_be_ignored(),
+            _ if is_name => self.effect(stored, Edit::Junk, Sharing::Same(written.hash)).may_be_ignored(),
+            // A list can have thousands of different times or numbers, which is too many for a probe each.
+            shared_effect => shared_effect.may_be_ignored(),
         }
     }
 
     /// Reports whether the type writes `new` after reading `stored` in its place, as it writes `"Other"` for `"Paid"`. The
     /// replacement then has no effect on what it writes.
     pub(crate) fn reads_as(&self, stored: &'v Item<'v>, new: &'v Item<'v>) -> bool {
-        // Two variants of an enum can have fields of the same name and of different types, so no other item shares the probe.
-        self.effect(new, Edit::Replace(stored.bytes), Sharing::Same(hash(new.address()))).may_be_ignored()
+        // Two variants of an enum can have fields of the same name and of different types. So only equal children of one
+        // container share the probe.
+        let parent = self.root_of(new).ancestors_of(new).last().map(|(parent, ..)| parent.address());
+        self.effect(new, Edit::Replace(stored.bytes), Sharing::Same(hash((parent, new.hash)))).may_be_ignored()
     }
 
     /// Reports whether the type accepts any text in place of an item. A field with `skip_deserializing` does, and an enum of
@@ -45,4 +46,11 @@ impl<'v> Prober<'v> {
     pub(crate) fn accepts_text(&self, stored: &'v Item<'v>) -> bool {
         self.effect(stored, Edit::JunkText, Sharing::All).is_accepted()
     }
+}
+
+/// Reports whether an item looks like what a type writes for a value that it does not know: the name of a variant, or an
+/// empty default such as `0`. A time, another number or a struct does not.
+fn is_name_or_empty(item: &Item<'_>) -> bool {
+    let has_digit = item.text().is_some_and(|text| text.contains(|letter: char| letter.is_ascii_digit()));
+    item.is_blank() || !(has_digit || item.is_container())
 }

@@ -1,6 +1,6 @@
 //! Updates that need no guess, and so have to succeed.
 
-use super::wrong_guesses::State;
+use super::wrong_guesses::{Code, State};
 use super::*;
 
 /// A number that is written with another nonce each time.
@@ -44,7 +44,7 @@ impl From<StoredPrice> for Price {
 /// A time that is written without a fraction of zero.
 #[derive(Serialize, Deserialize)]
 #[serde(try_from = "String")]
-struct Time(String);
+pub(super) struct Time(String);
 
 impl TryFrom<String> for Time {
     type Error = &'static str;
@@ -280,6 +280,11 @@ fn floats_that_are_stored_as_integers_stay_integers_in_a_changed_list() {
         floats[1] = 0.5;
     };
     assert_eq!(update(&json!([1, 2, 3, 1]), change), Ok(json!([1, 0.5, 2, 1])));
+
+    // A long list is not parsed into items.
+    let mut expected = Value::from_iter((0..1000).rev());
+    expected[1] = json!(0.5);
+    assert_eq!(update(&Value::from_iter(0..1000), change), Ok(expected));
 }
 
 #[test]
@@ -298,4 +303,57 @@ fn ten_thousand_times_can_be_converted_from_numbers_to_texts() {
     let renumber = |rows: &mut Vec<(u32, Seconds)>| rows.iter_mut().for_each(|row| row.0 = 2);
     let written = update_bytes::<Json, _>(&[rows(1).to_string().into()], renumber).unwrap();
     assert!(Json::decode(&written) == Ok(rows(2)));
+}
+
+#[test]
+fn ten_thousand_texts_that_a_lenient_type_respells_can_be_edited() {
+    #[derive(Serialize, Deserialize)]
+    #[serde(from = "String")]
+    struct Lenient(Option<String>);
+
+    impl From<String> for Lenient {
+        fn from(text: String) -> Self {
+            Self(Time::try_from(text).ok().map(|time| time.0))
+        }
+    }
+
+    #[derive(Serialize, Deserialize)]
+    #[serde(from = "String")]
+    struct Uppercase(String);
+
+    impl From<String> for Uppercase {
+        fn from(text: String) -> Self {
+            Self(text.to_uppercase())
+        }
+    }
+
+    let name = |at: u32| at.to_string().bytes().map(|digit| char::from(digit - b'0' + b'a')).collect::<String>();
+    let rows = |id: u32| (0..10_000).map(|at| json!([id, format!("{at}.000Z"), name(at)])).collect::<Value>();
+    let renumber = |rows: &mut Vec<(u32, Lenient, Uppercase)>| rows.iter_mut().for_each(|row| row.0 = 2);
+    let written = update_bytes::<Json, _>(&[rows(1).to_string().into()], renumber).unwrap();
+    assert!(Json::decode(&written) == Ok(rows(2)));
+}
+
+#[test]
+fn a_list_with_a_maximum_length_can_be_sorted() {
+    #[derive(Serialize, Deserialize)]
+    #[serde(try_from = "Vec<Address>")]
+    struct AtMostThree(Vec<Address>);
+
+    impl TryFrom<Vec<Address>> for AtMostThree {
+        type Error = &'static str;
+
+        fn try_from(list: Vec<Address>) -> Result<Self, Self::Error> {
+            if list.len() <= 3 { Ok(Self(list)) } else { Err("too long") }
+        }
+    }
+
+    let sort = |lists: &mut BTreeMap<String, AtMostThree>| lists.values_mut().for_each(|list| list.0.sort());
+    assert_eq!(update(&json!({"a": [ulm(), bonn()]}), sort), Ok(json!({"a": [bonn(), ulm()]})));
+}
+
+#[test]
+fn thousands_of_zeros_can_be_written_beside_an_unknown_number_that_is_read_as_zero() {
+    let written = update(&json!([7, []]), |(_, zeros): &mut (Code, Vec<u32>)| zeros.resize(2000, 0));
+    assert_eq!(written, Ok(json!([7, vec![0; 2000]])));
 }

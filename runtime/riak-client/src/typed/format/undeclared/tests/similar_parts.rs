@@ -1,6 +1,6 @@
 //! Parts of a value that look alike but have different types, so that they must not share the answer of a probe.
 
-use super::everyday::Price;
+use super::everyday::{Price, Time};
 use super::wrong_guesses::State;
 use super::*;
 
@@ -175,4 +175,27 @@ fn a_converted_struct_does_not_replace_the_unknown_variant_beside_it() {
     let stored = json!({"price": {"version": 1, "amount": 2}, "state": "Paid"});
     let expected = json!({"price": {"version": 2, "amount": 205}, "state": "Paid"});
     assert_eq!(update(&stored, |order: &mut Order| order.price.amount += 5), Ok(expected));
+}
+
+#[test]
+fn a_respelled_field_of_one_variant_is_not_taken_for_the_hidden_data_of_another() {
+    #[derive(Serialize, Deserialize)]
+    #[serde(tag = "type")]
+    enum Event {
+        Paid { amount: f32 },
+        Refund { by: String },
+        Due { at: Time },
+        Moved { at: State },
+    }
+
+    let stored = json!([{"type": "Paid", "amount": 0.1}, {"type": "Refund", "by": "ada", "amount": 7}]);
+    let assign = |events: &mut Vec<Event>| events[1] = Event::Refund { by: "bob".into() };
+    assert_refused(update(&stored, assign), "`[1]`", "`amount`");
+
+    let stored = json!({"a": [{"type": "Due", "at": "10:00:00.000Z"}, {"type": "Moved", "at": "Paid"}]});
+    let rename = |lists: &mut BTreeMap<String, Vec<Event>>| {
+        let events = lists.remove("a").unwrap();
+        lists.insert("b".into(), events);
+    };
+    assert_refused(update(&stored, rename), "`a[1]`", "`at`");
 }

@@ -10,6 +10,17 @@ pub(super) enum State {
     Other,
 }
 
+/// An enum of numbers, which knows only `100`.
+#[derive(Clone, Copy, Serialize, Deserialize)]
+#[serde(from = "u8")]
+pub(super) struct Code(u8);
+
+impl From<u8> for Code {
+    fn from(number: u8) -> Self {
+        Self(if number == 100 { number } else { 0 })
+    }
+}
+
 #[derive(Serialize, Deserialize)]
 struct Order {
     id: u32,
@@ -258,16 +269,6 @@ fn a_stored_other_does_not_hide_the_copy_of_an_unknown_variant() {
 
 #[test]
 fn an_unknown_number_that_is_read_as_zero_is_not_copied_as_zero() {
-    #[derive(Clone, Copy, Serialize, Deserialize)]
-    #[serde(from = "u8")]
-    struct Code(u8);
-
-    impl From<u8> for Code {
-        fn from(number: u8) -> Self {
-            Self(if number == 100 { number } else { 0 })
-        }
-    }
-
     let copy = |codes: &mut BTreeMap<String, Code>| _ = codes.insert("b".into(), codes["a"]);
     assert_refused(update(&json!({"a": 7}), copy), "not stored", "`a`");
     let overwrite = |codes: &mut BTreeMap<String, Code>| _ = codes.insert("a".into(), Code(100));
@@ -288,4 +289,81 @@ fn a_text_in_one_variant_does_not_hide_the_move_of_an_unknown_variant_into_anoth
         events.push(Event::Ticket { state: std::mem::replace(state, State::Open) });
     };
     assert_refused(update(&json!(["Paid", []]), archive), "`[0]`", "would store the variant");
+}
+
+#[test]
+fn a_default_that_varies_does_not_make_hidden_data_look_used() {
+    #[derive(Serialize, Deserialize)]
+    struct Visit {
+        #[serde(default = "random_id")]
+        id: u64,
+        home: Address,
+        states: (State, State),
+    }
+
+    fn random_id() -> u64 {
+        fastrand::u64(..)
+    }
+
+    let stored = json!({"home": ulm(), "states": ["Open", "Open"], "note": "x"});
+    let written = update(&stored, |visit: &mut Visit| visit.id = 1);
+    assert_eq!(written, Ok(json!({"id": 1, "home": ulm(), "states": ["Open", "Open"], "note": "x"})));
+    assert_refused(update(&stored, |visit: &mut Visit| visit.home = address("Rom")), "`home`", "`zip`");
+    let stored = json!({"home": {}, "states": ["Paid", "Open"]});
+    assert_refused(update(&stored, |visit: &mut Visit| visit.states.1 = visit.states.0), "`states[0]`", "variant");
+}
+
+#[test]
+fn a_known_number_of_a_variant_is_not_taken_for_an_unknown_one() {
+    #[derive(Serialize, Deserialize)]
+    #[serde(from = "Value")]
+    struct Named(State);
+
+    impl From<Value> for Named {
+        fn from(stored: Value) -> Self {
+            Self(if stored == 1 || stored == "Open" { State::Open } else { State::Other })
+        }
+    }
+
+    let edit_last = |rows: &mut Vec<(u8, Named)>| rows[1].0 = 9;
+    assert_eq!(update(&json!([[2, 7], [1, 1]]), edit_last), Ok(json!([[2, 7], [9, 1]])));
+    let keep_edited_last = |rows: &mut Vec<(u8, Named)>| {
+        edit_last(rows);
+        rows.remove(0);
+    };
+    assert_refused(update(&json!([[1, 1], [2, 7]]), keep_edited_last), "`[1][1]`", "variant");
+}
+
+#[test]
+fn a_tuple_with_optional_elements_is_neither_a_set_nor_a_list() {
+    #[derive(Serialize, Deserialize)]
+    struct Point(u8, u8, #[serde(default, skip_serializing)] serde::de::IgnoredAny);
+
+    #[derive(Serialize, Deserialize)]
+    struct Homes(
+        Address,
+        #[serde(default, skip_serializing_if = "Option::is_none")] Option<Address>,
+        #[serde(default, skip_serializing_if = "Option::is_none")] Option<Address>,
+    );
+
+    let swap = |points: &mut Vec<Point>| points[0] = Point(2, 1, serde::de::IgnoredAny);
+    assert_refused(update(&json!([[1, 2, 3]]), swap), "`[0]`", "data");
+    let assign = |all: &mut BTreeMap<String, Homes>| all.values_mut().for_each(|homes| homes.1 = Some(address("Rom")));
+    assert_refused(update(&json!({"a": [ulm(), bonn()]}), assign), "`a[0]`", "`zip`");
+}
+
+#[test]
+fn a_long_list_keeps_the_difference_between_an_integer_and_a_float() {
+    for (stored, pushed) in [(r#"5.0,"\u00e4""#, "5"), (r#"5,5.0,"\u00e4""#, "1")] {
+        let stored = [stored; 100].join(",");
+        let push = |list: &mut Vec<Value>| list.push(pushed.parse().unwrap());
+        let written = update_bytes::<Json, _>(&[format!("[{stored}]").into()], push).unwrap();
+        assert_eq!(written.to_string_lossy(), format!("[{stored},{pushed}]"));
+    }
+}
+
+#[test]
+fn an_emptied_struct_is_reported_as_changed() {
+    let clear = |homes: &mut BTreeMap<String, Address>| homes.values_mut().for_each(|home| home.city.clear());
+    assert_refused(update(&json!({"a": ulm()}), clear), "`a`", "has changed, and may now be another one");
 }

@@ -5,38 +5,43 @@
 //! | extra field | example | is written again |
 //! |--|--|--|
 //! | *unused* | an undeclared `"note":1` | yes; the write is refused if a sibling has another `note` |
-//! | *omitted* | `"tags":[]`, with `skip_serializing_if` | only if the write keeps the [stored spelling](Spelling::Stored) |
+//! | *omitted* | `"tags":[]`, with `skip_serializing_if` | only that of the newest sibling, and only with [`Spelling::Stored`] |
 //! | *converted* | `"first"` and `"last"`, which the type writes as `"name"` | no, because `name` has its content |
 
 use super::{ByHash, Field, Problem, Spelling, StoredMap, ValueFault, hidden};
 
-/// Returns the fields to write, with each name once. `extra` has the extra fields of all siblings, each with its
-/// map, from the newest sibling to the oldest.
+/// Returns the fields to write, with each name once. `maps` has the struct as each sibling stores it, from the newest to the
+/// oldest. `is_extra` tells the extra fields from the others.
 pub(super) fn select<'v>(
-    extra: &[(&StoredMap<'v>, Field<'v>)],
+    maps: &[StoredMap<'v>],
+    is_extra: impl Fn(&Field<'v>) -> bool,
     spelling: Spelling,
 ) -> Result<Vec<Field<'v>>, ValueFault> {
     let (mut selected, mut selected_by_name) = (Vec::new(), ByHash::default());
-    for &(map, field) in extra {
-        if !is_written_again(map, field, spelling) {
-            // A converted field can be a struct with an undeclared field, which would be lost with it.
-            hidden::ensure_none(field.value, Problem::CHANGED)?;
-            continue;
-        }
-        match selected_by_name.insert(field.name_hash, field) {
-            None => selected.push(field),
-            Some(newer) if is_conflict(newer, field) => return Err(Problem::SIBLINGS_DIFFER.at(field.value)),
-            Some(_) => {}
+    for (index, map) in maps.iter().enumerate() {
+        // An older sibling's `"mail":null` may be an alias of the newest one's `email`, and must not be written beside it.
+        let keeps_omitted = spelling == Spelling::Stored && index == 0;
+        for &field in map.fields.iter().filter(|field| is_extra(field)) {
+            // If unused and omitted fields are both written again, the slow `is_unused_field` need not tell them apart.
+            let is_unused = || field.value.prober.is_unused_field(field.value.stored);
+            if (keeps_omitted && !may_be_converted(map, field)) || is_unused() {
+                match selected_by_name.insert(field.name_hash, field) {
+                    None => selected.push(field),
+                    Some(newer) if is_conflict(newer, field) => return Err(Problem::SIBLINGS_DIFFER.at(field.value)),
+                    Some(_) => {}
+                }
+            } else {
+                // If a converted `"address":{…}` has an undeclared `zip`, that would be lost with it.
+                hidden::ensure_none(field.value, Problem::CHANGED)?;
+            }
         }
     }
     Ok(selected)
 }
 
-fn is_written_again(map: &StoredMap<'_>, field: Field<'_>, spelling: Spelling) -> bool {
-    // A type that converts `"first"` to `"name"` writes an entry that is not stored. An empty field has nothing to convert.
-    let is_unused_or_omitted = map.unpaired_entries.is_empty() || field.value.stored.is_blank();
-    // The first test saves the slow second one.
-    (is_unused_or_omitted && spelling == Spelling::Stored) || field.value.prober.is_unused_field(field.value.stored)
+/// An empty field has nothing to convert. And a type that converts `"first"` writes an entry that is not stored, `"name"`.
+fn may_be_converted(map: &StoredMap<'_>, field: Field<'_>) -> bool {
+    !field.value.stored.is_blank() && !map.unpaired_entries.is_empty()
 }
 
 /// Reports whether two siblings have different values in a field that the type does not use, so that no merge has chosen

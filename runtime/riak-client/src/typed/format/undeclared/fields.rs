@@ -10,8 +10,6 @@
 //! | absent | `"fax":null` | stays absent |
 //! | `"note":1` | absent | copied, if [`extra_fields`] selects it |
 
-use std::iter;
-
 use super::{ByHash, Child, Entry, Field, Item, Kind, Part, Problem, Slot, Spelling, StoredMap, ValueFault};
 use super::{extra_fields, hidden};
 
@@ -25,19 +23,19 @@ pub(super) fn combine<'v, 'm>(
 ) -> Result<impl Iterator<Item = Child<'v>> + use<'v, 'm>, ValueFault> {
     // For each key of `new`, the fields that the siblings store for it.
     let mut sources: ByHash<_> = new.entries().map(|it| (it.key.hash, Vec::with_capacity(maps.len()))).collect();
-    let mut extra = Vec::new();
-    for (map, &field) in maps.iter().flat_map(|map| iter::repeat(map).zip(&map.fields)) {
+    for &field in maps.iter().flat_map(|map| &map.fields) {
         match (sources.get_mut(&field.name_hash), field.value.reencoded) {
             (Some(fields), _) => fields.push(field),
-            // The type writes the field neither before nor after the change.
-            (None, None) => extra.push((map, field)),
+            // The field is extra: the type writes it neither before nor after the change.
+            (None, None) => {}
             (None, Some(before)) if field.value.prober.can_be_removed(before) => removed.push(field.value),
             // `home: Address` cannot be removed. So the program has emptied the address, and `skip_serializing_if` has left it
             // out. Like any change of a nested struct, that is refused if the address has hidden data.
             (None, Some(_)) => hidden::ensure_none(field.value, Problem::CHANGED)?,
         }
     }
-    let (newest, mut leading) = (&maps[0], extra_fields::select(&extra, spelling)?);
+    let is_extra = |field: &Field<'v>| field.value.reencoded.is_none() && !sources.contains_key(&field.name_hash);
+    let (newest, mut leading) = (&maps[0], extra_fields::select(maps, is_extra, spelling)?);
     // The extra fields with which the stored map begins stay there, because some programs need their `$type` first.
     let leading_count =
         leading.iter().zip(&newest.fields).take_while(|(one, other)| std::ptr::eq(one.key, other.key)).count();

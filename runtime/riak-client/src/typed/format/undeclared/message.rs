@@ -15,10 +15,11 @@
 use riak_runtime::wire::Ignore;
 
 use super::message_fields::{UnknownData, field_numbers};
-use super::{Blob, Codec, Origin, ValueFault, refusal};
+use super::{Blob, Codec, Format, RpbContent, ValueFault, refusal};
+use crate::typed::format::{Protobuf, media_type_of};
 
 /// Returns the bytes to store in place of `siblings`.
-pub(super) fn write(codec: Codec, siblings: &[Blob], new: Blob, origin: Origin) -> Result<Blob, ValueFault> {
+pub(super) fn write(codec: Codec, siblings: &[Blob], new: Blob, content_type: &str) -> Result<Blob, ValueFault> {
     // `discards_in` watches the decoder while the closure runs. A sibling that cannot be read is replaced anyway.
     let discards_fields = |it| Ignore::discards_in(|| _ = (codec.is_readable)(it)) && (codec.is_readable)(it);
     let has_discarded_fields = siblings.iter().any(discards_fields);
@@ -26,30 +27,29 @@ pub(super) fn write(codec: Codec, siblings: &[Blob], new: Blob, origin: Origin) 
         // The program has changed nothing, so the stored bytes can stay.
         [stored] if has_discarded_fields && (codec.recode)(stored).is_some_and(|it| it == new) => Ok(stored.clone()),
         _ if has_discarded_fields => Err(refusal::fields_discarded()),
-        // Without a merge, the new message has the unknown fields that the program wants it to have.
-        [_] if origin == Origin::Program => Ok(new),
-        _ => {
+        // After a merge, the new message can lack unknown fields. A format with another content type may not be
+        // split into fields. `reads` is the same for each type of message.
+        [_, _, ..] if <Protobuf as Format<RpbContent>>::reads(media_type_of(content_type)) => {
             // Another program may have encoded the declared fields differently, so the siblings are encoded again, as `new` is.
-            let mut inputs: Vec<_> =
+            let all: Vec<_> =
                 siblings.iter().filter_map(|it| Some(UnknownData::of(codec, &(codec.recode)(it)?))).collect();
-            // The program's own message is an input of the merge, too. Its unknown fields need no protection.
-            inputs.extend((origin == Origin::MergeWithStored).then(|| UnknownData::of(codec, &[])));
-            inputs.iter().try_fold(new, |merged, input| restore(codec, &merged, input, &inputs))
+            all.iter().try_fold(new, |merged, sibling| restore(codec, &merged, sibling, &all))
         }
+        _ => Ok(new),
     }
 }
 
-/// Returns `merged` with the unknown fields that it has lost from `input`, which is one of `all_inputs` of the merge.
-fn restore(codec: Codec, merged: &[u8], input: &UnknownData, all_inputs: &[UnknownData]) -> Result<Blob, ValueFault> {
+/// Returns `merged` with the unknown fields that it has lost from `sibling`, which is one of `all` siblings.
+fn restore(codec: Codec, merged: &[u8], sibling: &UnknownData, all: &[UnknownData]) -> Result<Blob, ValueFault> {
     let (in_merged, numbers_in_use) = (UnknownData::of(codec, merged), field_numbers(merged));
     let mut restored = Vec::new();
-    for field in &input.fields {
+    for field in &sibling.fields {
         // A repeated field can occur several times, so counts are compared.
-        let is_present = in_merged.count(field) >= input.count(field);
-        // A merge does not drop what all of its inputs have. So if such a field is missing, the program has removed it.
-        let is_in_all_inputs = all_inputs.iter().all(|other| other.count(field) == input.count(field));
+        let is_present = in_merged.count(field) >= sibling.count(field);
+        // A merge does not drop what all siblings have. So if such a field is missing, the program has removed it.
+        let is_in_all = all.iter().all(|other| other.count(field) == sibling.count(field));
         match &field.outermost_bytes {
-            _ if is_present || is_in_all_inputs => {}
+            _ if is_present || is_in_all => {}
             Some(bytes) if !numbers_in_use.contains(&field.number) => restored.extend(bytes),
             _ => return Err(refusal::field_lost_in_merge(field.number)),
         }

@@ -31,7 +31,7 @@ pub(super) fn patch_and_verify<'v>(prober: &Prober<'v>, root: &Slot<'v>) -> Resu
         let is_read_as_new = match prober.read_back(&result, root.new) {
             Agreement::Equal => true,
             Agreement::EqualWhereComparable => !copies_possible_version(root, spelling),
-            Agreement::Different => false,
+            Agreement::Unclear | Agreement::Different => false,
         };
         if is_read_as_new {
             return Ok(result);

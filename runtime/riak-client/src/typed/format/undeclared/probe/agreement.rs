@@ -1,14 +1,18 @@
 //! [`Prober::compare`]: decides whether two encodings that the program's type has written stand for the same value.
 //!
-//! The expected one is the *baseline*: what the type writes after reading an [`Input`]. To recognize members that differ each
-//! time, the type reads and writes that input again, several times. Each result is a *sample*.
+//! The expected one is the *baseline*: what the type has written after reading an [`Input`]. A difference from it may have no
+//! other cause than chance or time. So the type reads and writes that input again, several times. Each result is a *sample*.
 //!
 //! | baseline | actual | samples | because of | agreement |
 //! |--|--|--|--|--|
-//! | `[1,2]` | `[2,1]` | not needed | a `HashSet` | [`Agreement::Equal`] |
 //! | `5` | `0` | `0`, `0`, … | `skip_deserializing`, in a value that is its own baseline | [`Agreement::Equal`] |
-//! | `"x7"` | `"k2"` | `"p9"`, `"a4"`, … | a nonce, or the present time as a default | [`Agreement::EqualWhereComparable`] |
+//! | `"x7"` | `"k2"` | `"p9"`, `"a4"`, … | a nonce | [`Agreement::EqualWhereComparable`] |
+//! | `10` | `11` | `12`, `12`, … | a clock as a default | [`Agreement::Unclear`] |
 //! | `1` | `2` | `1`, `1`, … | another value | [`Agreement::Different`] |
+//!
+//! Invariant: samples are taken after the actual encoding. Earlier ones would not show that a clock has ticked since.
+
+use std::cell::LazyCell;
 
 use super::{ByHash, Input, Item, Kind, Prober, VARIATION_SAMPLES, hash};
 
@@ -19,9 +23,21 @@ const FEW_SAMPLES: usize = 4;
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Agreement {
     Equal,
-    /// The encodings differ only in members that vary.
+    /// The encodings differ only in members that the type writes differently each time.
     EqualWhereComparable,
+    /// The type no longer writes the baseline, so the difference proves nothing.
+    Unclear,
     Different,
+}
+
+/// The items in which a sample differs from the baseline. Maps the address of the baseline's item to the hash of the sample's.
+pub(super) struct Sample(ByHash<u64>);
+
+impl Sample {
+    /// Returns the hash of what the sample has in place of an item of the baseline.
+    fn hash_at(&self, item: &Item<'_>) -> u64 {
+        self.0.get(&hash(item.address())).copied().unwrap_or(item.hash)
+    }
 }
 
 impl<'v> Prober<'v> {
@@ -39,47 +55,45 @@ impl<'v> Prober<'v> {
             return Agreement::Equal;
         }
         let Some(actual) = Item::parse(input.baseline.notation(), actual) else { return Agreement::Different };
+        let samples: [_; VARIATION_SAMPLES] = std::array::from_fn(|_| LazyCell::new(|| self.take_sample(input)));
         let differences = self.differences(input.baseline, &actual).into_iter();
-        differences.map(|(expected, actual)| self.judge(input, expected, actual)).max().unwrap_or(Agreement::Equal)
-    }
-
-    /// Applies the last three rows of the table to an `expected` item of the baseline, in whose place the output has `actual`.
-    fn judge(&self, input: &Input<'v>, expected: &Item<'_>, actual: &Item<'_>) -> Agreement {
-        // A `HashSet` of two elements that is written as one text has the same order half of the time. So two items that
-        // have the same bytes in another order get more samples.
-        let byte_set = |item: &Item<'_>| item.bytes.iter().map(hash).fold(0, u64::wrapping_add);
-        let count = if byte_set(expected) == byte_set(actual) { VARIATION_SAMPLES } else { FEW_SAMPLES };
-        let sample = |index| self.hash_in_sample(input, index, expected);
-        if sample(0) == actual.hash {
-            Agreement::Equal
-        } else if expected.kind == actual.kind && (1..count).any(|index| sample(index) != sample(0)) {
-            Agreement::EqualWhereComparable
-        } else {
-            Agreement::Different
-        }
+        let agreements =
+            differences.map(|(expected, actual)| judge(expected, actual, |at| samples[at].hash_at(expected)));
+        agreements.max().unwrap_or(Agreement::Equal)
     }
 
     /// Reports whether a written scalar or array of bytes changes in one round trip, as it does if it is encrypted with a
-    /// nonce. This is asked about many items, so it takes only one sample.
+    /// nonce. This is asked about many items, so all of them share one sample.
     pub(crate) fn has_nonce(&self, written: &'v Item<'v>) -> bool {
-        let changes = |item: &Item<'_>| self.hash_in_sample(self.input_of(written), 0, item) != item.hash;
+        let input = self.input_of(written);
+        let changes = |item: &Item<'_>| input.sample.get_or_init(|| self.take_sample(input)).hash_at(item) != item.hash;
         // A struct around such a member changes too, but its other members can be compared.
         let is_bytes = written.kind == Kind::Array && written.parse_children().all(|byte| byte.is_integer());
         (!written.is_container() || is_bytes) && (changes(written) || written.children().iter().any(changes))
     }
 
-    /// Returns the hash of what the sample with this index has in place of an `item` of the baseline.
-    fn hash_in_sample(&self, input: &Input<'v>, index: usize, item: &Item<'_>) -> u64 {
-        let sample = input.samples[index].get_or_init(|| self.take_sample(input).unwrap_or_default());
-        sample.get(&hash(item.address())).copied().unwrap_or(item.hash)
-    }
-
-    /// Returns the hash of each item in which a new sample differs from the baseline, by the address of the baseline's item.
-    /// Returns `None` if the type cannot read the input.
-    fn take_sample(&self, Input { root, baseline, .. }: &Input<'v>) -> Option<ByHash<u64>> {
-        let sample = (self.codec.recode)(root.bytes)?;
-        let sample = Item::parse(baseline.notation(), &sample)?;
+    /// The sample has no differences if the type cannot read the input.
+    fn take_sample(&self, Input { root, baseline, .. }: &Input<'v>) -> Sample {
+        let bytes = (self.codec.recode)(root.bytes).unwrap_or_default();
+        let Some(sample) = Item::parse(baseline.notation(), &bytes) else { return Sample(ByHash::default()) };
         let differences = self.differences(baseline, &sample).into_iter();
-        Some(differences.map(|(in_baseline, in_sample)| (hash(in_baseline.address()), in_sample.hash)).collect())
+        Sample(differences.map(|(in_baseline, in_sample)| (hash(in_baseline.address()), in_sample.hash)).collect())
+    }
+}
+
+/// Applies the table to two different items. `sample` returns the hash that the sample with an index has in their place.
+fn judge(expected: &Item<'_>, actual: &Item<'_>, sample: impl Fn(usize) -> u64) -> Agreement {
+    // A `HashSet` of two elements has the same order half of the time. So two items that have the same bytes in another order
+    // get more samples.
+    let byte_set = |item: &Item<'_>| item.bytes.iter().map(hash).fold(0, u64::wrapping_add);
+    let count = if byte_set(expected) == byte_set(actual) { VARIATION_SAMPLES } else { FEW_SAMPLES };
+    if sample(0) == actual.hash {
+        Agreement::Equal
+    } else if expected.kind == actual.kind && (1..count).any(|index| sample(index) != sample(0)) {
+        Agreement::EqualWhereComparable
+    } else if sample(0) == expected.hash {
+        Agreement::Different
+    } else {
+        Agreement::Unclear
     }
 }

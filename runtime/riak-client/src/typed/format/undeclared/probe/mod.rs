@@ -25,6 +25,7 @@ mod values;
 use std::cell::{OnceCell, RefCell};
 
 pub(super) use self::agreement::Agreement;
+use self::agreement::Sample;
 use self::cache::Sharing;
 use self::edit::{Edit, Effect};
 use self::shape::Shape;
@@ -34,8 +35,8 @@ use super::{ByHash, Codec, Entry, Item, JUNK, Kind, RoundTrip, Step, VARIATION_S
 struct Input<'v> {
     root: &'v Item<'v>,
     baseline: &'v Item<'v>,
-    /// Further outputs for `root`, each as its differences from `baseline`. [`agreement`] takes them when it needs them.
-    samples: [OnceCell<ByHash<u64>>; VARIATION_SAMPLES],
+    /// The cache of [`Prober::has_nonce`].
+    sample: OnceCell<Sample>,
 }
 
 pub(super) struct Prober<'v> {
@@ -48,7 +49,7 @@ pub(super) struct Prober<'v> {
 impl<'v> Prober<'v> {
     /// Returns a prober for the items of each stored and each reencoded sibling, and for those of the `new` value.
     pub(super) fn new(codec: Codec, siblings: &'v [RoundTrip<Item<'v>>], new: &'v Item<'v>) -> Self {
-        let input = |root, baseline| Input { root, baseline, samples: [const { OnceCell::new() }; VARIATION_SAMPLES] };
+        let input = |root, baseline| Input { root, baseline, sample: OnceCell::new() };
         // A value that the type has written is its own baseline.
         let mut inputs = vec![input(new, new)];
         for RoundTrip { stored, reencoded } in siblings {
@@ -83,6 +84,7 @@ impl<'v> Prober<'v> {
                 tokens(baseline.notation(), &output).count() == baseline.tokens().count()
             }
             _ if has_junk(&output) => return Effect::JunkWritten,
+            // In doubt the edit counts as ignored, which protects the item as hidden data.
             _ => self.compare(input, &output) != Agreement::Different,
         };
         if is_baseline { Effect::Ignored } else { Effect::Changed }

@@ -3,7 +3,7 @@
 //! | container | is | if the program's type |
 //! |--|--|--|
 //! | `[1,2]` | a collection | reads `[1,2,1]`, and writes fewer elements for `[]` |
-//! | `[1,2]` | a set | writes two elements for `[1,2,1,2]` |
+//! | `[1,2]` | a set | writes two elements for `[1,2,1]`, and is no tuple |
 //! | `{"a":1}` | a struct | refuses `{"a":1,"a":1}` |
 //! | `{"a":1}` | a collection | writes one entry for `{"a":1,"a":1}`, and does not ignore an unknown key |
 //!
@@ -32,7 +32,17 @@ impl<'v> Prober<'v> {
     }
 
     pub(crate) fn is_set(&self, array: &'v Item<'v>) -> bool {
-        array.child_count() > 0 && self.effect(array, Edit::RepeatChildren, Sharing::All) == Effect::Ignored
+        let ignores = |edit| self.effect(array, edit, Sharing::All) == Effect::Ignored;
+        // A tuple can ignore one more element too, but is no collection, and does not ignore several.
+        array.child_count() > 0
+            && ignores(Edit::RepeatFirstElement)
+            && (self.is_collection(array) || ignores(Edit::RepeatChildren))
+    }
+
+    /// Reports whether an array is a collection that refuses a repeated element. It can be a set, or a list that is full.
+    pub(super) fn may_be_strict_set(&self, array: &'v Item<'v>) -> bool {
+        let effect = |edit| self.effect(array, edit, Sharing::All);
+        effect(Edit::RepeatFirstElement) == Effect::Refused && effect(Edit::RemoveChildren) == Effect::Changed
     }
 
     /// Reports whether the type writes the elements of an array in the order in which it reads them, and does not sort them.

@@ -13,7 +13,7 @@
 //!
 //! Each such probe decodes the whole value. [`Sharing`] says which elements of a list get the same answer.
 
-use super::{Edit, Effect, Item, Prober, Sharing, hash};
+use super::{Edit, Effect, Item, Kind, Prober, Sharing, hash};
 
 impl<'v> Prober<'v> {
     /// Reports whether the type loses the `stored` item, because junk in its place makes no difference. `written` is what
@@ -35,10 +35,11 @@ impl<'v> Prober<'v> {
     /// Reports whether the type writes `new` after reading `stored` in its place, as it writes `"Other"` for `"Paid"`. The
     /// replacement then has no effect on what it writes.
     pub(crate) fn reads_as(&self, stored: &'v Item<'v>, new: &'v Item<'v>) -> bool {
-        // Two variants of an enum can have fields of the same name and of different types. So only equal children of one
-        // container share the probe.
-        let parent = self.root_of(new).ancestors_of(new).last().map(|(parent, ..)| parent.address());
-        self.effect(new, Edit::Replace(stored.bytes), Sharing::Same(hash((parent, new.hash)))).may_be_ignored()
+        // Two variants of an enum can have fields of the same name and of different types. So only the equal elements of one
+        // array share the probe.
+        let parent = self.root_of(new).ancestors_of(new).last().map(|(parent, ..)| parent);
+        let owner = parent.filter(|parent| parent.kind == Kind::Array).unwrap_or(new);
+        self.effect(new, Edit::Replace(stored.bytes), Sharing::Same(hash((owner.address(), new.hash)))).may_be_ignored()
     }
 
     /// Reports whether the type accepts any text in place of an item. A field with `skip_deserializing` does, and an enum of

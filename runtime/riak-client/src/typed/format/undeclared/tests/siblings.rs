@@ -82,3 +82,37 @@ fn a_container_that_is_kept_whole_conflicts_only_with_other_hidden_data() {
     assert_eq!(merge(&[newest.clone(), json!([{"city": "Bonn"}])], unchanged), Ok(newest.clone()));
     assert_refused(merge(&[newest, json!([rome])], unchanged), "`[0]`", "siblings differ");
 }
+
+#[test]
+fn a_null_under_an_alias_in_an_older_sibling_does_not_change_the_spelling_of_the_newest() {
+    #[derive(Serialize, Deserialize)]
+    struct Place {
+        #[serde(default, alias = "mail", skip_serializing_if = "Option::is_none")]
+        email: Option<String>,
+        latitude: f32,
+    }
+
+    let newest = json!({"email": "a", "latitude": 48.123_456_7});
+    assert_eq!(merge(&[newest.clone(), json!({"mail": null, "latitude": 0})], |_: &mut Place| ()), Ok(newest));
+}
+
+#[test]
+fn a_format_of_the_program_decodes_only_whole_siblings() {
+    struct Initials;
+
+    impl Format<String> for Initials {
+        const CONTENT_TYPE: &'static str = "text/plain";
+
+        fn encode(value: &String) -> Result<Blob, ValueFault> {
+            Ok(value.clone().into())
+        }
+
+        fn decode(bytes: &Blob) -> Result<String, ValueFault> {
+            assert_eq!(bytes.len(), 4);
+            Ok(bytes.to_str()?.to_owned())
+        }
+    }
+
+    // These bytes are also two fields of protobuf.
+    assert_eq!(update_bytes::<Initials, _>(&["HAHB".into(), "HCHD".into()], |_| ()).unwrap(), "HAHB");
+}

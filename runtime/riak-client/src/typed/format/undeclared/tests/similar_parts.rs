@@ -158,8 +158,7 @@ fn dropping_a_field_leaves_fields_with_similar_names() {
     let stored = RpbContent::new(r#"{"username":"a","user_name":"b","userName":"c"}"#);
     // The second list has the name of a required field.
     for dropped in [&["user_name"][..], &["username", "user_name"]] {
-        let written =
-            write_over::<Json, Account>(r#"{"username":"d"}"#.into(), &[&stored], dropped, Origin::Program).unwrap();
+        let written = write_over::<Json, Account>(r#"{"username":"d"}"#.into(), &[&stored], dropped).unwrap();
         assert_eq!(written, r#"{"username":"d","userName":"c"}"#);
     }
 }

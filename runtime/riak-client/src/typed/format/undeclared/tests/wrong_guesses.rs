@@ -367,3 +367,69 @@ fn an_emptied_struct_is_reported_as_changed() {
     let clear = |homes: &mut BTreeMap<String, Address>| homes.values_mut().for_each(|home| home.city.clear());
     assert_refused(update(&json!({"a": ulm()}), clear), "`a`", "has changed, and may now be another one");
 }
+
+/// The clock ticks at each possible moment of the write.
+#[test]
+fn a_default_from_a_coarse_clock_does_not_make_hidden_data_look_used() {
+    #[derive(Serialize, Deserialize)]
+    struct Visit {
+        #[serde(default = "now")]
+        at: usize,
+        #[serde(alias = "cnt")]
+        count: u32,
+        home: Address,
+    }
+
+    thread_local! {
+        static DECODES_PER_TICK: Cell<usize> = const { Cell::new(1) };
+    }
+
+    fn now() -> usize {
+        DECODES.get() / DECODES_PER_TICK.get()
+    }
+
+    let stored = [Blob::from(json!({"cnt": 1, "home": ulm(), "note": "x"}).to_string())];
+    for (period, start) in (1..30).flat_map(|period| (0..period).map(move |start| (period, start))) {
+        DECODES_PER_TICK.set(period);
+        DECODES.set(start);
+        let written = update_bytes::<CountedJson, Visit>(&stored, |visit| visit.count = 2).unwrap();
+        assert!(written.ends_with(br#""note":"x"}"#), "{period}, {start}");
+        DECODES.set(start);
+        update_bytes::<CountedJson, Visit>(&stored, |visit| visit.home = address("Rom")).unwrap_err();
+    }
+}
+
+#[test]
+fn a_set_that_refuses_repetitions_does_not_make_hidden_data_look_used() {
+    #[derive(Serialize, Deserialize)]
+    #[serde(try_from = "Vec<u8>")]
+    struct Unique(HashSet<u8>);
+
+    impl TryFrom<Vec<u8>> for Unique {
+        type Error = &'static str;
+
+        fn try_from(list: Vec<u8>) -> Result<Self, Self::Error> {
+            let set: HashSet<_> = list.iter().copied().collect();
+            if set.len() == list.len() { Ok(Self(set)) } else { Err("repeated") }
+        }
+    }
+
+    #[derive(Serialize, Deserialize)]
+    struct Post {
+        views: u32,
+        tags: Unique,
+        title: Option<String>,
+    }
+
+    let stored = [Blob::from(r#"{"views":1,"tags":[1,2],"note":"x"}"#)];
+    for _ in 0..500 {
+        let written = update_bytes::<Json, Post>(&stored, |post| post.views = 2).unwrap();
+        assert!(written.ends_with(br#""note":"x"}"#));
+    }
+}
+
+#[test]
+fn a_key_that_equals_the_fallback_does_not_hide_the_copy_of_an_unknown_variant() {
+    let copy = |states: &mut BTreeMap<String, State>| _ = states.insert("Other".into(), states["a"]);
+    assert_refused(update(&json!({"a": "Paid"}), copy), "not stored", "`a`");
+}

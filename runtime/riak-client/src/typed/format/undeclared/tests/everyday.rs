@@ -323,7 +323,7 @@ fn ten_thousand_texts_that_a_lenient_type_respells_can_be_edited() {
 
     impl From<String> for Uppercase {
         fn from(text: String) -> Self {
-            Self(text.to_uppercase())
+            Self(text.replace(|letter: char| !letter.is_alphabetic(), "").to_uppercase())
         }
     }
 

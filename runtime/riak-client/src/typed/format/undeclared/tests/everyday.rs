@@ -282,9 +282,9 @@ fn floats_that_are_stored_as_integers_stay_integers_in_a_changed_list() {
     assert_eq!(update(&json!([1, 2, 3, 1]), change), Ok(json!([1, 0.5, 2, 1])));
 
     // A long list is not parsed into items.
-    let mut expected = Value::from_iter((0..1000).rev());
+    let mut expected: Value = (0..1000).rev().collect();
     expected[1] = json!(0.5);
-    assert_eq!(update(&Value::from_iter(0..1000), change), Ok(expected));
+    assert_eq!(update(&(0..1000).collect(), change), Ok(expected));
 }
 
 #[test]

@@ -17,22 +17,23 @@ pub(super) fn select<'v>(
     is_extra: impl Fn(&Field<'v>) -> bool,
     spelling: Spelling,
 ) -> Result<Vec<Field<'v>>, ValueFault> {
-    let (mut selected, mut selected_by_name) = (Vec::new(), ByHash::default());
+    let (mut selected, mut first_by_name) = (Vec::new(), ByHash::default());
     for (index, map) in maps.iter().enumerate() {
         // An older sibling's `"mail":null` may be an alias of the newest one's `email`, and must not be written beside it.
         let keeps_omitted = spelling == Spelling::Stored && index == 0;
         for &field in map.fields.iter().filter(|field| is_extra(field)) {
+            let first = *first_by_name.entry(field.name_hash).or_insert(field);
+            if is_conflict(first, field) {
+                return Err(Problem::SIBLINGS_DIFFER.at(field.value));
+            }
             // If unused and omitted fields are both written again, the slow `is_unused_field` need not tell them apart.
             let is_unused = || field.value.prober.is_unused_field(field.value.stored);
-            if (keeps_omitted && !may_be_converted(map, field)) || is_unused() {
-                match selected_by_name.insert(field.name_hash, field) {
-                    None => selected.push(field),
-                    Some(newer) if is_conflict(newer, field) => return Err(Problem::SIBLINGS_DIFFER.at(field.value)),
-                    Some(_) => {}
-                }
-            } else {
+            let is_written = (keeps_omitted && !may_be_converted(map, field)) || is_unused();
+            if !is_written {
                 // If a converted `"address":{…}` has an undeclared `zip`, that would be lost with it.
                 hidden::ensure_none(field.value, Problem::CHANGED)?;
+            } else if first.key.address() == field.key.address() {
+                selected.push(field);
             }
         }
     }

@@ -15,8 +15,7 @@
 use riak_runtime::wire::Ignore;
 
 use super::message_fields::{UnknownData, field_numbers};
-use super::{Blob, Codec, Format, RpbContent, ValueFault, refusal};
-use crate::typed::format::{Protobuf, media_type_of};
+use super::{Blob, Codec, ValueFault, refusal};
 
 /// Returns the bytes to store in place of `siblings`.
 pub(super) fn write(codec: Codec, siblings: &[Blob], new: Blob, content_type: &str) -> Result<Blob, ValueFault> {
@@ -27,9 +26,8 @@ pub(super) fn write(codec: Codec, siblings: &[Blob], new: Blob, content_type: &s
         // The program has changed nothing, so the stored bytes can stay.
         [stored] if has_discarded_fields && (codec.recode)(stored).is_some_and(|it| it == new) => Ok(stored.clone()),
         _ if has_discarded_fields => Err(refusal::fields_discarded()),
-        // After a merge, the new message can lack unknown fields. A format with another content type may not be
-        // split into fields. `reads` is the same for each type of message.
-        [_, _, ..] if <Protobuf as Format<RpbContent>>::reads(media_type_of(content_type)) => {
+        // After a merge, the new message can lack unknown fields. A value in another format cannot be split into fields.
+        [_, _, ..] if content_type.contains("protobuf") => {
             // Another program may have encoded the declared fields differently, so the siblings are encoded again, as `new` is.
             let all: Vec<_> =
                 siblings.iter().filter_map(|it| Some(UnknownData::of(codec, &(codec.recode)(it)?))).collect();

@@ -24,8 +24,6 @@ impl<'v> Prober<'v> {
                     pending.extend(first.entries().filter_map(|it| Some((it.value, entries.get(&it.key.hash)?.value))));
                 }
                 (Kind::Array, _) if has_same_elements && self.is_set(first) => {}
-                // It is unknown whether the order matters. The caller can find out whether it varies by chance.
-                (Kind::Array, _) if has_same_elements && self.may_be_strict_set(first) => found.push((first, second)),
                 (Kind::Array, Kind::Array) if first.child_count() == second.child_count() => {
                     pending.extend(first.children().iter().zip(second.children()));
                 }

@@ -5,16 +5,22 @@ use super::{Entry, Item, JUNK, Step, hash};
 /// The last four edits change a field. They have to be applied to its value, which is the `1` in their examples.
 #[derive(Clone, Copy)]
 pub(super) enum Edit<'v> {
+    /// Changes nothing.
+    Keep,
     /// Replaces a number or a boolean by another one, and any other item by a text that no value is expected to have.
     Junk,
     /// Replaces any item by that text.
     JunkText,
     /// Replaces the item by this encoded one.
     Replace(&'v [u8]),
-    /// `[1,2]` to `[1,2,1,2]`, and `{"a":1}` to `{"a":1,"a":1}`.
+    /// `{"a":1}` to `{"a":1,"a":1}`.
     RepeatChildren,
     /// `[1,2]` to `[1,2,1]`.
     RepeatFirstElement,
+    /// `[1,2]` to `[2]`.
+    RemoveFirstElement,
+    /// `[1,2]` to `[2,1]`.
+    ReverseElements,
     /// `[1,2]` to `[]`.
     RemoveChildren,
     /// `{"a":1}` to `{"a":1,"junk":1}`. The map must not be empty.
@@ -76,11 +82,14 @@ impl<'v> Edit<'v> {
         let junk_text = item.notation().short_text(JUNK);
         let children = |container: &'v Item<'v>| container.parse_children().map(|child| child.bytes);
         let edited_item = match self {
+            Self::Keep => item.bytes.to_vec(),
             Self::Junk => item.other_value(JUNK),
             Self::JunkText => junk_text,
             Self::Replace(bytes) => bytes.to_vec(),
             Self::RepeatChildren => item.with_children(children(item).chain(children(item))),
             Self::RepeatFirstElement => item.with_children(children(item).chain(children(item).take(1))),
+            Self::RemoveFirstElement => item.with_children(children(item).skip(1)),
+            Self::ReverseElements => item.with_children(item.children().iter().rev().map(|element| element.bytes)),
             Self::RemoveChildren => item.with_children(children(item).take(0)),
             Self::AddUnknownKey => {
                 let first_value = item.children()[1].bytes;

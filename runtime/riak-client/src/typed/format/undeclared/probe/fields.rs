@@ -19,10 +19,18 @@ impl<'v> Prober<'v> {
             Effect::Changed | Effect::JunkWritten => false,
             // Such as `"tags":[]`, which `skip_serializing_if` leaves out. The junk is a text, which a list refuses.
             Effect::Refused if field.is_blank() => false,
-            // Such as `"tags":["a"]`. With `skip_serializing`, the output is the same without the field. If the type converts the
-            // list to a `"tag":"a"`, it is not.
-            Effect::Refused => self.effect(field, Edit::RemoveField, Sharing::All).may_be_ignored(),
+            // Such as `"tags":["a"]`, which either has `skip_serializing`, or is converted to a `"tag":"a"`.
+            Effect::Refused => match self.effect(field, Edit::RemoveField, Sharing::All) {
+                // The field is required. A type that converts it can read its own output, and a type that skips it cannot.
+                Effect::Refused => !self.reads_own_output(field),
+                effect => effect.may_be_ignored(),
+            },
         }
+    }
+
+    fn reads_own_output(&self, stored: &Item<'_>) -> bool {
+        let output = self.input_of(stored).baseline;
+        self.effect(output, Edit::Keep, Sharing::All).is_accepted()
     }
 
     /// Reports whether the key of a stored field is an alias of the key of the `written` entry. The type then accepts either

@@ -5,11 +5,11 @@
 //! example, if `{"a":1,"zip":"x"}` and `{"a":1,"zip":"junk"}` both have the output `{"a":1}`, the type ignores `zip`.
 //!
 //! The methods of the prober are in these files. Each row calls the rows below it, and `effect` and `compare` call back into
-//! [`shape`]:
+//! [`shape`] and [`order`]:
 //!
 //! | files | job | methods |
 //! |--|--|--|
-//! | [`fields`], [`values`], [`shape`] | answer the questions of other modules | `is_unused_field`, `is_lost`, `is_set`, … |
+//! | [`fields`], [`values`], [`shape`], [`order`] | answer the questions of other modules | `is_unused_field`, `is_lost`, `is_set`, … |
 //! | [`cache`] | shares a probe between similar items | `effect` |
 //! | this one, and [`edit`] | run one probe | `probe` |
 //! | [`agreement`], [`differences`] | compare an output with the baseline | `compare` |
@@ -19,6 +19,7 @@ mod cache;
 mod differences;
 mod edit;
 mod fields;
+mod order;
 mod shape;
 mod values;
 
@@ -75,14 +76,19 @@ impl<'v> Prober<'v> {
 
     /// Runs a probe, without the cache.
     fn probe(&self, item: &'v Item<'v>, edit: Edit<'v>) -> Effect {
+        if let Edit::ReverseElements = edit {
+            return self.probe_reversal(item);
+        }
         let input @ Input { root, baseline, .. } = self.input_of(item);
         let Some(output) = (self.codec.recode)(&edit.apply(root, item)) else { return Effect::Refused };
         let is_baseline = match edit {
             // These edits add or remove children, so the number of items shows their effect. They must not use
             // `compare`, which needs their effect to recognize sets.
-            Edit::RepeatChildren | Edit::RepeatFirstElement | Edit::RemoveChildren | Edit::AddUnknownKey => {
-                tokens(baseline.notation(), &output).count() == baseline.tokens().count()
-            }
+            Edit::RepeatChildren
+            | Edit::RepeatFirstElement
+            | Edit::RemoveChildren
+            | Edit::RemoveFirstElement
+            | Edit::AddUnknownKey => tokens(baseline.notation(), &output).count() == baseline.tokens().count(),
             _ if has_junk(&output) => return Effect::JunkWritten,
             // In doubt the edit counts as ignored, which protects the item as hidden data.
             _ => self.compare(input, &output) != Agreement::Different,

@@ -3,7 +3,6 @@
 //! | container | is | if the program's type |
 //! |--|--|--|
 //! | `[1,2]` | a collection | reads `[1,2,1]`, and writes fewer elements for `[]` |
-//! | `[1,2]` | a set | writes two elements for `[1,2,1]`, and is no tuple |
 //! | `{"a":1}` | a struct | refuses `{"a":1,"a":1}` |
 //! | `{"a":1}` | a collection | writes one entry for `{"a":1,"a":1}`, and does not ignore an unknown key |
 //!
@@ -29,30 +28,6 @@ impl<'v> Prober<'v> {
     pub(crate) fn is_struct(&self, map: &'v Item<'v>) -> bool {
         // The second test alone would be right, but needs a probe for each of a thousand `HashMap`s with different keys.
         self.shape_at(self.place_of(map), map, Sharing::All) != Shape::Collection && self.shape(map) == Shape::Struct
-    }
-
-    pub(crate) fn is_set(&self, array: &'v Item<'v>) -> bool {
-        let ignores = |edit| self.effect(array, edit, Sharing::All) == Effect::Ignored;
-        // A tuple can ignore one more element too, but is no collection, and does not ignore several.
-        array.child_count() > 0
-            && ignores(Edit::RepeatFirstElement)
-            && (self.is_collection(array) || ignores(Edit::RepeatChildren))
-    }
-
-    /// Reports whether an array is a collection that refuses a repeated element. It can be a set, or a list that is full.
-    pub(super) fn may_be_strict_set(&self, array: &'v Item<'v>) -> bool {
-        let effect = |edit| self.effect(array, edit, Sharing::All);
-        effect(Edit::RepeatFirstElement) == Effect::Refused && effect(Edit::RemoveChildren) == Effect::Changed
-    }
-
-    /// Reports whether the type writes the elements of an array in the order in which it reads them, and does not sort them.
-    pub(crate) fn keeps_order(&self, array: &'v Item<'v>) -> bool {
-        let elements = array.children();
-        match elements.iter().position(|element| element.unordered_hash != elements[0].unordered_hash) {
-            Some(other) => !self.effect(array, Edit::SwapElements(other), Sharing::All).may_be_ignored(),
-            // The elements look alike, so a swap would show nothing.
-            None => elements.len() < 2 || !self.is_set(array),
-        }
     }
 
     /// With an `untagged` enum, one element of a list can be a struct and the next one a map. So maps share the probe only

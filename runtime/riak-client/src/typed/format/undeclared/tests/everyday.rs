@@ -323,7 +323,7 @@ fn ten_thousand_texts_that_a_lenient_type_respells_can_be_edited() {
 
     impl From<String> for Uppercase {
         fn from(text: String) -> Self {
-            Self(text.replace(|letter: char| !letter.is_alphabetic(), "").to_uppercase())
+            Self(text.to_uppercase())
         }
     }
 
@@ -356,4 +356,21 @@ fn a_list_with_a_maximum_length_can_be_sorted() {
 fn thousands_of_zeros_can_be_written_beside_an_unknown_number_that_is_read_as_zero() {
     let written = update(&json!([7, []]), |(_, zeros): &mut (Code, Vec<u32>)| zeros.resize(2000, 0));
     assert_eq!(written, Ok(json!([7, vec![0; 2000]])));
+}
+
+#[test]
+fn a_list_that_drops_repeated_elements_can_be_reordered() {
+    #[derive(Serialize, Deserialize)]
+    #[serde(from = "Vec<State>")]
+    struct OrderedSet(Vec<State>);
+
+    impl From<Vec<State>> for OrderedSet {
+        fn from(mut states: Vec<State>) -> Self {
+            let mut seen = BTreeSet::new();
+            states.retain(|&state| seen.insert(state));
+            Self(states)
+        }
+    }
+
+    assert_eq!(update(&json!(["Open", "Paid"]), |set: &mut OrderedSet| set.0.reverse()), Ok(json!(["Paid", "Open"])));
 }

@@ -116,3 +116,18 @@ fn a_format_of_the_program_decodes_only_whole_siblings() {
     // These bytes are also two fields of protobuf.
     assert_eq!(update_bytes::<Initials, _>(&["HAHB".into(), "HCHD".into()], |_| ()).unwrap(), "HAHB");
 }
+
+#[test]
+fn a_null_differs_from_a_value_in_a_field_that_is_not_written() {
+    #[derive(Serialize, Deserialize)]
+    struct Card {
+        #[serde(default, skip_serializing)]
+        #[expect(dead_code, reason = "only read")]
+        pin: Option<u32>,
+    }
+
+    let (erased, set) = (json!({"pin": null}), json!({"pin": 5}));
+    for siblings in [vec![set.clone(), erased.clone()], vec![json!({}), erased, set]] {
+        assert_refused(merge(&siblings, |_: &mut Card| ()), "not stored", "(`pin`), and siblings differ");
+    }
+}

@@ -410,7 +410,7 @@ fn a_set_that_refuses_repetitions_does_not_make_hidden_data_look_used() {
 
         fn try_from(list: Vec<u8>) -> Result<Self, Self::Error> {
             let set: HashSet<_> = list.iter().copied().collect();
-            if set.len() == list.len() { Ok(Self(set)) } else { Err("repeated") }
+            if set.len() == list.len() && !set.is_empty() { Ok(Self(set)) } else { Err("repeated or empty") }
         }
     }
 
@@ -432,4 +432,36 @@ fn a_set_that_refuses_repetitions_does_not_make_hidden_data_look_used() {
 fn a_key_that_equals_the_fallback_does_not_hide_the_copy_of_an_unknown_variant() {
     let copy = |states: &mut BTreeMap<String, State>| _ = states.insert("Other".into(), states["a"]);
     assert_refused(update(&json!({"a": "Paid"}), copy), "not stored", "`a`");
+}
+
+#[test]
+fn a_required_field_that_is_not_written_is_hidden_data() {
+    #[derive(Serialize, Deserialize)]
+    struct Member {
+        name: String,
+        nickname: Option<String>,
+        #[serde(skip_serializing)]
+        #[expect(dead_code, reason = "only read")]
+        roles: Vec<u8>,
+    }
+
+    let stored = json!({"name": "ada", "roles": [1]});
+    let rename = |member: &mut Member| member.name = "bob".into();
+    assert_eq!(update(&stored, rename), Ok(json!({"name": "bob", "roles": [1]})));
+    assert_refused(update(&json!([stored]), |all: &mut Vec<Member>| rename(&mut all[0])), "`[0]`", "`roles`");
+}
+
+#[test]
+fn a_text_that_fails_a_lenient_check_is_hidden_data() {
+    #[derive(Serialize, Deserialize)]
+    #[serde(from = "Option<String>")]
+    struct Login(Option<String>);
+
+    impl From<Option<String>> for Login {
+        fn from(text: Option<String>) -> Self {
+            Self(text.filter(|text| text.chars().all(char::is_alphanumeric)))
+        }
+    }
+
+    assert_refused(update(&json!([[1, "a.b"]]), |rows: &mut Vec<(u8, Login)>| rows[0].0 = 2), "`[0][1]`", "data");
 }

@@ -54,28 +54,40 @@ fn is_changed_struct_with_hidden_data<'v>(source: Part<'v>, new: &'v Item<'v>) -
 /// Decides for a source that is kept or replaced as a whole.
 fn decide_for_whole<'v>(slot: &Slot<'v>, source: Part<'v>) -> Result<Outcome<'v>, ValueFault> {
     let Some(hidden_data) = hidden::find(source, Scope::All) else { return Ok(Outcome::WriteNew) };
-    let (Slot { new, sources }, is_unchanged) = (slot, source.is_unchanged(slot.new));
-
-    // The program has assigned a field with `skip_deserializing`. It has never seen a stored value, so it cannot have moved one.
-    let is_assigned = !sources.iter().any(|source| source.is_unchanged(new));
-    if is_assigned && !source.stored.is_container() && source.is_read_as_default() {
+    if is_unread_and_assigned(slot, source) {
         return Ok(Outcome::WriteNew);
     }
-    // If the siblings differ, their merge has chosen between values that it could not see completely. That is harmless only if
-    // it has kept a container, such as the set `["Paid","Open"]`, and the others, such as `["Open"]`, have no hidden data.
-    let is_harmless = |other: &Part<'v>| other.stored.hash == source.stored.hash || other.is_written_back();
-    if slot.siblings_differ() && !(is_unchanged && new.is_container() && sources.iter().all(is_harmless)) {
+    if is_merged_blindly(slot, source) {
         return Err(Problem::SIBLINGS_DIFFER.at(hidden_data));
     }
-    if is_unchanged {
+    if source.is_unchanged(slot.new) {
         return Ok(Outcome::KeepStored);
     }
-    // The program may have edited the container, and then expects its hidden data to stay. Unknown variants are an
-    // exception, because the program sees them as `Other`, and overwrites them on purpose.
-    let is_cleared_collection = || new.is_blank() && !source.prober.is_struct(source.stored);
-    let may_be_edited = || source.stored.is_container() && new.is_container() && !is_cleared_collection();
+    // Unknown variants do not prevent an edit, because the program sees them as `Other`, and overwrites them on purpose.
     match hidden::find(source, Scope::ExceptVariants) {
-        Some(hidden_data) if may_be_edited() => Err(Problem::CHANGED.at(hidden_data)),
+        Some(hidden_data) if may_be_edited(source, slot.new) => Err(Problem::CHANGED.at(hidden_data)),
         _ => Ok(Outcome::Remove),
     }
+}
+
+/// Reports whether the program has assigned a scalar with `skip_deserializing`. It has never seen the stored value, so it
+/// cannot have moved that.
+fn is_unread_and_assigned<'v>(slot: &Slot<'v>, source: Part<'v>) -> bool {
+    let is_assigned = !slot.sources.iter().any(|source| source.is_unchanged(slot.new));
+    is_assigned && !source.stored.is_container() && source.is_read_as_default()
+}
+
+/// Reports whether a merge has chosen between `source` and another sibling's part, without seeing the hidden data of `source`.
+fn is_merged_blindly<'v>(slot: &Slot<'v>, source: Part<'v>) -> bool {
+    // Nothing is lost if the merge has kept the set `["Paid","Open"]`, and the other siblings have the same set, or one
+    // without hidden data, such as `["Open"]`.
+    let loses_nothing = |other: &Part<'v>| other.stored.hash == source.stored.hash || other.is_written_back();
+    let is_kept_container = || slot.new.is_container() && source.is_unchanged(slot.new);
+    slot.siblings_differ() && !(is_kept_container() && slot.sources.iter().all(loses_nothing))
+}
+
+/// Reports whether `new` may be the container `source` after an edit. The program would then expect the hidden data to stay.
+fn may_be_edited<'v>(source: Part<'v>, new: &Item<'_>) -> bool {
+    let is_cleared_collection = || new.is_blank() && !source.prober.is_struct(source.stored);
+    source.stored.is_container() && new.is_container() && !is_cleared_collection()
 }

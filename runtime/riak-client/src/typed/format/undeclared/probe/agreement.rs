@@ -83,8 +83,8 @@ impl<'v> Prober<'v> {
 
 /// Applies the table to two different items. `sample` returns the hash that the sample with an index has in their place.
 fn judge(expected: &Item<'_>, actual: &Item<'_>, sample: impl Fn(usize) -> u64) -> Agreement {
-    // A `HashSet` of two elements that is written as one text has the same order half of the time. So two items that have the same bytes in another order
-    // get more samples.
+    // A `HashSet` of two elements that is written as one text has the same order half of the time. So two items that
+    // have the same bytes in another order get more samples.
     let byte_set = |item: &Item<'_>| item.bytes.iter().map(hash).fold(0, u64::wrapping_add);
     let count = if byte_set(expected) == byte_set(actual) { VARIATION_SAMPLES } else { FEW_SAMPLES };
     if sample(0) == actual.hash {

@@ -1,8 +1,7 @@
-//! Questions about how the program's type reads a field of an encoded struct. A `field` is the item
-//! of its value.
+//! Questions about how the program's type reads a field of an encoded struct.
 //!
-//! Each question makes an [`Edit`] to the field, lets the type read and write the whole value, and looks at the [`Effect`].
-//! [`Sharing::All`] means that the same field in the other elements of a list gets the same answer.
+//! A `field` is the item of its value. Each question makes an [`Edit`] to the field, lets the type read and write the whole
+//! value, and looks at the [`Effect`]. With [`Sharing::All`], the same field in the other elements of a list gets that answer too.
 //!
 //! An effect is unknown after too many questions. The field then counts as unused, as no alias, and as not removable. With
 //! these answers the write keeps the field, or is refused.

@@ -9,7 +9,7 @@
 //! | [`value_hash`] | maps and sets | has to ask the type which arrays are sets |
 //! | `Item::unordered_hash` | maps and all arrays | computed by the parser |
 
-use super::{Item, Kind, Prober, hash};
+use super::{ByHash, Hashes, Item, Kind, Prober, hash};
 
 /// Reports whether two items differ at most in the order of maps and sets.
 pub(super) fn is_unchanged<'v>(prober: &Prober<'v>, before: &'v Item<'v>, after: &'v Item<'v>) -> bool {
@@ -18,8 +18,23 @@ pub(super) fn is_unchanged<'v>(prober: &Prober<'v>, before: &'v Item<'v>, after:
         || (before.unordered_hash == after.unordered_hash && value_hash(prober, before) == value_hash(prober, after))
 }
 
+/// Returns a function that gives two of the `items` the same hash if they differ at most in the order of maps and sets.
+pub(super) fn hasher_for<'v>(
+    prober: &'v Prober<'v>,
+    items: &mut dyn Iterator<Item = &'v Item<'v>>,
+) -> impl Fn(&'v Item<'v>) -> u64 + use<'v> {
+    // Only an item that also occurs in another order needs the slow `value_hash`.
+    let (mut first_orders, mut in_several_orders) = (ByHash::default(), Hashes::default());
+    for item in items.filter(|item| item.has_arrays) {
+        if *first_orders.entry(item.unordered_hash).or_insert(item.hash) != item.hash {
+            in_several_orders.insert(item.unordered_hash);
+        }
+    }
+    move |item| if in_several_orders.contains(&item.unordered_hash) { value_hash(prober, item) } else { item.hash }
+}
+
 /// Returns a hash that ignores the order of maps and sets, but not that of lists and tuples.
-pub(super) fn value_hash<'v>(prober: &Prober<'v>, item: &'v Item<'v>) -> u64 {
+fn value_hash<'v>(prober: &Prober<'v>, item: &'v Item<'v>) -> u64 {
     if !item.has_arrays {
         return item.hash;
     }

@@ -6,21 +6,23 @@
 //! `b` is removed. `x` may be an edited `b`. So a field that is equal in both keeps its stored *spelling*, such as `1.50`
 //! for `1.5`. But `x` never gets any *hidden data* of `b`: stored data that the type loses, such as an undeclared field.
 
-use super::change::value_hash;
+use super::change::hasher_for;
 use super::{Item, Pairs, Part, Prober, Problem, Slot, ValueFault, equal_elements, hidden};
 
 /// Returns each element of `new` with its sources, and adds the stored elements that `new` lacks to `all_removed`. Each of
 /// `lists` has the elements that one sibling stores, from the newest sibling to the oldest.
 pub(super) fn combine<'v>(
-    prober: &Prober<'v>,
+    prober: &'v Prober<'v>,
     new: &'v Item<'v>,
     lists: Vec<Vec<Part<'v>>>,
     all_removed: &mut Vec<Part<'v>>,
 ) -> Result<impl Iterator<Item = Slot<'v>> + use<'v>, ValueFault> {
-    let written: Vec<_> = new.children().iter().map(|element| value_hash(prober, element)).collect();
+    let as_read = |element: &Part<'v>| element.reencoded.unwrap_or(element.stored);
+    let hash = hasher_for(prober, &mut lists.iter().flatten().map(as_read).chain(new.children()));
+    let written: Vec<_> = new.children().iter().map(&hash).collect();
     let (mut paired_lists, mut removed) = (Vec::new(), Vec::new());
     for list in lists {
-        let read: Vec<_> = list.iter().map(|it| value_hash(prober, it.reencoded.unwrap_or(it.stored))).collect();
+        let read: Vec<_> = list.iter().map(as_read).map(&hash).collect();
         let mut pairs = Pairs::new(read.len(), written.len());
         pairs.pair_equal(|index| read[index], |index| written[index]);
         equal_elements::refuse_ambiguous(&list, &read, &written, &pairs)?;

@@ -27,7 +27,7 @@ pub(super) fn write(codec: Codec, siblings: &[Blob], new: Blob, content_type: &s
         [stored] if has_discarded_fields && (codec.recode)(stored).is_some_and(|it| it == new) => Ok(stored.clone()),
         _ if has_discarded_fields => Err(refusal::fields_discarded()),
         // After a merge, the new message can lack unknown fields. A value in another format cannot be split into fields.
-        [_, _, ..] if content_type.contains("protobuf") => {
+        [_, _, ..] if content_type.to_ascii_lowercase().contains("protobuf") => {
             // Another program may have encoded the declared fields differently, so the siblings are encoded again, as `new` is.
             let all: Vec<_> =
                 siblings.iter().filter_map(|it| Some(UnknownData::of(codec, &(codec.recode)(it)?))).collect();

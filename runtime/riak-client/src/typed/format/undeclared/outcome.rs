@@ -60,7 +60,7 @@ fn decide_for_whole<'v>(slot: &Slot<'v>, source: Part<'v>) -> Result<Outcome<'v>
     if is_merged_blindly(slot, source) {
         return Err(Problem::SIBLINGS_DIFFER.at(hidden_data));
     }
-    if source.is_unchanged(slot.new) {
+    if source.is_certainly_unchanged(slot.new) {
         return Ok(Outcome::KeepStored);
     }
     // Unknown variants do not prevent an edit, because the program sees them as `Other`, and overwrites them on purpose.

@@ -49,6 +49,12 @@ impl<'v> Part<'v> {
         self.reencoded.is_some_and(|reencoded| change::is_unchanged(self.prober, reencoded, new))
     }
 
+    /// Like [`is_unchanged`](Self::is_unchanged), but slower, and never takes a reordered list for a set.
+    pub(super) fn is_certainly_unchanged(self, new: &'v Item<'v>) -> bool {
+        let Self { prober, stored, reencoded } = self;
+        self.is_unchanged(new) && reencoded.is_some_and(|it| prober.differs_only_by_chance(stored, it, new))
+    }
+
     /// Reports whether the type writes all that is stored, although perhaps in another order, or `[1.0]` for `[1]`.
     pub(super) fn is_written_back(self) -> bool {
         self.reencoded.is_some_and(|reencoded| reencoded.unordered_hash == self.stored.unordered_hash)

@@ -12,12 +12,16 @@
 //! | `{"age":2,"work":null,"former":[]}` | none: an address cannot become the outermost struct | `zip` is removed with `work` |
 //! | `{"age":1,"work":null,"former":[{"city":"Ulm"}]}` | the new element | refused |
 
-use super::change::{is_unchanged, value_hash};
+use super::change::{hasher_for, is_unchanged};
 use super::{Counts, Item, Kind, Part, Prober, Problem, Scope, Slot, ValueFault, hidden};
 
 /// `root` has the whole new value, and the stored values that it replaces: several if concurrent writes have left *siblings*.
 /// `removed` are the stored parts that the new value lacks.
-pub(super) fn refuse_moves<'v>(prober: &Prober<'v>, root: &Slot<'v>, removed: &[Part<'v>]) -> Result<(), ValueFault> {
+pub(super) fn refuse_moves<'v>(
+    prober: &'v Prober<'v>,
+    root: &Slot<'v>,
+    removed: &[Part<'v>],
+) -> Result<(), ValueFault> {
     // Unknown variants are left to `variants.rs`.
     let hidden_data = removed.iter().find_map(|&part| hidden::find(part, Scope::ExceptVariants));
     let old_items: Vec<_> = root.sources.iter().filter_map(|sibling| sibling.reencoded).collect();
@@ -37,7 +41,7 @@ pub(super) fn refuse_moves<'v>(prober: &Prober<'v>, root: &Slot<'v>, removed: &[
 /// | the list `[a, b]` | `[a, c]` | yes |
 /// | the nested struct `{"city":"Ulm"}` | `{"city":"Rom"}` | yes |
 /// | the `HashMap` `{"ada":1}` | `{"ada":2}` | only if one of its values has one, so no |
-fn has_destination<'v>(prober: &Prober<'v>, new: &'v Item<'v>, old_items: &[&'v Item<'v>]) -> bool {
+fn has_destination<'v>(prober: &'v Prober<'v>, new: &'v Item<'v>, old_items: &[&'v Item<'v>]) -> bool {
     if !new.is_container() || old_items.iter().any(|old| is_unchanged(prober, old, new)) {
         false
     } else if new.kind == Kind::Array {
@@ -49,13 +53,13 @@ fn has_destination<'v>(prober: &Prober<'v>, new: &'v Item<'v>, old_items: &[&'v 
 }
 
 /// Reports whether a map is neither the outermost struct nor a collection such as a `HashMap`.
-fn is_nested_struct<'v>(prober: &Prober<'v>, new: &'v Item<'v>, old_items: &[&'v Item<'v>]) -> bool {
+fn is_nested_struct<'v>(prober: &'v Prober<'v>, new: &'v Item<'v>, old_items: &[&'v Item<'v>]) -> bool {
     // `is_collection` experiments with the entries of a map. If the new map has none, an old one is used.
     let maps = if new.is_blank() { old_items } else { &[new] };
     !prober.is_outermost(new) && !maps.iter().any(|map| prober.is_collection(map))
 }
 
-fn has_destination_in_entries<'v>(prober: &Prober<'v>, new: &'v Item<'v>, old_items: &[&'v Item<'v>]) -> bool {
+fn has_destination_in_entries<'v>(prober: &'v Prober<'v>, new: &'v Item<'v>, old_items: &[&'v Item<'v>]) -> bool {
     let old_maps: Vec<_> = old_items.iter().map(|old| old.entries_by_key()).collect();
     new.entries().any(|entry| {
         let old_entries = old_maps.iter().filter_map(|map| map.get(&entry.key.hash));
@@ -64,8 +68,9 @@ fn has_destination_in_entries<'v>(prober: &Prober<'v>, new: &'v Item<'v>, old_it
 }
 
 /// Reports whether an element occurs more often in `new` than in each of the `old_items`, as `a` does in `[a, a]` for `[a]`.
-fn has_added_element<'v>(prober: &Prober<'v>, new: &'v Item<'v>, old_items: &[&'v Item<'v>]) -> bool {
-    let count_elements = |array: &'v Item<'v>| Counts::of(array.children().iter().map(|it| value_hash(prober, it)));
+fn has_added_element<'v>(prober: &'v Prober<'v>, new: &'v Item<'v>, old_items: &[&'v Item<'v>]) -> bool {
+    let hash = hasher_for(prober, &mut old_items.iter().flat_map(|old| old.children()).chain(new.children()));
+    let count_elements = |array: &'v Item<'v>| Counts::of(array.children().iter().map(&hash));
     let before: Vec<_> = old_items.iter().filter(|it| it.kind == Kind::Array).map(|it| count_elements(it)).collect();
     let after = count_elements(new);
     after.hashes().any(|element| before.iter().all(|before| before.count(element) < after.count(element)))

@@ -21,7 +21,7 @@ use super::probe::Agreement;
 use super::{Blob, Item, Patch, Prober, Problem, Slot, Spelling, ValueFault, hidden, removal, variants};
 
 /// Returns the bytes to store. `root` is the whole new value, with the stored siblings as its sources.
-pub(super) fn patch_and_verify<'v>(prober: &Prober<'v>, root: &Slot<'v>) -> Result<Blob, ValueFault> {
+pub(super) fn patch_and_verify<'v>(prober: &'v Prober<'v>, root: &Slot<'v>) -> Result<Blob, ValueFault> {
     for spelling in [Spelling::Stored, Spelling::New] {
         let mut patch = Patch { spelling, removed: Vec::new(), added: Vec::new() };
         let result = Blob::from(patch.apply(root)?.into_owned());

@@ -16,14 +16,12 @@ impl<'v> Prober<'v> {
     ) -> Vec<(&'v Item<'v>, &'s Item<'s>)> {
         let (mut found, mut pending) = (Vec::new(), vec![(first, second)]);
         while let Some((first, second)) = pending.pop() {
-            let has_same_elements = first.unordered_hash == second.unordered_hash;
             match (first.kind, second.kind) {
                 _ if first.hash == second.hash => {}
                 (Kind::Map, Kind::Map) if first.keys_hash() == second.keys_hash() => {
-                    let entries = second.entries_by_key();
-                    pending.extend(first.entries().filter_map(|it| Some((it.value, entries.get(&it.key.hash)?.value))));
+                    pending.extend(first.common_values(second));
                 }
-                (Kind::Array, _) if has_same_elements && self.is_set(first) => {}
+                _ if second.is_permutation_of(first) && self.is_set(first) => {}
                 (Kind::Array, Kind::Array) if first.child_count() == second.child_count() => {
                     pending.extend(first.children().iter().zip(second.children()));
                 }

@@ -13,6 +13,7 @@
 //! | [`cache`] | shares a probe between similar items | `effect` |
 //! | this one, and [`edit`] | run one probe | `probe` |
 //! | [`agreement`], [`differences`] | compare an output with the baseline | `compare` |
+//! | [`variation`] | finds the arrays whose order is random, without an edit | `differs_only_by_chance` |
 
 mod agreement;
 mod cache;
@@ -22,6 +23,7 @@ mod fields;
 mod order;
 mod shape;
 mod values;
+mod variation;
 
 use std::cell::{OnceCell, RefCell};
 
@@ -30,7 +32,10 @@ use self::agreement::Sample;
 use self::cache::Sharing;
 use self::edit::{Edit, Effect};
 use self::shape::Shape;
-use super::{ByHash, Codec, Entry, Item, JUNK, Kind, RoundTrip, Step, VARIATION_SAMPLES, has_junk, hash, tokens};
+use self::variation::VaryingArrays;
+use super::{
+    ByHash, Codec, Entry, Hashes, Item, JUNK, Kind, RoundTrip, Step, VARIATION_SAMPLES, has_junk, hash, tokens,
+};
 
 /// A whole encoded value, whose items can be probed.
 struct Input<'v> {
@@ -38,6 +43,8 @@ struct Input<'v> {
     baseline: &'v Item<'v>,
     /// The cache of [`Prober::has_nonce`].
     sample: OnceCell<Sample>,
+    /// The cache of [`Prober::differs_only_by_chance`].
+    varying_arrays: RefCell<VaryingArrays>,
 }
 
 pub(super) struct Prober<'v> {
@@ -50,7 +57,8 @@ pub(super) struct Prober<'v> {
 impl<'v> Prober<'v> {
     /// Returns a prober for the items of each stored and each reencoded sibling, and for those of the `new` value.
     pub(super) fn new(codec: Codec, siblings: &'v [RoundTrip<Item<'v>>], new: &'v Item<'v>) -> Self {
-        let input = |root, baseline| Input { root, baseline, sample: OnceCell::new() };
+        let input =
+            |root, baseline| Input { root, baseline, sample: OnceCell::new(), varying_arrays: RefCell::default() };
         // A value that the type has written is its own baseline.
         let mut inputs = vec![input(new, new)];
         for RoundTrip { stored, reencoded } in siblings {

@@ -23,17 +23,22 @@ impl<'v> Prober<'v> {
             && effect(Edit::ReverseElements) == Effect::Ignored
     }
 
-    /// Returns the effect of [`Edit::ReverseElements`]. It is ignored unless the type writes the reversed order each time.
+    /// Returns the effect of [`Edit::ReverseElements`]. It is ignored if the type ever writes the elements in another order.
     pub(super) fn probe_reversal(&self, array: &'v Item<'v>) -> Effect {
         let root = self.root_of(array);
         let path: Vec<_> = root.ancestors_of(array).map(|(_, step, _)| step).collect();
-        let hash_of_array = |value: &[u8]| Some(Item::parse(root.notation(), value)?.at(&path)?.hash);
-        let reversed = Edit::ReverseElements.apply(root, array);
-        // A `HashSet` of two elements has that order half of the time.
+        let input = Edit::ReverseElements.apply(root, array);
+        let reversed_bytes = Edit::ReverseElements.apply(array, array);
+        let reversed = Item::parse(root.notation(), &reversed_bytes).expect("the elements have been parsed before");
+        let is_reordered_in = |output: &[u8]| {
+            let output = Item::parse(root.notation(), output);
+            output.as_ref().and_then(|output| output.at(&path)).is_some_and(|it| it.is_permutation_of(&reversed))
+        };
+        // A `HashSet` of two elements has the reversed order half of the time.
         for _ in 0..VARIATION_SAMPLES {
-            match (self.codec.recode)(&reversed) {
+            match (self.codec.recode)(&input) {
                 None => return Effect::Refused,
-                Some(output) if hash_of_array(&output) != hash_of_array(&reversed) => return Effect::Ignored,
+                Some(output) if output != input && is_reordered_in(&output) => return Effect::Ignored,
                 Some(_) => {}
             }
         }

@@ -48,6 +48,18 @@ fn a_changed_list_with_hidden_data() {
 }
 
 #[test]
+fn a_changed_list_whose_elements_contain_lists() {
+    #[derive(Serialize, Deserialize)]
+    struct Route {
+        id: u32,
+        stops: Vec<String>,
+    }
+
+    let stored = (0..LEN).map(|id| json!({"id": id, "stops": ["Bonn", "Ulm", "Wien"], "line": id})).collect();
+    assert_memory(20, &stored, |routes: &mut Vec<Route>| _ = routes.pop());
+}
+
+#[test]
 fn a_changed_map_with_hidden_data() {
     let stored = (0..LEN).map(|id| (format!("key{id}"), member(id))).collect();
     assert_memory(30, &stored, |members: &mut HashMap<String, Member>| _ = members.remove("key7"));

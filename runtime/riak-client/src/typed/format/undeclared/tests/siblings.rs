@@ -131,3 +131,27 @@ fn a_null_differs_from_a_value_in_a_field_that_is_not_written() {
         assert_refused(merge(&siblings, |_: &mut Card| ()), "not stored", "(`pin`), and siblings differ");
     }
 }
+
+#[test]
+fn the_content_type_of_protobuf_can_have_capitals() {
+    use riak_runtime::wire::UnknownFields;
+
+    use crate::typed::Protobuf;
+
+    struct Capitalized;
+
+    impl Format<UnknownFields> for Capitalized {
+        const CONTENT_TYPE: &'static str = "application/x-Protobuf";
+
+        fn encode(value: &UnknownFields) -> Result<Blob, ValueFault> {
+            Protobuf::encode(value)
+        }
+
+        fn decode(bytes: &Blob) -> Result<UnknownFields, ValueFault> {
+            Protobuf::decode(bytes)
+        }
+    }
+
+    let [newest, older] = [&[8, 1][..], &[8, 1, 16, 7]].map(Blob::copy_from_slice);
+    assert_eq!(update_bytes::<Capitalized, _>(&[newest, older], |_| ()).unwrap().as_slice(), [16, 7, 8, 1]);
+}

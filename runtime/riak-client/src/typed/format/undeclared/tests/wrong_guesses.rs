@@ -3,7 +3,7 @@
 use super::everyday::{Encrypted, Price};
 use super::*;
 
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub(super) enum State {
     Open,
     #[serde(other)]

@@ -1,0 +1,127 @@
+//! Lists that resemble sets. A write must not drop a change of their order.
+
+use super::wrong_guesses::State;
+use super::*;
+
+/// The order of a `HashSet` is random, so each update is repeated.
+const RUNS: usize = 30;
+
+#[derive(Serialize, Deserialize)]
+struct Post {
+    id: u32,
+    tags: HashSet<u32>,
+}
+
+/// Refuses a repeated id.
+#[derive(Serialize, Deserialize)]
+#[serde(try_from = "Vec<Post>")]
+struct Unique(Vec<Post>);
+
+impl TryFrom<Vec<Post>> for Unique {
+    type Error = &'static str;
+
+    fn try_from(posts: Vec<Post>) -> Result<Self, Self::Error> {
+        let ids: HashSet<_> = posts.iter().map(|post| post.id).collect();
+        if ids.len() == posts.len() { Ok(Self(posts)) } else { Err("an id is repeated") }
+    }
+}
+
+/// Drops repeated elements and keeps the order of the others, like an `IndexSet`.
+#[derive(Serialize, Deserialize)]
+#[serde(from = "Vec<u32>")]
+struct Distinct(Vec<u32>);
+
+impl From<Vec<u32>> for Distinct {
+    fn from(mut numbers: Vec<u32>) -> Self {
+        let mut seen = HashSet::new();
+        numbers.retain(|&number| seen.insert(number));
+        Self(numbers)
+    }
+}
+
+fn update_json<T: Serialize + DeserializeOwned>(stored: &Value, change: impl Fn(&mut T)) -> Result<Value, ValueFault> {
+    Json::decode(&update_bytes::<Json, T>(&[stored.to_string().into()], change)?)
+}
+
+#[test]
+fn a_checked_list_whose_elements_contain_sets_can_be_reversed_and_shortened() {
+    let stored = json!([{"id": 1, "tags": [1, 2, 3, 4, 5], "likes": 7}, {"id": 2, "tags": []}]);
+    for _ in 0..RUNS {
+        let reversed = update_json(&stored, |posts: &mut Unique| posts.0.reverse()).unwrap();
+        assert_eq!((&reversed[0], &reversed[1]["id"], &reversed[1]["likes"]), (&stored[1], &json!(1), &json!(7)));
+        let shortened = update_json(&stored, |posts: &mut Unique| _ = posts.0.pop()).unwrap();
+        assert_eq!((&shortened[0]["likes"], shortened.get(1)), (&json!(7), None));
+    }
+}
+
+#[test]
+fn a_swap_in_a_tuple_with_an_unread_element_is_refused() {
+    #[derive(Serialize, Deserialize)]
+    struct Size(u8, u8, #[serde(skip_deserializing)] u8);
+
+    let stored = Cbor::encode(&json!([[1, 2, 7]])).unwrap();
+    let swap = |sizes: &mut Vec<Size>| sizes[0] = Size(2, 1, 0);
+    let fault = update_bytes::<Cbor, _>(&[stored], swap).unwrap_err();
+    assert!(fault.reason.contains(DROP_ADVICE), "{fault}");
+}
+
+#[test]
+fn a_list_is_not_taken_for_the_set_that_another_variant_has_in_its_place() {
+    #[derive(Serialize, Deserialize)]
+    #[serde(tag = "type")]
+    enum Block<T> {
+        Tags { items: HashSet<String> },
+        List { items: Vec<T> },
+    }
+
+    /// Writes its fields in another order than they are stored.
+    #[derive(Serialize, Deserialize)]
+    struct Stop {
+        km: u32,
+        city: String,
+    }
+
+    #[track_caller]
+    fn assert_reversed_or_refused<T: Serialize + DeserializeOwned>([first, second]: [Value; 2]) {
+        let tags = json!({"type": "Tags", "items": ["a", "b"]});
+        let stored = json!([tags, {"type": "List", "items": [first, second]}]);
+        let reverse = |blocks: &mut Vec<Block<T>>| {
+            let Block::List { items } = &mut blocks[1] else { unreachable!() };
+            items.reverse();
+        };
+        for _ in 0..RUNS {
+            match update_json(&stored, reverse) {
+                Ok(written) => assert_eq!(written[1]["items"], json!([second, first])),
+                Err(fault) => assert!(fault.reason.contains(DROP_ADVICE), "{fault}"),
+            }
+        }
+    }
+
+    assert_reversed_or_refused::<State>([json!("Paid"), json!("Open")]);
+    assert_reversed_or_refused::<Stop>([json!({"city": "Ulm", "km": 2, "zip": 1}), json!({"city": "Rom", "km": 1})]);
+}
+
+#[test]
+fn unchanged_sets_with_unknown_variants_stay_in_a_thousand_rows() {
+    let rows: Vec<_> = (0..1000).map(|id| json!([id, ["Paid", "Open"]])).collect();
+    let written = update_json(&json!(rows), |rows: &mut Vec<(u32, HashSet<State>)>| _ = rows.pop());
+    assert_eq!(written, Ok(json!(rows[..999])));
+}
+
+#[test]
+fn rows_whose_arrays_keep_their_order_need_no_probe_for_sets() {
+    #[derive(Serialize, Deserialize)]
+    struct Row<T> {
+        id: u32,
+        tags: T,
+    }
+
+    fn decodes<T: Serialize + DeserializeOwned>(tags: &Value) -> usize {
+        let stored: Value = (0..10).map(|id| json!({"id": id, "likes": 7, "tags": tags})).collect();
+        DECODES.set(0);
+        update_bytes::<CountedJson, _>(&[stored.to_string().into()], |rows: &mut Vec<Row<T>>| _ = rows.pop()).unwrap();
+        DECODES.get()
+    }
+
+    assert_eq!(decodes::<Distinct>(&json!([3, 1, 2])), decodes::<u32>(&json!(3)));
+}

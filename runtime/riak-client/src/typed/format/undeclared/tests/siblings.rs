@@ -135,8 +135,7 @@ fn a_null_differs_from_a_value_in_a_field_that_is_not_written() {
 #[test]
 fn the_content_type_of_protobuf_can_have_capitals() {
     use riak_runtime::wire::UnknownFields;
-
-    use crate::typed::Protobuf;
+    use riak_runtime::{Decode, Message};
 
     struct Capitalized;
 
@@ -144,11 +143,11 @@ fn the_content_type_of_protobuf_can_have_capitals() {
         const CONTENT_TYPE: &'static str = "application/x-Protobuf";
 
         fn encode(value: &UnknownFields) -> Result<Blob, ValueFault> {
-            Protobuf::encode(value)
+            Ok(value.encode_to_vec().into())
         }
 
         fn decode(bytes: &Blob) -> Result<UnknownFields, ValueFault> {
-            Protobuf::decode(bytes)
+            Ok(UnknownFields::decode(bytes.as_slice())?)
         }
     }
 

@@ -87,7 +87,7 @@ fn is_merged_blindly<'v>(slot: &Slot<'v>, source: Part<'v>) -> bool {
 }
 
 /// Reports whether `new` may be the container `source` after an edit. The program would then expect the hidden data to stay.
-fn may_be_edited<'v>(source: Part<'v>, new: &Item<'_>) -> bool {
+fn may_be_edited(source: Part<'_>, new: &Item<'_>) -> bool {
     let is_cleared_collection = || new.is_blank() && !source.prober.is_struct(source.stored);
     source.stored.is_container() && new.is_container() && !is_cleared_collection()
 }

@@ -19,7 +19,7 @@ pub(super) fn write(
         match RoundTrip::new(codec, notation, stored.clone(), dropped) {
             Some(round_trip) => round_trips.push(round_trip),
             // The type can read the sibling but not write it, so its hidden data cannot be found.
-            None if (codec.is_readable)(stored) => return Err(refusal::not_comparable()),
+            None if codec.is_readable(stored) => return Err(refusal::not_comparable()),
             // The sibling is of another type, and is replaced.
             None => {}
         }

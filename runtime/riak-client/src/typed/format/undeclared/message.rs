@@ -20,7 +20,7 @@ use super::{Blob, Codec, ValueFault, refusal};
 /// Returns the bytes to store in place of `siblings`.
 pub(super) fn write(codec: Codec, siblings: &[Blob], new: Blob, content_type: &str) -> Result<Blob, ValueFault> {
     // `discards_in` watches the decoder while the closure runs. A sibling that cannot be read is replaced anyway.
-    let discards_fields = |it| Ignore::discards_in(|| _ = (codec.is_readable)(it)) && (codec.is_readable)(it);
+    let discards_fields = |it| Ignore::discards_in(|| _ = codec.is_readable(it)) && codec.is_readable(it);
     let has_discarded_fields = siblings.iter().any(discards_fields);
     match siblings {
         // The program has changed nothing, so the stored bytes can stay.

@@ -44,7 +44,7 @@ impl UnknownData {
 
 /// Returns `None` if the type declares all of an encoded field.
 fn examine(codec: Codec, field: Vec<u8>) -> Option<Field> {
-    let unknown_fields = UnknownFields::kept_in(|| _ = (codec.is_readable)(&Blob::copy_from_slice(&field)));
+    let unknown_fields = UnknownFields::kept_in(|| _ = codec.is_readable(&Blob::copy_from_slice(&field)));
     // If the type does not declare the field itself, it keeps exactly these bytes. Otherwise it keeps a part of them.
     let is_outermost = unknown_fields.contains(&field);
     let number = number(unknown_fields.first()?)?;

@@ -15,7 +15,7 @@ impl RoundTrip<Blob> {
     pub(super) fn new(codec: Codec, notation: Notation, mut stored: Blob, dropped: &[&str]) -> Option<Self> {
         for name in dropped {
             // A field stays if the value is unreadable without it, as when a flattened struct declares the same name.
-            stored = without_field(notation, &stored, name).filter(codec.is_readable).unwrap_or(stored);
+            stored = without_field(notation, &stored, name).filter(|it| codec.is_readable(it)).unwrap_or(stored);
         }
         Some(Self { reencoded: (codec.recode)(&stored)?, stored })
     }

@@ -8,6 +8,7 @@
 //! | `lines[0].tags` and `lines[1].tags` | yes |
 //! | `homes.ada` and `homes.bob`, in a `HashMap` | yes |
 //! | `home` and `work`, in a struct | no |
+//! | `events[0].status` and `events[1].status`, in two variants of an enum | no |
 //!
 //! Invariant: a write runs at most [`MAX_PROBES`] probes.
 
@@ -65,7 +66,7 @@ impl<'v> Prober<'v> {
                 _ if parent.child_count() > MAX_CHILDREN_OF_STRUCT && child.kind == Kind::Map => {
                     hash((place, child.keys_hash()))
                 }
-                Step::Key(key) => hash((place, key.hash)),
+                Step::Key(key) => hash((place, self.variant_of(place, parent), key.hash)),
                 Step::Index(index) => hash((place, index)),
             };
         }

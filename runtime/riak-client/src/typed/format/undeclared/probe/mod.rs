@@ -10,7 +10,7 @@
 //! | files | job | methods |
 //! |--|--|--|
 //! | [`fields`], [`values`], [`shape`], [`order`] | answer the questions of other modules | `is_unused_field`, `is_lost`, `is_set`, … |
-//! | [`cache`] | shares a probe between similar items | `effect` |
+//! | [`cache`], [`enums`] | share a probe between similar items | `effect` |
 //! | this one, and [`edit`] | run one probe | `probe` |
 //! | [`agreement`], [`differences`] | compare an output with the baseline | `compare` |
 //! | [`variation`] | finds the arrays whose order is random, without an edit | `differs_only_by_chance` |
@@ -19,6 +19,7 @@ mod agreement;
 mod cache;
 mod differences;
 mod edit;
+mod enums;
 mod fields;
 mod order;
 mod shape;
@@ -31,10 +32,11 @@ pub(super) use self::agreement::Agreement;
 use self::agreement::Sample;
 use self::cache::Sharing;
 use self::edit::{Edit, Effect};
+use self::enums::EnumCache;
 use self::shape::Shape;
 use self::variation::VaryingArrays;
 use super::{
-    ByHash, Codec, Entry, Hashes, Item, JUNK, Kind, RoundTrip, Step, VARIATION_SAMPLES, has_junk, hash, tokens,
+    Blob, ByHash, Codec, Entry, Hashes, Item, JUNK, Kind, RoundTrip, Step, VARIATION_SAMPLES, has_junk, hash, tokens,
 };
 
 /// A whole encoded value, whose items can be probed.
@@ -52,6 +54,7 @@ pub(super) struct Prober<'v> {
     inputs: Vec<Input<'v>>,
     /// The cache of [`Prober::effect`].
     effects: RefCell<ByHash<Effect>>,
+    enums: EnumCache,
 }
 
 impl<'v> Prober<'v> {
@@ -64,7 +67,7 @@ impl<'v> Prober<'v> {
         for RoundTrip { stored, reencoded } in siblings {
             inputs.extend([input(stored, reencoded), input(reencoded, reencoded)]);
         }
-        Self { codec, inputs, effects: RefCell::default() }
+        Self { codec, inputs, effects: RefCell::default(), enums: EnumCache::default() }
     }
 
     /// Returns the whole value that contains `item`.
@@ -74,6 +77,11 @@ impl<'v> Prober<'v> {
 
     pub(super) fn is_outermost(&self, item: &Item<'_>) -> bool {
         item.address() == self.root_of(item).address()
+    }
+
+    /// Returns the values that the type has written: the new one, and each reencoded sibling.
+    fn baselines(&self) -> impl Iterator<Item = &'v Item<'v>> {
+        self.inputs.iter().filter(|it| it.root.address() == it.baseline.address()).map(|it| it.baseline)
     }
 
     /// Items are identified by the address of their bytes, so this panics for an item from any other buffer.

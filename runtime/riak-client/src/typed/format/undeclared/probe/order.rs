@@ -8,6 +8,7 @@
 //! | `BTreeSet` | writes two elements | `[1,2]` | yes | no |
 //! | `HashSet` | writes two elements | either, by chance | yes | no |
 
+use super::variation::reordered_arrays;
 use super::{Edit, Effect, Item, Prober, Sharing, VARIATION_SAMPLES, hash};
 
 impl<'v> Prober<'v> {
@@ -26,13 +27,13 @@ impl<'v> Prober<'v> {
     /// Returns the effect of [`Edit::ReverseElements`]. It is ignored if the type ever writes the elements in another order.
     pub(super) fn probe_reversal(&self, array: &'v Item<'v>) -> Effect {
         let root = self.root_of(array);
-        let path: Vec<_> = root.ancestors_of(array).map(|(_, step, _)| step).collect();
         let input = Edit::ReverseElements.apply(root, array);
-        let reversed_bytes = Edit::ReverseElements.apply(array, array);
-        let reversed = Item::parse(root.notation(), &reversed_bytes).expect("the elements have been parsed before");
+        let Some(reversed) = Item::parse(root.notation(), &input) else { return Effect::Refused };
+        // The edit changes nothing before the array.
+        let address = reversed.address() + (array.address() - root.address());
         let is_reordered_in = |output: &[u8]| {
-            let output = Item::parse(root.notation(), output);
-            output.as_ref().and_then(|output| output.at(&path)).is_some_and(|it| it.is_permutation_of(&reversed))
+            let Some(output) = Item::parse(root.notation(), output) else { return false };
+            reordered_arrays(&reversed, &output).contains(&hash(address))
         };
         // A `HashSet` of two elements has the reversed order half of the time.
         for _ in 0..VARIATION_SAMPLES {

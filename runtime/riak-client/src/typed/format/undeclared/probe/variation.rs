@@ -1,7 +1,7 @@
 //! [`Prober::differs_only_by_chance`]: proves that a difference in order is not the program's change.
 //!
-//! [`Prober::is_set`] gives one answer for all arrays at the same place. That answer can be wrong, as when one variant of an enum
-//! has a `HashSet` where another one has a `Vec`. So before a write keeps a stored order in place of a new one, each array has
+//! [`Prober::is_set`] gives one answer for all arrays at the same place. That answer can be wrong, as when an `untagged` enum has
+//! both a `HashSet` and a `Vec`. So before a write keeps a stored order in place of a new one, each array has
 //! to show that it is a set: the type reads and writes the unchanged stored value, until that array comes out in another order.
 
 use super::{Hashes, Input, Item, Kind, Prober, VARIATION_SAMPLES, hash};
@@ -32,7 +32,7 @@ impl<'v> Prober<'v> {
 }
 
 /// Returns the hashes of the addresses of the arrays in `first`, at any depth, that `second` has in another order.
-fn reordered_arrays<'f, 's>(first: &'f Item<'f>, second: &'s Item<'s>) -> Hashes {
+pub(super) fn reordered_arrays<'f, 's>(first: &'f Item<'f>, second: &'s Item<'s>) -> Hashes {
     let (mut found, mut pending) = (Hashes::default(), vec![(first, second)]);
     while let Some((first, second)) = pending.pop() {
         match first.kind {

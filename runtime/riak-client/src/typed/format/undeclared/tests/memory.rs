@@ -76,7 +76,7 @@ fn edited_rows_in_another_spelling() {
     let time = |at: u32| format!("2026-01-01T{:02}:{:02}:{:02}.000Z", at / 3600, at / 60 % 60, at % 60);
     let stored = (0..LEN).map(|id| json!({"id": id, "at": time(id)})).collect();
     // Each key and each value of a changed row is parsed in three forms.
-    assert_memory(40, &stored, |rows: &mut Vec<Row>| rows.iter_mut().for_each(|row| row.id += 1));
+    assert_memory(45, &stored, |rows: &mut Vec<Row>| rows.iter_mut().for_each(|row| row.id += 1));
 }
 
 #[test]

@@ -125,3 +125,29 @@ fn rows_whose_arrays_keep_their_order_need_no_probe_for_sets() {
 
     assert_eq!(decodes::<Distinct>(&json!([3, 1, 2])), decodes::<u32>(&json!(3)));
 }
+
+#[test]
+fn a_set_is_recognized_inside_a_list_whose_order_is_random() {
+    /// A `HashMap` that is stored as the list of its values.
+    #[derive(Deserialize)]
+    #[serde(from = "Vec<Post>")]
+    struct ById(HashMap<u32, Post>);
+
+    impl From<Vec<Post>> for ById {
+        fn from(posts: Vec<Post>) -> Self {
+            Self(posts.into_iter().map(|post| (post.id, post)).collect())
+        }
+    }
+
+    impl Serialize for ById {
+        fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+            serializer.collect_seq(self.0.values())
+        }
+    }
+
+    let posts: Value = (0..200).map(|id| json!({"id": id, "tags": [id, 1001, 1002], "likes": 7})).collect();
+    for _ in 0..5 {
+        let written = update_json(&json!([1, posts]), |(count, _): &mut (u32, ById)| *count += 1);
+        assert_eq!(written, Ok(json!([2, posts])));
+    }
+}

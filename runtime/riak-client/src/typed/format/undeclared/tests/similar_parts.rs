@@ -57,12 +57,14 @@ fn a_list_in_one_variant_is_not_taken_for_the_set_in_another() {
             letters.0.reverse();
         }
     };
-    let mut stored = json!([{"kind": "Set", "letters": ALPHABET}, {"kind": "List", "letters": "xy"}]);
-    for note in [Value::Null, json!(1)] {
-        stored[1]["note"] = note;
-        let written = update_bytes::<Json, _>(&[stored.to_string().into()], reverse).unwrap();
-        assert_eq!(serde_json::from_slice::<Value>(&written).unwrap()[1]["letters"], json!(["y", "x"]));
-    }
+    let write = |note: Value| {
+        let stored = json!([{"kind": "Set", "letters": ALPHABET}, {"kind": "List", "letters": "xy", "note": note}]);
+        update_bytes::<Json, _>(&[stored.to_string().into()], reverse)
+    };
+    let written: Value = Json::decode(&write(Value::Null).unwrap()).unwrap();
+    assert_eq!(written[1]["letters"], json!(["y", "x"]));
+    // The element has changed, so it cannot keep its hidden data.
+    assert!(write(json!(1)).unwrap_err().reason.contains("(`note`)"));
 }
 
 #[test]

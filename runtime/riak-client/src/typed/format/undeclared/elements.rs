@@ -9,42 +9,70 @@
 use super::change::hasher_for;
 use super::{Item, Pairs, Part, Prober, Problem, Slot, ValueFault, equal_elements, hidden};
 
-/// Returns each element of `new` with its sources, and adds the stored elements that `new` lacks to `all_removed`. Each of
-/// `lists` has the elements that one sibling stores, from the newest sibling to the oldest.
+/// The elements that one sibling stores, paired with the equal elements of the new list.
+struct PairedList<'v> {
+    stored: Vec<Part<'v>>,
+    pairs: Pairs,
+}
+
+impl<'v> PairedList<'v> {
+    /// `hash` is the same for equal elements, and `new_hashes` has its result for each new element.
+    fn new(stored: Vec<Part<'v>>, new_hashes: &[u64], hash: impl Fn(&'v Item<'v>) -> u64) -> Result<Self, ValueFault> {
+        let read_hashes: Vec<_> = stored.iter().map(as_read).map(hash).collect();
+        let mut pairs = Pairs::new(read_hashes.len(), new_hashes.len());
+        pairs.pair_equal(|index| read_hashes[index], |index| new_hashes[index]);
+        equal_elements::refuse_ambiguous(&stored, &read_hashes, new_hashes, &pairs)?;
+        Ok(Self { stored, pairs })
+    }
+
+    fn source_of(&self, new_index: usize) -> Option<Part<'v>> {
+        self.pairs.source_of(new_index).map(|index| self.stored[index])
+    }
+
+    fn removed(&self) -> impl Iterator<Item = Part<'v>> {
+        self.pairs.unpaired_sources().map(|index| self.stored[index])
+    }
+}
+
+/// Returns a stored element as the program has seen it.
+fn as_read<'v>(element: &Part<'v>) -> &'v Item<'v> {
+    element.reencoded.unwrap_or(element.stored)
+}
+
+/// Returns each element of `new` with its sources, and the stored elements that `new` lacks. Each of `lists` has the elements
+/// that one sibling stores, from the newest sibling to the oldest.
 pub(super) fn combine<'v>(
     prober: &'v Prober<'v>,
     new: &'v Item<'v>,
     lists: Vec<Vec<Part<'v>>>,
-    all_removed: &mut Vec<Part<'v>>,
-) -> Result<impl Iterator<Item = Slot<'v>> + use<'v>, ValueFault> {
-    let as_read = |element: &Part<'v>| element.reencoded.unwrap_or(element.stored);
+) -> Result<(impl Iterator<Item = Slot<'v>> + use<'v>, Vec<Part<'v>>), ValueFault> {
     let hash = hasher_for(prober, &mut lists.iter().flatten().map(as_read).chain(new.children()));
-    let written: Vec<_> = new.children().iter().map(&hash).collect();
-    let (mut paired_lists, mut removed) = (Vec::new(), Vec::new());
-    for list in lists {
-        let read: Vec<_> = list.iter().map(as_read).map(&hash).collect();
-        let mut pairs = Pairs::new(read.len(), written.len());
-        pairs.pair_equal(|index| read[index], |index| written[index]);
-        equal_elements::refuse_ambiguous(&list, &read, &written, &pairs)?;
-        removed.extend(pairs.unpaired_sources().map(|index| list[index]));
-        paired_lists.push((list, pairs));
-    }
+    let new_hashes: Vec<_> = new.children().iter().map(&hash).collect();
+    let lists: Vec<_> =
+        lists.into_iter().map(|it| PairedList::new(it, &new_hashes, &hash)).collect::<Result<_, _>>()?;
+    let removed: Vec<_> = lists.iter().flat_map(PairedList::removed).collect();
     // Suppose that `a1` and `a2` differ only in hidden data. A merge sees the siblings `[a1]` and `[a1, a2]` as `[a]` and
     // `[a, a]`. So if it removes an element, it cannot have known which one.
-    if paired_lists.len() > 1 {
+    if lists.len() > 1 {
         removed.iter().try_for_each(|&element| hidden::ensure_none(element, Problem::SIBLINGS_DIFFER))?;
     }
-    all_removed.extend(&removed);
+    Ok((with_sources(new, lists, removed.clone()), removed))
+}
 
+/// Yields each element of `new` with the stored elements that are paired with it, or else with one of the `removed` ones.
+fn with_sources<'v>(
+    new: &'v Item<'v>,
+    lists: Vec<PairedList<'v>>,
+    removed: Vec<Part<'v>>,
+) -> impl Iterator<Item = Slot<'v>> {
     // The first element without a source gets the spelling of the first removed one, and so on. That is a guess, which is
     // harmless because a spelling is copied only to an equal value. It ends before the first element with hidden data.
     let mut guessed_sources = removed.into_iter().take_while(|&element| !hidden::exists(element));
-    Ok(new.children().iter().enumerate().map(move |(index, new)| {
-        let sources = paired_lists.iter().filter_map(|(list, pairs)| Some(list[pairs.source_of(index)?]));
-        let mut sources: Vec<_> = sources.collect();
+    new.children().iter().enumerate().map(move |(index, new)| {
+        let mut sources: Vec<_> = lists.iter().filter_map(|list| list.source_of(index)).collect();
         if sources.is_empty() {
             sources.extend(guessed_sources.next());
         }
         Slot { new, sources }
-    }))
+    })
 }

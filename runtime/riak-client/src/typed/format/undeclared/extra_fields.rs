@@ -17,27 +17,34 @@ pub(super) fn select<'v>(
     is_extra: impl Fn(&Field<'v>) -> bool,
     spelling: Spelling,
 ) -> Result<Vec<Field<'v>>, ValueFault> {
-    let (mut selected, mut first_by_name) = (Vec::new(), ByHash::default());
+    let (mut selected, mut first_by_name) = (Vec::new(), ByHash::<Field<'v>>::default());
     for (index, map) in maps.iter().enumerate() {
         // An older sibling's `"mail":null` may be an alias of the newest one's `email`, and must not be written beside it.
         let keeps_omitted = spelling == Spelling::Stored && index == 0;
         for &field in map.fields.iter().filter(|field| is_extra(field)) {
-            let first = *first_by_name.entry(field.name_hash).or_insert(field);
-            if is_conflict(first, field) {
+            let earlier = first_by_name.get(&field.name_hash).copied();
+            first_by_name.entry(field.name_hash).or_insert(field);
+            if earlier.is_some_and(|earlier| is_conflict(earlier, field)) {
                 return Err(Problem::SIBLINGS_DIFFER.at(field.value));
             }
-            // If unused and omitted fields are both written again, the slow `is_unused_field` need not tell them apart.
-            let is_unused = || field.value.prober.is_unused_field(field.value.stored);
-            let is_written = (keeps_omitted && !may_be_converted(map, field)) || is_unused();
-            if !is_written {
+            if !is_written_again(map, field, keeps_omitted) {
                 // If a converted `"address":{…}` has an undeclared `zip`, that would be lost with it.
                 hidden::ensure_none(field.value, Problem::CHANGED)?;
-            } else if first.key.address() == field.key.address() {
+            } else if earlier.is_none() {
                 selected.push(field);
             }
         }
     }
     Ok(selected)
+}
+
+/// Applies the table to an extra `field` of `map`.
+fn is_written_again(map: &StoredMap<'_>, field: Field<'_>, keeps_omitted: bool) -> bool {
+    // The field is unused or omitted, and both kinds stay. So the slow `is_unused_field` need not tell them apart.
+    if keeps_omitted && !may_be_converted(map, field) {
+        return true;
+    }
+    field.value.prober.is_unused_field(field.value.stored)
 }
 
 /// An empty field has nothing to convert. And a type that converts `"first"` writes an entry that is not stored, `"name"`.

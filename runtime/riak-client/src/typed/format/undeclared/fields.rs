@@ -13,37 +13,60 @@
 use super::{ByHash, Child, Entry, Field, Item, Kind, Part, Problem, Slot, Spelling, StoredMap, ValueFault};
 use super::{extra_fields, hidden};
 
-/// Returns the keys and values to write for `new` in turn, and adds the values that the program has removed to `removed`.
-/// `maps` is not empty, and begins with the map of the newest sibling.
+/// Returns the keys and values to write for `new` in turn, and the stored values that the program has removed. `maps` is not
+/// empty, and begins with the map of the newest sibling.
 pub(super) fn combine<'v, 'm>(
     new: &'v Item<'v>,
     maps: &'m [StoredMap<'v>],
     spelling: Spelling,
-    removed: &mut Vec<Part<'v>>,
-) -> Result<impl Iterator<Item = Child<'v>> + use<'v, 'm>, ValueFault> {
-    // For each key of `new`, the fields that the siblings store for it.
-    let mut sources: ByHash<_> = new.entries().map(|it| (it.key.hash, Vec::with_capacity(maps.len()))).collect();
-    for &field in maps.iter().flat_map(|map| &map.fields) {
-        match (sources.get_mut(&field.name_hash), field.value.reencoded) {
-            (Some(fields), _) => fields.push(field),
-            // The field is extra: the type writes it neither before nor after the change.
-            (None, None) => {}
-            (None, Some(before)) if field.value.prober.can_be_removed(before) => removed.push(field.value),
-            // `home: Address` cannot be removed. So the program has emptied the address, and `skip_serializing_if` has left it
-            // out. Like any change of a nested struct, that is refused if the address has hidden data.
-            (None, Some(_)) => hidden::ensure_none(field.value, Problem::CHANGED)?,
-        }
-    }
-    let is_extra = |field: &Field<'v>| field.value.reencoded.is_none() && !sources.contains_key(&field.name_hash);
-    let (newest, mut leading) = (&maps[0], extra_fields::select(maps, is_extra, spelling)?);
-    // The extra fields with which the stored map begins stay there, because some programs need their `$type` first.
-    let leading_count =
-        leading.iter().zip(&newest.fields).take_while(|(one, other)| std::ptr::eq(one.key, other.key)).count();
-    let trailing = leading.split_off(leading_count);
+) -> Result<(impl Iterator<Item = Child<'v>> + use<'v, 'm>, Vec<Part<'v>>), ValueFault> {
+    let (sources, newest) = (sources_by_key(new, maps), &maps[0]);
+    let is_absent = |field: &Field<'v>| !sources.contains_key(&field.name_hash);
+    let removed = removed_values(maps.iter().flat_map(|map| &map.fields).copied().filter(is_absent))?;
+
+    // The type writes an extra field neither before nor after the change.
+    let extra = extra_fields::select(maps, |field| is_absent(field) && field.value.reencoded.is_none(), spelling)?;
+    let (leading, trailing) = split_off_trailing(extra, newest);
 
     let copy = |field: Field<'v>| [Child::Stored(field.key), Child::Stored(field.value.stored)];
     let declared = new.entries().filter_map(move |entry| declared_entry(entry, &sources[&entry.key.hash], newest));
-    Ok(leading.into_iter().map(copy).chain(declared).chain(trailing.into_iter().map(copy)).flatten())
+    let entries = leading.into_iter().map(copy).chain(declared).chain(trailing.into_iter().map(copy));
+    Ok((entries.flatten(), removed))
+}
+
+/// Returns, for each key of `new`, the fields that the siblings store for it.
+fn sources_by_key<'v>(new: &'v Item<'v>, maps: &[StoredMap<'v>]) -> ByHash<Vec<Field<'v>>> {
+    let mut sources: ByHash<_> = new.entries().map(|it| (it.key.hash, Vec::with_capacity(maps.len()))).collect();
+    for &field in maps.iter().flat_map(|map| &map.fields) {
+        if let Some(fields) = sources.get_mut(&field.name_hash) {
+            fields.push(field);
+        }
+    }
+    sources
+}
+
+/// Returns the values that the program has removed, among the stored fields that are `absent` from the new map.
+fn removed_values<'v>(absent: impl Iterator<Item = Field<'v>>) -> Result<Vec<Part<'v>>, ValueFault> {
+    let mut removed = Vec::new();
+    for Field { value, .. } in absent {
+        let Some(before_change) = value.reencoded else { continue };
+        if value.prober.can_be_removed(before_change) {
+            removed.push(value);
+        } else {
+            // `home: Address` cannot be removed. So the program has emptied the address, and `skip_serializing_if` has left it
+            // out. Like any change of a nested struct, that is refused if the address has hidden data.
+            hidden::ensure_none(value, Problem::CHANGED)?;
+        }
+    }
+    Ok(removed)
+}
+
+/// Splits the `extra` fields into those with which the `newest` map begins, and the others. The former stay at the start,
+/// because some programs need their `$type` first.
+fn split_off_trailing<'v>(mut extra: Vec<Field<'v>>, newest: &StoredMap<'v>) -> (Vec<Field<'v>>, Vec<Field<'v>>) {
+    let leading = extra.iter().zip(&newest.fields).take_while(|(one, other)| std::ptr::eq(one.key, other.key));
+    let trailing = extra.split_off(leading.count());
+    (extra, trailing)
 }
 
 /// Returns the key and the value to write for a new entry; `None` if the entry stays absent.

@@ -34,27 +34,35 @@ pub(super) fn ensure_none(part: Part<'_>, problem: Problem) -> Result<(), ValueF
 
 /// Returns the first hidden data in `part`.
 pub(super) fn find(part: Part<'_>, scope: Scope) -> Option<Part<'_>> {
-    let Part { prober, stored, reencoded } = part;
+    // A comparison of the two items rules out most parts, without a probe of the type.
     if !part.may_lose_data() {
         return None;
     }
-    // A container is judged by its children, unless it becomes a scalar, as the unknown `{"Card":{…}}` becomes `"Other"`.
-    let stays_container = stored.is_container() && reencoded.is_none_or(Item::is_container);
-    if !stays_container && prober.is_lost(stored, reencoded) {
-        // For an unknown variant the type writes a name or a number. For a skipped field it writes an empty default.
-        let is_variant = || reencoded.is_some_and(|it| it.kind == Kind::Scalar) && !part.is_read_as_default();
-        return (scope == Scope::All || !is_variant()).then_some(part);
+    if is_lost_as_a_whole(part) {
+        return (scope == Scope::All || !is_unknown_variant(part)).then_some(part);
     }
+    let stored = part.stored;
     let find_in_field = |value| if is_hidden_field(value) { Some(value) } else { find(value, scope) };
     match (part.layout(), stored.kind) {
         (Layout::Fields(map), _) => map.fields.iter().find_map(|field| find_in_field(field.value)),
         (Layout::Elements(elements), _) => elements.into_iter().find_map(|element| find(element, scope)),
-        (Layout::Opaque, Kind::Map) => {
-            replaced_key(part).or_else(|| stored.entries().find_map(|it| find_in_field(part.child(it.value, None))))
-        }
+        (Layout::Opaque, Kind::Map) => lost_from_rewritten_map(part)
+            .or_else(|| stored.entries().find_map(|it| find_in_field(part.child(it.value, None)))),
         (Layout::Opaque, Kind::Array) => find_in_opaque_array(part, scope),
         (Layout::Opaque, Kind::Null | Kind::Scalar) => None,
     }
+}
+
+/// Reports whether the type writes the same for this part, whatever is stored.
+fn is_lost_as_a_whole(Part { prober, stored, reencoded }: Part<'_>) -> bool {
+    // A container is judged by its children, unless it becomes a scalar, as the unknown `{"Card":{…}}` becomes `"Other"`.
+    let stays_container = stored.is_container() && reencoded.is_none_or(Item::is_container);
+    !stays_container && prober.is_lost(stored, reencoded)
+}
+
+/// For an unknown variant the type writes a name or a number. For other `lost` parts it writes an empty default.
+fn is_unknown_variant(lost: Part<'_>) -> bool {
+    lost.reencoded.is_some_and(|it| it.kind == Kind::Scalar) && !lost.is_read_as_default()
 }
 
 /// Reports whether the value of a stored field is hidden data as a whole.
@@ -64,7 +72,7 @@ pub(super) fn is_hidden_field(value: Part<'_>) -> bool {
 
 /// Returns what is lost from an opaque map that the type writes as a map: a key that it replaces, or else the whole map,
 /// which then has a key twice. Returns `None` if the type writes no map.
-fn replaced_key(map: Part<'_>) -> Option<Part<'_>> {
+fn lost_from_rewritten_map(map: Part<'_>) -> Option<Part<'_>> {
     let written = map.reencoded.filter(|it| it.kind == Kind::Map)?.entries_by_key();
     let entry = map.stored.entries().find(|entry| !written.contains_key(&entry.key.hash));
     Some(entry.map_or(map, |entry| map.child(entry.key, None)))

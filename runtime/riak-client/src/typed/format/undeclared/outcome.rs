@@ -43,12 +43,15 @@ pub(super) fn decide<'v>(slot: &Slot<'v>, source: Part<'v>) -> Result<Outcome<'v
 /// Reports whether `source` is a nested struct or tuple that has hidden data at any depth, and differs from `new`.
 fn is_changed_struct_with_hidden_data<'v>(source: Part<'v>, new: &'v Item<'v>) -> bool {
     let Part { prober, stored, .. } = source;
-    // A tuple cannot change its length.
-    let has_other_length = stored.kind == Kind::Array && stored.child_count() != new.child_count();
-    // The slower tests come later.
-    !(has_other_length || prober.is_outermost(stored) || source.is_unchanged(new))
-        && hidden::exists(source)
-        && !prober.is_collection(stored)
+    // A tuple cannot change its length, so this is a list.
+    if stored.kind == Kind::Array && stored.child_count() != new.child_count() {
+        return false;
+    }
+    if prober.is_outermost(stored) || source.is_unchanged(new) {
+        return false;
+    }
+    // These two tests are the slowest.
+    hidden::exists(source) && !prober.is_collection(stored)
 }
 
 /// Decides for a source that is kept or replaced as a whole.
@@ -57,9 +60,11 @@ fn decide_for_whole<'v>(slot: &Slot<'v>, source: Part<'v>) -> Result<Outcome<'v>
     if is_unread_and_assigned(slot, source) {
         return Ok(Outcome::WriteNew);
     }
+    // This comes before `KeepStored`, which ends the search of the other siblings.
     if is_merged_blindly(slot, source) {
         return Err(Problem::SIBLINGS_DIFFER.at(hidden_data));
     }
+    // `KeepStored` discards the new item, so a list that is mistaken for a set would lose its new order.
     if source.is_certainly_unchanged(slot.new) {
         return Ok(Outcome::KeepStored);
     }
@@ -79,11 +84,14 @@ fn is_unread_and_assigned<'v>(slot: &Slot<'v>, source: Part<'v>) -> bool {
 
 /// Reports whether a merge has chosen between `source` and another sibling's part, without seeing the hidden data of `source`.
 fn is_merged_blindly<'v>(slot: &Slot<'v>, source: Part<'v>) -> bool {
+    if !slot.siblings_differ() {
+        return false;
+    }
     // Nothing is lost if the merge has kept the set `["Paid","Open"]`, and the other siblings have the same set, or one
     // without hidden data, such as `["Open"]`.
-    let loses_nothing = |other: &Part<'v>| other.stored.hash == source.stored.hash || other.is_written_back();
-    let is_kept_container = || slot.new.is_container() && source.is_unchanged(slot.new);
-    slot.siblings_differ() && !(is_kept_container() && slot.sources.iter().all(loses_nothing))
+    let is_kept_container = slot.new.is_container() && source.is_unchanged(slot.new);
+    let has_other_data = |other: &Part<'v>| other.stored.hash != source.stored.hash && !other.is_written_back();
+    !is_kept_container || slot.sources.iter().any(has_other_data)
 }
 
 /// Reports whether `new` may be the container `source` after an edit. The program would then expect the hidden data to stay.

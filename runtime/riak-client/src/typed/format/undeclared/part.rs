@@ -8,6 +8,14 @@
 //! | `[1.50,2]` | `[1.5,2]` | elements, by their positions |
 //! | `[2,1]` | `[1,2]` | opaque, because the type has reordered this set |
 //! | `"Paid"` | `"Other"` | opaque, like all scalars |
+//!
+//! Three methods describe what the type does to a part, whatever the program changes:
+//!
+//! | stored | reencoded | `is_written_back` | `may_lose_data` | `is_read_as_default` |
+//! |--|--|--|--|--|
+//! | `[2,1]` | `[1,2]` | yes | no | no |
+//! | `"Paid"` | `"Other"` | no | yes | no |
+//! | `7`, with `skip_deserializing` | `0` | no | yes | yes |
 
 use super::{Item, Kind, Prober, RoundTrip, StoredMap, change, stored_array, stored_map};
 
@@ -52,7 +60,7 @@ impl<'v> Part<'v> {
     /// Like [`is_unchanged`](Self::is_unchanged), but slower, and never takes a reordered list for a set.
     pub(super) fn is_certainly_unchanged(self, new: &'v Item<'v>) -> bool {
         let Self { prober, stored, reencoded } = self;
-        self.is_unchanged(new) && reencoded.is_some_and(|it| prober.differs_only_by_chance(stored, it, new))
+        self.is_unchanged(new) && reencoded.is_some_and(|it| prober.only_sets_are_reordered(stored, it, new))
     }
 
     /// Reports whether the type writes all that is stored, although perhaps in another order, or `[1.0]` for `[1]`.
@@ -80,7 +88,7 @@ impl<'v> Part<'v> {
     /// Returns the opaque parts at any depth that the type writes as something else, such as `"Paid"` as `"Other"`.
     pub(super) fn rewritten_leaves(self) -> Vec<Self> {
         let Some(reencoded) = self.reencoded else { return Vec::new() };
-        // A list with an undeclared field in each element has none. That is tested first, because `layout` needs memory.
+        // A list with an undeclared field in each element has no such part. That is tested first, because `layout` needs memory.
         if !self.may_lose_data() || stored_array::is_equal_except_for_extra_fields(self.stored, reencoded) {
             return Vec::new();
         }

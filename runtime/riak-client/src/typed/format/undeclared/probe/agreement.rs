@@ -13,10 +13,11 @@
 //! Invariant: samples are taken after the actual encoding. Earlier ones would not show that a clock has ticked since.
 
 use std::cell::LazyCell;
+use std::ops::Deref;
 
 use super::{ByHash, Input, Item, Kind, Prober, VARIATION_SAMPLES, hash};
 
-/// How many samples have to be equal before an item counts as constant. With two, a random byte would be equal too often.
+/// Enough samples to notice a nonce. With two, a random byte would be equal too often.
 const FEW_SAMPLES: usize = 4;
 
 /// From the best agreement to the worst.
@@ -55,11 +56,10 @@ impl<'v> Prober<'v> {
             return Agreement::Equal;
         }
         let Some(actual) = Item::parse(input.baseline.notation(), actual) else { return Agreement::Different };
+        // Each sample decodes the whole value, so it is taken only if `judge` looks at it.
         let samples: [_; VARIATION_SAMPLES] = std::array::from_fn(|_| LazyCell::new(|| self.take_sample(input)));
         let differences = self.differences(input.baseline, &actual).into_iter();
-        let agreements =
-            differences.map(|(expected, actual)| judge(expected, actual, |at| samples[at].hash_at(expected)));
-        agreements.max().unwrap_or(Agreement::Equal)
+        differences.map(|(expected, actual)| judge(expected, actual, &samples)).max().unwrap_or(Agreement::Equal)
     }
 
     /// Reports whether a written scalar or array of bytes changes in one round trip, as it does if it is encrypted with a
@@ -81,19 +81,26 @@ impl<'v> Prober<'v> {
     }
 }
 
-/// Applies the table to two different items. `sample` returns the hash that the sample with an index has in their place.
-fn judge(expected: &Item<'_>, actual: &Item<'_>, sample: impl Fn(usize) -> u64) -> Agreement {
-    // A `HashSet` of two elements that is written as one text has the same order half of the time. So two items that
-    // have the same bytes in another order get more samples.
-    let byte_set = |item: &Item<'_>| item.bytes.iter().map(hash).fold(0, u64::wrapping_add);
-    let count = if byte_set(expected) == byte_set(actual) { VARIATION_SAMPLES } else { FEW_SAMPLES };
-    if sample(0) == actual.hash {
-        Agreement::Equal
-    } else if expected.kind == actual.kind && (1..count).any(|index| sample(index) != sample(0)) {
-        Agreement::EqualWhereComparable
-    } else if sample(0) == expected.hash {
-        Agreement::Different
-    } else {
-        Agreement::Unclear
+/// Applies the table to an item of the baseline, and the different item that the actual encoding has in its place.
+fn judge(expected: &Item<'_>, actual: &Item<'_>, samples: &[impl Deref<Target = Sample>]) -> Agreement {
+    let first_sample = samples[0].hash_at(expected);
+    // The type writes `actual` even for the unchanged input, so nothing else has caused the difference.
+    if first_sample == actual.hash {
+        return Agreement::Equal;
     }
+    // The item varies by itself, so its values cannot be compared.
+    let mut later_samples = samples[1..samples_needed(expected, actual)].iter();
+    if expected.kind == actual.kind && later_samples.any(|sample| sample.hash_at(expected) != first_sample) {
+        return Agreement::EqualWhereComparable;
+    }
+    // The item is constant now. If it is no longer the expected one, a clock has ticked since the baseline.
+    if first_sample == expected.hash { Agreement::Different } else { Agreement::Unclear }
+}
+
+/// Returns how many samples have to be equal before an item counts as constant.
+fn samples_needed(expected: &Item<'_>, actual: &Item<'_>) -> usize {
+    let unordered_hash = |item: &Item<'_>| item.bytes.iter().map(hash).fold(0, u64::wrapping_add);
+    // The same bytes in another order may be a `HashSet` that is written as one text. With two elements, it has the same order
+    // half of the time.
+    if unordered_hash(expected) == unordered_hash(actual) { VARIATION_SAMPLES } else { FEW_SAMPLES }
 }

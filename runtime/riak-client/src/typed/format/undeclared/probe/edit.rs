@@ -77,6 +77,18 @@ impl<'v> Edit<'v> {
         hash((std::mem::discriminant(&self), argument))
     }
 
+    /// Reports whether this edit adds children to an array or a map, or removes them.
+    pub(super) fn changes_child_count(self) -> bool {
+        matches!(
+            self,
+            Self::RepeatChildren
+                | Self::RepeatFirstElement
+                | Self::RemoveChildren
+                | Self::RemoveFirstElement
+                | Self::AddUnknownKey
+        )
+    }
+
     /// Returns the bytes of the whole value `root`, with this edit to its descendant `item`.
     pub(super) fn apply(self, root: &'v Item<'v>, item: &'v Item<'v>) -> Vec<u8> {
         let junk_text = item.notation().short_text(JUNK);

@@ -12,8 +12,9 @@
 //! A struct that is mistaken for an enum only needs more probes.
 
 use std::cell::{OnceCell, RefCell};
+use std::hash::Hash;
 
-use super::{Blob, ByHash, Edit, Entry, Hashes, Item, Kind, Prober, has_junk, hash};
+use super::{Blob, ByHash, Edit, Entry, Hashes, Item, Kind, Place, Prober, has_junk, hash};
 
 /// A field with more different values is not taken for a tag, because each value needs its own probes.
 const MAX_VARIANTS: usize = 32;
@@ -28,42 +29,53 @@ pub(super) struct EnumCache {
     variants: RefCell<ByHash<u64>>,
     /// The result of [`possible_tags`].
     possible_tags: OnceCell<Hashes>,
-    /// The results of [`Prober::test_junk`].
-    tests: RefCell<ByHash<bool>>,
+    /// Whether a field is a tag, by its place.
+    is_tag: RefCell<ByHash<bool>>,
+    /// Whether a map is a variant of an `untagged` enum, by its place.
+    is_untagged: RefCell<ByHash<bool>>,
 }
 
 impl<'v> Prober<'v> {
-    /// Returns a hash of the variant that `map` encodes, or 0 if it is no variant. `place` is a hash of its path.
-    pub(super) fn variant_of(&self, place: u64, map: &'v Item<'v>) -> u64 {
-        let find = || self.find_variant(place, map);
-        *self.enums.variants.borrow_mut().entry(hash(map.address())).or_insert_with(find)
+    /// Returns a hash of the variant that the `map` at this `place` encodes, or 0 if it is no variant.
+    pub(super) fn variant_of(&self, place: Place, map: &'v Item<'v>) -> u64 {
+        // The tests below decode the whole value too, so they end with the other probes.
+        if self.is_exhausted() {
+            return 0;
+        }
+        cached(&self.enums.variants, map.address(), || {
+            let tags = map.entries().filter(|&entry| self.is_tag(place, entry));
+            let tags = tags.map(|tag| hash((tag.key.hash, tag.value.hash))).fold(0, u64::wrapping_add);
+            if self.is_untagged(place, map) { hash((tags, map.keys_hash())) } else { tags }
+        })
     }
 
-    fn find_variant(&self, place: u64, map: &'v Item<'v>) -> u64 {
-        let tags = map.entries().filter(|&entry| self.is_tag(place, entry));
-        let tags = tags.map(|tag| hash((tag.key.hash, tag.value.hash))).fold(0, u64::wrapping_add);
-        if self.is_untagged(place, map) { hash((tags, map.keys_hash())) } else { tags }
-    }
-
-    fn is_tag(&self, place: u64, Entry { key, value }: Entry<'v>) -> bool {
+    fn is_tag(&self, place: Place, Entry { key, value }: Entry<'v>) -> bool {
         let possible_tags = || self.enums.possible_tags.get_or_init(|| possible_tags(self.baselines()));
         // A `String` keeps any text, and a tag does not.
-        let loses_junk = |junk: &Blob| !(self.codec.recode)(junk).is_some_and(|output| has_junk(&output));
+        let loses_junk = || !(self.codec.recode)(&self.with_junk_for(value)).is_some_and(|output| has_junk(&output));
         is_name(value)
             && possible_tags().contains(&key.hash)
-            && self.test_junk(hash((place, key.hash)), value, loses_junk)
+            && cached(&self.enums.is_tag, place.then(key.hash), loses_junk)
     }
 
-    /// An `untagged` enum has a variant that accepts a text in place of the map, or `serde` names it in its error.
-    fn is_untagged(&self, place: u64, map: &'v Item<'v>) -> bool {
-        self.test_junk(place, map, |junk| (self.codec.read)(junk).err().is_none_or(|it| it.reason.contains("untagged")))
+    fn is_untagged(&self, place: Place, map: &'v Item<'v>) -> bool {
+        cached(&self.enums.is_untagged, place, || match (self.codec.read)(&self.with_junk_for(map)) {
+            // Another variant accepts a text.
+            Ok(()) => true,
+            // `serde` shows the attribute only in its error: "data did not match any variant of untagged enum". A test fails
+            // if that wording changes.
+            Err(fault) => fault.reason.contains("untagged"),
+        })
     }
 
-    /// Calls `test` with the whole value, in which a junk text replaces `item`. Does so only once for each `place`.
-    fn test_junk(&self, place: u64, item: &'v Item<'v>, test: impl FnOnce(&Blob) -> bool) -> bool {
-        let run = || !self.is_exhausted() && test(&Edit::JunkText.apply(self.root_of(item), item).into());
-        *self.enums.tests.borrow_mut().entry(place).or_insert_with(run)
+    /// Returns the whole value, in which `item` is replaced by *junk*: a text that no value is expected to have.
+    fn with_junk_for(&self, item: &'v Item<'v>) -> Blob {
+        Edit::JunkText.apply(self.root_of(item), item).into()
     }
+}
+
+fn cached<T: Copy>(cache: &RefCell<ByHash<T>>, key: impl Hash, compute: impl FnOnce() -> T) -> T {
+    *cache.borrow_mut().entry(hash(key)).or_insert_with(compute)
 }
 
 fn is_name(item: &Item<'_>) -> bool {

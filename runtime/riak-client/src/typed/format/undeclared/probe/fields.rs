@@ -10,17 +10,23 @@ use super::{Edit, Effect, Entry, Item, Kind, Prober, Sharing};
 
 impl<'v> Prober<'v> {
     /// Reports whether a stored field, which the type does not write, has no effect on what the type writes.
+    ///
+    /// | the field | another value in it is | its removal is | is unused |
+    /// |--|--|--|--|
+    /// | is undeclared | ignored | | yes |
+    /// | is a text with `skip_serializing` | ignored | | yes |
+    /// | is a `0` that `skip_serializing_if` leaves out | written | | no |
+    /// | is a `[]` that `skip_serializing_if` leaves out | refused, because that value is a text | | no |
+    /// | is a list with `skip_serializing` and `default` | refused | ignored | yes |
+    /// | is an optional list that the type converts | refused | noticed | no |
+    /// | is a required list | refused | refused | yes, unless the type converts it |
     pub(crate) fn is_unused_field(&self, field: &'v Item<'v>) -> bool {
         match self.effect(field, Edit::Junk, Sharing::All) {
-            // The field is undeclared, or has `skip_serializing`.
             Effect::Ignored | Effect::Unknown => true,
-            // The type converts the field to another one, or has left out only this value, by `skip_serializing_if`.
             Effect::Changed | Effect::JunkWritten => false,
-            // Such as `"tags":[]`, which `skip_serializing_if` leaves out. The junk is a text, which a list refuses.
             Effect::Refused if field.is_blank() => false,
-            // Such as `"tags":["a"]`, which either has `skip_serializing`, or is converted to a `"tag":"a"`.
             Effect::Refused => match self.effect(field, Edit::RemoveField, Sharing::All) {
-                // The field is required. A type that converts it can read its own output, and a type that skips it cannot.
+                // A type that converts a required field can read its own output, and a type that skips the field cannot.
                 Effect::Refused => !self.reads_own_output(field),
                 effect => effect.may_be_ignored(),
             },

@@ -13,7 +13,7 @@
 //! | [`cache`], [`enums`] | share a probe between similar items | `effect` |
 //! | this one, and [`edit`] | run one probe | `probe` |
 //! | [`agreement`], [`differences`] | compare an output with the baseline | `compare` |
-//! | [`variation`] | finds the arrays whose order is random, without an edit | `differs_only_by_chance` |
+//! | [`variation`] | finds the arrays whose order is random, without an edit | `only_sets_are_reordered` |
 
 mod agreement;
 mod cache;
@@ -30,7 +30,7 @@ use std::cell::{OnceCell, RefCell};
 
 pub(super) use self::agreement::Agreement;
 use self::agreement::Sample;
-use self::cache::Sharing;
+use self::cache::{Place, Sharing};
 use self::edit::{Edit, Effect};
 use self::enums::EnumCache;
 use self::shape::Shape;
@@ -45,7 +45,7 @@ struct Input<'v> {
     baseline: &'v Item<'v>,
     /// The cache of [`Prober::has_nonce`].
     sample: OnceCell<Sample>,
-    /// The cache of [`Prober::differs_only_by_chance`].
+    /// The cache of [`Prober::only_sets_are_reordered`].
     varying_arrays: RefCell<VaryingArrays>,
 }
 
@@ -97,18 +97,16 @@ impl<'v> Prober<'v> {
         }
         let input @ Input { root, baseline, .. } = self.input_of(item);
         let Some(output) = (self.codec.recode)(&edit.apply(root, item)) else { return Effect::Refused };
-        let is_baseline = match edit {
-            // These edits add or remove children, so the number of items shows their effect. They must not use
-            // `compare`, which needs their effect to recognize sets.
-            Edit::RepeatChildren
-            | Edit::RepeatFirstElement
-            | Edit::RemoveChildren
-            | Edit::RemoveFirstElement
-            | Edit::AddUnknownKey => tokens(baseline.notation(), &output).count() == baseline.tokens().count(),
-            _ if has_junk(&output) => return Effect::JunkWritten,
+        let is_ignored = if edit.changes_child_count() {
+            // The number of items shows the effect. `compare` would call `shape` and `is_set`, which make these edits, and so
+            // would recurse without end.
+            tokens(baseline.notation(), &output).count() == baseline.tokens().count()
+        } else if has_junk(&output) {
+            return Effect::JunkWritten;
+        } else {
             // In doubt the edit counts as ignored, which protects the item as hidden data.
-            _ => self.compare(input, &output) != Agreement::Different,
+            self.compare(input, &output) != Agreement::Different
         };
-        if is_baseline { Effect::Ignored } else { Effect::Changed }
+        if is_ignored { Effect::Ignored } else { Effect::Changed }
     }
 }

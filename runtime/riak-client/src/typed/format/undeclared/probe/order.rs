@@ -14,22 +14,30 @@ use super::{Edit, Effect, Item, Prober, Sharing, VARIATION_SAMPLES, hash};
 impl<'v> Prober<'v> {
     /// Reports whether the type chooses the order of the elements itself, so that two orders stand for the same value.
     pub(crate) fn is_set(&self, array: &'v Item<'v>) -> bool {
-        // `shape` makes the same edits to stored arrays, where an element can be ignored because it is unread.
-        let effect = |edit| self.effect(array, edit, Sharing::Same(hash("is_set")));
         let elements = array.children();
-        // The last test is slow, so the other ones rule out most lists and tuples.
-        elements.iter().any(|element| element.hash != elements[0].hash)
-            && effect(Edit::RepeatFirstElement) != Effect::Changed
-            && (effect(Edit::RepeatFirstElement).is_accepted() || effect(Edit::RemoveFirstElement).is_accepted())
-            && effect(Edit::ReverseElements) == Effect::Ignored
+        // Equal elements have only one order.
+        if elements.iter().all(|element| element.hash == elements[0].hash) {
+            return false;
+        }
+        let effect = |edit| self.effect(array, edit, Sharing::WrittenArrays);
+        // The reversal is slow, so lists and tuples are ruled out first.
+        let may_be_set = match effect(Edit::RepeatFirstElement) {
+            // A `Vec`.
+            Effect::Changed => false,
+            // A tuple also refuses to lose an element, and a set that refuses duplicates does not.
+            Effect::Refused | Effect::Unknown => effect(Edit::RemoveFirstElement).is_accepted(),
+            Effect::Ignored | Effect::JunkWritten => true,
+        };
+        may_be_set && effect(Edit::ReverseElements) == Effect::Ignored
     }
 
-    /// Returns the effect of [`Edit::ReverseElements`]. It is ignored if the type ever writes the elements in another order.
+    /// Runs the probe that `is_set` asks for with [`Edit::ReverseElements`]. The edit is ignored if the type ever writes the
+    /// elements in another order than the reversed one.
     pub(super) fn probe_reversal(&self, array: &'v Item<'v>) -> Effect {
         let root = self.root_of(array);
         let input = Edit::ReverseElements.apply(root, array);
         let Some(reversed) = Item::parse(root.notation(), &input) else { return Effect::Refused };
-        // The edit changes nothing before the array.
+        // The edit changes no byte before the array, so the array has the same offset in the edited value.
         let address = reversed.address() + (array.address() - root.address());
         let is_reordered_in = |output: &[u8]| {
             let Some(output) = Item::parse(root.notation(), output) else { return false };

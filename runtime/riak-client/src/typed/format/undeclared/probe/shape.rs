@@ -8,7 +8,7 @@
 //!
 //! Such a probe decodes the whole value. So containers at one *place*, such as the elements of a list, [share](Sharing) it.
 
-use super::{Edit, Effect, Item, Kind, Prober, Sharing};
+use super::{Edit, Effect, Item, Kind, Place, Prober, Sharing};
 
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum Shape {
@@ -33,12 +33,12 @@ impl<'v> Prober<'v> {
     /// With an `untagged` enum, one element of a list can be a struct and the next one a map. So maps share the probe only
     /// if they have the same first key.
     fn shape(&self, container: &'v Item<'v>) -> Shape {
-        let sharing = container.entries().next().map_or(Sharing::All, |first| Sharing::Same(first.key.hash));
+        let sharing = container.entries().next().map_or(Sharing::All, |first| Sharing::SameFirstKey(first.key.hash));
         self.shape_at(self.place_of(container), container, sharing)
     }
 
     /// Like [`shape`](Self::shape), for a caller that has the place of the container, and chooses how the probe is shared.
-    pub(super) fn shape_at(&self, place: u64, container: &'v Item<'v>, sharing: Sharing) -> Shape {
+    pub(super) fn shape_at(&self, place: Place, container: &'v Item<'v>, sharing: Sharing) -> Shape {
         let effect = |edit| self.effect_at(place, container, edit, sharing);
         let is_list =
             || effect(Edit::RepeatFirstElement).is_accepted() && effect(Edit::RemoveChildren) == Effect::Changed;

@@ -13,7 +13,7 @@
 //!
 //! Each such probe decodes the whole value. [`Sharing`] says which elements of a list get the same answer.
 
-use super::{Edit, Effect, Item, Kind, Prober, Sharing, hash};
+use super::{Edit, Effect, Item, Kind, Prober, Sharing};
 
 impl<'v> Prober<'v> {
     /// Reports whether the type loses the `stored` item, because junk in its place makes no difference. `written` is what
@@ -21,12 +21,12 @@ impl<'v> Prober<'v> {
     pub(crate) fn is_lost(&self, stored: &'v Item<'v>, written: Option<&'v Item<'v>>) -> bool {
         let written = written.unwrap_or(stored);
         let is_name = is_name_or_empty(written);
-        // The variants of an enum can have a time and a name in the same place, so these two do not share a probe.
-        match self.effect(stored, Edit::Junk, Sharing::Same(hash(is_name))) {
+        // One coarse probe settles most cases. An enum can have a time and a name in the same place, so these two do not share it.
+        match self.effect(stored, Edit::Junk, Sharing::WrittenAsName(is_name)) {
             // A type that checks or keeps any text in this place loses no value there.
             Effect::Refused | Effect::JunkWritten => false,
-            // One list can have both a lost `"Paid"` and a respelled `"open"`. So `"Other"` and `"Open"` each get a probe.
-            _ if is_name => self.effect(stored, Edit::Junk, Sharing::Same(written.hash)).may_be_ignored(),
+            // One list can have both a lost `"Paid"` and a respelled `"open"`. So `"Other"` and `"Open"` each get an exact probe.
+            _ if is_name => self.effect(stored, Edit::Junk, Sharing::WrittenAs(written.hash)).may_be_ignored(),
             // A list can have thousands of different times or numbers, which is too many for a probe each.
             shared_effect => shared_effect.may_be_ignored(),
         }
@@ -39,7 +39,8 @@ impl<'v> Prober<'v> {
         // array share the probe.
         let parent = self.root_of(new).ancestors_of(new).last().map(|(parent, ..)| parent);
         let owner = parent.filter(|parent| parent.kind == Kind::Array).unwrap_or(new);
-        self.effect(new, Edit::Replace(stored.bytes), Sharing::Same(hash((owner.address(), new.hash)))).may_be_ignored()
+        let sharing = Sharing::EqualWithin { address: owner.address(), hash: new.hash };
+        self.effect(new, Edit::Replace(stored.bytes), sharing).may_be_ignored()
     }
 
     /// Reports whether the type accepts any text in place of an item. A field with `skip_deserializing` does, and an enum of
@@ -52,6 +53,7 @@ impl<'v> Prober<'v> {
 /// Reports whether an item looks like what a type writes for a value that it does not know: the name of a variant, or an
 /// empty default such as `0`. A time, another number or a struct does not.
 fn is_name_or_empty(item: &Item<'_>) -> bool {
+    // `text` also returns the digits of a number.
     let has_digit = item.text().is_some_and(|text| text.contains(|letter: char| letter.is_ascii_digit()));
     item.is_blank() || !(has_digit || item.is_container())
 }

@@ -1,4 +1,4 @@
-//! [`Prober::differs_only_by_chance`]: proves that a difference in order is not the program's change.
+//! [`Prober::only_sets_are_reordered`]: proves that a difference in order is not the program's change.
 //!
 //! [`Prober::is_set`] gives one answer for all arrays at the same place. That answer can be wrong, as when an `untagged` enum has
 //! both a `HashSet` and a `Vec`. So before a write keeps a stored order in place of a new one, each array has
@@ -16,8 +16,13 @@ pub(super) struct VaryingArrays {
 
 impl<'v> Prober<'v> {
     /// Reports whether each array that `new` has in another order than `reencoded` changes its order by itself. `reencoded` is
-    /// what the type has written for the `stored` item.
-    pub(crate) fn differs_only_by_chance(&self, stored: &Item<'_>, reencoded: &'v Item<'v>, new: &'v Item<'v>) -> bool {
+    /// what the type has written for the `stored` item, and so a part of the baseline, in which arrays are found by address.
+    pub(crate) fn only_sets_are_reordered(
+        &self,
+        stored: &Item<'_>,
+        reencoded: &'v Item<'v>,
+        new: &'v Item<'v>,
+    ) -> bool {
         let Input { root, baseline, varying_arrays, .. } = self.input_of(stored);
         let (unexplained, mut varying) = (reordered_arrays(reencoded, new), varying_arrays.borrow_mut());
         while !unexplained.is_subset(&varying.found) && varying.round_trips < VARIATION_SAMPLES {

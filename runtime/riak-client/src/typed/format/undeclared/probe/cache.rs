@@ -10,25 +10,36 @@
 //! | `home` and `work`, in a struct | no |
 //! | `events[0].status` and `events[1].status`, in two variants of an enum | no |
 //!
-//! Invariant: a write runs at most [`MAX_PROBES`] probes.
+//! Invariant: a write caches at most [`MAX_PROBES`] and [`MAX_VARIANT_PROBES`] probes.
 
+use std::cell::RefCell;
 use std::hash::Hash;
 
-use super::{Edit, Effect, Item, Kind, Prober, Shape, Step, hash};
+use super::{ByHash, Edit, Effect, Item, Kind, Prober, Shape, Step, Tagging, hash};
 
+/// After this many probes, each further effect is unknown.
 const MAX_PROBES: usize = 1024;
+
+/// After this many probes for single variants, the variants of an enum share the further probes. Otherwise the updates of a
+/// deep tree, or of an `untagged` enum with many optional fields, would be refused.
+const MAX_VARIANT_PROBES: usize = 512;
 
 /// A map with more keys and values than this is not expected to be a plain struct.
 const MAX_CHILDREN_OF_STRUCT: usize = 64;
 
-/// The hash of a place.
-#[derive(Clone, Copy, Default, Hash)]
-pub(super) struct Place(u64);
+#[derive(Clone, Copy, Default)]
+pub(super) struct Place {
+    /// The hash of the steps.
+    path: u64,
+    /// The hash of the variant of the innermost enum around the place. With those of outer enums too, a recursive type would
+    /// have exponentially many places.
+    variant: Option<u64>,
+}
 
 impl Place {
     /// Returns the place that a `step` leads to.
-    pub(super) fn then(self, step: impl Hash) -> Self {
-        Self(hash((self, step)))
+    fn then(self, step: impl Hash) -> Self {
+        Self { path: hash((self.path, step)), ..self }
     }
 }
 
@@ -58,16 +69,19 @@ impl<'v> Prober<'v> {
     /// Like [`effect`](Self::effect), for a caller that has the place of `item`.
     pub(super) fn effect_at(&self, place: Place, item: &'v Item<'v>, edit: Edit<'v>, sharing: Sharing) -> Effect {
         // An edit replaces a number differently from a text, and an empty field can be left out where another is not.
-        let key = hash((place, item.kind, item.is_number(), item.is_blank(), edit.id(), sharing));
-        if let Some(&effect) = self.effects.borrow().get(&key) {
-            return effect;
-        }
-        if self.is_exhausted() {
-            return Effect::Unknown;
-        }
-        let effect = self.probe(item, edit);
-        self.effects.borrow_mut().insert(key, effect);
-        effect
+        let key = hash((place.path, item.kind, item.is_number(), item.is_blank(), edit.id(), sharing));
+        let probe = || self.probe(item, edit);
+        let for_variant = |variant| cached(&self.variant_effects, MAX_VARIANT_PROBES, hash((key, variant)), probe);
+        place
+            .variant
+            .and_then(for_variant)
+            .or_else(|| cached(&self.effects, MAX_PROBES, key, probe))
+            .unwrap_or(Effect::Unknown)
+    }
+
+    /// Returns a hash of a place, which includes its variant as long as variants get probes of their own.
+    pub(super) fn key_of(&self, place: Place) -> u64 {
+        hash((place.path, place.variant.filter(|_| self.variant_effects.borrow().len() < MAX_VARIANT_PROBES)))
     }
 
     pub(crate) fn is_exhausted(&self) -> bool {
@@ -78,7 +92,7 @@ impl<'v> Prober<'v> {
     /// probes do not call this method for the item again, because they need only the place of their container, which is known
     /// by then. After too many probes, each container counts as a struct, so that no items share a place by mistake.
     pub(super) fn place_of(&self, item: &Item<'_>) -> Place {
-        let mut place = Place::default();
+        let (mut place, mut is_in_untagged_enum) = (Place::default(), false);
         for (parent, step, child) in self.root_of(item).ancestors_of(item) {
             place = match step {
                 _ if self.shape_at(place, parent, Sharing::All) == Shape::Collection => place.then("any element"),
@@ -87,10 +101,30 @@ impl<'v> Prober<'v> {
                 _ if parent.child_count() > MAX_CHILDREN_OF_STRUCT && child.kind == Kind::Map => {
                     place.then(child.keys_hash())
                 }
-                Step::Key(key) => place.then((self.variant_of(place, parent), key.hash)),
+                // Inside an `untagged` enum, no other enum can be recognized.
+                Step::Key(key) if is_in_untagged_enum => place.then(key.hash),
+                Step::Key(key) => {
+                    let tagging = self.tagging(place, parent);
+                    is_in_untagged_enum = tagging == Tagging::Untagged;
+                    Place { variant: self.variant_of(parent, tagging).or(place.variant), ..place.then(key.hash) }
+                }
                 Step::Index(index) => place.then(index),
             };
         }
         place
     }
+}
+
+/// Returns the effect that `cache` has for `key`, or else runs the `probe`; `None` if the cache already has `limit` effects.
+fn cached(cache: &RefCell<ByHash<Effect>>, limit: usize, key: u64, probe: impl FnOnce() -> Effect) -> Option<Effect> {
+    if let Some(&effect) = cache.borrow().get(&key) {
+        return Some(effect);
+    }
+    if cache.borrow().len() >= limit {
+        return None;
+    }
+    // A probe can ask for other effects, so the cache is not borrowed while it runs.
+    let effect = probe();
+    cache.borrow_mut().insert(key, effect);
+    Some(effect)
 }

@@ -1,99 +1,81 @@
-//! [`Prober::variant_of`]: tells the variants of an enum apart, so that they do not share the result of a probe.
+//! [`Tagging`]: how the variants of an enum are told apart, so that they do not share the result of a probe.
 //!
 //! Two variants can have fields of the same name and of different types, such as `Task { status: Priority }` and
-//! `Order { status: State }`. An encoded variant looks like a struct, and is identified as follows:
-//!
-//! | enum | example | identified by |
-//! |--|--|--|
-//! | with `tag` | `{"type":"Task","status":"High"}` | the value of its tag |
-//! | `untagged` | `{"task":1,"status":"High"}` | its keys |
-//! | without an attribute | `{"Task":{"status":"High"}}` | nothing here, because `Task` is a key in the path |
-//!
-//! A struct that is mistaken for an enum only needs more probes.
+//! `Order { status: State }`. An encoded variant looks like a struct. `serde` shows the difference only in its errors, so the
+//! type reads *junk*, a text that no value is expected to have, in place of the map. Tests fail if the wording of these
+//! errors changes.
 
-use std::cell::{OnceCell, RefCell};
-use std::hash::Hash;
+use super::{Blob, Edit, Item, Place, Prober, has_junk, hash};
 
-use super::{Blob, ByHash, Edit, Entry, Hashes, Item, Kind, Place, Prober, has_junk, hash};
-
-/// A field with more different values is not taken for a tag, because each value needs its own probes.
-const MAX_VARIANTS: usize = 32;
-
-/// A name of a variant, such as `Sha256`, has at most this many digits. A time or a UUID has more.
-const MAX_DIGITS: usize = 3;
-
-#[derive(Default)]
-pub(super) struct EnumCache {
-    /// The results of [`Prober::variant_of`], by the addresses of the maps. Without them, a map of many fields would take
-    /// quadratic time.
-    variants: RefCell<ByHash<u64>>,
-    /// The result of [`possible_tags`].
-    possible_tags: OnceCell<Hashes>,
-    /// Whether a field is a tag, by its place.
-    is_tag: RefCell<ByHash<bool>>,
-    /// Whether a map is a variant of an `untagged` enum, by its place.
-    is_untagged: RefCell<ByHash<bool>>,
+/// What a map that is no collection encodes.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Tagging {
+    /// A struct, or `{"Task":{…}}`, whose variant is a key and therefore a part of each path.
+    None,
+    /// `{"type":"Task",…}`, with the hash of the key `type`.
+    Tag(u64),
+    /// A variant of an `untagged` enum. Such an enum replaces the errors of its members, so each map inside it looks like this.
+    Untagged,
 }
 
 impl<'v> Prober<'v> {
-    /// Returns a hash of the variant that the `map` at this `place` encodes, or 0 if it is no variant.
-    pub(super) fn variant_of(&self, place: Place, map: &'v Item<'v>) -> u64 {
-        // The tests below decode the whole value too, so they end with the other probes.
-        if self.is_exhausted() {
-            return 0;
+    /// Returns the tagging of the maps at a place, of which `map` is one.
+    pub(super) fn tagging(&self, place: Place, map: &'v Item<'v>) -> Tagging {
+        // The test decodes the whole value, so it ends with the other probes.
+        let test = || if self.is_exhausted() { Tagging::None } else { self.test_tagging(map) };
+        *self.taggings.borrow_mut().entry(self.key_of(place)).or_insert_with(test)
+    }
+
+    /// Returns a hash of the variant that `map` encodes: that of its tag, or without one, that of its keys.
+    pub(super) fn variant_of(&self, map: &'v Item<'v>, tagging: Tagging) -> Option<u64> {
+        let find = || match tagging {
+            Tagging::None => None,
+            Tagging::Tag(key) => value_of(map, key).map(|tag| tag.hash),
+            Tagging::Untagged => Some(map.keys_hash()),
+        };
+        // Cached, because a map with a flattened `HashMap` would otherwise be searched for each of its entries.
+        if tagging == Tagging::None {
+            None
+        } else {
+            *self.variants.borrow_mut().entry(hash(map.address())).or_insert_with(find)
         }
-        cached(&self.enums.variants, map.address(), || {
-            let tags = map.entries().filter(|&entry| self.is_tag(place, entry));
-            let tags = tags.map(|tag| hash((tag.key.hash, tag.value.hash))).fold(0, u64::wrapping_add);
-            if self.is_untagged(place, map) { hash((tags, map.keys_hash())) } else { tags }
-        })
     }
 
-    fn is_tag(&self, place: Place, Entry { key, value }: Entry<'v>) -> bool {
-        let possible_tags = || self.enums.possible_tags.get_or_init(|| possible_tags(self.baselines()));
-        // A `String` keeps any text, and a tag does not.
-        let loses_junk = || !(self.codec.recode)(&self.with_junk_for(value)).is_some_and(|output| has_junk(&output));
-        is_name(value)
-            && possible_tags().contains(&key.hash)
-            && cached(&self.enums.is_tag, place.then(key.hash), loses_junk)
-    }
-
-    fn is_untagged(&self, place: Place, map: &'v Item<'v>) -> bool {
-        cached(&self.enums.is_untagged, place, || match (self.codec.read)(&self.with_junk_for(map)) {
+    fn test_tagging(&self, map: &'v Item<'v>) -> Tagging {
+        match (self.codec.read)(&self.with_junk_for(map)).map_err(|fault| fault.reason) {
             // Another variant accepts a text.
-            Ok(()) => true,
-            // `serde` shows the attribute only in its error: "data did not match any variant of untagged enum". A test fails
-            // if that wording changes.
-            Err(fault) => fault.reason.contains("untagged"),
-        })
+            Ok(()) => Tagging::Untagged,
+            Err(reason) if reason.contains("untagged enum") => Tagging::Untagged,
+            Err(reason) if reason.contains("expected struct") => Tagging::None,
+            Err(_) => {
+                self.first_written_key(map).filter(|&key| self.is_tag(map, key)).map_or(Tagging::None, Tagging::Tag)
+            }
+        }
     }
 
-    /// Returns the whole value, in which `item` is replaced by *junk*: a text that no value is expected to have.
+    /// `serde` writes a tag first, but another program may have stored it at any position.
+    fn first_written_key(&self, map: &'v Item<'v>) -> Option<u64> {
+        let input = self.input_of(map);
+        let path: Vec<_> = input.root.ancestors_of(map).map(|(_, step, _)| step).collect();
+        input.baseline.at(&path).unwrap_or(map).entries().next().map(|entry| entry.key.hash)
+    }
+
+    /// Also true for a struct whose first field is an enum, which then only needs more probes.
+    fn is_tag(&self, map: &'v Item<'v>, key: u64) -> bool {
+        let Some(junk) = value_of(map, key).map(|value| self.with_junk_for(value)) else { return false };
+        match (self.codec.read)(&junk) {
+            Err(fault) => fault.reason.contains("variant"),
+            // `#[serde(other)]` accepts any tag. Unlike a `String`, it does not keep the text.
+            Ok(()) => (self.codec.recode)(&junk).is_some_and(|output| !has_junk(&output)),
+        }
+    }
+
+    /// Returns the whole value, with junk in place of `item`.
     fn with_junk_for(&self, item: &'v Item<'v>) -> Blob {
         Edit::JunkText.apply(self.root_of(item), item).into()
     }
 }
 
-fn cached<T: Copy>(cache: &RefCell<ByHash<T>>, key: impl Hash, compute: impl FnOnce() -> T) -> T {
-    *cache.borrow_mut().entry(hash(key)).or_insert_with(compute)
-}
-
-fn is_name(item: &Item<'_>) -> bool {
-    item.is_string() && item.bytes[1..].iter().filter(|byte| byte.is_ascii_digit()).count() <= MAX_DIGITS
-}
-
-/// Returns the hashes of the keys that may be tags in the values that the type has `written`. `serde` writes a tag as the
-/// first entry of its map.
-fn possible_tags<'v>(written: impl Iterator<Item = &'v Item<'v>>) -> Hashes {
-    let (start_of_map, mut values_by_key) = (hash(Kind::Map), ByHash::<Hashes>::default());
-    let mut previous_tokens = [0, 0];
-    for token in written.flat_map(Item::tokens) {
-        let [start, key] = previous_tokens;
-        if start == start_of_map {
-            let values = values_by_key.entry(key).or_default();
-            values.extend((values.len() <= MAX_VARIANTS).then_some(token));
-        }
-        previous_tokens = [key, token];
-    }
-    values_by_key.into_iter().filter(|(_, values)| values.len() <= MAX_VARIANTS).map(|(key, _)| key).collect()
+fn value_of<'v>(map: &'v Item<'v>, key: u64) -> Option<&'v Item<'v>> {
+    map.entries().find(|entry| entry.key.hash == key).map(|entry| entry.value)
 }

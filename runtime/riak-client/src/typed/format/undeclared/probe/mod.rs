@@ -32,7 +32,7 @@ pub(super) use self::agreement::Agreement;
 use self::agreement::Sample;
 use self::cache::{Place, Sharing};
 use self::edit::{Edit, Effect};
-use self::enums::EnumCache;
+use self::enums::Tagging;
 use self::shape::Shape;
 use self::variation::VaryingArrays;
 use super::{
@@ -52,9 +52,12 @@ struct Input<'v> {
 pub(super) struct Prober<'v> {
     codec: Codec,
     inputs: Vec<Input<'v>>,
-    /// The cache of [`Prober::effect`].
+    /// The caches of [`Prober::effect`], for probes that hold for one variant of an enum, and for the others.
+    variant_effects: RefCell<ByHash<Effect>>,
     effects: RefCell<ByHash<Effect>>,
-    enums: EnumCache,
+    /// The caches of [`Prober::tagging`] and [`Prober::variant_of`].
+    taggings: RefCell<ByHash<Tagging>>,
+    variants: RefCell<ByHash<Option<u64>>>,
 }
 
 impl<'v> Prober<'v> {
@@ -67,7 +70,14 @@ impl<'v> Prober<'v> {
         for RoundTrip { stored, reencoded } in siblings {
             inputs.extend([input(stored, reencoded), input(reencoded, reencoded)]);
         }
-        Self { codec, inputs, effects: RefCell::default(), enums: EnumCache::default() }
+        Self {
+            codec,
+            inputs,
+            variant_effects: RefCell::default(),
+            effects: RefCell::default(),
+            taggings: RefCell::default(),
+            variants: RefCell::default(),
+        }
     }
 
     /// Returns the whole value that contains `item`.
@@ -77,11 +87,6 @@ impl<'v> Prober<'v> {
 
     pub(super) fn is_outermost(&self, item: &Item<'_>) -> bool {
         item.address() == self.root_of(item).address()
-    }
-
-    /// Returns the values that the type has written: the new one, and each reencoded sibling.
-    fn baselines(&self) -> impl Iterator<Item = &'v Item<'v>> {
-        self.inputs.iter().filter(|it| it.root.address() == it.baseline.address()).map(|it| it.baseline)
     }
 
     /// Items are identified by the address of their bytes, so this panics for an item from any other buffer.

@@ -105,36 +105,82 @@ fn an_unknown_variant_is_found_after_an_alias_in_an_untagged_enum() {
     assert_refused(update(&stored, renumber), "`[1]", "(`status`)");
 }
 
+/// Returns how often an update decodes the whole value.
+fn decodes<T: Serialize + DeserializeOwned>(stored: &Value, change: impl FnOnce(&mut T)) -> usize {
+    DECODES.set(0);
+    update_bytes::<CountedJson, T>(&[stored.to_string().into()], change).unwrap();
+    DECODES.get()
+}
+
 #[test]
-fn rows_that_begin_with_a_checked_name_or_with_any_text_share_their_probes() {
+fn the_rows_of_a_struct_share_their_probes_whatever_their_texts_are() {
     #[derive(Serialize, Deserialize)]
-    #[serde(try_from = "String")]
-    struct Login(String);
-
-    impl TryFrom<String> for Login {
-        type Error = &'static str;
-
-        fn try_from(text: String) -> Result<Self, Self::Error> {
-            if text.chars().all(char::is_alphanumeric) { Ok(Self(text)) } else { Err("not a login") }
-        }
+    struct Team {
+        name: String,
+        rows: Vec<Row>,
     }
 
     #[derive(Serialize, Deserialize)]
-    struct Row<T> {
-        name: T,
-        visits: u32,
+    struct Row {
+        title: String,
         priority: Priority,
     }
 
-    fn decodes<T: Serialize + DeserializeOwned>(len: u32) -> usize {
-        let row = |id| json!({"name": format!("user{id}"), "visits": 0, "priority": "normal"});
-        let stored: Value = (0..len).map(row).collect();
-        let visit = |rows: &mut Vec<Row<T>>| rows.iter_mut().for_each(|row| row.visits += 1);
-        DECODES.set(0);
-        update_bytes::<CountedJson, _>(&[stored.to_string().into()], visit).unwrap();
-        DECODES.get()
+    let push = |len: u32| {
+        let row = |id| json!({"title": format!("title {id}"), "name": format!("name {id}"), "priority": "normal"});
+        let stored = json!({"name": "team", "rows": (0..len).map(row).collect::<Value>()});
+        decodes(&stored, |team: &mut Team| team.rows.push(Row { title: "new".into(), priority: Priority::Normal }))
+    };
+    assert_eq!(push(900), push(2));
+}
+
+#[test]
+fn a_tree_of_variants_needs_no_probe_for_each_path() {
+    #[derive(Serialize, Deserialize)]
+    #[serde(tag = "type")]
+    enum Node {
+        Left { visits: u32, priority: Priority, children: Vec<Self> },
+        Right { visits: u32, priority: Priority, children: Vec<Self> },
     }
 
-    assert!(decodes::<Login>(900) <= decodes::<Login>(2));
-    assert_eq!(decodes::<String>(20), decodes::<String>(2));
+    fn children(depth: u32) -> Value {
+        let node = |tag| json!({"type": tag, "visits": 0, "priority": "normal", "children": children(depth - 1)});
+        if depth == 0 { json!([]) } else { json!([node("Left"), node("Right")]) }
+    }
+
+    fn visit(nodes: &mut [Node]) {
+        for node in nodes {
+            let (Node::Left { visits, children, .. } | Node::Right { visits, children, .. }) = node;
+            *visits += 1;
+            visit(children);
+        }
+    }
+
+    let visit_all = |depth| decodes(&children(depth), |nodes: &mut Vec<Node>| visit(nodes));
+    // Twice the depth has nine times the nodes.
+    assert!(visit_all(6) <= 3 * visit_all(3));
+}
+
+#[test]
+fn rows_inside_an_untagged_enum_share_their_probes_whatever_their_keys_are() {
+    #[derive(Serialize, Deserialize)]
+    #[serde(untagged)]
+    enum Versions {
+        Second { rows: Vec<Row> },
+    }
+
+    #[derive(Serialize, Deserialize)]
+    struct Row {
+        visits: u32,
+        priority: Priority,
+        #[serde(flatten)]
+        others: BTreeMap<String, u32>,
+    }
+
+    let visit_all = |len: u32| {
+        let row = |id| json!({"priority": "normal", "visits": 0, format!("x{id}"): 1});
+        let stored = json!({"rows": (0..len).map(row).collect::<Value>()});
+        decodes(&stored, |Versions::Second { rows }| rows.iter_mut().for_each(|row| row.visits += 1))
+    };
+    assert_eq!(visit_all(900), visit_all(2));
 }

@@ -34,6 +34,10 @@ jobs:
     steps:
       - uses: actions/checkout@v7
       - run: rustup toolchain install stable --profile minimal --component clippy,rustfmt && rustup default stable
+      - if: contains(matrix.steps, 'other_clients')
+        uses: actions/setup-node@v6
+        with:
+          node-version: 26
       - if: contains(matrix.steps, 'archive')
         run: cargo install --locked --features cli cargo-about@0.9.3
       - run: .ci/run --no-skips ${{ matrix.steps }}
@@ -52,8 +56,8 @@ jobs:
     timeout-minutes: 60
     env:
       # Pinned, because these steps fail on warnings or read the messages of the compiler, cargo or the test harness,
-      # which each release of Rust may change.
-      RUSTUP_TOOLCHAIN: "1.95.0"
+      # which each release of Rust may change. It is also the `rust-version` of all crates, so these steps check that.
+      RUSTUP_TOOLCHAIN: "1.100.1"
     steps:
       - uses: actions/checkout@v7
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --component clippy,rustfmt
@@ -75,32 +79,6 @@ jobs:
       - run: rustup toolchain install stable --profile minimal && rustup default stable
       - run: cargo run --example quickstart
       - run: cargo test --workspace --no-fail-fast
-
-  oldest-rust:
-    name: Rust ${{ matrix.rust }}
-    strategy:
-      fail-fast: false
-      matrix:
-        # Checks all published packages with the `rust-version` that they declare. Each package is named, because cargo
-        # enables features only for named packages.
-        include:
-          - rust: "1.88"
-            packages: >-
-              -p riak-wire -p riak-runtime -p riak-codegen -p riak-derive -p riak-client -p riak-proto
-              -p protoc-gen-riak -p riak-dynamic -p riak-cli
-          - rust: "1.89"
-            packages: -p riak-testkit
-    runs-on: ubuntu-24.04
-    timeout-minutes: 60
-    steps:
-      - uses: actions/checkout@v7
-      - run: rustup toolchain install ${{ matrix.rust }} --profile minimal
-      - run: cargo +${{ matrix.rust }} check --locked --all-features ${{ matrix.packages }}
-      # The README names this version for its two commands.
-      - if: matrix.rust == '1.89'
-        run: |
-          cargo +${{ matrix.rust }} run --example quickstart
-          cargo +${{ matrix.rust }} test --workspace --no-fail-fast
 
   minimal-versions:
     name: lowest versions of dependencies

@@ -28,7 +28,7 @@ pub(crate) fn with_snippets(errors: &Diagnostics) -> String {
 /// Returns the lines of a file, or no lines if it cannot be read.
 fn read_lines(path: &str) -> Vec<String> {
     let decoded = decode_file(&fs::read(path).unwrap_or_default());
-    decoded.map(|decoded| decoded.text.lines().map(str::to_owned).collect()).unwrap_or_default()
+    decoded.map_or_default(|decoded| decoded.text.lines().map(str::to_owned).collect())
 }
 
 fn snippet(error: &Diagnostic, lines: &[String]) -> Option<String> {

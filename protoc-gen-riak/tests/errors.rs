@@ -29,7 +29,7 @@ fn one_run_reports_all_errors_of_all_files() {
     assert!(matches!(&error, Error::Schema(errors) if errors.len() > 6), "{error}");
     let output = command(&schemas, &[], out.path());
     assert_eq!(output.status.code(), Some(1));
-    assert!(output.stdout.is_empty());
+    assert_eq!(output.stdout, b"");
     assert_eq!(String::from_utf8(output.stderr).unwrap(), format!("{error}\n"));
     assert_eq!(output_state(out.path()), before);
 
@@ -80,7 +80,7 @@ fn exit_code_distinguishes_usage_errors_from_schema_errors() {
         let text = String::from_utf8(output.stderr).unwrap();
         assert_eq!(output.status.code(), Some(2), "{args:?}: {text}");
         assert!(text.contains(expected) && text.contains("--help"), "{args:?}: {text}");
-        assert!(output.stdout.is_empty());
+        assert_eq!(output.stdout, b"");
     }
     // A missing file is not a usage error.
     let output = run(&["generate", "-o", "x", "-I", include, "no_such.proto"]);

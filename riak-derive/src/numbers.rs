@@ -206,6 +206,7 @@ pub(crate) fn explicit_numbers<'f>(fields: impl Iterator<Item = &'f [syn::Attrib
 }
 
 #[cfg(test)]
+#[expect(clippy::single_range_in_vec_init, reason = "reservations are lists of ranges")]
 mod tests {
     use super::*;
 

@@ -227,7 +227,7 @@ fn keyword<T: Copy + Default>(entry: Option<&Entry>, example: &str, keywords: &[
         let hint = did_you_mean(&value, names.iter().copied());
         errors.add(&word, format!("this is one of \"{}\"{hint}", names.join("\", \"")));
     }
-    keyword.map(|(_, value)| *value).unwrap_or_default()
+    keyword.map_or_default(|(_, value)| *value)
 }
 
 /// Emits the `StreamEnd` for `done`, if the request names a field there. The compiler looks up the response's field by

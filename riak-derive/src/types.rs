@@ -133,7 +133,7 @@ impl<'t> Shape<'t> {
     pub(crate) fn of(ty: &'t syn::Type, foreign: bool) -> syn::Result<Self> {
         let ty = ungroup(ty);
         let segment = last_segment(ty);
-        let arguments = segment.map(arguments).unwrap_or_default();
+        let arguments = segment.map_or_default(arguments);
         let single = |container: Container<'t>, inner: &'t syn::Type| -> syn::Result<Self> {
             if !foreign {
                 reject_container(inner)?;

@@ -22,7 +22,7 @@ fn pool() -> Pool {
 /// Closes the pool and returns how long that took.
 async fn close(pool: &Pool) -> Duration {
     let start = Instant::now();
-    tokio::time::timeout(Duration::from_secs(3600), pool.close()).await.expect("closing never ends");
+    tokio::time::timeout(Duration::from_hours(1), pool.close()).await.expect("closing never ends");
     start.elapsed()
 }
 

@@ -274,7 +274,7 @@ async fn tower_layers_wrap_calls() {
     let (cluster, _) = cluster().await;
     let mut service = ServiceBuilder::new()
         .concurrency_limit(2)
-        .timeout(Duration::from_secs(3600))
+        .timeout(Duration::from_hours(1))
         .service(CallService::new(cluster.clone()));
     let ready = ServiceExt::<EchoReq>::ready(&mut service).await.unwrap();
     let response: EchoResp = ready.call(request("one")).await.unwrap();

@@ -127,7 +127,7 @@ fn gated_pool() -> (Pool, GatedNode) {
     (Pool::new(Node::new("gated", 1), Arc::new(node.clone()), config), node)
 }
 
-const HOUR: Duration = Duration::from_secs(3600);
+const HOUR: Duration = Duration::from_hours(1);
 
 /// As after an overload, or if the program was paused: the callers are not polled before the connection is available.
 #[tokio::test(start_paused = true)]

@@ -144,7 +144,7 @@ async fn many_streams_may_be_idle_for_any_time() {
     }
     tokio::time::pause();
     // Longer than any default timeout.
-    let idle = tokio::time::timeout(Duration::from_secs(2 * 60 * 60), streams[0].next());
+    let idle = tokio::time::timeout(Duration::from_hours(2), streams[0].next());
     assert!(idle.await.is_err(), "the stream has ended");
 }
 
@@ -171,7 +171,7 @@ async fn streaming_handlers_are_tested_in_the_same_process() {
     for expected in 0..10 {
         assert_eq!(minutes.next().await.unwrap().unwrap().count, Some(expected));
     }
-    assert!(start.elapsed() >= Duration::from_secs(9 * 60));
+    assert!(start.elapsed() >= Duration::from_mins(9));
     // Other calls go on beside the stream.
     assert_eq!(pool.call(echo::echo("beside")).await.unwrap().nonce, "beside");
     let error = pool.call(echo::echo("error")).await.unwrap_err();

@@ -151,7 +151,7 @@ async fn cancelled_calls_leave_few_connections_at_a_node() {
     for caller in 0..64 {
         let riak = riak.clone();
         callers.spawn(async move {
-            for number in 0_u32.. {
+            for number in 0..u32::MAX {
                 let fetch = DtFetchReq {
                     r: Some(Quorum::ALL),
                     ..DtFetchReq::new("b", format!("{caller} {number}"), "counters")

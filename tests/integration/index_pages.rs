@@ -99,7 +99,7 @@ async fn endless_pages_are_detected() {
     // An empty continuation counts as none.
     let mut started = riak.index_pages(RpbIndexReq { continuation: Some("".into()), ..query() });
     assert_eq!(started.continuation(), None);
-    assert!(started.next().await.unwrap().unwrap().is_empty());
+    assert_eq!(started.next().await.unwrap().unwrap(), []);
 }
 
 #[tokio::test]

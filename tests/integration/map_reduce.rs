@@ -80,7 +80,7 @@ async fn responses_of_a_real_node_are_typed() {
         .unwrap();
     assert_eq!(results.of::<String>(0).unwrap().len(), 50);
     assert_eq!(results.of::<u64>(1).unwrap(), [50]);
-    assert!(results.of::<u64>(2).unwrap().is_empty());
+    assert_eq!(results.of::<u64>(2).unwrap(), [0_u64; 0]);
 }
 
 /// Responds to every job after a delay, like a node that waits for all inputs of a reduce phase.

@@ -302,7 +302,7 @@ async fn a_node_that_has_lost_its_data_while_the_program_was_paused_gets_no_writ
         nodes.empty = Node::builder().network(&nodes.network).bind(nodes.members[0].addr()).start().await.unwrap();
         // Its answer is still on the way when the first write begins.
         nodes.empty.set_delay(Duration::from_millis(10));
-        tokio::time::advance(Duration::from_secs(3600)).await;
+        tokio::time::advance(Duration::from_hours(1)).await;
         nodes.assert_members_get_all_writes(&riak).await;
     }
 }
@@ -509,7 +509,7 @@ async fn an_empty_node_gets_no_writes_while_the_member_is_starting() {
     let riak = Riak::connect(nodes.config([nodes.empty.addr(), member.addr()], "timeout=1s")).await.unwrap();
     assert!(!riak.kv().put(put("k", "v")).await.unwrap_err().may_have_been_applied());
     member.stop_failing();
-    sleep(Duration::from_secs(3600)).await;
+    sleep(Duration::from_hours(1)).await;
     nodes.assert_members_get_all_writes(&riak).await;
 }
 

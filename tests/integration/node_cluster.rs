@@ -15,7 +15,7 @@ use riak_testkit::{Clock, Cluster, Node, Store};
 
 use crate::data_types::requests::{count, counter, map, set};
 
-const DAY: Duration = Duration::from_secs(86_400);
+const DAY: Duration = Duration::from_hours(24);
 
 fn siblings() -> RpbBucketProps {
     RpbBucketProps { allow_mult: Some(true), ..RpbBucketProps::default() }
@@ -354,7 +354,7 @@ async fn requests_use_the_quorums_of_the_client() {
     riak.objects().fetch(&object).await.unwrap();
     // Options in the request take precedence.
     let relaxed = RpbGetReq { pr: Some(Quorum::ONE), ..object.get() };
-    assert!(!strict.kv().get(&relaxed).await.unwrap().content.is_empty());
+    assert_ne!(strict.kv().get(&relaxed).await.unwrap().content, []);
 }
 
 /// A node that is cut off finds too few replicas to check the condition of an update, and writes nothing then.

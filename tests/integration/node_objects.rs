@@ -109,7 +109,7 @@ fn a_key_of_more_than_64_kib_crashes_a_write_and_finds_nothing() {
     let error = store.put(&put(key(65_537), "v")).unwrap_err();
     assert!(error.closes() && error.to_string().contains("key_too_large"), "{error}");
     assert!(store.update_counter(&RpbCounterUpdateReq::new("b", key(65_537), 1)).unwrap_err().closes());
-    assert!(store.get(&RpbGetReq::new("b", key(65_537))).unwrap().content.is_empty());
+    assert_eq!(store.get(&RpbGetReq::new("b", key(65_537))).unwrap().content, []);
     store.delete(&RpbDelReq::new("b", key(65_537))).unwrap();
 }
 

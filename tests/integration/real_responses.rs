@@ -182,7 +182,7 @@ async fn replicating_node(version: &'static str, expects_code: bool) -> (Node, R
             }
         };
         if request.code == RpbReplGetClusterIdReq::CODE {
-            assert!(body.is_empty());
+            assert_eq!(body, b"");
             return Ok(Frame { code: RpbReplGetClusterIdResp::CODE, body: CLUSTER_ID.into() });
         }
         assert_eq!(body, RpbReplGetReq::new("b", "k", "cluster").encode_to_vec());
@@ -252,7 +252,7 @@ async fn known_bucket_types_are_remembered_for_each_cluster() {
         ..RpbIndexReq::new("b", "$bucket", IndexQueryType::Eq)
     };
     let (_node, riak) = start_and_connect(Node::builder().data_types()).await;
-    assert!(riak.kv().index(query()).await.unwrap().keys.is_empty());
+    assert_eq!(riak.kv().index(query()).await.unwrap().keys, [""; 0]);
     let (_other, riak) = start_and_connect(Node::builder()).await;
     let missing = timeout(Duration::from_secs(30), riak.kv().index(query())).await.expect("an error");
     assert!(missing.unwrap_err().is(ServerErrorKind::NoSuchBucketType));

@@ -97,7 +97,7 @@ pub(crate) fn check(request: &RpbPutReq, context: &Vclock, stored: Option<&Store
 ///
 /// [`Refusal::Failed`] if the request has another vclock, or none.
 pub(crate) fn check_consistent(context: &Vclock, stored: Option<&Stored>) -> Result<(), Refusal> {
-    let current = stored.map(Stored::clock).unwrap_or_default();
+    let current = stored.map_or_default(Stored::clock);
     if current == *context { Ok(()) } else { Err(Refusal::Failed) }
 }
 

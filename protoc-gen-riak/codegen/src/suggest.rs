@@ -30,7 +30,7 @@ pub fn nearest<'a>(written: &str, candidates: impl IntoIterator<Item = &'a str>)
 /// Returns a suffix for an error message that suggests the candidate closest to `written`, such as
 /// `; did you mean "x"?`. Returns an empty string if no candidate is close.
 pub fn did_you_mean<'a>(written: &str, candidates: impl IntoIterator<Item = &'a str>) -> String {
-    nearest(written, candidates).map(|name| format!("; did you mean \"{name}\"?")).unwrap_or_default()
+    nearest(written, candidates).map_or_default(|name| format!("; did you mean \"{name}\"?"))
 }
 
 /// Returns twice the edit distance of two names: the number of characters to replace,

@@ -121,7 +121,7 @@ fn schema_in_header(text: &str) -> Option<&str> {
 /// Returns the names of the module files that a generated file declares. `name` is the name of the generated file.
 fn declared_files(name: &str, text: &str) -> Vec<String> {
     let module = name.strip_suffix(".rs").filter(|module| *module != "mod");
-    let dir = module.map(|module| format!("{module}/")).unwrap_or_default();
+    let dir = module.map_or_default(|module| format!("{module}/"));
     let mut files = Vec::new();
     // The old text may not be Rust, for example after a merge conflict.
     if let Ok(file) = syn::parse_file(text) {

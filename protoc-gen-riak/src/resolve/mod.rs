@@ -164,7 +164,7 @@ fn add_operations(
     let omitted = ServiceResolver::resolve(decls, names, options.codes.as_ref(), schema, &mut registry, report);
     // Requests that no declared service sends get their operations from the names in a table.
     let infer = |table| infer::Inference::new(table, decls, names, schema, &mut registry, report).apply();
-    let pair_warnings = options.codes.as_ref().map(infer).unwrap_or_default();
+    let pair_warnings = options.codes.as_ref().map_or_default(infer);
 
     // The remaining steps need all operations, both declared and inferred.
     method_names::apply(schema, names);

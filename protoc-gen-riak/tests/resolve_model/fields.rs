@@ -217,7 +217,7 @@ fn strings_of_extensions_are_utf8_if_the_syntax_requires_it() {
     );
     assert_eq!(message(&schema, "M").text_extensions, [10, 20, 30]);
     let schema = model("message M { extensions 10 to max; } extend M { optional string text = 10; }");
-    assert!(message(&schema, "M").text_extensions.is_empty());
+    assert_eq!(message(&schema, "M").text_extensions, [0_u32; 0]);
 }
 
 #[test]

@@ -17,9 +17,8 @@ pub(super) fn serde_warnings(input: &DeriveInput) -> TokenStream {
         return TokenStream::new();
     }
     let fields = data.fields.iter().filter(|field| !is_confirmed(&field.attrs, &["stored", "skip", "rename"]));
-    let fields: Vec<(&Field, String)> = fields
-        .map(|field| (field, field.ident.as_ref().map(|ident| ident.unraw().to_string()).unwrap_or_default()))
-        .collect();
+    let fields: Vec<(&Field, String)> =
+        fields.map(|field| (field, field.ident.as_ref().map_or_default(|ident| ident.unraw().to_string()))).collect();
 
     let struct_attributes = Attributes::of("serde", &input.attrs);
     let struct_warnings = struct_attributes.entries().filter(|entry| match entry.name.to_string().as_str() {

@@ -217,18 +217,15 @@ mod tests {
         );
         let entry = |update: MapUpdate| MapEntry {
             counter_value: update.counter_op.and_then(|op| op.increment),
-            set_value: update.set_op.map(|op| op.adds).unwrap_or_default(),
+            set_value: update.set_op.map_or_default(|op| op.adds),
             register_value: update.register_op,
             flag_value: update.flag_op.map(|op| op == FlagOp::Enable),
-            map_value: update
-                .map_op
-                .map(|op| {
-                    vec![MapEntry {
-                        register_value: op.updates[0].register_op.clone(),
-                        ..MapEntry::new(op.updates[0].field.clone())
-                    }]
-                })
-                .unwrap_or_default(),
+            map_value: update.map_op.map_or_default(|op| {
+                vec![MapEntry {
+                    register_value: op.updates[0].register_op.clone(),
+                    ..MapEntry::new(op.updates[0].field.clone())
+                }]
+            }),
             ..MapEntry::new(update.field)
         };
         let entries: Vec<MapEntry> = op.updates.into_iter().map(entry).collect();

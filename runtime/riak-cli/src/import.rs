@@ -392,7 +392,7 @@ impl Import<'_> {
             }
         }
         let argument = |name: &Blob| excerpt(&shell_word(&text::to_line(name))).into_owned();
-        let type_option = location.bucket_type().map(|name| format!(" -t {}", argument(name))).unwrap_or_default();
+        let type_option = location.bucket_type().map_or_default(|name| format!(" -t {}", argument(name)));
         let allow_mult = if props.allow_mult == Some(true) { "" } else { " allow_mult=true" };
         let last_write_wins = if props.last_write_wins == Some(true) { " last_write_wins=false" } else { "" };
         format!(

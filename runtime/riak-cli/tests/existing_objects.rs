@@ -73,7 +73,7 @@ async fn an_import_says_that_only_replace_restores_a_changed_object() {
     let node = node().await;
     let import = |args: &[&str], input: &str| {
         let imported = riak_with_input(&node, args, input.as_bytes());
-        assert!(imported.stdout.is_empty());
+        assert_eq!(imported.stdout, b"");
         (imported.code, imported.stderr)
     };
     let backup = r#"{"bucket":"users","key":"ada","values":[{"value":"good"}]}"#;

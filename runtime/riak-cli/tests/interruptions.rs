@@ -369,7 +369,7 @@ async fn only_increments_with_an_unknown_outcome_are_left_out_while_nodes_restar
 /// Stops two of four nodes, so that both replicas that a read asks for can be on nodes that stand in for them.
 #[tokio::test(flavor = "multi_thread")]
 async fn existing_objects_are_found_while_nodes_are_down() {
-    let cluster = with_mixed_types().nodes(4).handoff_delay(Duration::from_secs(86_400)).start().await.unwrap();
+    let cluster = with_mixed_types().nodes(4).handoff_delay(Duration::from_hours(24)).start().await.unwrap();
     let lines = mixed_lines("b", 12);
     run(command_for(&cluster.url(), &["import"]), lines.as_bytes()).text();
     for key in 0..12 {

@@ -10,6 +10,6 @@ pub(crate) fn now() -> Instant {
 /// Returns `now + after`, or a time ten years away if the clock cannot represent it.
 #[inline]
 pub(crate) fn saturating_add(now: Instant, after: Duration) -> Instant {
-    const NEVER: Duration = Duration::from_secs(10 * 365 * 24 * 60 * 60);
+    const NEVER: Duration = Duration::from_hours(10 * 365 * 24);
     now.checked_add(after).unwrap_or_else(|| now + NEVER)
 }

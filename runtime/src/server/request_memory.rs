@@ -30,10 +30,9 @@ pub(super) struct Share {
 
 impl Share {
     /// Reserves `bytes` of the shared memory. Returns `None` if other requests have reserved too much.
-    #[allow(deprecated, deprecated_in_future, reason = "`try_update` replaces `fetch_update`, but needs Rust 1.95")]
     fn take(sum: &'static AtomicUsize, bytes: usize, total: usize) -> Option<Self> {
         // Relaxed, because the counter guards no other memory.
-        sum.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |shared| {
+        sum.try_update(Ordering::Relaxed, Ordering::Relaxed, |shared| {
             shared.checked_add(bytes).filter(|&sum| sum <= total)
         })
         .ok()

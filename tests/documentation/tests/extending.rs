@@ -37,5 +37,5 @@ async fn a_proxy_serves_one_request_and_forwards_the_others() {
 
     let riak = Riak::connect(address).await.unwrap();
     assert_eq!(page::count(&riak).await, 7);
-    assert!(riak.kv().get(RpbGetReq::new("users", "ada")).await.unwrap().content.is_empty());
+    assert_eq!(riak.kv().get(RpbGetReq::new("users", "ada")).await.unwrap().content, []);
 }

@@ -82,25 +82,17 @@ fn no_page_refers_to_a_name_that_is_not_registered() {
     }
 }
 
-/// Applications need the client's minimum version of Rust. A clone of the repository needs the highest minimum version
-/// of all its crates, which is that of `riak-testkit`.
 #[test]
-fn documented_rust_versions_match_the_manifests() {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
-    let version = |manifest: &str| {
-        let manifest = fs::read_to_string(root.join(manifest)).unwrap();
-        let line = manifest.lines().find_map(|line| line.strip_prefix("rust-version = ")).unwrap();
-        format!("Rust {}", line.trim_matches('"'))
-    };
-    let (client, clone) = (version("Cargo.toml"), version("tests/Cargo.toml"));
+fn documented_rust_versions_match_the_manifest() {
+    let manifest = fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("../../Cargo.toml")).unwrap();
+    let version = manifest.lines().find_map(|line| line.strip_prefix("rust-version = ")).unwrap();
+    let expected = format!("Rust {}", version.trim_matches('"'));
+    let mut mentions = 0;
     for (page, text) in pages() {
-        let expected = match page.file_name().unwrap().to_str().unwrap() {
-            "client.md" => vec![client.as_str()],
-            "testing.md" => vec![clone.as_str()],
-            "README.md" if page.parent().unwrap().ends_with("../..") => vec![clone.as_str(), &client],
-            _ => vec![],
-        };
-        let versions: Vec<_> = text.match_indices("Rust 1.").map(|(at, _)| &text[at..at + client.len()]).collect();
-        assert_eq!(versions, expected, "{}", page.display());
+        for (at, _) in text.match_indices("Rust 1.") {
+            assert!(text[at..].starts_with(&expected), "{} does not name {expected}", page.display());
+            mentions += 1;
+        }
     }
+    assert_ne!(mentions, 0, "no page names the version of Rust");
 }

@@ -107,7 +107,7 @@ async fn responses_of_one_connection_have_the_order_of_the_requests() {
         );
         assert_eq!(object.unwrap().content[0].value, "v");
         assert_eq!(index.unwrap().keys.len(), KEY_COUNT);
-        assert!(missing.unwrap().content.is_empty());
+        assert_eq!(missing.unwrap().content, []);
 
         let mut keys = 0;
         let mut responses = kv.index_stream(all_keys()).await.unwrap();

@@ -147,7 +147,7 @@ impl Load {
     /// Writes one object after the other, and reads an earlier one after each write.
     async fn use_client(self: Arc<Self>, client: usize) {
         let mut written: Vec<String> = Vec::new();
-        for number in 0_usize.. {
+        for number in 0..usize::MAX {
             let key = format!("{client}-{number}");
             let period = self.period().await;
             let is_stable = period.is_stable();

@@ -176,7 +176,7 @@ async fn a_program_that_is_idle_for_long_keeps_its_connection() {
     let riak = Riak::over(cluster(&[&server], ClusterConfig::new().pool(PoolConfig::new().max_lifetime(None))));
     gets(riak.carrier(), 4).await;
     let connects = server.connects();
-    sleep(Duration::from_secs(3_600)).await;
+    sleep(Duration::from_hours(1)).await;
     assert_eq!(server.open_connections(), 1);
     riak.kv().get(get()).await.unwrap();
     assert_eq!(server.connects(), connects, "the client has connected again");

@@ -165,9 +165,9 @@ async fn the_result_of_a_replaced_source_changes_nothing() {
     let cluster = Cluster::new(nodes.clone(), Arc::new(DirectConnector::default()), ClusterConfig::new());
     let (release, released) = mpsc::channel();
     let source = Arc::new(BlockingSource(nodes[0].clone(), Mutex::new(released)));
-    cluster.keep_discovering(Arc::clone(&source) as _, Duration::from_secs(3600));
+    cluster.keep_discovering(Arc::clone(&source) as _, Duration::from_hours(1));
     wait_until(|| source.1.try_lock().is_err()).await;
-    cluster.keep_discovering(Arc::new(SilentSource), Duration::from_secs(3600));
+    cluster.keep_discovering(Arc::new(SilentSource), Duration::from_hours(1));
     release.send(()).unwrap();
     // The discovery task drops the source when it ends.
     wait_until(|| Arc::strong_count(&source) == 1).await;

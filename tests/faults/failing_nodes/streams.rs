@@ -19,7 +19,7 @@ fn hanging_node(keys: Vec<u8>) -> (Arc<Server>, Riak) {
     let [server] = Server::start();
     server.set_latencies(|request| ms(if matches!(request.code, PING | LIST_KEYS) { 1 } else { 3_600_000 }));
     server.set_responses(move |request| (request.code == LIST_KEYS).then(|| keys.clone()));
-    let hour = Duration::from_secs(3600);
+    let hour = Duration::from_hours(1);
     let breaker = BreakerConfig::new().failures(2).open_min(hour).open_max(hour);
     let config = ClusterConfig::new().breaker(breaker).ping(RpbPingReq::OPERATION);
     let riak = Riak::over(Cluster::new([server.node.clone()], Arc::new(DirectConnector::default()), config));

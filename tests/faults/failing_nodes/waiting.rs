@@ -123,7 +123,7 @@ async fn a_burst_on_a_cold_pool_spreads_over_connections() {
 #[tokio::test(start_paused = true)]
 async fn calls_use_the_existing_connection_while_a_connect_hangs() {
     let [server] = Server::start();
-    let hour = Duration::from_secs(3600);
+    let hour = Duration::from_hours(1);
     let connector = DirectConnector(ConnectionConfig::new().connect_timeout(hour));
     let config = PoolConfig::new().wait_timeout(hour);
     let pool = Pool::new(server.node.clone(), Arc::new(connector), config);

@@ -19,7 +19,7 @@ use super::{ms, wait_until};
 const WORKERS: usize = 90;
 const NEXT_JOB: u8 = 101;
 /// Longer than any test.
-const DAY: Duration = Duration::from_secs(86_400);
+const DAY: Duration = Duration::from_hours(24);
 
 #[derive(Clone, Debug, Default, RiakMessage)]
 #[riak(code = 1, response = Pong, retry = "read_only")]

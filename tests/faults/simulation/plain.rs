@@ -60,7 +60,7 @@ impl Comparison<'_> {
             world.set_conditions(conditions.clone()).await;
             let client =
                 PlainClient { comparison: self, world, connections: Semaphore::new(self.scenario.client.pool_max) };
-            let other_jobs = join_all(self.other_jobs.iter().map(|job| client.run(job, Duration::from_secs(3_600))));
+            let other_jobs = join_all(self.other_jobs.iter().map(|job| client.run(job, Duration::from_hours(1))));
             let load = join(other_jobs, std::future::pending::<()>());
             match select(Box::pin(load), Box::pin(client.run(self.job, self.limit))).await {
                 Either::Right((has_succeeded, _)) => has_succeeded,

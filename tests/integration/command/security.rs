@@ -36,7 +36,7 @@ async fn tls_needs_the_authority_and_a_password_or_a_certificate() {
     let config = ClientConfig::new([NodeAddress::new("localhost", node.addr.port())]).tls(tls);
     assert!(Riak::connect(config.clone().credentials("ada", "wrong")).await.is_err());
     let riak = Riak::connect(config.credentials("ada", "secret")).await.unwrap();
-    assert!(riak.kv().get(RpbGetReq::new("b", "k")).await.unwrap().content.is_empty());
+    assert_eq!(riak.kv().get(RpbGetReq::new("b", "k")).await.unwrap().content, []);
     let denied = riak.kv().put(RpbPutReq::new("b", RpbContent::new("v"))).await.unwrap_err();
     assert!(denied.to_string().contains("riak_kv.put"), "{denied}");
     let files = format!("ca={0}/ca.pem&cert={0}/client.pem", dir.path().display());

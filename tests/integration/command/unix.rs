@@ -62,7 +62,7 @@ async fn a_full_disk_is_reported_and_loses_no_acknowledged_write() {
     assert!(stored > 5 && error.contains("the data was not kept"), "{error}");
     // Refused writes are not stored, and earlier ones are still there.
     let get = |key: i32| RpbGetReq::new("b", key.to_string());
-    assert!(riak.kv().get(get(stored)).await.unwrap().content.is_empty());
+    assert_eq!(riak.kv().get(get(stored)).await.unwrap().content, []);
     riak.kv().put(put("0", "w".repeat(20_000))).await.unwrap_err();
     assert!(riak.kv().get(get(0)).await.unwrap().content[0].value.starts_with(b"v"));
     // Warnings are printed every second at the latest.
@@ -75,7 +75,7 @@ async fn a_full_disk_is_reported_and_loses_no_acknowledged_write() {
     for key in 0..stored {
         assert_eq!(riak.kv().get(get(key)).await.unwrap().content[0].value.len(), 10_000);
     }
-    assert!(riak.kv().get(get(stored)).await.unwrap().content.is_empty());
+    assert_eq!(riak.kv().get(get(stored)).await.unwrap().content, []);
     drop(restarted);
 }
 

@@ -282,7 +282,7 @@ async fn large_values_are_intact_among_dropped_calls() {
             let put = put("given up", vec![b'x'; 1 << 20]);
             let _ = tokio::time::timeout(Duration::from_millis(number), riak.kv().put(&put)).await;
             let found = riak.kv().get(RpbGetReq::new("b", "nothing")).await.unwrap();
-            assert!(found.content.is_empty());
+            assert_eq!(found.content, []);
         });
     }
     while let Some(result) = running.join_next().await {
@@ -298,7 +298,7 @@ async fn deadlines_expire_with_a_paused_clock() {
     for _ in 0..3 {
         with_throttled_clock(riak.server().ping()).await.unwrap();
         // This exceeds all idle timeouts and lifetimes of connections.
-        tokio::time::sleep(Duration::from_secs(2 * 3600)).await;
+        tokio::time::sleep(Duration::from_hours(2)).await;
     }
     let stalls = FaultyServer::new(&authority, &TLS13, Stage::Handshake, Fault::Stalls).start().await;
     let (started, within) = (tokio::time::Instant::now(), Duration::from_secs(3));

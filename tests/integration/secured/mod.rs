@@ -64,7 +64,7 @@ fn config(secured: &SecuredNode, tls: TlsConfig) -> ClientConfig {
 
 /// Returns the error of a connect, which has to fail without retries.
 async fn connect_error(mut config: ClientConfig) -> (ConnectionError, String) {
-    config.cluster.timeout = Some(Duration::from_secs(3_600));
+    config.cluster.timeout = Some(Duration::from_hours(1));
     let connecting = timeout(Duration::from_secs(60), Riak::connect(config));
     match connecting.await.expect("it tries again and again") {
         Err(ConnectError::Call(error)) => {
@@ -97,7 +97,7 @@ async fn a_valid_certificate_and_password_are_accepted() {
         running.spawn(async move { riak.kv().get(RpbGetReq::new("b", format!("{number}"))).await });
     }
     while let Some(result) = running.join_next().await {
-        assert!(result.unwrap().unwrap().content.is_empty());
+        assert_eq!(result.unwrap().unwrap().content, []);
     }
     assert!(!format!("{riak:?} {config:?}").contains("secret"));
 }

@@ -129,7 +129,7 @@ async fn update_beside_a_writer(
     let writer = tokio::spawn({
         let riak = riak.clone();
         async move {
-            for entry in 1.. {
+            for entry in 1..u32::MAX {
                 append(&riak, entry).await.unwrap();
                 sleep(pause_of_writer).await;
             }

@@ -459,7 +459,7 @@ async fn old_removals_are_forgotten_by_one_call() {
     old["comments"]["$removed"] = json!({"7": 1000});
     add_sibling(&riak, 1, &old).await;
     tickets.update(1, |ticket| _ = ticket.comments.remove(&1)).await.unwrap();
-    tickets.update(1, |ticket| ticket.comments.forget_removals(Duration::from_secs(30 * 86_400))).await.unwrap();
+    tickets.update(1, |ticket| ticket.comments.forget_removals(Duration::from_hours(30 * 24))).await.unwrap();
     let comments = &stored(&riak, 1).await["comments"];
     assert_eq!(
         (comments["$removed"].as_object().unwrap().keys().collect(), &comments["$forgotten"]),

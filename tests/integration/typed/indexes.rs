@@ -170,7 +170,7 @@ async fn a_page_has_an_object_with_siblings_and_many_terms_once() {
         users.save_blindly(&ada(domain)).await.unwrap();
     }
     let page = users.by_email(..).page(10).await.unwrap();
-    assert!(page.objects == [ada("b.example")]);
+    assert_eq!(page.objects, [ada("b.example")]);
 }
 
 #[tokio::test]

@@ -78,6 +78,6 @@ async fn removed_indexes_and_metadata_stay_until_they_are_removed_by_name() {
     let mut names: Vec<_> = content.indexes.iter().map(|index| index.key.to_str().unwrap()).collect();
     names.sort_unstable();
     assert_eq!((names, content.usermeta.len()), (vec!["level_bin", "source_bin"], 0));
-    assert!(old.by_email("ada@example.com").keys().all().await.unwrap().is_empty());
+    assert_eq!(old.by_email("ada@example.com").keys().all().await.unwrap(), [""; 0]);
     assert_eq!(people.get("ada").await.unwrap().unwrap().level, "high");
 }

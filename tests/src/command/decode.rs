@@ -136,7 +136,7 @@ impl Printer {
             let _ = writeln!(self.text, "{object}");
             return;
         }
-        let code = code.map(|code| format!("code {code}, ")).unwrap_or_default();
+        let code = code.map_or_default(|code| format!("code {code}, "));
         let _ = writeln!(self.text, "{name} ({code}{length} bytes)");
         write_full(message, 1, &mut self.text);
     }

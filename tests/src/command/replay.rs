@@ -419,6 +419,6 @@ mod tests {
     fn json_is_split_into_elements() {
         assert_eq!(elements(r#"["a,\"]",{"b":[1,2]},3]"#), [r#""a,\"]""#, r#"{"b":[1,2]}"#, "3"]);
         assert_eq!(elements(r#"{"b":"k1","b":"k2"}"#), [r#""b":"k1""#, r#""b":"k2""#]);
-        assert!(elements("[]").is_empty());
+        assert_eq!(elements("[]"), [""; 0]);
     }
 }

@@ -68,7 +68,7 @@ fn bytes(value: &Value) -> Result<Vec<u8>, String> {
 /// the connection later.
 pub(crate) fn line(protocol: &Protocol, name: &str, send: &Frame, recv: &[Frame]) -> String {
     let frame = |frame: &Frame| {
-        let name = protocol.name(frame.code).map(|name| format!("\"name\": \"{name}\", ")).unwrap_or_default();
+        let name = protocol.name(frame.code).map_or_default(|name| format!("\"name\": \"{name}\", "));
         format!("{{\"code\": {}, {name}\"hex\": \"{}\"}}", frame.code, hex::to_hex(&frame.body))
     };
     let (send, recv) = (frame(send), recv.iter().map(frame).collect::<Vec<_>>().join(", "));

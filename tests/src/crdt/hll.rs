@@ -92,11 +92,7 @@ impl Hll {
         let mut reduced = Self::new(Some(precision));
         for (index, value) in (0_u32..).zip(&self.registers).filter(|(_, value)| **value > 0) {
             let last_bits = index & ((1 << bits) - 1);
-            let zeros = if last_bits == 0 {
-                bits + u32::from(*value) - 1
-            } else {
-                bits - (u32::BITS - last_bits.leading_zeros())
-            };
+            let zeros = if last_bits == 0 { bits + u32::from(*value) - 1 } else { bits - last_bits.bit_width() };
             let register = &mut reduced.registers[(index >> bits) as usize];
             *register = (*register).max(u8::try_from(zeros.min(precision) + 1).unwrap_or(u8::MAX));
         }

@@ -95,7 +95,7 @@ pub(super) fn run(store: &Store, job: Job, kept_results: &mut Vec<(u32, Term)>) 
                 .try_for_each(|input| map(store, index, function, argument, input).map(|new| results.extend(new))),
             Step::Link(bucket, tag) => values.iter().try_for_each(|input| {
                 let found = ObjectInput::of_phase(index, input)?.object(store)?;
-                let contents = found.map(|(contents, _)| contents).unwrap_or_default();
+                let contents = found.map_or_default(|(contents, _)| contents);
                 results.extend(links(&contents, bucket.as_ref(), tag.as_ref()));
                 Ok(())
             }),

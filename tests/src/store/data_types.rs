@@ -165,8 +165,8 @@ impl State {
         let clock = stored.as_ref().map(|stored| &stored.clock);
         let dot = self.identities.next_dot(replica.id, clock, &Vclock::default());
         let stored = stored.filter(|_| !route.policy.last_write_wins);
-        let clock = stored.as_ref().map(|stored| stored.clock.clone()).unwrap_or_default();
-        let (found, others) = stored.map(|stored| stored.split(kind)).unwrap_or_default();
+        let clock = stored.as_ref().map_or_default(|stored| stored.clock.clone());
+        let (found, others) = stored.map_or_default(|stored| stored.split(kind));
         let mut crdt = found.unwrap_or_else(|| Crdt::new(kind, props.hll_precision));
         crdt.update(change, dot.actor, seen, self.clock.now())?;
         if kind == CrdtKind::Map {

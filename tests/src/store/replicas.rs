@@ -98,14 +98,14 @@ impl Replica {
 
     /// Replaces an object's entries in secondary indexes by those of its new version.
     fn update_terms(&mut self, Location { bucket, key }: &Location, object: Option<&Stored>) {
-        let new = object.map(Stored::index_entries).unwrap_or_default();
+        let new = object.map_or_default(Stored::index_entries);
         let terms = match self.terms.get_mut(bucket) {
             Some(terms) => terms,
             None if new.is_empty() => return,
             None => self.terms.entry(compact(bucket)).or_default(),
         };
         let old = self.buckets.get(bucket).and_then(|objects| objects.get(key));
-        terms.replace(key, old.map(Stored::index_entries).unwrap_or_default(), new);
+        terms.replace(key, old.map_or_default(Stored::index_entries), new);
         if terms.is_empty() {
             self.terms.remove(bucket);
         }

@@ -22,7 +22,7 @@ fn a_generated_client_gets_a_response_a_stream_and_an_error() {
         let connection = Connection::connect(listener.local_addr().unwrap()).await.unwrap();
         let (socket, _) = listener.accept().await.unwrap();
         let server = tokio::spawn(serve(socket));
-        let kv = RiakKv::new(With::new(connection, CallOptions::new().timeout(Duration::from_secs(3600))));
+        let kv = RiakKv::new(With::new(connection, CallOptions::new().timeout(Duration::from_hours(1))));
 
         let found = kv.get(RpbGetReq::new("users", "ada")).await.unwrap();
         assert_eq!(found.content[0].value, "ada");

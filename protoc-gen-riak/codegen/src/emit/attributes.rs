@@ -24,7 +24,7 @@ impl Emitter<'_> {
     /// Emits the attributes added to a type, without `redundant` derives.
     pub(super) fn type_attributes(&self, full_name: &str, redundant: &[&str], form: Form) -> TokenStream {
         let added = self.schema.attributes.types.get(full_name).filter(|_| form == Form::Owned);
-        added.map(|added| attributes(added, redundant)).unwrap_or_default()
+        added.map_or_default(|added| attributes(added, redundant))
     }
 
     /// Emits the attributes added to a member or value of the type `parent`.
@@ -34,7 +34,7 @@ impl Emitter<'_> {
             return TokenStream::new();
         }
         let added = members.get(&format!("{parent}.{name}"));
-        added.map(|added| attributes(added, &[])).unwrap_or_default()
+        added.map_or_default(|added| attributes(added, &[]))
     }
 }
 

@@ -26,7 +26,7 @@ impl Emitter<'_> {
     /// Emits the definition of `_allow_lints!`. Without the underscore in its name, clippy's
     /// `arbitrary_source_item_ordering` would report that it is defined before the modules.
     pub(super) fn allow_lints_macro(&self) -> TokenStream {
-        let allow = self.allow_attributes();
+        let allow = self.allow_attribute();
         // The user chooses the name of the root module, so any module in it may be named like its parent.
         let modules_rule = self.options.lints.then(|| rule_that_declares_modules(Some(&allow)));
         quote! {

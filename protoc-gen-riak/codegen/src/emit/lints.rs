@@ -16,14 +16,10 @@ use super::scope::path;
 use crate::model::{Field, Message, Mode, Oneof, Service, Type};
 
 impl Emitter<'_> {
-    /// Emits the `#[allow(…)]` attributes for the items of the root module.
-    pub(super) fn allow_attributes(&self) -> TokenStream {
+    /// Emits the `#[allow(…)]` attribute for the items of the root module.
+    pub(super) fn allow_attribute(&self) -> TokenStream {
         let lints = self.allowed_lints().map(path);
-        // The minimum version of Rust lacks these lints, so `unknown_lints` has to be allowed with them. Because a crate
-        // may forbid `unknown_lints` or `warnings`, this is hidden from `cargo build`, and left out of strict code.
-        let newer_lints = quote!(unknown_lints, clippy::inline_modules, clippy::inline_trait_bounds);
-        let allow_newer = (!self.options.lints).then(|| quote!(#[cfg_attr(clippy, allow(#newer_lints))]));
-        quote!(#[allow(#(#lints),*)] #allow_newer)
+        quote!(#[allow(#(#lints),*)])
     }
 
     fn allowed_lints(&self) -> impl Iterator<Item = &'static str> {
@@ -142,6 +138,8 @@ const RESTRICTION_LINTS: &[&str] = &[
     "clippy::exhaustive_structs",
     "clippy::impl_trait_in_params",
     "clippy::implicit_return",
+    "clippy::inline_modules",
+    "clippy::inline_trait_bounds",
     "clippy::min_ident_chars",
     "clippy::missing_inline_in_public_items",
     "clippy::missing_trait_methods",

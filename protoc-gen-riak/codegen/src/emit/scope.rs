@@ -220,7 +220,7 @@ impl<'s> Scope<'s> {
 
 /// Emits the `cfg` attribute of items that are gated by a feature.
 pub(super) fn gate(feature: Option<&str>) -> TokenStream {
-    feature.map(|feature| quote!(#[cfg(feature = #feature)])).unwrap_or_default()
+    feature.map_or_default(|feature| quote!(#[cfg(feature = #feature)]))
 }
 
 /// Returns the full path of a name that generated code uses from the prelude, and `None` for any other name. An import

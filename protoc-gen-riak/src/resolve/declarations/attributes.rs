@@ -175,6 +175,6 @@ mod tests {
         assert_eq!(matching_names(".", &names).len(), 4);
         assert_eq!(matching_names(".p", &names), ["p.A", "p.A.B", "p.q.C"]);
         assert_eq!(matching_names("p.A", &names), ["p.A"]);
-        assert!(matching_names(".p.A.C", &names).is_empty());
+        assert_eq!(matching_names(".p.A.C", &names), Vec::<&String>::new());
     }
 }

@@ -72,8 +72,7 @@ impl<'a> Locations<'a> {
     pub(crate) fn docs(&self, path: &[i32]) -> Docs {
         self.by_path
             .get(path)
-            .map(|location| docs::from_comments(location.leading_comments(), location.trailing_comments()))
-            .unwrap_or_default()
+            .map_or_default(|location| docs::from_comments(location.leading_comments(), location.trailing_comments()))
     }
 
     /// Returns the comment about the whole file. This is the comment at its `syntax`, `edition` or `package` statement,
@@ -87,8 +86,7 @@ impl<'a> Locations<'a> {
         at_statements
             .chain(self.first_statement.into_iter().flat_map(|location| &location.leading_detached_comments))
             .find(|comment| !is_license(comment))
-            .map(|comment| docs::from_comment(comment))
-            .unwrap_or_default()
+            .map_or_default(|comment| docs::from_comment(comment))
     }
 }
 

@@ -8,18 +8,17 @@ macro_rules! _allow_lints {
         clippy::arbitrary_source_item_ordering, clippy::decimal_literal_representation,
         clippy::default_numeric_fallback, clippy::empty_structs_with_brackets,
         clippy::exhaustive_structs, clippy::impl_trait_in_params,
-        clippy::implicit_return, clippy::min_ident_chars,
-        clippy::missing_inline_in_public_items, clippy::missing_trait_methods,
-        clippy::module_name_repetitions, clippy::non_ascii_literal,
-        clippy::pattern_type_mismatch, clippy::question_mark_used,
-        clippy::self_named_module_files, clippy::shadow_reuse,
-        clippy::single_char_lifetime_names, clippy::std_instead_of_alloc,
-        clippy::as_conversions, clippy::wildcard_enum_match_arm,
-        clippy::exhaustive_enums, clippy::let_underscore_untyped,
-        clippy::missing_docs_in_private_items, clippy::pub_use, dead_code, deprecated,
-        missing_docs, unreachable_pub, variant_size_differences, single_use_lifetimes)]
-        #[cfg_attr(clippy, allow(unknown_lints, clippy::inline_modules,
-        clippy::inline_trait_bounds))] $item)*
+        clippy::implicit_return, clippy::inline_modules, clippy::inline_trait_bounds,
+        clippy::min_ident_chars, clippy::missing_inline_in_public_items,
+        clippy::missing_trait_methods, clippy::module_name_repetitions,
+        clippy::non_ascii_literal, clippy::pattern_type_mismatch,
+        clippy::question_mark_used, clippy::self_named_module_files,
+        clippy::shadow_reuse, clippy::single_char_lifetime_names,
+        clippy::std_instead_of_alloc, clippy::as_conversions,
+        clippy::wildcard_enum_match_arm, clippy::exhaustive_enums,
+        clippy::let_underscore_untyped, clippy::missing_docs_in_private_items,
+        clippy::pub_use, dead_code, deprecated, missing_docs, unreachable_pub,
+        variant_size_differences, single_use_lifetimes)] $item)*
     };
 }
 _allow_lints! {

@@ -27,10 +27,10 @@ const BUILT_IN_MODULE: &str = "riak_kv_mapreduce";
 
 /// The timeout of a job if neither the job nor the client has one. If the caller stops waiting, the connection is
 /// closed, which stops the job.
-const DEFAULT_TIMEOUT: Duration = Duration::from_secs(24 * 60 * 60);
+const DEFAULT_TIMEOUT: Duration = Duration::from_hours(24);
 
 /// How long the client waits for each result of a job without a timeout, to detect nodes that hang.
-const MAX_RESULT_INTERVAL: Duration = Duration::from_secs(60 * 60);
+const MAX_RESULT_INTERVAL: Duration = Duration::from_hours(1);
 
 /// A job of map-reduce: see [`Riak::map_reduce_over`].
 #[must_use = "a job does nothing until its results are asked for"]

@@ -202,7 +202,7 @@ impl From<CallError> for MapReduceError {
 /// Reports whether Riak has failed to write a result as JSON. Riak then returns a stack trace of its JSON library, and
 /// closes the connection.
 fn is_json_encoding_error(error: &CallError) -> bool {
-    let text = error.server_error().map(|error| error.text.to_string_lossy()).unwrap_or_default();
+    let text = error.server_error().map_or_default(|error| error.text.to_string_lossy());
     text.starts_with("Error processing stream message: ")
         && ["mochijson2", "json_encode"].iter().any(|name| text.contains(name))
 }

@@ -296,7 +296,7 @@ mod tests {
 
     #[test]
     fn times_out_of_range_are_errors() {
-        let later = SystemTime::UNIX_EPOCH + Duration::from_secs(253_402_300_800);
+        let later = SystemTime::UNIX_EPOCH + Duration::new(253_402_300_800, 0);
         assert_eq!(Parts::from_system_time(later), Err(OutOfRange::Standard));
         for parts in [
             Parts(253_402_300_800, 0),

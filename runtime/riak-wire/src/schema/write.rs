@@ -219,7 +219,7 @@ impl<'f> DeclarationWriter<'f> {
         }
         if let Some((message, text, number)) = schema.error {
             let (error, ty) = (self.option("error"), self.file.absolute(message.name));
-            let number = number.map(|number| format!(" number: \"{number}\"")).unwrap_or_default();
+            let number = number.map_or_default(|number| format!(" number: \"{number}\""));
             self.line(&format!("option {error} = {{ type: \"{ty}\" text: \"{text}\"{number} }};"));
         }
         let mut methods = Vec::new();

@@ -34,7 +34,6 @@
 //   the time of decoding a request).
 
 mod codec;
-mod cold_path;
 mod context;
 mod cursor;
 mod delimited;

@@ -2,7 +2,8 @@
 //!
 //! Invariant: unless decoding fails, every message that is entered is also left, which restores the context's depth.
 
-use super::cold_path::cold_path;
+use std::hint::cold_path;
+
 use super::missing_fields::ELEMENT_TAG;
 use super::reader::append_with;
 use super::{Context, END_GROUP, GROUP, Reader, Writer, growth};

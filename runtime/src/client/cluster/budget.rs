@@ -41,14 +41,13 @@ impl Budget {
     }
 
     /// Deposits the share of a new call.
-    #[allow(deprecated, deprecated_in_future, reason = "`try_update` replaces `fetch_update`, but needs Rust 1.95")]
     pub(crate) fn deposit(&self) {
         // The budget is usually full. A full budget is not written to, because all cores share its cache line.
         let parts = self.parts.load(Ordering::Relaxed);
         if parts < self.capacity {
             let add = |parts: u32| Some(parts.saturating_add(self.parts_per_call).min(self.capacity));
             // The closure never returns `None`, so this cannot fail.
-            let _ = self.parts.fetch_update(Ordering::Relaxed, Ordering::Relaxed, add);
+            let _ = self.parts.try_update(Ordering::Relaxed, Ordering::Relaxed, add);
         }
     }
 
@@ -58,10 +57,9 @@ impl Budget {
     }
 
     /// Withdraws a token. Returns whether there was one, so that a call may be retried.
-    #[allow(deprecated, deprecated_in_future, reason = "`try_update` replaces `fetch_update`, but needs Rust 1.95")]
     pub(crate) fn withdraw(&self, allowance: Allowance) -> bool {
         let take = |parts: u32| (self.usable_tokens(parts, allowance) > 0).then(|| parts - PARTS_PER_TOKEN);
-        self.parts.fetch_update(Ordering::Relaxed, Ordering::Relaxed, take).is_ok()
+        self.parts.try_update(Ordering::Relaxed, Ordering::Relaxed, take).is_ok()
     }
 
     /// Returns how many tokens a call may withdraw while the budget holds `parts`.

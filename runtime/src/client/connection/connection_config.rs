@@ -66,7 +66,7 @@ settings! {
         /// How long a call that keeps the server busy for long ([`Cost::Long`](crate::operation::Cost)) may take.
         /// Default one hour. A [brief](crate::client::Outgoing::brief) call, such as a page of an index, gets
         /// [`call_timeout`](Self#structfield.call_timeout).
-        pub long_call_timeout: Option<Duration> = Some(Duration::from_secs(3600)),
+        pub long_call_timeout: Option<Duration> = Some(Duration::from_hours(1)),
         /// How long a stream may take for each response. Default 2 minutes. Time during which reading has stopped
         /// because the consumer is slow does not count.
         pub stream_idle_timeout: Option<Duration> = Some(Duration::from_secs(120)),

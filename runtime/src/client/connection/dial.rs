@@ -68,7 +68,7 @@ mod tests {
     #[tokio::test]
     async fn connections_are_kept_alive() {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let socket = dial(listener.local_addr().unwrap(), Duration::from_secs(3600)).await.unwrap();
+        let socket = dial(listener.local_addr().unwrap(), Duration::from_hours(1)).await.unwrap();
         let options = SockRef::from(&socket);
         assert!(options.keepalive().unwrap() && socket.nodelay().unwrap());
         #[cfg(target_os = "linux")]
@@ -110,7 +110,7 @@ mod tests {
 
     #[tokio::test]
     async fn missing_and_invalid_addresses_are_unresolved() {
-        let after = Duration::from_secs(3600);
+        let after = Duration::from_hours(1);
         let none: &[SocketAddr] = &[];
         let url = dial("riak://127.0.0.1:8087?timeout=5s", after).await;
         for error in [dial(none, after).await, dial("127.0.0.1", after).await, url] {

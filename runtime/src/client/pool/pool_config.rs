@@ -68,6 +68,6 @@ settings! {
         /// Each connection is used for up to a fifth longer, so that not all connections expire at once. Behind a load
         /// balancer, replacing connections spreads them again over nodes that have recovered. Calls in flight are not
         /// interrupted.
-        pub max_lifetime: Option<Duration> = Some(Duration::from_secs(3600)),
+        pub max_lifetime: Option<Duration> = Some(Duration::from_hours(1)),
     }
 }

@@ -123,7 +123,7 @@ impl Printer<'_> {
         let name = type_name(&message.full_name);
         let has_secrets = message.fields.iter().any(|field| field.kind == Kind::Secret);
         let debug = if has_secrets { "" } else { "Debug, " };
-        let code = message.code.map(|code| format!(", code = {code}")).unwrap_or_default();
+        let code = message.code.map_or_default(|code| format!(", code = {code}"));
         let (declared, other) = match form {
             Form::Owned => (name.clone(), format!("borrowed = {name}Ref")),
             Form::Borrowed => (format!("{name}Ref<'a>"), format!("owned = {name}")),

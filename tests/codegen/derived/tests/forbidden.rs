@@ -36,7 +36,8 @@
     unused_variables
 )]
 #[allow(unfulfilled_lint_expectations)]
-#[forbid(clippy::all, clippy::pedantic, clippy::unwrap_used, clippy::expect_used, clippy::panic)]
+#[forbid(clippy::complexity, clippy::pedantic, clippy::perf, clippy::style, clippy::suspicious)]
+#[forbid(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
 mod strict {
     use riak_client::{RiakMap, RiakObject, VClock};
     use serde::{Deserialize, Serialize};
@@ -83,6 +84,7 @@ mod strict {
 
     /// `serde`'s derives allow these lints, so only a module without `serde`'s derives can forbid the lints.
     #[forbid(non_camel_case_types, non_upper_case_globals, unused_extern_crates, unused_qualifications)]
+    #[forbid(clippy::all)]
     pub(super) mod without_serde {
         use std::collections::{BTreeMap, BTreeSet};
 
@@ -190,6 +192,7 @@ mod strict {
     }
 
     #[forbid(non_camel_case_types, non_upper_case_globals, unused_extern_crates, unused_qualifications)]
+    #[forbid(clippy::all)]
     pub(super) mod without_deprecated {
         use std::collections::{BTreeMap, BTreeSet};
         use std::marker::PhantomData;

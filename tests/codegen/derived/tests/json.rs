@@ -20,7 +20,7 @@ struct CensusResp;
 #[test]
 fn a_bodyless_request_is_written_with_its_fields() {
     let request = Box::new(CensusReq { since: Some(7) });
-    assert!(request.encode_to_vec().is_empty());
+    assert_eq!(request.encode_to_vec(), b"");
     let json = serde_json::to_string(&ProtoJson(&request)).unwrap();
     assert_eq!(json, r#"{"since":7}"#);
     assert_eq!(serde_json::from_str::<ProtoJson<CensusReq>>(&json).unwrap().0, *request);

@@ -9,9 +9,9 @@ use super::generated::acme::{Colour, Defaults, Scalars};
 
 #[test]
 fn implicit_fields_are_absent_when_zero() {
-    assert!(Plain::default().encode_to_vec().is_empty());
+    assert_eq!(Plain::default().encode_to_vec(), b"");
     let zeroes = Plain { double: 0.0, string: String::new(), plain: None, ..Plain::default() };
-    assert!(zeroes.encode_to_vec().is_empty());
+    assert_eq!(zeroes.encode_to_vec(), b"");
     // Negative zero is not zero.
     let decoded: Plain =
         decode_canonical(message().fixed32(11, (-0.0f32).to_le_bytes()).fixed64(12, (-0.0f64).to_le_bytes()));
@@ -33,7 +33,7 @@ fn explicit_fields_are_present_when_zero() {
 #[test]
 fn defaults_apply_to_absent_fields_and_are_not_encoded() {
     let defaults = Defaults::default();
-    assert!(defaults.encode_to_vec().is_empty());
+    assert_eq!(defaults.encode_to_vec(), b"");
     assert_eq!((defaults.int32(), defaults.int64()), (i32::MIN, i64::MIN));
     assert_eq!((defaults.uint32(), defaults.uint64()), (u32::MAX, u64::MAX));
     assert_eq!((defaults.sint32(), defaults.sint64()), (-1, i64::MAX));

@@ -34,7 +34,7 @@ pub fn check_text(text: &[u8]) {
         Err(Error::Schema(faults)) => {
             assert!(!faults.is_empty(), "it fails without a fault");
             for fault in faults.iter().filter(|fault| fault.file.ends_with("given.proto")) {
-                assert!(!fault.message.is_empty());
+                assert_ne!(fault.message, "");
                 assert!(fault.line as usize <= lines, "{fault}: there are {lines} lines");
             }
         }

@@ -91,7 +91,7 @@ fn a_large_message_in_a_map_needs_little_stack() {
     let bytes = (0..DecodeLimits::DEFAULT.depth).fold(Vec::new(), in_entry);
     let decode = move || {
         let message = Wide::decode(&bytes).unwrap();
-        assert!(Wide::decode(&message.encode_to_vec()).unwrap() == message);
+        assert_eq!(Wide::decode(&message.encode_to_vec()).unwrap(), message);
         std::iter::successors(Some(&message), |outer| outer.0.get("")).count()
     };
     assert_eq!(thread::Builder::new().stack_size(STACK_SIZE).spawn(decode).unwrap().join().unwrap(), 101);

@@ -12,8 +12,8 @@ fn plain_text_is_unchanged() {
         lines(" A name and a value: `a[0]`, n_val -> 3.  \n\n\n More.\n\n"),
         ["A name and a value: `a[0]`, n_val -> 3.", "", "More."]
     );
-    assert!(lines("").is_empty());
-    assert!(lines(" \n \n").is_empty());
+    assert_eq!(lines(""), [""; 0]);
+    assert_eq!(lines(" \n \n"), [""; 0]);
 }
 
 #[test]

@@ -45,7 +45,7 @@ macro_rules! sets {
     ($(impl[$($generics:tt)*] $set:ty;)*) => {$(
         impl<$($generics)*> GrowOnly for $set {
             fn unite(&mut self, older: Self) {
-                // `append` would keep the older of two equal elements in some versions of Rust, such as 1.89.
+                // Of two equal elements, `extend` keeps the one in `self`, which is the newer.
                 self.extend(older);
             }
 

@@ -58,11 +58,11 @@ fn check_keys_are_unique<E: Error>(key_type: Type, builder: &BinaryBuilder<'_>, 
         keys.extend(Cursor { rest: &entry.bytes()[1..] }.value(key_type.wire_type()));
     }
     keys.sort_unstable();
-    let Some(pair) = keys.windows(2).find(|pair| pair[0] == pair[1]) else { return Ok(()) };
+    let Some(&[key, _]) = keys.array_windows().find(|[key, next]| key == next) else { return Ok(()) };
     if builder.is_in_secret {
         return Err(E::custom(builder.error_text("a secret key comes twice")));
     }
     let mut buffer = itoa::Buffer::new();
-    let key = key_text::<ValueError>(&key_type, pair[0], &mut buffer).map_err(E::custom)?;
+    let key = key_text::<ValueError>(&key_type, key, &mut buffer).map_err(E::custom)?;
     Err(E::custom(builder.error_text(&format!("the key {} comes twice", Excerpt(format_args!("{key:?}"))))))
 }

@@ -15,6 +15,7 @@ mod packed;
 mod tests;
 mod text;
 
+use std::hint::cold_path;
 use std::marker::PhantomData;
 
 pub(super) use append::append_with;
@@ -22,7 +23,6 @@ pub(crate) use in_place::{decode, decode_part};
 pub(super) use text::text;
 
 use super::Context;
-use super::cold_path::cold_path;
 use super::varint::{self, decode_long};
 use crate::error::{DecodeError, DecodeErrorKind};
 
@@ -89,6 +89,8 @@ impl<'a> Reader<'a> {
             self.cursor = unsafe { self.cursor.add(1) };
             return Ok(Some(u32::from(first)));
         }
+        // Tags, lengths and numbers of one byte then need no jump, which saves up to a tenth of the time to decode.
+        // The cold branch inlines only functions that are short or `#[inline(always)]`.
         cold_path();
         if self.remaining() >= 2 {
             // SAFETY: two bytes are left.

@@ -131,7 +131,7 @@ fn read_equal_width<V>(bytes: &[u8], values: &mut [V], convert: &impl Fn(u64) ->
     let continuation = CONTINUATION_BITS & mask >> 8;
     let len = mask.count_ones() as usize / 8;
     let mut read = 0;
-    for block in values.chunks_exact_mut(BLOCK_LEN) {
+    for block in values.as_chunks_mut::<BLOCK_LEN>().0 {
         // The last varint of the block also needs eight readable bytes.
         let Some(bytes) = bytes.get(read * len..).and_then(|rest| rest.get(..(BLOCK_LEN - 1) * len + 8)) else {
             break;

@@ -78,7 +78,7 @@ impl Tracer {
     pub(super) fn tree<T: Serialize>(value: &T, is_human_readable: bool) -> Result<Node, Error> {
         let mut tracer = Self { is_human_readable, nodes: Some(Vec::new()) };
         value.serialize(&mut tracer)?;
-        Ok(tracer.last_node().map(std::mem::take).unwrap_or_default())
+        Ok(tracer.last_node().map_or_default(std::mem::take))
     }
 
     #[inline]

@@ -109,7 +109,7 @@ fn values_in_another_spelling_can_be_edited_in_ten_thousand_rows() {
         DECODES.set(0);
         let renumber = |rows: &mut Vec<Row>| rows.iter_mut().for_each(|row| row.id += 1);
         let written = update_bytes::<CountedJson, _>(&[rows(0).to_string().into()], renumber).unwrap();
-        assert!(Json::decode(&written) == Ok(rows(1)));
+        assert!(Json::decode(&written) == Ok(rows(1)), "the rows differ");
         DECODES.get()
     };
     assert!(decodes(10_000) <= decodes(100));
@@ -302,7 +302,7 @@ fn ten_thousand_times_can_be_converted_from_numbers_to_texts() {
     let rows = |id: u32| (1..=10_000).map(|at| json!([id, at])).collect::<Value>();
     let renumber = |rows: &mut Vec<(u32, Seconds)>| rows.iter_mut().for_each(|row| row.0 = 2);
     let written = update_bytes::<Json, _>(&[rows(1).to_string().into()], renumber).unwrap();
-    assert!(Json::decode(&written) == Ok(rows(2)));
+    assert!(Json::decode(&written) == Ok(rows(2)), "the rows differ");
 }
 
 #[test]
@@ -331,7 +331,7 @@ fn ten_thousand_texts_that_a_lenient_type_respells_can_be_edited() {
     let rows = |id: u32| (0..10_000).map(|at| json!([id, format!("{at}.000Z"), name(at)])).collect::<Value>();
     let renumber = |rows: &mut Vec<(u32, Lenient, Uppercase)>| rows.iter_mut().for_each(|row| row.0 = 2);
     let written = update_bytes::<Json, _>(&[rows(1).to_string().into()], renumber).unwrap();
-    assert!(Json::decode(&written) == Ok(rows(2)));
+    assert!(Json::decode(&written) == Ok(rows(2)), "the rows differ");
 }
 
 #[test]

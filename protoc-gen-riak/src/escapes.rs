@@ -101,6 +101,8 @@ pub(crate) fn escape_bytes(bytes: &[u8]) -> String {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use super::*;
 
     #[test]
@@ -115,7 +117,7 @@ mod tests {
             assert_eq!(unescape(&escape_bytes(bytes)).as_deref(), Ok(bytes), "{text}");
         }
         for text in [r"\400", r"\q", r"\u12", r"\ud83d", r"\ud83d\u0021", r"\ude00\ud83d", r"\x"] {
-            assert!(matches!(unescape(text), Err((0, _))), "{text}");
+            assert_matches!(unescape(text), Err((0, _)), "{text}");
         }
     }
 }

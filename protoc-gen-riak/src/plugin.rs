@@ -169,6 +169,8 @@ fn split_at_commas(text: &str) -> impl Iterator<Item = &str> {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use super::*;
 
     #[test]
@@ -195,7 +197,7 @@ mod tests {
         let response = CodeGeneratorResponse::parse_from_bytes(&response).unwrap();
         assert!(response.error().starts_with("no_such: there is no such setting"));
         assert_eq!(response.supported_features(), 3);
-        assert!(matches!(respond(&[0xff; 8], |_| ()), Err(Error::Request { .. })));
-        assert!(matches!(respond(&[], |_| ()), Err(Error::Request { .. })));
+        assert_matches!(respond(&[0xff; 8], |_| ()), Err(Error::Request { .. }));
+        assert_matches!(respond(&[], |_| ()), Err(Error::Request { .. }));
     }
 }

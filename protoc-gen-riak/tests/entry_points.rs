@@ -1,5 +1,6 @@
 //! Tests that the plugin, the library and the command line write the same text, byte for byte.
 
+use std::assert_matches;
 use std::fmt::Write as _;
 
 use crate::generating::{
@@ -31,7 +32,7 @@ fn all_entry_points_agree_on_riaks_schemas() {
 #[test]
 fn error_about_the_protoc_setting_names_the_cargo_feature() {
     let error = by_library(&riak_schemas(), &Config::new().protoc("protoc")).unwrap_err();
-    assert!(matches!(&error, protoc_gen_riak::Error::Parameter { name, .. } if name == "protoc"), "{error}");
+    assert_matches!(&error, protoc_gen_riak::Error::Parameter { name, .. } if name == "protoc");
     assert!(error.to_string().contains("feature `protoc`"), "{error}");
 }
 
@@ -227,5 +228,5 @@ fn two_schemas_called_mod_cause_a_warning() {
     let files = Files::new(&[("mod-.proto", "syntax = \"proto3\";"), ("mod.proto", "syntax = \"proto3\";")]);
     let (_, warnings) = generating::run(generating::command, &files.schemas(), &[]);
     let expected = "the module of mod-.proto is `mod__` in Rust, because the module of mod.proto is `mod_`";
-    assert!(matches!(&warnings[..], [it] if it.contains(expected)), "{warnings:?}");
+    assert_matches!(&warnings[..], [it] if it.contains(expected));
 }

@@ -1,5 +1,6 @@
 //! Tests error reports: one run reports all errors with their positions, and writes no files.
 
+use std::assert_matches;
 use std::path::{MAIN_SEPARATOR, Path, PathBuf};
 use std::process::{Command, Output};
 use std::time::SystemTime;
@@ -26,7 +27,7 @@ fn one_run_reports_all_errors_of_all_files() {
     let before = output_state(out.path());
 
     let error = Config::new().out_dir(out.path()).compile(&schemas.files, &[&schemas.dir]).unwrap_err();
-    assert!(matches!(&error, Error::Schema(errors) if errors.len() > 6), "{error}");
+    assert_matches!(&error, Error::Schema(errors) if errors.len() > 6);
     let output = command(&schemas, &[], out.path());
     assert_eq!(output.status.code(), Some(1));
     assert_eq!(output.stdout, b"");
@@ -210,7 +211,7 @@ fn a_call_that_replaces_the_module_of_an_earlier_call_causes_a_warning() {
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     let text = files.without_dir(&String::from_utf8(output.stdout).unwrap());
     let warnings: Vec<&str> = text.lines().filter_map(|line| line.strip_prefix("cargo:warning=")).collect();
-    assert!(matches!(warnings[..], [warning] if warning.contains("a.rs: this replaces the output")), "{text}");
+    assert_matches!(warnings[..], [warning] if warning.contains("a.rs: this replaces the output"), "{text}");
 }
 
 /// Returns the paths that cargo watches after a run of a build script.

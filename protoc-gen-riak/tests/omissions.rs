@@ -1,5 +1,6 @@
 //! Tests that nothing is left out of the generated code without a notice, and that the notices help.
 
+use std::assert_matches;
 use std::fs;
 
 use crate::generating::{self, by_library};
@@ -250,7 +251,7 @@ fn an_extension_of_a_message_set_causes_a_notice() {
         message Item { extend Set { optional Item item = 4; } }";
     let found = notices(&Files::new(&[("a.proto", text)]), &[]);
     let expected = "a.proto:2:51: `message_set_wire_format` is not supported";
-    assert!(matches!(&found[..], [it] if it.starts_with(expected)), "{found:?}");
+    assert_matches!(&found[..], [it] if it.starts_with(expected));
 }
 
 #[test]
@@ -260,7 +261,7 @@ fn strings_without_utf8_validation_cause_one_notice_unless_they_are_stored_as_by
     let files =
         Files::new(&[("a.proto", text), ("b.proto", "syntax = \"proto2\"; message B { optional string b = 1; }")]);
     let found = notices(&files, &[]);
-    assert!(matches!(&found[..], [it] if it.starts_with("a.proto:2:28: Rust strings have to be UTF-8")), "{found:?}");
+    assert_matches!(&found[..], [it] if it.starts_with("a.proto:2:28: Rust strings have to be UTF-8"));
     assert_eq!(notices(&files, &[("bytes", ".A.a=vec"), ("bytes", ".A.b=vec")]), [""; 0]);
 }
 

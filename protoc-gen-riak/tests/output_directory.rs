@@ -1,5 +1,6 @@
 //! Tests what happens to files that are already in the output directory.
 
+use std::assert_matches;
 use std::fs;
 use std::path::{MAIN_SEPARATOR, Path};
 use std::process::Output;
@@ -53,7 +54,7 @@ fn files_that_people_wrote_are_not_overwritten() {
     assert_eq!(texts(&src), before);
 
     let error = Config::new().out_dir(&src).compile(&files.paths(), &[files.dir()]).unwrap_err();
-    assert!(matches!(&error, Error::NotGenerated { paths } if paths.len() == 3), "{error}");
+    assert_matches!(&error, Error::NotGenerated { paths } if paths.len() == 3);
     assert_eq!(texts(&src), before);
 }
 

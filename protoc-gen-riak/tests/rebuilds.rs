@@ -1,5 +1,6 @@
 //! Tests with real builds when cargo runs a build script again.
 
+use std::assert_matches;
 use std::fs;
 use std::path::PathBuf;
 use std::process::Command;
@@ -205,7 +206,7 @@ fn the_script_may_write_other_files_beside_the_schemas() {
     let package = Package::with_script(&format!("{generate} {write}"));
     package.write("proto/a.proto", SCHEMA);
     let runs: Vec<bool> = (0..3).map(|_| package.build_runs_generator()).collect();
-    assert!(matches!(runs[..], [true, _, false]), "{runs:?}");
+    assert_matches!(runs[..], [true, _, false]);
 }
 
 #[test]

@@ -1,5 +1,7 @@
 //! Tests that a setting that is given twice never loses one of its values.
 
+use std::assert_matches;
+
 use protoc_gen_riak::{BytesType, Config, Error};
 
 use crate::generating::{by_library, command, protoc, run};
@@ -69,7 +71,7 @@ fn only_the_switches_of_a_config_can_be_set_again() {
         Config::new().bytes(".", BytesType::Vec).bytes(".", BytesType::Blob),
         Config::new().runtime("::a").unwrap().runtime("::b").unwrap(),
     ] {
-        assert!(matches!(by_library(&schemas, &config), Err(Error::Parameter { .. })), "{config:?}");
+        assert_matches!(by_library(&schemas, &config), Err(Error::Parameter { .. }), "{config:?}");
     }
     let set_again = by_library(&schemas, &Config::new().borrowed(false).borrowed(true)).unwrap();
     assert_eq!(set_again, by_library(&schemas, &Config::new()).unwrap());

@@ -1,5 +1,7 @@
 //! Tests message codes that do not come from options, but from a code table.
 
+use std::assert_matches;
+
 use crate::resolving::{codes_path, descriptors, operation, proto_dir, resolved, resolved_one};
 use crate::source::Files;
 use protoc_gen_riak::resolve::{CodeTable, Options, resolve};
@@ -43,10 +45,10 @@ fn a_table_alone_pairs_requests_and_responses_by_name() {
     }
     // All streams are recognised as streams.
     for code in [17, 23, 40, 98] {
-        assert!(matches!(operation(&schema, code).mode, Mode::Stream { .. }), "{code}");
+        assert_matches!(operation(&schema, code).mode, Mode::Stream { .. }, "{code}");
     }
     for code in [15, 25, 90] {
-        assert!(matches!(operation(&schema, code).mode, Mode::Conditional { .. }), "{code}");
+        assert_matches!(operation(&schema, code).mode, Mode::Conditional { .. }, "{code}");
     }
     for service in schema.services() {
         assert_eq!(service.error.unwrap().code, 0);

@@ -2,6 +2,7 @@
 //!
 //! The release here is a small one of our own. `published_schemas.rs` compiles the code for a real one.
 
+use std::assert_matches;
 use std::process::Command;
 
 use protoc_gen_riak::Config;
@@ -253,7 +254,7 @@ fn the_overlay_is_not_advised_if_a_declared_service_uses_one_of_riaks_requests()
         // The overlay keeps a service with other requests.
         let files = with_method("rpc Send(OwnReq) returns (OwnResp);");
         let found = warnings(&files, &[]);
-        assert!(matches!(&found[..], [it] if it.contains("add the setting overlay=")), "{found:?}");
+        assert_matches!(&found[..], [it] if it.contains("add the setting overlay="));
         assert_eq!(warnings(&files, OVERLAY), [""; 0]);
     }
 }

@@ -6,6 +6,8 @@
 //! the test cases. Each line after the empty line is a separate test case: a schema that consists of the header and
 //! this line.
 
+use std::assert_matches;
+
 use protobuf::descriptor::field_descriptor_proto::Type;
 use protoc_gen_riak::resolve::{Options, resolve};
 use protoc_gen_riak::source::{Sources, load};
@@ -240,7 +242,7 @@ fn an_option_whose_field_has_an_invalid_number_causes_the_error_about_that_numbe
                     format!("syntax = \"proto2\"; import \"google/protobuf/descriptor.proto\"; {declaration} {option}");
                 Files::new(&[("a.proto", text.replace("NUMBER", number))]).errors()
             };
-            assert!(matches!(&errors("")[..], [error] if error.contains("number")), "{:?}", errors(""));
+            assert_matches!(&errors("")[..], [error] if error.contains("number"));
             assert_eq!(errors(option), errors(""));
         }
     }

@@ -1,5 +1,6 @@
 //! Tests that a field which is marked as secret is hidden, or that a warning says that it is not.
 
+use std::assert_matches;
 use std::fs;
 
 use crate::generating::{Texts, command, protoc, riak_schemas, run};
@@ -117,7 +118,7 @@ fn an_overlay_in_the_package_of_another_crate_causes_a_warning_unless_it_is_mapp
             warnings
         };
         let found = warnings(&[package]);
-        assert!(matches!(&found[..], [it] if it.contains("types.Login is not generated here")), "{found:?}");
+        assert_matches!(&found[..], [it] if it.contains("types.Login is not generated here"));
         assert_eq!(warnings(&[package, file]), [""; 0]);
     }
 }
@@ -134,7 +135,7 @@ fn moving_the_option_to_the_other_crate_hides_the_secret_and_keeps_the_service()
         run(command, &files.schemas().only(&["app.proto"]), &settings)
     };
     let (_, warnings) = generate_app(marking("app.proto", "types.Login.token"));
-    assert!(matches!(&warnings[..], [it] if it.ends_with(": make sure that the kind is set there")), "{warnings:?}");
+    assert_matches!(&warnings[..], [it] if it.ends_with(": make sure that the kind is set there"));
 
     let (code, warnings) =
         generate_app("syntax = \"proto2\"; import \"app.proto\"; import \"riak_options.proto\";".to_owned());
@@ -165,7 +166,7 @@ fn a_bytes_rule_for_a_message_of_another_crate_causes_a_warning() {
     for rule in [".types.Login.token=vec", "types.Login.name=vec", ".types.Login=vec"] {
         let path = rule.trim_end_matches("=vec");
         let expected = format!("the rule bytes={path} has no effect, because types.Login is not generated here");
-        assert!(matches!(&warnings(rule)[..], [it] if it.contains(&expected)), "{:?}", warnings(rule));
+        assert_matches!(&warnings(rule)[..], [it] if it.contains(&expected));
     }
     // Such a rule is a default, and asks nothing of a certain field.
     assert_eq!(warnings(".=vec"), [""; 0]);

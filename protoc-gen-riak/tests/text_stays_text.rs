@@ -1,6 +1,7 @@
 //! Tests that the text of a schema is shown as it was written, and never executed: not by rustdoc, a browser, cargo or
 //! a terminal.
 
+use std::assert_matches;
 use std::fmt::Write as _;
 use std::process::Command;
 
@@ -298,7 +299,7 @@ fn a_warning_is_a_single_instruction_for_cargo() {
     let files = Files::new(&[("a.proto", "syntax = \"proto3\";"), ("overlay.proto", overlay)]);
     let [stdout, stderr] = run_in_build_script(&files, &["--overlay", "overlay.proto", "a.proto"]);
     let quoting: Vec<&str> = stdout.lines().filter(|line| line.contains("rustc-env")).collect();
-    assert!(matches!(quoting[..], [line] if line.starts_with("cargo:warning=")), "{stdout}{stderr}");
+    assert_matches!(quoting[..], [line] if line.starts_with("cargo:warning="), "{stdout}{stderr}");
     assert!(stderr.contains(r"X\ncargo:rustc-env=A=b\n"), "{stderr}");
 }
 
@@ -309,7 +310,7 @@ fn the_name_of_a_file_is_a_single_instruction_for_cargo() {
     let files = Files::new(&[(name, "syntax = \"proto3\";")]);
     let [stdout, stderr] = run_in_build_script(&files, &[name]);
     let quoting: Vec<&str> = stdout.lines().filter(|line| line.contains("rustc-env")).collect();
-    assert!(matches!(quoting[..], [line] if line.starts_with("cargo:rerun-if-changed=")), "{stdout}{stderr}");
+    assert_matches!(quoting[..], [line] if line.starts_with("cargo:rerun-if-changed="), "{stdout}{stderr}");
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! Unary calls between this crate's client and server.
 #![cfg(all(feature = "client", feature = "server"))]
 
+use std::assert_matches;
 use std::pin::{Pin, pin};
 use std::sync::Arc;
 use std::task::{Context, Poll, Waker};
@@ -65,7 +66,7 @@ async fn concurrent_calls_share_a_connection_and_each_gets_its_response() {
 async fn an_alternative_response_is_decoded_or_returned_as_a_frame() {
     let connection = connect(ConnectionConfig::new()).await;
     let request = IndexReq { nonce: Blob::from("body"), ..IndexReq::default() };
-    assert!(matches!(client::unary(&connection, &request).await, Ok(IndexResponse::Body(_))));
+    assert_matches!(client::unary(&connection, &request).await, Ok(IndexResponse::Body(_)));
     let Err(CallError::Alternative(frame)) = connection.call(&request).await else { panic!("it is not an IndexResp") };
     assert_eq!(frame.decode::<IndexBodyResp>().unwrap().nonce, "body");
     assert!(connection.closed().is_none());
@@ -104,9 +105,9 @@ async fn a_call_that_times_out_keeps_its_slot_until_its_response_arrives() {
     );
     assert_eq!(start.elapsed().as_secs(), 7);
     let after = Duration::from_secs(7);
-    assert!(matches!(one, Err(CallError::Timeout { after: a, sent: true }) if a == after));
-    assert!(matches!(two, Err(CallError::Timeout { sent: true, .. })));
-    assert!(matches!(three, Err(CallError::Timeout { sent: false, .. })));
+    assert_matches!(one, Err(CallError::Timeout { after: a, sent: true }) if a == after);
+    assert_matches!(two, Err(CallError::Timeout { sent: true, .. }));
+    assert_matches!(three, Err(CallError::Timeout { sent: false, .. }));
     assert_eq!((connection.in_flight(), connection.waiting()), (2, 0));
     // The server resumes, and the late responses are discarded.
     tokio::spawn(async move { serve_connection(far, &EchoService(Mirror), &ServerConfig::new()).await });
@@ -135,11 +136,11 @@ async fn responses_to_dropped_calls_are_limited_and_waiting_calls_still_complete
         let mut call = Box::pin(connection.call(echo::echo("dropped")));
         assert!(std::future::poll_fn(|cx| Poll::Ready(call.as_mut().poll(cx))).await.is_pending());
     }
-    assert!(matches!(connection.closed(), Some(ConnectionError::Owed { count: 3 })));
-    assert!(matches!(connection.call(echo::echo("late")).await, Err(CallError::NotSent(_))));
+    assert_matches!(connection.closed(), Some(ConnectionError::Owed { count: 3 }));
+    assert_matches!(connection.call(echo::echo("late")).await, Err(CallError::NotSent(_)));
     tokio::spawn(async move { serve_connection(far, &EchoService(Mirror), &ServerConfig::new()).await });
     assert_eq!(survivor.await.unwrap().unwrap().nonce, "survivor");
-    assert!(matches!(driver.await.unwrap(), Err(ConnectionError::Owed { .. })));
+    assert_matches!(driver.await.unwrap(), Err(ConnectionError::Owed { .. }));
 }
 
 #[tokio::test]
@@ -164,7 +165,7 @@ async fn calls_fail_when_the_driver_is_dropped() {
     assert!(std::future::poll_fn(|cx| Poll::Ready(call.as_mut().poll(cx))).await.is_pending());
     drop(driver);
     let error = call.await.unwrap_err();
-    assert!(matches!(error.connection_error(), Some(ConnectionError::Stopped)));
+    assert_matches!(error.connection_error(), Some(ConnectionError::Stopped));
     assert!(!error.may_have_been_applied(), "not a byte was written");
 }
 
@@ -189,7 +190,7 @@ async fn calls_can_be_made_with_encoded_bodies() {
     assert!(frames.next().await.is_none());
     // A streaming operation cannot be called for a single response.
     let error = client::frame(&connection, &LIST, &body).await.unwrap_err();
-    assert!(matches!(error, CallError::NotSent(NotSent::Streams { operation: "Echo.List" })));
+    assert_matches!(error, CallError::NotSent(NotSent::Streams { operation: "Echo.List" }));
 }
 
 #[tokio::test]

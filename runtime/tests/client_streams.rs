@@ -1,6 +1,7 @@
 //! Streams between this crate's client and server.
 #![cfg(all(feature = "client", feature = "server"))]
 
+use std::assert_matches;
 use std::pin::pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -50,15 +51,15 @@ async fn the_method_decides_whether_a_conditional_operation_streams() {
 #[tokio::test]
 async fn an_error_ends_a_stream_at_its_start_or_in_its_middle() {
     let connection = connect(ConnectionConfig::new()).await;
-    assert!(matches!(connection.call_stream(list("error", 0)).await, Err(CallError::Server(_))));
+    assert_matches!(connection.call_stream(list("error", 0)).await, Err(CallError::Server(_)));
     assert_eq!(connection.call(echo::echo("still there")).await.unwrap().nonce, "still there");
     let mut stream = connection.call_stream(list("error", 2)).await.unwrap();
     assert!(stream.next().await.unwrap().is_ok());
     assert!(stream.next().await.unwrap().is_ok());
-    assert!(matches!(stream.next().await, Some(Err(CallError::Server(_)))));
+    assert_matches!(stream.next().await, Some(Err(CallError::Server(_))));
     assert!(stream.next().await.is_none());
     // The server may send the rest of the stream between other responses, so the connection is closed.
-    assert!(matches!(connection.closed(), Some(ConnectionError::Broken { .. })));
+    assert_matches!(connection.closed(), Some(ConnectionError::Broken { .. }));
 }
 
 #[tokio::test]
@@ -153,9 +154,9 @@ async fn a_stream_that_goes_idle_times_out_and_closes_the_connection() {
     tokio::time::sleep(Duration::from_secs(2)).await;
     assert!(stream.next().await.unwrap().is_ok());
     assert!(stream.next().await.unwrap().is_ok());
-    assert!(matches!(stream.next().await, Some(Err(CallError::Timeout { sent: true, .. }))));
+    assert_matches!(stream.next().await, Some(Err(CallError::Timeout { sent: true, .. })));
     assert!(stream.next().await.is_none());
-    assert!(matches!(driver.await.unwrap(), Err(ConnectionError::Abandoned { operation: "Echo.List" })));
+    assert_matches!(driver.await.unwrap(), Err(ConnectionError::Abandoned { operation: "Echo.List" }));
     let error = connection.call(echo::echo("x")).await.unwrap_err();
     assert!(!error.may_have_been_applied() && error.is_retryable());
 }
@@ -168,7 +169,7 @@ async fn dropping_a_stream_closes_the_connection_and_waiting_calls_are_not_sent(
     assert!(std::future::poll_fn(|cx| Poll::Ready(waiting.as_mut().poll(cx))).await.is_pending());
     drop(stream);
     let error = waiting.await.unwrap_err();
-    assert!(matches!(&error, CallError::NotSent(NotSent::Connection(ConnectionError::Abandoned { .. }))), "{error:?}");
+    assert_matches!(&error, CallError::NotSent(NotSent::Connection(ConnectionError::Abandoned { .. })));
     assert!(connection.closed().is_some());
     // Dropping a stream after its end does not close the connection.
     let connection = connect(ConnectionConfig::new()).await;

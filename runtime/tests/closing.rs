@@ -1,6 +1,7 @@
 //! Closing a pool ends in time even if responses are unread, for example because the closing task holds the stream.
 #![cfg(all(feature = "client", feature = "server"))]
 
+use std::assert_matches;
 use std::future::Future;
 use std::pin::pin;
 use std::sync::Arc;
@@ -76,7 +77,7 @@ async fn closing_ends_streams_that_are_not_read() {
                 break error;
             }
         };
-        assert!(matches!(error, CallError::Lost(ConnectionError::Stopped)), "{error:?}");
+        assert_matches!(error, CallError::Lost(ConnectionError::Stopped));
     }
 }
 

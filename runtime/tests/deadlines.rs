@@ -2,6 +2,7 @@
 //! paused: it advances only when all tasks wait.
 #![cfg(all(feature = "client", feature = "server"))]
 
+use std::assert_matches;
 use std::time::Duration;
 
 use crate::echo::*;
@@ -55,7 +56,7 @@ async fn a_queued_call_is_not_sent_after_its_deadline() {
     });
     sleep(Duration::from_millis(1)).await;
     let late: Result<EchoResp, _> = client::unary(&with_timeout(&connection, 20), request()).await;
-    assert!(matches!(&late, Err(CallError::Timeout { sent: false, .. })), "{late:?}");
+    assert_matches!(&late, Err(CallError::Timeout { sent: false, .. }));
     assert!(!late.unwrap_err().may_have_been_applied());
     // The server sees one request, and nothing more after its response.
     server.write_all(&[0, 0, 0, 4, 10, 0x0a, 1, b'n']).await.unwrap();
@@ -71,7 +72,7 @@ async fn a_queued_call_is_not_sent_after_its_deadline() {
 async fn a_call_whose_deadline_has_passed_is_not_sent() {
     let (connection, _server) = connect_to_pipe(ConnectionConfig::new());
     let result: Result<EchoResp, _> = client::unary(&with_timeout(&connection, 0), request()).await;
-    assert!(matches!(result, Err(CallError::NotSent(NotSent::Deadline))), "{result:?}");
+    assert_matches!(result, Err(CallError::NotSent(NotSent::Deadline)));
     assert_eq!(connection.in_flight(), 0);
 }
 
@@ -81,7 +82,7 @@ async fn the_earlier_of_two_deadlines_applies() {
     for outer in [with_timeout(with_timeout(&connection, 500), 10), with_timeout(with_timeout(&connection, 10), 500)] {
         let start = Instant::now();
         let result: Result<EchoResp, _> = client::unary(&outer, request()).await;
-        assert!(matches!(result, Err(CallError::Timeout { .. })), "{result:?}");
+        assert_matches!(result, Err(CallError::Timeout { .. }));
         assert!(start.elapsed() < Duration::from_millis(15), "{:?}", start.elapsed());
     }
     let start = Instant::now();
@@ -109,7 +110,7 @@ async fn the_idle_timeout_of_a_stream_starts_when_a_slow_consumer_resumes() {
     let start = Instant::now();
     let error =
         tokio::time::timeout(idle * 10, responses.next()).await.expect("the idle timeout does not expire").unwrap();
-    assert!(matches!(error, Err(CallError::Timeout { sent: true, .. })), "{error:?}");
+    assert_matches!(error, Err(CallError::Timeout { sent: true, .. }));
     assert_eq!(start.elapsed().as_secs(), idle.as_secs());
 }
 
@@ -134,9 +135,9 @@ async fn a_deadline_bounds_a_stream_as_a_whole() {
         }
     };
     assert_eq!(count, 5);
-    assert!(matches!(error, CallError::Timeout { sent: true, .. }), "{error:?}");
+    assert_matches!(error, CallError::Timeout { sent: true, .. });
     let closed = connection.closed().unwrap();
-    assert!(matches!(closed, ConnectionError::Abandoned { .. }), "{closed:?}");
+    assert_matches!(closed, ConnectionError::Abandoned { .. });
     assert!(closed.to_string().contains("timed out"), "{closed}");
     drop((responses, connection));
     steady.await.unwrap();

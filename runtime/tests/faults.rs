@@ -1,6 +1,7 @@
 //! Misbehaving servers: every call to such a server ends within its timeout, with an error that names the cause.
 #![cfg(all(feature = "client", feature = "server"))]
 
+use std::assert_matches;
 use std::io;
 use std::net::SocketAddr;
 use std::pin::Pin;
@@ -54,7 +55,7 @@ async fn errors_after_one_response(rest: &[u8], close: bool) -> [CallError; 2] {
     assert_eq!(a.unwrap().nonce, "a");
     if connection.closed().is_some() {
         let late = call("d").await.unwrap_err();
-        assert!(matches!(late, CallError::NotSent(NotSent::Connection(_))), "{late:?}");
+        assert_matches!(late, CallError::NotSent(NotSent::Connection(_)));
     }
     let errors = [b.unwrap_err(), c.unwrap_err()];
     assert!(errors.iter().all(CallError::may_have_been_applied), "both were sent: {errors:?}");
@@ -88,7 +89,7 @@ async fn invalid_frame_lengths_fail_the_connection() {
     }
     // A response that is too long may be valid: only its own call fails.
     let [culprit, other] = errors_after_one_response(&1001_u32.to_be_bytes(), false).await;
-    assert!(matches!(culprit, CallError::TooLong { length: 1001, max: 1000 }), "{culprit:?}");
+    assert_matches!(culprit, CallError::TooLong { length: 1001, max: 1000 });
     assert!(!culprit.is_retryable() && matches!(other, CallError::Timeout { .. }), "{other:?}");
 }
 
@@ -118,10 +119,8 @@ async fn unexpected_message_codes_fail_the_connection() {
     // 199 is in no schema, and 18 is the code of another operation.
     for code in [199, 18] {
         let [culprit, other] = errors_after_one_response(&frame(code, &[]), false).await;
-        assert!(
-            matches!(culprit, CallError::UnexpectedCode { code: found, expected: 10 } if found == code),
-            "{culprit:?}"
-        );
+        assert_matches!(culprit, CallError::UnexpectedCode { code: found, expected: 10 } if found == code,
+            "{culprit:?}");
         let Some(ConnectionError::UnexpectedCode { operation: "Echo.Echo", .. }) = other.connection_error() else {
             panic!("{other:?}");
         };
@@ -136,7 +135,7 @@ async fn a_malformed_body_fails_only_its_own_call() {
     let call = |nonce| client::unary::<_, _, EchoResp>(&connection, echo::echo(nonce));
     let (bad, good) = tokio::join!(call("a"), call("b"));
     let error = bad.unwrap_err();
-    assert!(matches!(error, CallError::Decode(_)));
+    assert_matches!(error, CallError::Decode(_));
     assert!(error.to_string().starts_with("the response is malformed: EchoResp: at byte 2"), "{error}");
     good.unwrap();
     assert!(connection.closed().is_none());
@@ -149,7 +148,7 @@ async fn a_frame_without_a_request_closes_the_connection() {
     while connection.closed().is_none() {
         tokio::task::yield_now().await;
     }
-    assert!(matches!(connection.closed(), Some(ConnectionError::Unasked { code: 10 })));
+    assert_matches!(connection.closed(), Some(ConnectionError::Unasked { code: 10 }));
     let error = connection.closed().unwrap().to_string();
     assert!(error.ends_with("check that it speaks this protocol"), "{error}");
 }
@@ -167,7 +166,7 @@ async fn the_error_after_an_idle_timeout_says_that_the_server_has_closed_the_con
     let server_config = ServerConfig::new().idle_timeout(Duration::from_secs(1));
     let _ = tokio::join!(driver, serve_connection(far, &service, &server_config));
 
-    assert!(matches!(connection.closed(), Some(ConnectionError::Unasked { code: 0 })));
+    assert_matches!(connection.closed(), Some(ConnectionError::Unasked { code: 0 }));
     let error = connection.call(Request).await.unwrap_err().to_string();
     for text in ["has probably closed the connection", "connect again, or use a Cluster"] {
         assert!(error.contains(text), "{error}");
@@ -282,9 +281,9 @@ impl AsyncWrite for ClosedServer {
 #[tokio::test]
 async fn a_refusal_received_before_the_close_is_reported_by_the_handshake() {
     let refused = client::handshake(&mut ClosedServer(b"\0\0\0\x07\0\x0a\x04full"), &echo::echo("a")).await;
-    assert!(matches!(refused, Err(ConnectionError::Refused(error)) if error.text == "full"));
+    assert_matches!(refused, Err(ConnectionError::Refused(error)) if error.text == "full");
     for sent in [&b""[..], b"\0\0", b"\0\0\0\x01\x0a"] {
         let error = client::handshake(&mut ClosedServer(sent), &echo::echo("a")).await.unwrap_err();
-        assert!(matches!(&error, ConnectionError::Io(io) if io.kind() == io::ErrorKind::BrokenPipe), "{error:?}");
+        assert_matches!(&error, ConnectionError::Io(io) if io.kind() == io::ErrorKind::BrokenPipe);
     }
 }

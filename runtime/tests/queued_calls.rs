@@ -1,6 +1,7 @@
 //! Calls that are queued in a pool: each is woken once, by its response, and none keeps the pool from closing.
 #![cfg(all(feature = "client", feature = "server"))]
 
+use std::assert_matches;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::pin::{Pin, pin};
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -143,7 +144,7 @@ async fn thousands_of_calls_can_expire_in_the_queue() {
     assert!(first[0].poll_if_woken() && last.poll_if_woken());
     for call in expired {
         let result = call.call.await;
-        assert!(matches!(result, Err(CallError::NotSent(NotSent::Deadline))), "{result:?}");
+        assert_matches!(result, Err(CallError::NotSent(NotSent::Deadline)));
     }
     assert_eq!(*node.completed_nonces.lock().unwrap(), ["0", "last"]);
 }
@@ -211,7 +212,7 @@ async fn queued_calls_are_sent_on_new_connections_and_fail_when_the_pool_closes(
     assert!(tokio::time::timeout(Duration::ZERO, pool.close()).await.is_err());
     for call in calls.iter_mut().skip(1) {
         let Poll::Ready(Err(error)) = call.poll() else { panic!("the call is still queued") };
-        assert!(matches!(error, CallError::NotSent(NotSent::Closed)));
+        assert_matches!(error, CallError::NotSent(NotSent::Closed));
     }
 }
 

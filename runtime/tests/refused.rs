@@ -1,6 +1,7 @@
 //! Requests that the server refuses before they reach the service: the service learns of each of them.
 #![cfg(feature = "server")]
 
+use std::assert_matches;
 use std::sync::{Arc, Mutex};
 
 use crate::echo::{self, *};
@@ -64,7 +65,7 @@ async fn a_service_learns_of_requests_that_do_not_reach_it() {
     raw.send([0; 4]).await;
     assert!(raw.next().await.is_none());
     let logged = taken();
-    assert!(matches!(&logged[..], [(None, text)] if text.contains("length 0")), "{logged:?}");
+    assert_matches!(&logged[..], [(None, text)] if text.contains("length 0"));
 
     let mut raw = RawClient::connect(address).await;
     raw.send(framed(&list("hang", 1))).await;

@@ -1,5 +1,6 @@
 //! Bulk calls, cancelled streams, and node discovery.
 
+use std::assert_matches;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -44,7 +45,7 @@ async fn a_client_with_options_and_quorums_has_statistics_and_can_be_closed() {
     strict.kv().get(get(1)).await.unwrap();
     assert_eq!(strict.stats().nodes[0].calls, 1);
     strict.close().await;
-    assert!(matches!(riak.kv().get(get(1)).await.unwrap_err().cause(), CallError::NotSent(NotSent::Closed)));
+    assert_matches!(riak.kv().get(get(1)).await.unwrap_err().cause(), CallError::NotSent(NotSent::Closed));
 }
 
 #[tokio::test]
@@ -133,10 +134,10 @@ async fn requests_that_crash_riak_are_refused_in_bulk_as_well() {
     let gset = DtOp { gset_op: Some(GSetOp::default()), ..DtOp::default() };
     let grow = DtUpdateReq { return_body: Some(true), ..DtUpdateReq::new("b", "gsets", gset) };
     let error = riak.bulk().call_many([grow]).all().await.remove(0).unwrap_err();
-    assert!(matches!(error, CallError::NotSent(NotSent::Refused { .. })), "{error:?}");
+    assert_matches!(error, CallError::NotSent(NotSent::Refused { .. }));
     let query = RpbIndexReq { key: Some("x".into()), ..RpbIndexReq::new("b", "n_int", IndexQueryType::Eq) };
     let error = riak.bulk().call_many([query]).all().await.remove(0).unwrap_err();
-    assert!(matches!(error, CallError::NotSent(NotSent::Refused { .. })), "{error:?}");
+    assert_matches!(error, CallError::NotSent(NotSent::Refused { .. }));
 }
 
 /// The second and third stream would fail if the first one still counted towards the limit.
@@ -176,7 +177,7 @@ async fn unreachable_nodes_are_not_added() {
     let config = ClientConfig::new([NodeAddress::from(node.addr())]);
     let riak = Riak::connect(&config).await.unwrap();
     let error = riak.carrier().discover(&Membership).await.unwrap_err();
-    assert!(matches!(&error, DiscoverError::Unreachable { node, .. } if *node == unused_address.into()), "{error}");
+    assert_matches!(&error, DiscoverError::Unreachable { node, .. } if *node == unused_address.into());
     assert_eq!(riak.stats().discovery_error, Some(error.to_string()));
     assert_eq!(riak.carrier().nodes(), config.nodes);
     riak.server().ping().await.unwrap();
@@ -263,7 +264,7 @@ async fn nodes_are_discovered_by_membership_or_by_dns() {
     // The name is invalid, so that no DNS server is queried.
     let unknown = NodeAddress::new("no\0host", 1);
     let error = riak.carrier().discover(&Dns::new([unknown.clone()])).await.unwrap_err();
-    assert!(matches!(&error, DiscoverError::Lookup { name, .. } if *name == unknown), "{error}");
+    assert_matches!(&error, DiscoverError::Lookup { name, .. } if *name == unknown);
     assert_eq!(riak.carrier().nodes(), before);
 }
 

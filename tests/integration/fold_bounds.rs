@@ -1,5 +1,6 @@
 //! The bounds of `erase_keys` and `reap_tombs`, which Riak ignores while their flag is false.
 
+use std::assert_matches;
 use std::future::ready;
 use std::sync::mpsc;
 
@@ -75,7 +76,7 @@ async fn a_bound_that_riak_would_ignore_is_refused() {
         ] {
             for result in erase_and_reap(&node, &riak, &request).await {
                 let error = result.expect_err(cause);
-                assert!(matches!(error.cause(), CallError::NotSent(NotSent::Refused { .. })), "{error:?}");
+                assert_matches!(error.cause(), CallError::NotSent(NotSent::Refused { .. }), "{error:?}");
                 assert!(error.to_string().contains(cause) && error.to_string().contains("would delete"), "{error}");
             }
         }

@@ -1,5 +1,6 @@
 //! `discover=membership` while nodes are frozen or down. Riak responds to its request only when no member is frozen.
 
+use std::assert_matches;
 use std::future::pending;
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -124,7 +125,7 @@ async fn a_query_ends_after_twelve_seconds_or_twice_the_timeout() {
         cluster[3].freeze();
         let start = Instant::now();
         let error = riak.carrier().discover(&Membership).await.unwrap_err();
-        assert!(matches!(&error, DiscoverError::Call(error) if error.is_timeout()), "{error}");
+        assert_matches!(&error, DiscoverError::Call(error) if error.is_timeout());
         assert_eq!(start.elapsed().as_secs(), seconds, "{options}");
     }
 }
@@ -240,10 +241,10 @@ async fn the_time_limit_neither_hides_nor_delays_other_errors() {
             node.fail_next(MessageCode::RpbMembershipReq, "Unknown message code: 206", usize::MAX);
         }
         let error = failed_query().await;
-        assert!(matches!(error, DiscoverError::NotServed { .. }), "{options}: {error}");
+        assert_matches!(error, DiscoverError::NotServed { .. }, "{options}: {error}");
 
         cluster.iter().for_each(Node::stop);
         let error = failed_query().await;
-        assert!(matches!(&error, DiscoverError::Call(error) if !error.is_timeout()), "{options}: {error}");
+        assert_matches!(&error, DiscoverError::Call(error) if !error.is_timeout(), "{options}: {error}");
     }
 }

@@ -1,5 +1,6 @@
 //! Calls beside a listing, which keeps its connection until it has been read.
 
+use std::assert_matches;
 use std::collections::BTreeSet;
 
 use riak_client::riak_kv::{RpbContent, RpbListKeysReq, RpbPutReq};
@@ -44,7 +45,7 @@ async fn streams_lease_connections_and_return_them() {
     let (first, second) = (list().await.unwrap(), list().await.unwrap());
     assert_eq!(riak.stats().nodes[0].pool.streams, 2);
     let error = list().await.unwrap_err();
-    assert!(matches!(error.cause(), CallError::NotSent(NotSent::PoolTimeout { .. })), "{error:?}");
+    assert_matches!(error.cause(), CallError::NotSent(NotSent::PoolTimeout { .. }), "{error:?}");
     // Unary calls continue while streams are open.
     put_objects(&riak, "other", 1).await;
     drop(second);

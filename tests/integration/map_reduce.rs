@@ -1,5 +1,6 @@
 //! Map-reduce jobs of the client's builder, with the in-memory node and with recorded responses of a real one.
 
+use std::assert_matches;
 use std::time::Duration;
 
 use riak_client::riak::RpbPair;
@@ -102,7 +103,7 @@ async fn a_job_may_take_longer_than_the_idle_timeout() {
     assert_eq!(sum().all::<u64>().await.unwrap(), [7]);
     assert_eq!(sum().timeout(Duration::from_secs(60)).all::<u64>().await.unwrap(), [7]);
     let error = sum().timeout(Duration::from_millis(80)).all::<u64>().await.unwrap_err();
-    assert!(matches!(&error, MapReduceError::Call(error) if error.is_timeout()), "{error}");
+    assert_matches!(&error, MapReduceError::Call(error) if error.is_timeout());
 }
 
 /// Connects to a node with three people.
@@ -244,13 +245,13 @@ async fn errors_explain_invalid_jobs() {
         (all().map_object_value().arg(std::collections::BTreeMap::from([((), 1)])), "an argument is no JSON"),
     ] {
         let error = job.all::<Value>().await.unwrap_err();
-        assert!(matches!(error, MapReduceError::Job(_)), "{error:?}");
+        assert_matches!(error, MapReduceError::Job(_));
         assert!(error.to_string().contains(expected), "{error}");
     }
     let error = all().map_object_value().reduce_sum().all::<i64>().await.unwrap_err();
-    assert!(matches!(&error, MapReduceError::Phase { phase: 1, .. }), "{error:?}");
+    assert_matches!(&error, MapReduceError::Phase { phase: 1, .. });
     let error = all().map("no_module", "no_function").all::<i64>().await.unwrap_err();
-    assert!(matches!(&error, MapReduceError::Call(_)), "{error:?}");
+    assert_matches!(&error, MapReduceError::Call(_));
     assert_eq!(format!("{error:?}"), error.to_string());
 }
 
@@ -281,7 +282,7 @@ async fn a_result_that_is_not_utf_8_is_explained() {
         riak.map_reduce_over(Inputs::bucket("people").of_type("siblings")).reduce_identity(),
     ] {
         let error = job.all::<Value>().await.unwrap_err();
-        assert!(matches!(&error, MapReduceError::Call(error) if error.server_error().is_some()), "{error:#?}");
+        assert_matches!(&error, MapReduceError::Call(error) if error.server_error().is_some(), "{error:#?}");
         let text = error.to_string();
         assert!(text.contains("have to be UTF-8") && text.contains("`msgpack`"), "{text}");
         assert!(!text.contains("mochijson2") && !text.contains("json_encode"), "{text}");
@@ -303,7 +304,7 @@ async fn a_reduce_phase_that_returns_keys_of_a_bucket_type_is_explained() {
     for inputs in [Inputs::bucket("towns"), Inputs::bucket_by_scanning_the_cluster("towns"), Inputs::keys([location])] {
         let job = riak.map_reduce_over(inputs.of_type("siblings"));
         let locations = job.all::<(String, String, Option<String>, String)>().await.unwrap();
-        assert!(matches!(&locations[..], [(_, key, _, name)] if key == "ulm" && name == "siblings"), "{locations:?}");
+        assert_matches!(&locations[..], [(_, key, _, name)] if key == "ulm" && name == "siblings");
     }
 }
 
@@ -320,7 +321,7 @@ async fn links_in_a_bucket_type_are_followed_by_a_second_job() {
     riak.objects().store_blindly(&ulm.of_type("plain"), RpbContent::new("in plain")).await.unwrap();
     let homes = || riak.map_reduce_over(Inputs::keys([ada.clone()])).link("_", "home");
     let error = homes().map_object_value().all::<String>().await.unwrap_err();
-    assert!(matches!(&error, MapReduceError::Job(reason) if reason.contains("links have no bucket type")), "{error}");
+    assert_matches!(&error, MapReduceError::Job(reason) if reason.contains("links have no bucket type"));
 
     let links = homes().all::<(String, String, String)>().await.unwrap();
     let targets = Inputs::keys(links.into_iter().map(|(bucket, key, _tag)| Location::new(bucket, key)));

@@ -1,5 +1,6 @@
 //! Which nodes belong to the cluster: no write goes to another node, and finding out hardly delays a healthy cluster.
 
+use std::assert_matches;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -204,7 +205,7 @@ async fn only_a_response_with_several_nodes_changes_the_list() {
     };
     assert_eq!(changed_list(&[member]).await.unwrap(), None);
     assert_eq!(changed_list(&[member, unusable]).await.unwrap(), Some(vec![member.into()]));
-    assert!(matches!(changed_list(&[unusable]).await, Err(DiscoverError::NoNodes)));
+    assert_matches!(changed_list(&[unusable]).await, Err(DiscoverError::NoNodes));
 }
 
 /// The listed address stands for a host name that leads to the empty node.
@@ -409,7 +410,7 @@ async fn empty_nodes_with_the_default_name_make_no_majority() {
         let listed = [nodes.empty.addr(), other.addr(), nodes.members[0].addr()];
         let riak = Riak::connect(nodes.config(listed, "timeout=1s")).await.unwrap();
         let error = riak.kv().put(put("k", "v")).await.unwrap_err();
-        assert!(matches!(error.cause(), CallError::NotSent(NotSent::MayBeEmpty)), "{error}");
+        assert_matches!(error.cause(), CallError::NotSent(NotSent::MayBeEmpty), "{error}");
     }
 }
 
@@ -487,7 +488,7 @@ async fn of_two_single_nodes_none_gets_calls_before_or_after_an_upgrade() {
     let riak = Riak::connect(old.config([old.members[0].addr(), old.empty.addr()], "timeout=1s")).await.unwrap();
     let assert_no_node_gets_calls = async || {
         let error = riak.kv().get(get()).await.unwrap_err();
-        assert!(matches!(error.cause(), CallError::NotSent(NotSent::MayBeEmpty)), "{error}");
+        assert_matches!(error.cause(), CallError::NotSent(NotSent::MayBeEmpty), "{error}");
     };
     assert_no_node_gets_calls().await;
 
@@ -875,7 +876,7 @@ async fn the_error_of_a_call_that_has_waited_at_the_gate_says_so() {
     nodes.members.iter().for_each(|node| node.set_delay(Duration::from_millis(400)));
     let riak = Riak::lazy(nodes.config(nodes.members.addrs(), "timeout=500ms")).unwrap();
     let error = riak.kv().put(put("k", "v")).await.unwrap_err();
-    assert!(matches!(error.cause(), CallError::NotSent(NotSent::Unconfirmed { .. })), "{error:#?}");
+    assert_matches!(error.cause(), CallError::NotSent(NotSent::Unconfirmed { .. }), "{error:#?}");
     assert!(error.to_string().contains("waited to learn which nodes belong to the cluster"), "{error}");
     assert!(error.to_string().contains(ADVICE_ABOUT_OFF), "{error}");
 }

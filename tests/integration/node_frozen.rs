@@ -1,5 +1,6 @@
 //! How long requests to a healthy node wait for the replicas at a frozen node.
 
+use std::assert_matches;
 use std::time::Duration;
 
 use riak_client::client::{Connection, ConnectionConfig};
@@ -106,5 +107,5 @@ async fn a_frozen_node_that_is_stopped_responds_to_no_request_that_was_waiting()
     };
     let kv = riak.kv();
     let (read, ()) = tokio::join!(kv.get(RpbGetReq { r: Some(Quorum::ALL), ..RpbGetReq::new("b", "k") }), stop);
-    assert!(matches!(read, Err(CallError::Lost(_))), "{read:?}");
+    assert_matches!(read, Err(CallError::Lost(_)));
 }

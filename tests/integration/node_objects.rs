@@ -2,6 +2,7 @@
 //!
 //! `command::replay` compares the node with recorded exchanges. These tests cover cases that no recording has.
 
+use std::assert_matches;
 use std::time::Duration;
 
 use riak_client::riak::{RpbBucketProps, RpbPair};
@@ -253,7 +254,7 @@ fn invalid_requests_are_refused() {
     assert_eq!(store.put(&RpbPutReq { r#type: Some("no".into()), ..put("k", "v") }), Err(Refusal::NoType));
     assert_eq!(store.put(&RpbPutReq { dw: Some(Quorum(4)), ..put("k", "v") }), Err(Refusal::NValViolation(3)));
     let large = store.put(&put("k", "v".repeat(200))).unwrap_err();
-    assert!(matches!(large, Refusal::TooLarge(200..400)), "{large}");
+    assert_matches!(large, Refusal::TooLarge(200..400));
     let foreign = store.put(&RpbPutReq { vclock: Some("k\u{1}".into()), ..put("k", "v") }).unwrap_err();
     assert!(foreign.closes(), "{foreign}");
     assert!(store.is_empty());

@@ -1,5 +1,6 @@
 //! Objects that several clients change at once, and stored data types, which must not be written as objects.
 
+use std::assert_matches;
 use std::cell::Cell;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
@@ -440,7 +441,7 @@ async fn puts_keep_empty_metadata_and_need_a_key_for_a_condition() {
     // With some storage backends, a node does not respond to a request with an empty key.
     let keyless = RpbPutReq { key: None, if_none_match: Some(true), ..request };
     let error = riak.kv().put(keyless).await.unwrap_err();
-    assert!(matches!(error.cause(), CallError::NotSent(NotSent::Refused { .. })), "{error}");
+    assert_matches!(error.cause(), CallError::NotSent(NotSent::Refused { .. }), "{error}");
 }
 
 /// A timeout applies to an update as a whole, retries after conflicts included, wherever it is set.
@@ -593,7 +594,7 @@ async fn data_types_are_not_written_as_objects() {
     let riak = connect().await;
     let objects = riak.objects();
     let refused = |error: CallError| {
-        assert!(matches!(error, CallError::NotSent(NotSent::Refused { .. })), "{error:?}");
+        assert_matches!(error, CallError::NotSent(NotSent::Refused { .. }));
         assert!(error.to_string().contains("convergent()"), "{error}");
     };
     let location = &Location::new("b", "k").of_type("siblings");
@@ -685,7 +686,7 @@ async fn resolving_siblings_stores_the_result_and_ends_the_conflict() {
     assert_eq!(siblings.contents.len(), 3);
     // An update that returns nothing writes nothing.
     assert_eq!(objects.update(&at, &join_values, |_| None).await.unwrap(), None);
-    assert!(matches!(objects.fetch(&at).await.unwrap(), Fetched::Siblings(_)));
+    assert_matches!(objects.fetch(&at).await.unwrap(), Fetched::Siblings(_));
     objects.update(&at, &join_values, append).await.unwrap();
     let Fetched::Found(object) = objects.fetch(&at).await.unwrap() else { panic!("they are resolved") };
     assert_eq!(object.content.value, "one!+three+two!");
@@ -721,7 +722,7 @@ async fn a_delete_removes_only_the_version_that_was_read() {
     objects.delete_blindly(&at).await.unwrap();
     assert!(is_deleted(&riak, &at).await);
     objects.create(&at, RpbContent::new("again")).await.unwrap();
-    assert!(matches!(objects.fetch(&at).await.unwrap(), Fetched::Found(_)), "no sibling of the tombstone");
+    assert_matches!(objects.fetch(&at).await.unwrap(), Fetched::Found(_), "no sibling of the tombstone");
 }
 
 #[tokio::test(start_paused = true)]

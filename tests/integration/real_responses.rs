@@ -3,6 +3,7 @@
 //! The responses are those of a real node of Riak 3.2. Additional services respond to the requests that the in-memory
 //! node does not serve.
 
+use std::assert_matches;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
@@ -107,7 +108,7 @@ async fn a_fold_without_tictac_aae_is_an_error_and_an_empty_fold_is_not() {
     for errors in [fold_errors(&riak).await, fold_errors(&single).await] {
         for error in errors {
             let error = error.expect("it finds nothing");
-            assert!(matches!(error.cause(), CallError::Misconfigured { .. }), "{error:?}");
+            assert_matches!(error.cause(), CallError::Misconfigured { .. }, "{error:?}");
             assert!(error.to_string().contains("`tictacaae_active = active`"), "{error}");
             assert!(!error.may_have_been_applied() && !error.is_retryable());
         }
@@ -321,7 +322,7 @@ async fn a_refused_permission_that_crashes_the_node_is_a_refusal() {
     let refused = refused.unwrap_err();
     assert!(refused.is(ServerErrorKind::PermissionDenied) && !refused.may_have_been_applied(), "{refused}");
     // A node does not process what it has received after such a request.
-    assert!(matches!(next, Err(CallError::NotSent(_))), "{next:?}");
+    assert_matches!(next, Err(CallError::NotSent(_)));
 }
 
 #[tokio::test]

@@ -1,5 +1,6 @@
 //! How long a client waits for the response to a request that has a timeout for the server.
 
+use std::assert_matches;
 use std::time::Duration;
 
 use riak_client::client::{Connection, ConnectionConfig};
@@ -25,7 +26,7 @@ async fn a_client_waits_longer_than_the_timeout_for_the_server() {
     for (timeout, expected) in [(None, 70), (Some(1_000), 70), (Some(300_000), 310)] {
         let started = Instant::now();
         let error = riak.kv().get(RpbGetReq { timeout, ..RpbGetReq::new("b", "k") }).await.unwrap_err();
-        assert!(matches!(error, CallError::Timeout { .. }), "{error:?}");
+        assert_matches!(error, CallError::Timeout { .. });
         assert_eq!(started.elapsed().as_secs(), expected, "{timeout:?}");
     }
     for (timeout, expected) in [(None, 120), (Some(1_000), 120), (Some(600_000), 610)] {
@@ -36,7 +37,7 @@ async fn a_client_waits_longer_than_the_timeout_for_the_server() {
         let started = Instant::now();
         let keys = RpbListKeysReq { timeout, ..RpbListKeysReq::new("b") };
         let error = riak.kv().list_keys(keys).await.unwrap_err();
-        assert!(matches!(error, CallError::Timeout { .. }), "{error:?}");
+        assert_matches!(error, CallError::Timeout { .. });
         assert!(started.elapsed() < Duration::from_secs(expected + 1), "{timeout:?}: {:?}", started.elapsed());
         assert!(started.elapsed() >= Duration::from_secs(expected), "{timeout:?}: {:?}", started.elapsed());
     }

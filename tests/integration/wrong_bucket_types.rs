@@ -1,5 +1,7 @@
 //! Queries and folds are not sent if their bucket type is empty or does not exist, because Riak would never respond.
 
+use std::assert_matches;
+
 use riak_client::client::{Call, NotSent, Outgoing};
 use riak_client::operation::Request;
 use riak_client::riak_kv::rpb_index_req::IndexQueryType;
@@ -66,7 +68,7 @@ async fn the_error_names_a_bucket_type_that_does_not_exist() {
 async fn an_empty_bucket_type_is_refused() {
     let (node, riak) = start_in_memory(Node::builder(), "").await;
     for error in all_errors(&node, &riak, "").await {
-        assert!(matches!(error, CallError::NotSent(NotSent::Refused { .. })), "{error}");
+        assert_matches!(error, CallError::NotSent(NotSent::Refused { .. }));
         assert!(error.to_string().contains("the bucket type is empty"), "{error}");
     }
     // Riak responds to listings itself.

@@ -479,6 +479,8 @@ impl Config {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use super::*;
 
     #[test]
@@ -486,7 +488,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let no_paths: [&Path; 0] = [];
         let error = Config::new().out_dir(dir.path()).compile(&no_paths, &no_paths).unwrap_err();
-        assert!(matches!(error, Error::NoFiles), "{error}");
+        assert_matches!(error, Error::NoFiles);
         assert_eq!(std::fs::read_dir(dir.path()).unwrap().count(), 0);
     }
 }

@@ -109,6 +109,8 @@ pub(crate) fn write(dir: &Path, files: &[OutputFile]) -> Result<Vec<PathBuf>, Er
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use super::*;
 
     fn file(name: &str, text: &str) -> OutputFile {
@@ -127,7 +129,7 @@ mod tests {
         // This creates a file where a directory is needed.
         fs::write(dir.path().join("b"), "").unwrap();
         let error = write(dir.path(), &[file("a.rs", "new"), file("b/c.rs", "new")]).unwrap_err();
-        assert!(matches!(&error, Error::Write { path, .. } if path.ends_with("b/c.rs")), "{error}");
+        assert_matches!(&error, Error::Write { path, .. } if path.ends_with("b/c.rs"));
     }
 
     #[test]

@@ -1,5 +1,7 @@
 //! Tests the properties of fields, in every syntax.
 
+use std::assert_matches;
+
 use super::*;
 
 #[test]
@@ -54,8 +56,8 @@ fn fields_of_proto2_have_presence_and_defaults() {
     assert_eq!(default("text"), Some(Literal::Text("it's".to_owned())));
     assert_eq!(default("big"), Some(Literal::Uint(u64::MAX)));
     assert_eq!(default("zero"), None);
-    assert!(matches!(field(m, "g").ty, Type::Group(id) if schema.message(id).full_name == "M.G"));
-    assert!(matches!(field(m, "m").ty, Type::Message(id) if schema.message(id) == m));
+    assert_matches!(field(m, "g").ty, Type::Group(id) if schema.message(id).full_name == "M.G");
+    assert_matches!(field(m, "m").ty, Type::Message(id) if schema.message(id) == m);
     assert!(enumeration(&schema, "E").closed);
     // The map's entry message is not part of the model.
     assert_eq!(m.messages.len(), 1);
@@ -110,8 +112,8 @@ fn fields_of_edition_2023_have_the_features_that_they_override() {
     let m = message(&schema, "M");
     let explicit = Presence::Explicit;
     assert_eq!(presences(m), [explicit, Presence::Implicit, Presence::Required, UNPACKED, PACKED, explicit, explicit]);
-    assert!(matches!(field(m, "d").ty, Type::Group(_)));
-    assert!(matches!(field(m, "m").ty, Type::Message(_)));
+    assert_matches!(field(m, "d").ty, Type::Group(_));
+    assert_matches!(field(m, "m").ty, Type::Message(_));
     assert!(!enumeration(&schema, "Open").closed);
     assert!(enumeration(&schema, "Closed").closed);
 }
@@ -128,8 +130,8 @@ fn fields_inherit_the_features_of_their_file() {
     );
     let m = message(&schema, "M");
     assert_eq!(m.fields[0].presence, Presence::Implicit);
-    assert!(matches!(m.fields[1].ty, Type::Message(_)), "nothing in a map is delimited");
-    assert!(matches!(m.fields[2].ty, Type::Group(_)));
+    assert_matches!(m.fields[1].ty, Type::Message(_), "nothing in a map is delimited");
+    assert_matches!(m.fields[2].ty, Type::Group(_));
     assert!(enumeration(&schema, "N.E").closed);
 }
 

@@ -3,6 +3,7 @@
 //! Invariant: this file imports nothing from the runtime crate directly.
 #![cfg(all(feature = "client", feature = "server"))]
 
+use std::assert_matches;
 use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -144,7 +145,7 @@ fn a_server_and_a_pool_are_used_directly_and_errors_are_matched() {
         assert_eq!(pool.call(&get("alice")).await.unwrap().content[0].value, "alice");
         let options = CallOptions::new().timeout(Duration::from_secs(5)).retry(Retry::Never);
         let error = Riak::over(&pool).with(options).kv().get(&get("missing")).await.unwrap_err();
-        assert!(matches!(&error, CallError::Server(error) if error.text == "{n_val_violation,3}"));
+        assert_matches!(&error, CallError::Server(error) if error.text == "{n_val_violation,3}");
         let described = match &error {
             CallError::NotSent(NotSent::Connection(ConnectionError::Closed { .. })) => "not sent",
             CallError::Decode(error) => match error.kind() {
@@ -217,7 +218,7 @@ fn a_call_service_can_be_named() {
 fn tls_is_configured_and_its_errors_are_matched() {
     let config = riak_client::TlsConfig::new().verify(riak_client::tls::Verify::Full).ca_pem("no certificate");
     let error = config.build().unwrap_err();
-    assert!(matches!(error, riak_client::tls::TlsError::Pem { .. }), "{error:?}");
+    assert_matches!(error, riak_client::tls::TlsError::Pem { .. });
     let nodes = [Node::new("one", 1)];
     let client = ClientConfig::new(nodes).credentials("alice", "secret").tls(config);
     assert!(client.connector().is_err());

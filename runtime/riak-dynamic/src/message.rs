@@ -431,13 +431,15 @@ fn wire_type(ty: Type) -> u32 {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use super::*;
     use crate::protocol::riak;
 
     #[test]
     fn a_sint32_is_truncated_as_the_codec_truncates_it() {
         let number = |ty| riak().number(ty, Kind::Plain, Raw::Varint((1 << 32) + 2));
-        assert!(matches!(number(Type::Sint32), Some(Value::Int(1))));
-        assert!(matches!(number(Type::Sint64), Some(Value::Int(0x8000_0001))));
+        assert_matches!(number(Type::Sint32), Some(Value::Int(1)));
+        assert_matches!(number(Type::Sint64), Some(Value::Int(0x8000_0001)));
     }
 }

@@ -1,5 +1,6 @@
 //! Connections that hang, break or expire: at most the calls on them fail, and no later calls.
 
+use std::assert_matches;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -258,7 +259,7 @@ async fn a_response_that_is_too_long_fails_only_its_own_call() {
                 return;
             }
             let error = riak.kv().get(RpbGetReq::new("b", "large")).await.unwrap_err();
-            assert!(matches!(error.cause(), CallError::TooLong { max: 10_000, .. }), "{error:?}");
+            assert_matches!(error.cause(), CallError::TooLong { max: 10_000, .. }, "{error:?}");
         });
     }
     calls.join_all().await;

@@ -1,6 +1,7 @@
 //! Clients that are closed and runtimes that end, in the middle of calls: each call ends, and calls of other runtimes
 //! do not fail.
 
+use std::assert_matches;
 use std::sync::mpsc;
 use std::time::Duration;
 
@@ -41,7 +42,7 @@ async fn closing_waits_for_calls_and_closes_all_connections() {
     // Setting new nodes does not reopen the client.
     cluster.set_nodes([removed.node.clone(), other.node.clone()]);
     let error = riak.kv().get(get()).await.unwrap_err();
-    assert!(matches!(error, CallError::NotSent(NotSent::Closed)), "{error:?}");
+    assert_matches!(error, CallError::NotSent(NotSent::Closed));
     assert!(cluster.connect().await.is_err());
     assert_eq!(removed.open_connections() + other.open_connections(), 0);
 }
@@ -64,7 +65,7 @@ async fn a_client_stays_closed_if_the_close_future_is_dropped() {
     .await;
     drop(closing);
     let error = riak.kv().get(get()).await.unwrap_err();
-    assert!(matches!(error, CallError::NotSent(NotSent::Closed)), "{error:?}");
+    assert_matches!(error, CallError::NotSent(NotSent::Closed));
     assert_eq!(cluster.stats().repeats, 0, "no call is retried");
     assert!(!waiting.is_finished(), "the call in flight continues");
     waiting.abort();
@@ -197,5 +198,5 @@ fn connecting_in_a_runtime_that_shuts_down_is_an_error() {
     runtime.block_on(wait_until(|| server.connects() > 0));
     runtime.shutdown_background();
     let error = connecting.join().unwrap().unwrap_err();
-    assert!(matches!(error.connection_error(), Some(ConnectionError::Stopped)), "{error:?}");
+    assert_matches!(error.connection_error(), Some(ConnectionError::Stopped), "{error:?}");
 }

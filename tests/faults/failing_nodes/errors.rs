@@ -1,5 +1,6 @@
 //! The errors of calls to failing nodes: which nodes were tried, their errors, and what to do.
 
+use std::assert_matches;
 use std::sync::Arc;
 
 use riak_client::riak_kv::rpb_index_req::IndexQueryType;
@@ -56,21 +57,21 @@ async fn every_kind_of_error_names_the_last_node() {
     let mut keys = riak.kv().list_keys(RpbListKeysReq::new("b")).await.unwrap();
     assert_eq!(keys.next().await.unwrap().unwrap().keys, ["a"]);
     let error = keys.next().await.unwrap().unwrap_err();
-    assert!(matches!(error.connection_error(), Some(ConnectionError::Frame(_))), "{error:?}");
+    assert_matches!(error.connection_error(), Some(ConnectionError::Frame(_)), "{error:?}");
     assert_eq!(last_node(&error), other.node);
     one.set_state(State::Lost);
     let quick = Riak::over(cluster(&[&one], ClusterConfig::new())).with(CallOptions::new().timeout(super::ms(50)));
     let error = quick.kv().get(get()).await.unwrap_err();
-    assert!(matches!(error.cause(), CallError::NotSent(NotSent::Connecting { .. })), "{error:?}");
+    assert_matches!(error.cause(), CallError::NotSent(NotSent::Connecting { .. }), "{error:?}");
     assert_eq!(last_node(&error), one.node);
 }
 
 #[tokio::test]
 async fn without_nodes_nothing_is_sent() {
     let cluster = cluster(&[], ClusterConfig::new());
-    assert!(matches!(cluster.connect().await, Err(CallError::NotSent(NotSent::NoNodes))));
+    assert_matches!(cluster.connect().await, Err(CallError::NotSent(NotSent::NoNodes)));
     let result = Riak::over(cluster).kv().get(get()).await;
-    assert!(matches!(result, Err(CallError::NotSent(NotSent::NoNodes))), "{result:?}");
+    assert_matches!(result, Err(CallError::NotSent(NotSent::NoNodes)));
 }
 
 /// Starts an HTTP server. It ignores input that is not HTTP, as Riak does.

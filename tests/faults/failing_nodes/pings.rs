@@ -1,6 +1,7 @@
 //! Pings, which detect that the node of a stream, long call or second read accepts connections but does not respond. Such
 //! calls may rightly be slow, so a long silence alone does not show that their node has failed.
 
+use std::assert_matches;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -109,7 +110,7 @@ async fn a_long_call_fails_if_all_nodes_are_unresponsive() {
         let start = Instant::now();
         let error = index(&riak.with(CallOptions::new().retry(retry))).await.unwrap_err();
         assert!(start.elapsed() < Duration::from_secs(100), "{:?}: {error}", start.elapsed());
-        assert!(matches!(error.cause(), CallError::Timeout { sent: true, .. }), "{error:?}");
+        assert_matches!(error.cause(), CallError::Timeout { sent: true, .. }, "{error:?}");
         let attempts: u64 = riak.stats().nodes.iter().map(|node| node.calls).sum();
         assert_eq!(attempts, if retry == Retry::Never { 1 } else { 3 });
     }

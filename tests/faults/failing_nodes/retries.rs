@@ -1,6 +1,7 @@
 //! Retries: which calls are retried, where, and how often. Calls that may have been applied or cannot succeed are never
 //! retried. The retry budget limits retries of failed calls, because they add to an overload.
 
+use std::assert_matches;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
@@ -42,7 +43,7 @@ async fn a_write_that_may_have_been_applied_is_sent_once() {
     ];
     for error in &errors {
         assert!(error.may_have_been_applied() && error.is_timeout(), "{error}");
-        assert!(matches!(error.cause(), CallError::Timeout { sent: true, .. }), "{error:?}");
+        assert_matches!(error.cause(), CallError::Timeout { sent: true, .. }, "{error:?}");
         assert!(!error.is(ServerErrorKind::Timeout), "{error:?}");
     }
     assert_eq!(one.requests() + other.requests(), errors.len());

@@ -1,5 +1,6 @@
 //! How the end of a stream affects the circuit breaker of its node.
 
+use std::assert_matches;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -93,7 +94,7 @@ async fn a_stream_that_is_read_too_slowly_is_no_failure_of_the_node() {
                 break error;
             }
         };
-        assert!(matches!(error.cause(), CallError::Timeout { sent: true, .. }), "{error:?}");
+        assert_matches!(error.cause(), CallError::Timeout { sent: true, .. }, "{error:?}");
         assert_eq!(breaker(&riak), BreakerState::Closed);
     }
 }

@@ -1,5 +1,6 @@
 //! Nodes that cannot be connected to, or close connections at once, and when calls return to them.
 
+use std::assert_matches;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
@@ -397,7 +398,7 @@ async fn a_wrong_password_is_tried_once_for_each_call() {
     for calls in 1..3 {
         let error = riak.kv().get(get()).await.unwrap_err();
         assert!(!error.is_retryable() && !error.may_have_been_applied(), "{error:?}");
-        assert!(matches!(error.cause(), CallError::NotSent(NotSent::Connection(_))), "{error:?}");
+        assert_matches!(error.cause(), CallError::NotSent(NotSent::Connection(_)), "{error:?}");
         sleep(ms(1_500)).await;
         assert_eq!(refusing.0.load(Ordering::SeqCst), calls);
     }
@@ -422,7 +423,7 @@ async fn sockets_that_are_closed_at_once_are_reported_as_closed_by_the_server() 
     for result in calls.join_all().await {
         let error = result.unwrap_err();
         let reason = error.connection_error();
-        assert!(matches!(reason, Some(ConnectionError::Closed { .. } | ConnectionError::Io(_))), "{error:?}");
+        assert_matches!(reason, Some(ConnectionError::Closed { .. } | ConnectionError::Io(_)), "{error:?}");
     }
     let riak = Riak::over(Cluster::new([node], Arc::new(TcpConnector::default()), ClusterConfig::new()));
     riak.kv().get(get()).await.unwrap_err();

@@ -1,6 +1,7 @@
 //! Calls do not wait for each other while the node could handle them in parallel, and do not wait for connections that
 //! cost more time than they save.
 
+use std::assert_matches;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -169,7 +170,7 @@ async fn the_queue_is_bounded_before_the_first_connection_is_open() {
         });
         sleep(ms(1)).await;
         let refused = riak.kv().get(&get).await.unwrap_err();
-        assert!(matches!(refused, CallError::NotSent(NotSent::QueueFull { .. })), "{refused}");
+        assert_matches!(refused, CallError::NotSent(NotSent::QueueFull { .. }));
     }
 }
 

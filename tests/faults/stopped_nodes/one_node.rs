@@ -1,5 +1,7 @@
 //! One node of four is down: all calls succeed, and after its return, nothing is lost, doubled or back.
 
+use std::assert_matches;
+
 use riak_client::{DataType, Fetched, ObjectError, SetUpdate, Update};
 
 use super::real_cluster::RealCluster;
@@ -37,7 +39,7 @@ pub(crate) async fn change(data: &Data<'_>) {
     let logs = data.logs();
     for number in 0..OBJECTS {
         logs.update(number.to_string(), |log| log.add("during")).await.unwrap();
-        assert!(matches!(logs.create(&Log::new(number, &[])).await, Err(ObjectError::Exists(_))));
+        assert_matches!(logs.create(&Log::new(number, &[])).await, Err(ObjectError::Exists(_)));
         logs.create(&Log::new(format!("new {number}"), &["during"])).await.unwrap();
         let add = SetUpdate::new().insert(number.to_string());
         data.riak.convergent().update(&data.location("sets", 0), add).await.unwrap();
@@ -57,7 +59,7 @@ pub(crate) async fn check(data: &Data<'_>) {
     }
     assert_eq!(logs.by_owner(1).await.unwrap().len(), 2 * OBJECTS as usize);
     let found = data.riak.convergent().fetch(&data.location("sets", 0)).await.unwrap();
-    assert!(matches!(found, Some(DataType::Set(set)) if set.elements.len() == 1 + OBJECTS as usize));
+    assert_matches!(found, Some(DataType::Set(set)) if set.elements.len() == 1 + OBJECTS as usize);
     let increments = i64::from(OBJECTS);
     let found = data.riak.convergent().fetch(&data.location("counters", 0)).await.unwrap();
     assert_eq!(found, Some(DataType::Counter(1 + increments)));

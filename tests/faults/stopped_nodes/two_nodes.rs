@@ -1,6 +1,7 @@
 //! Two of the three primary nodes of an object are down. Two fallback nodes respond for them, which do not have the
 //! object, and outvote the third primary node.
 
+use std::assert_matches;
 use std::collections::BTreeMap;
 
 use riak_client::riak_kv::RpbContent;
@@ -143,7 +144,7 @@ pub(crate) async fn check(data: &Data<'_>, affected: &Affected) {
     }
     for &number in &affected["sets"] {
         let found = riak.convergent().fetch(&data.location("sets", number)).await.unwrap();
-        assert!(matches!(found, Some(DataType::Set(set)) if set.elements == ["before", "during"]));
+        assert_matches!(found, Some(DataType::Set(set)) if set.elements == ["before", "during"]);
     }
     for &number in &affected["counters"] {
         assert_eq!(

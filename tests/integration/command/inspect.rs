@@ -1,5 +1,6 @@
 //! `riak-node inspect`, between a client and a node, and between peers with another protocol.
 
+use std::assert_matches;
 use std::net::SocketAddr;
 
 use riak_client::riak_kv::{RpbContent, RpbGetReq, RpbListKeysReq, RpbPutReq};
@@ -24,7 +25,7 @@ async fn make_calls(addr: SocketAddr) {
     }
     riak.convergent().update(&Location::new("a", "b").of_type("counters"), Update::increment(1)).await.unwrap();
     let counter = riak.convergent().fetch(&Location::new("a", "b").of_type("counters")).await.unwrap();
-    assert!(matches!(counter, Some(DataType::Counter(1..))));
+    assert_matches!(counter, Some(DataType::Counter(1..)));
     let get = RpbGetReq { r#type: Some("none".into()), ..RpbGetReq::new("users", "ada") };
     riak.kv().get(get).await.unwrap_err();
 }

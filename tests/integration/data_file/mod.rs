@@ -3,6 +3,7 @@
 mod formats;
 mod kills;
 
+use std::assert_matches;
 use std::path::Path;
 use std::time::Duration;
 use std::{fs, io};
@@ -134,7 +135,7 @@ async fn a_file_belongs_to_one_node() {
     let path = directory.path().join("riak.data");
     let node = Node::builder().data_file(&path).start().await.unwrap();
     node.store().put(&put("k", "v")).unwrap();
-    assert!(matches!(open_error(&path).await, DataFileError::InUse(_)));
+    assert_matches!(open_error(&path).await, DataFileError::InUse(_));
     drop(node);
     let node = Node::builder().data_file(&path).start().await.unwrap();
     assert_eq!(node.store().keys("default", "b"), ["k"]);
@@ -148,13 +149,13 @@ async fn files_of_other_programs_are_refused_unchanged() {
     fs::write(&image, [&[0; 10_000][..], b"data"].concat()).unwrap();
     for path in [text, image] {
         let before = fs::read(&path).unwrap();
-        assert!(matches!(open_error(&path).await, DataFileError::Foreign(_)));
+        assert_matches!(open_error(&path).await, DataFileError::Foreign(_));
         assert_eq!(fs::read(&path).unwrap(), before);
     }
-    assert!(matches!(open_error(&directory.path().join("none/riak.data")).await, DataFileError::Io(..)));
+    assert_matches!(open_error(&directory.path().join("none/riak.data")).await, DataFileError::Io(..));
     let later = directory.path().join("later.data");
     fs::write(&later, [&b"riak-node data, version 12\n"[..], &[0; 100]].concat()).unwrap();
-    assert!(matches!(open_error(&later).await, DataFileError::LaterVersion(_, 12)));
+    assert_matches!(open_error(&later).await, DataFileError::LaterVersion(_, 12));
 }
 
 #[tokio::test]
@@ -231,7 +232,7 @@ async fn damaged_files_are_refused_unchanged() {
     for damaged in [changed, length, safe, entry].into_iter().chain(cuts) {
         fs::write(&path, &damaged).unwrap();
         let error = open_error(&path).await;
-        assert!(matches!(error, DataFileError::Damaged(..)), "{error}");
+        assert_matches!(error, DataFileError::Damaged(..));
         assert!(fs::read(&path).unwrap() == damaged, "{error}");
     }
 }

@@ -2,6 +2,7 @@
 //!
 //! There are no prepared responses: clients read the values that other clients have written.
 
+use std::assert_matches;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
@@ -221,7 +222,7 @@ async fn errors_have_distinct_kinds() {
     // A removal without a read can only be built by hand, and is not sent. The node would respond that it needs a
     // context.
     let request = update("sets", set(&[], &["x"]));
-    assert!(matches!(riak.data_types().update(&request).await, Err(CallError::NotSent(_))));
+    assert_matches!(riak.data_types().update(&request).await, Err(CallError::NotSent(_)));
     // The response contains the key that the node has generated.
     let added = riak.data_types().update(&DtUpdateReq::new("b", "sets", set(&["x"], &[]))).await.unwrap();
     let made_up = Location::new("b", added.key.unwrap()).of_type("sets");

@@ -1,6 +1,7 @@
 //! Data types as objects: deletes and tombstones, plain reads and writes, the counters of Riak 1.4, and the properties
 //! of buckets.
 
+use std::assert_matches;
 use std::time::Duration;
 
 use riak_client::riak::RpbBucketProps;
@@ -63,7 +64,7 @@ fn plain_reads_show_the_stored_form_and_plain_writes_are_siblings() {
         let emptied = store.fetch(&fetch(kind)).unwrap();
         assert_eq!(emptied.context, None);
         let number = emptied.value.as_ref().map(|value| (value.counter_value, value.hll_value));
-        assert!(matches!(number, Some((None | Some(0), None | Some(0)))), "{emptied:?}");
+        assert_matches!(number, Some((None | Some(0), None | Some(0))), "{emptied:?}");
     }
     assert_eq!(store.len(), 5);
 }

@@ -2,6 +2,7 @@
 //!
 //! A file that cannot be used is reported by name, before the client connects.
 
+use std::assert_matches;
 use std::path::Path;
 
 use rcgen::DnType;
@@ -104,7 +105,7 @@ fn no_certificate_is_skipped() {
         good.replace(begin, ""),
     ] {
         for text in [good.clone() + &next + &good, good.clone() + &next, next.clone() + &good, next] {
-            assert!(matches!(with_authority(text.as_str()), Err(TlsError::Pem { .. })), "{text}");
+            assert_matches!(with_authority(text.as_str()), Err(TlsError::Pem { .. }), "{text}");
         }
     }
 }

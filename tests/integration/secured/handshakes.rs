@@ -2,6 +2,7 @@
 //!
 //! A handshake that fails names the reason and what to do about it.
 
+use std::assert_matches;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
@@ -189,7 +190,7 @@ async fn a_server_certificate_of_version_1_is_refused() {
     for verify in [Verify::Full, Verify::Chain] {
         let tls = TlsConfig::new().ca_pem(VERSION_1).verify(verify);
         let (error, text) = handshake_error(VERSION_1, VERSION_1_KEY, tls).await;
-        assert!(matches!(error, TlsError::Certificate(_)), "{error:?}");
+        assert_matches!(error, TlsError::Certificate(_));
         assert!(text.contains("UnsupportedCertVersion") && text.contains("`riak_runtime::tls` lists"), "{text}");
     }
 }
@@ -204,7 +205,7 @@ async fn a_server_must_not_have_the_certificate_of_an_authority() {
     for verify in [Verify::Full, Verify::Chain] {
         let tls = TlsConfig::new().ca_pem(authority.pem()).verify(verify);
         let (error, text) = handshake_error(&certificate, &key, tls).await;
-        assert!(matches!(error, TlsError::Certificate(_)), "{error:?}");
+        assert_matches!(error, TlsError::Certificate(_));
         assert!(text.contains("CaUsedAsEndEntity"), "{text}");
     }
 }
@@ -223,7 +224,7 @@ async fn the_name_of_an_alert_is_reported() {
             server_socket.write_all(&[21, 3, 3, 0, 2, 2, alert]).await.unwrap();
         })
         .await;
-        assert!(matches!(error, TlsError::Refused(_)), "{error:?}");
+        assert_matches!(error, TlsError::Refused(_));
         assert!(text.contains(part), "{text}");
     }
 }
@@ -233,7 +234,7 @@ async fn the_name_of_an_alert_is_reported() {
 #[tokio::test]
 async fn the_error_of_a_close_without_an_alert_mentions_the_servers_log_and_riak_2() {
     let (error, text) = refused_handshake_error(|server_socket| async move { drop(server_socket) }).await;
-    assert!(matches!(error, TlsError::Io(..)), "{error:?}");
+    assert_matches!(error, TlsError::Io(..));
     assert!(text.contains("the connection failed during the TLS handshake"), "{text}");
     assert!(text.contains("log may say why"), "{text}");
     assert!(text.contains("if the server is Riak 2, it needs OpenSSL: see examples/openssl"), "{text}");
@@ -248,7 +249,7 @@ async fn other_protocols_are_reported_as_such() {
                 |mut server_socket| async move { server_socket.write_all(response).await.unwrap() },
             )
             .await;
-        assert!(matches!(error, TlsError::Protocol(_)), "{error:?}");
+        assert_matches!(error, TlsError::Protocol(_));
         assert!(text.contains("is not TLS"), "{text}");
     }
 }

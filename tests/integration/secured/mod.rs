@@ -10,6 +10,7 @@ mod recorded;
 mod renewal;
 mod service;
 
+use std::assert_matches;
 use std::time::Duration;
 
 use authority::{Authority, for_localhost};
@@ -129,7 +130,7 @@ async fn a_certificate_for_another_name_is_refused_unless_that_name_is_configure
     let (_node, secured) = start_secured(authority.sign(elsewhere)).await;
     let tls = TlsConfig::new().ca_pem(authority.pem());
     let (error, text) = connect_error(config(&secured, tls.clone())).await;
-    assert!(matches!(tls_error(&error), TlsError::WrongName { .. }), "{error:?}");
+    assert_matches!(tls_error(&error), TlsError::WrongName { .. }, "{error:?}");
     assert!(text.contains("`localhost` is not a subject alternative name of the server's certificate"), "{text}");
     assert!(text.contains("which has [\"riak.example.com\"]"), "{text}");
     let named = config(&secured, tls.clone().server_name("riak.example.com"));
@@ -146,7 +147,7 @@ async fn the_common_name_is_ignored() {
     let (_node, secured) = start_secured(authority.sign(common_name)).await;
     let tls = TlsConfig::new().ca_pem(authority.pem());
     let (error, text) = connect_error(config(&secured, tls.clone())).await;
-    assert!(matches!(tls_error(&error), TlsError::WrongName { presented, .. } if presented.is_empty()), "{error:?}");
+    assert_matches!(tls_error(&error), TlsError::WrongName { presented, .. } if presented.is_empty(), "{error:?}");
     assert!(text.contains("a common name does not count"), "{text}");
     assert!(text.contains("`tls=chain`, `Verify::Chain`") && text.contains("impersonate a node"), "{text}");
     Riak::connect(config(&secured, tls.verify(Verify::Chain))).await.unwrap();
@@ -194,11 +195,11 @@ async fn a_client_certificate_replaces_a_password() {
     let with = config(&secured, tls.clone().client_certificate_pem(certificate, key)).credentials("alice", "");
     Riak::connect(with).await.unwrap().server().ping().await.unwrap();
     let (error, _) = connect_error(config(&secured, tls.clone())).await;
-    assert!(matches!(error, ConnectionError::Refused(_)), "{error:?}");
+    assert_matches!(error, ConnectionError::Refused(_));
     // A certificate of another authority is refused in the handshake.
     let (certificate, key) = Authority::new().sign(|_| {});
     let (error, text) = connect_error(config(&secured, tls.client_certificate_pem(certificate, key))).await;
-    assert!(matches!(tls_error(&error), TlsError::Refused(_)), "{error:?}");
+    assert_matches!(tls_error(&error), TlsError::Refused(_), "{error:?}");
     assert!(text.contains("refused the TLS handshake"), "{text}");
 }
 

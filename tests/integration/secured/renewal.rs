@@ -1,5 +1,6 @@
 //! Certificates that are renewed while a program runs.
 
+use std::assert_matches;
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -65,7 +66,7 @@ async fn a_client_certificate_may_be_renewed() {
     // The certificate is written first, so it does not match the key yet.
     fs::write(&certificate_file, certificate).unwrap();
     let error = connect(&*connector, &secured).await.unwrap_err();
-    assert!(matches!(tls_error(&error), TlsError::ClientCertificate(_)), "{error}");
+    assert_matches!(tls_error(&error), TlsError::ClientCertificate(_), "{error}");
     fs::write(&key_file, key).unwrap();
     connect(&*connector, &secured).await.unwrap();
 }

@@ -1,5 +1,6 @@
 //! Indexes that are computed from several members, and that stay right after a merge.
 
+use std::assert_matches;
 use std::cmp::Reverse;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
@@ -188,7 +189,7 @@ async fn merge_siblings_repairs_the_index_and_goes_on_after_an_unreadable_object
 
     partition(&riak, 1).await;
     assert_eq!((tickets.merge_siblings().await.unwrap(), tickets.merge_siblings().await.unwrap()), (1, 0));
-    assert!(matches!(tickets.fetch(1).await.unwrap(), Fetched::Found(_)));
+    assert_matches!(tickets.fetch(1).await.unwrap(), Fetched::Found(_));
 }
 
 #[tokio::test]
@@ -197,7 +198,7 @@ async fn a_write_succeeds_although_its_siblings_cannot_be_merged() {
     let tickets = riak.typed::<Ticket>();
     riak.objects().store_blindly(&tickets.location(1), RpbContent::new("no JSON")).await.unwrap();
     tickets.save_blindly(&ticket(1, "sales", Status::Open)).await.unwrap();
-    assert!(matches!(riak.objects().fetch(&tickets.location(1)).await.unwrap(), Fetched::Siblings(_)));
+    assert_matches!(riak.objects().fetch(&tickets.location(1)).await.unwrap(), Fetched::Siblings(_));
 }
 
 /// The environment variable `PAGED_OBJECTS` sets the number of objects.

@@ -25,6 +25,8 @@ mod unreadable;
 mod updates;
 mod values;
 
+use std::assert_matches;
+
 use riak_client::riak::RpbBucketProps;
 use riak_client::riak_kv::RpbContent;
 use riak_client::{Fetched, Location, ObjectError, Riak, RiakObject, Typed};
@@ -71,7 +73,7 @@ async fn fetch_returns_vclocks_siblings_and_tombstones() {
     let Fetched::Siblings(siblings) = users.fetch("ada").await.unwrap() else { panic!("there are two") };
     assert_eq!(siblings.contents.len(), 2);
     users.delete("ada").await.unwrap();
-    assert!(matches!(users.fetch("ada").await.unwrap(), Fetched::Tombstone(_)));
+    assert_matches!(users.fetch("ada").await.unwrap(), Fetched::Tombstone(_));
 }
 
 #[tokio::test]
@@ -121,7 +123,7 @@ async fn an_object_is_created_once_and_a_missing_one_is_not_updated() {
     assert!(format!("{missing:#?}").starts_with("NotFound("), "{missing:#?}");
     users.create(&user("ada", 36)).await.unwrap();
     let error = users.create(&user("ada", 1)).await.unwrap_err();
-    assert!(matches!(&error, ObjectError::Exists(at) if *at == users.location("ada")), "{error}");
+    assert_matches!(&error, ObjectError::Exists(at) if *at == users.location("ada"));
     for (name, age) in [("ada", 37), ("bob", 1)] {
         let updated = users.update_or_create(&user(name, 0), |user| user.age += 1).await.unwrap();
         assert_eq!(updated, user(name, age));
@@ -152,7 +154,7 @@ async fn the_advice_for_a_changed_key_keeps_an_object_that_has_the_new_key() {
     users.save(&user("bob", 7)).await.unwrap();
     let error = users.update("ada", |user| user.name = "bob".into()).await.unwrap_err().to_string();
     assert!(error.contains("`create` it with the new key, and if that succeeds, delete"), "{error}");
-    assert!(matches!(users.create(&user("bob", 36)).await, Err(ObjectError::Exists(_))));
+    assert_matches!(users.create(&user("bob", 36)).await, Err(ObjectError::Exists(_)));
     assert_eq!(users.get("bob").await.unwrap(), Some(user("bob", 7)));
 }
 
@@ -165,6 +167,6 @@ async fn the_bucket_is_named_at_run_time() {
     let archive = saved.await.unwrap().unwrap();
     assert_eq!(archive.by_age(36).stream().all().await.unwrap(), [user("ada", 36)]);
     let stored = riak.objects().fetch(&Location::new("users-2026", "ada")).await.unwrap();
-    assert!(matches!(stored, Fetched::Found(_)), "{stored:?}");
+    assert_matches!(stored, Fetched::Found(_));
     assert_eq!(archive.location("ada").to_string(), "default/users-2026/ada");
 }

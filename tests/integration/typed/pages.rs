@@ -1,5 +1,6 @@
 //! Pages are full, have each object once, and take a bounded amount of work.
 
+use std::assert_matches;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -98,7 +99,7 @@ async fn an_object_that_cannot_be_decoded_is_an_error_on_one_page() {
     let indexes = ["a", "b"].map(|tag| RpbPair { value: Some(tag.into()), ..RpbPair::new("tags_bin") }).into();
     riak.objects().store_blindly(&posts.location(1), RpbContent { indexes, ..RpbContent::new("?") }).await.unwrap();
     let first = posts.by_tags(..).page_of_results(1).await.unwrap();
-    assert!(matches!(first.objects[..], [Err(_)]));
+    assert_matches!(first.objects[..], [Err(_)]);
     assert_eq!(posts.by_tags(..).after(first.next).page(1).await.unwrap().objects, []);
 }
 

@@ -1,5 +1,6 @@
 //! In pages, an object with siblings behaves like the plain object that it merges to.
 
+use std::assert_matches;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 
@@ -105,7 +106,7 @@ async fn a_job_that_always_takes_the_first_page_reaches_each_object() {
     assert_eq!(pages(|| members.by_age(1..), 2).await.concat(), names);
     for name in names {
         let page = members.by_age(1..).page(1).await.unwrap();
-        assert!(matches!(&page.objects[..], [first] if first.name == name), "{name}: {page:?}");
+        assert_matches!(&page.objects[..], [first] if first.name == name, "{name}: {page:?}");
         members.update(name, |member| member.age = 0).await.unwrap();
     }
 }

@@ -1,5 +1,6 @@
 //! Types of other crates as keys, index terms and fields of maps.
 
+use std::assert_matches;
 use std::collections::{BTreeMap, BTreeSet};
 use std::error::Error;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -258,7 +259,7 @@ async fn a_job_gets_the_objects_of_a_query() {
         (Inputs::query(orders.all().after(next)), "remove `after`"),
     ] {
         let error = run(inputs).await.unwrap_err();
-        assert!(matches!(&error, MapReduceError::Job(text) if text.contains(reason)), "{error}");
+        assert_matches!(&error, MapReduceError::Job(text) if text.contains(reason));
     }
 }
 

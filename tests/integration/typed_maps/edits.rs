@@ -1,5 +1,6 @@
 //! Which changes an edit sends, and which fields it does not touch.
 
+use std::assert_matches;
 use std::collections::{BTreeMap, HashMap};
 
 use riak_client::client::Cluster;
@@ -234,7 +235,7 @@ async fn a_map_is_in_the_bucket_type_of_its_struct() {
     let riak = connect().await;
     // The node has no type `settings`.
     let error = riak.typed_map::<Settings>("settings", "ada").get().await.unwrap_err();
-    assert!(matches!(error, ObjectError::Call(_)), "{error}");
+    assert_matches!(error, ObjectError::Call(_));
     let settings = riak.typed_map::<Settings>("settings", "ada").of_type("maps");
     settings.edit(|_| {}).await.unwrap();
     assert!(settings.get().await.unwrap().is_none());

@@ -1,5 +1,6 @@
 //! Operations that concurrent clients must not do twice: the programs of `docs/data-types.md`.
 
+use std::assert_matches;
 use std::collections::{BTreeMap, BTreeSet};
 use std::future::Future;
 
@@ -173,7 +174,7 @@ async fn an_address_belongs_to_only_one_account() {
     let late_claim = address("ada@example.com", 200, 9);
     let riak = Riak::connect(cluster[2].addr()).await.unwrap();
     let refused = riak.typed::<Address>().create(&late_claim).await.unwrap_err();
-    assert!(matches!(refused, ObjectError::Exists(_)), "{refused}");
+    assert_matches!(refused, ObjectError::Exists(_));
     assert_eq!(address_owner(&cluster, "ada@example.com").await, first);
 
     // A node that is cut off does not have the owner of the address.

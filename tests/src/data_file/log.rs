@@ -278,6 +278,7 @@ fn scan<E: From<io::Error>>(
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
     use std::slice;
 
     use super::*;
@@ -352,7 +353,7 @@ mod tests {
         assert!(records.is_empty());
         write(&mut log, 1_000);
         assert!(test_log.length() < 4_000);
-        assert!(matches!(Log::open(&test_log.0, |_, _| None), Err(FileFault::InUse)));
+        assert_matches!(Log::open(&test_log.0, |_, _| None), Err(FileFault::InUse));
         drop(log);
         check(&test_log.open().1);
     }

@@ -59,6 +59,8 @@ fn open(store: &Store, path: &Path) -> Result<(), FileFault> {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use riak_client::riak_kv::{RpbContent, RpbPutReq};
 
     use super::*;
@@ -90,7 +92,7 @@ mod tests {
 
         let before = std::fs::read(&path).unwrap();
         let error = open(&Node::builder().build_store(), &path).unwrap_err();
-        assert!(matches!(error, FileFault::Damaged(_)), "{error:?}");
+        assert_matches!(error, FileFault::Damaged(_));
         assert!(std::fs::read(&path).unwrap() == before);
     }
 }

@@ -27,6 +27,8 @@ pub(crate) fn parse(text: &str, ty: Type, values: &[&str]) -> Result<Literal, St
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use super::*;
     use riak_codegen::model::EnumId;
 
@@ -37,7 +39,7 @@ mod tests {
         assert!(parse("4294967291", Type::Int32, &[]).is_err());
         assert_eq!(parse("-inf", Type::Float, &[]), Ok(Literal::Float(f64::NEG_INFINITY)));
         assert_eq!(parse("1.5e3", Type::Double, &[]), Ok(Literal::Float(1500.0)));
-        assert!(matches!(parse("nan", Type::Double, &[]), Ok(Literal::Float(nan)) if nan.is_nan()));
+        assert_matches!(parse("nan", Type::Double, &[]), Ok(Literal::Float(nan)) if nan.is_nan());
         assert_eq!(parse("true", Type::Bool, &[]), Ok(Literal::Bool(true)));
     }
 

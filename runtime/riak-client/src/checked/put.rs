@@ -58,6 +58,8 @@ fn is_correct(put: &RpbPutReq) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use riak_runtime::Decode;
 
     use super::*;
@@ -108,7 +110,7 @@ mod tests {
             RpbPutReq { key: None, if_not_modified: Some(true), vclock: Some("c".into()), ..put() },
         ] {
             let error = check(&Outgoing::unary(&put)).unwrap_err();
-            assert!(matches!(error, NotSent::Refused { .. }), "{error}");
+            assert_matches!(error, NotSent::Refused { .. });
         }
     }
 

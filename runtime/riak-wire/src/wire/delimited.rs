@@ -204,6 +204,8 @@ fn read_copied_text<'a>(input: &mut Reader<'a>, ctx: &mut Context<'a>) -> Result
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use super::super::scalar::tests::round_trip;
     use super::*;
     use crate::DecodeLimits;
@@ -259,9 +261,9 @@ mod tests {
         assert_eq!(buffer, b"\x02ab\x02ab\x02ab\x02ab");
         let (mut ctx, mut input) = Context::new(&buffer, None, &DecodeLimits::default());
         let cow: Cow<'_, [u8]> = Bytes::read(&mut input, &mut ctx).unwrap();
-        assert!(matches!(cow, Cow::Borrowed(b"ab")));
+        assert_matches!(cow, Cow::Borrowed(b"ab"));
         let cow: Cow<'_, str> = Text::read(&mut input, &mut ctx).unwrap();
-        assert!(matches!(cow, Cow::Borrowed("ab")));
+        assert_matches!(cow, Cow::Borrowed("ab"));
         let bytes: Box<[u8]> = Bytes::read(&mut input, &mut ctx).unwrap();
         let text: Box<str> = Text::read(&mut input, &mut ctx).unwrap();
         assert_eq!((&*bytes, &*text), (&b"ab"[..], "ab"));

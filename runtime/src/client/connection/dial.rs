@@ -60,6 +60,8 @@ async fn connect(address: SocketAddr) -> io::Result<TcpStream> {
 
 #[cfg(test)]
 mod tests {
+    use std::assert_matches;
+
     use socket2::SockRef;
     use tokio::net::TcpListener;
 
@@ -98,7 +100,7 @@ mod tests {
         let socket = dial(&addresses[..], Duration::from_secs(2)).await.unwrap();
         assert_eq!(socket.peer_addr().unwrap(), addresses[1]);
         let error = dial(silent, Duration::from_millis(50)).await.unwrap_err();
-        assert!(matches!(error, ConnectionError::ConnectTimeout { .. }), "{error:?}");
+        assert_matches!(error, ConnectionError::ConnectTimeout { .. });
         // The error of an address that refused is more specific than the timeout of another address.
         drop(good);
         for addresses in [[good_address, silent], [silent, good_address]] {
@@ -115,7 +117,7 @@ mod tests {
         let url = dial("riak://127.0.0.1:8087?timeout=5s", after).await;
         for error in [dial(none, after).await, dial("127.0.0.1", after).await, url] {
             let error = error.unwrap_err();
-            assert!(matches!(error, ConnectionError::Unresolved(_)), "{error:?}");
+            assert_matches!(error, ConnectionError::Unresolved(_));
             assert!(format!("{error:?}").contains("host:port"), "{error:?}");
         }
     }

@@ -109,6 +109,8 @@ impl SetupStep {
 
 #[cfg(all(test, not(feature = "loom")))]
 mod tests {
+    use std::assert_matches;
+
     use riak_derive::RiakMessage;
     use tokio::io::AsyncWriteExt;
 
@@ -124,7 +126,7 @@ mod tests {
         // The length prefix of the text announces 9 bytes, but none follow.
         server.write_all(&[0, 0, 0, 3, 0, 0x0a, 9]).await.unwrap();
         let refused = handshake(&mut client, &Ping).await.unwrap_err();
-        assert!(matches!(refused, ConnectionError::Malformed(_)), "{refused:?}");
+        assert_matches!(refused, ConnectionError::Malformed(_));
         assert!(refused.to_string().starts_with("a response during the connection's setup is malformed: "));
     }
 }

@@ -1,6 +1,8 @@
 //! Declarations of objects and terms compile without a warning if they have type parameters, belong to another crate,
 //! or use names that the derive uses itself.
 
+use std::assert_matches;
+
 use riak_client::typed::{MapValue, MergeRule};
 use riak_client::{Riak, RiakMap, RiakObject, RiakTerm};
 
@@ -142,7 +144,7 @@ fn declarations_of_other_modules_are_used_without_imports() {
     }
     let _ = queries;
     assert_eq!((User::BUCKET, User::BUCKET_TYPE), ("users", None));
-    assert!(matches!((User::MERGE, Envelope::<u8>::MERGE), (MergeRule::None, MergeRule::Function(_))));
+    assert_matches!((User::MERGE, Envelope::<u8>::MERGE), (MergeRule::None, MergeRule::Function(_)));
     assert_eq!(User::new("ada").key(), "ada");
     assert_eq!(Wrapped::from_term(&Wrapped(7_u8).to_term()).unwrap(), Wrapped(7_u8));
     assert_eq!(KeyOf::<User>::from_term(&"7".into()).unwrap().to_term(), "7");

@@ -1,5 +1,6 @@
 //! A derived request can say what `riak.operation` says, and then behaves like the generated request.
 
+use std::assert_matches;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
@@ -123,7 +124,7 @@ async fn an_alternative_response_is_returned_as_a_frame() {
     assert_eq!(WithoutFlag::OPERATION.alternatives, [Alternative { code: 2, end: Some(StreamEnd::NO_FLAG) }]);
     assert_eq!(WithFlag::OPERATION.alternatives, [Alternative { code: 2, end: None }]);
     let connection = connect(unary(|_: Served| async { Ok(Part { number: 7 }) })).await;
-    assert!(matches!(connection.call(Either).await, Err(CallError::Alternative(frame)) if frame.code == 2));
+    assert_matches!(connection.call(Either).await, Err(CallError::Alternative(frame)) if frame.code == 2);
     let response: Response = client::unary(&connection, Either).await.unwrap();
     assert_eq!(response, Response::Part(Part { number: 7 }));
 }

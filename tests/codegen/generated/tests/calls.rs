@@ -1,5 +1,7 @@
 //! Tests generated clients and servers over a connection.
 
+use std::assert_matches;
+
 use riak_runtime::client::{Call, CallError, CallExt, Connection};
 use riak_runtime::operation::{Absent, Cost, Mode, Retry};
 use riak_runtime::server::{ErrorReply, Failure, Replies, Server, Service};
@@ -81,7 +83,7 @@ async fn unary_calls_return_the_response_or_the_error() {
     let raw = RawReq { body: "\u{0}raw".into() };
     assert_eq!(store.self_(&raw).await.unwrap().body, raw.body);
     let error = store.get(GetReq::new("bad")).await.unwrap_err();
-    assert!(matches!(&error, CallError::Server(_)), "{error:?}");
+    assert_matches!(&error, CallError::Server(_));
     assert!(error.to_string().contains("no such thing"), "{error}");
 }
 
@@ -103,11 +105,11 @@ async fn requests_may_have_alternative_responses() {
     let connection = connect(StoreService(Shop)).await;
     let store = Store::new(&connection);
     let response = store.get_any(GetReq::new("gone")).await.unwrap();
-    assert!(matches!(response, StoreGetAnswer::Gone(Gone { why: Some(why), .. }) if why == "sold"));
-    assert!(matches!(store.get_any(GetReq::new("x")).await.unwrap(), StoreGetAnswer::GetResp(_)));
+    assert_matches!(response, StoreGetAnswer::Gone(Gone { why: Some(why), .. }) if why == "sold");
+    assert_matches!(store.get_any(GetReq::new("x")).await.unwrap(), StoreGetAnswer::GetResp(_));
     // A method that returns only the regular response fails with an alternative one.
     let error = store.get(GetReq::new("gone")).await.unwrap_err();
-    assert!(matches!(error, CallError::Alternative(frame) if frame.code == Gone::CODE));
+    assert_matches!(error, CallError::Alternative(frame) if frame.code == Gone::CODE);
 }
 
 #[tokio::test]
@@ -188,7 +190,7 @@ fn operations_have_the_declared_properties() {
     let scan = ScanReq::OPERATION;
     let Mode::Conditional { end, stream_if } = scan.mode else { panic!("{:?}", scan.mode) };
     assert_eq!((end.field, end.when_absent, stream_if), (2, true, 1));
-    assert!(matches!(ListReq::OPERATION.mode, Mode::Stream(end) if end.field == 2 && !end.when_absent));
+    assert_matches!(ListReq::OPERATION.mode, Mode::Stream(end) if end.field == 2 && !end.when_absent);
     assert_eq!(ListReq::OPERATION.cost, Cost::Long);
     let bare = Bare::OPERATION;
     assert!(bare.bodyless && bare.handshake && bare.retry == Retry::IfUnsent);

@@ -1,5 +1,7 @@
 //! Tests enums: closed enums keep unknown numbers as unknown fields, open enums keep them as values.
 
+use std::assert_matches;
+
 use riak_runtime::wire::Enumeration;
 use riak_runtime::{Decode, RiakMessage};
 
@@ -94,7 +96,7 @@ fn an_undeclared_value_of_an_open_enum_can_be_refused() {
 #[test]
 fn unknown_enum_numbers_in_oneofs_and_maps_are_unknown_fields() {
     let decoded: Choice = decode_both_forms(&message().varint(1, 1).varint(4, 5).0);
-    assert!(matches!(decoded.choice, Some(super::generated::acme::choice::Choice::Number(1))));
+    assert_matches!(decoded.choice, Some(super::generated::acme::choice::Choice::Number(1)));
     assert_eq!(decoded.unknown_fields.as_bytes(), message().varint(4, 5).0);
     // The whole entry becomes an unknown field.
     let strange = message().nested(4, message().varint(1, 1).varint(2, 9));

@@ -1,5 +1,7 @@
 //! Tests that extensions are read and set among the unknown fields.
 
+use std::assert_matches;
+
 use riak_runtime::{Decode, DecodeErrorKind, Extensible, Extension, Message};
 
 use super::bytes::{Bytes, message};
@@ -78,7 +80,7 @@ fn malformed_values_are_errors() {
     let order = |bytes: Bytes| Order::decode(&bytes.0).unwrap();
     let incomplete = order(message().nested(103, message().varint(2, 1)));
     let error = extras::NOTE.get(&incomplete).unwrap_err();
-    assert!(matches!(error.kind(), DecodeErrorKind::MissingField { .. }), "{error}");
+    assert_matches!(error.kind(), DecodeErrorKind::MissingField { .. }, "{error}");
     let complete = message().nested(104, message().bytes(1, "a"));
     extras::NOTES.get(&order(complete.nested(104, message()))).unwrap_err();
     let error = extras::TAGS.get(&order(message().bytes(102, [0xff]))).unwrap_err();

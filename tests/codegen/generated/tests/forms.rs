@@ -1,5 +1,6 @@
 //! Tests that the owned and the borrowed form of a message are decoded, encoded and printed in the same way.
 
+use std::assert_matches;
 use std::fmt::Debug;
 
 use riak_runtime::{Blob, Decode, Message, Owned, View};
@@ -229,9 +230,9 @@ fn the_last_member_of_a_oneof_wins_and_messages_merge() {
     let decoded: Choice = decode_both_forms(&group.0);
     assert_eq!(decoded.choice, Some(choice::Choice::Lot(choice::Lot { size: Some(2), ..Default::default() })));
     let decoded: Choice = decode_canonical(message().nested(7, message().nested(7, message().varint(1, 1))));
-    assert!(matches!(decoded.choice, Some(choice::Choice::Again(_))));
+    assert_matches!(decoded.choice, Some(choice::Choice::Again(_)));
     let decoded: Lists = decode_canonical(message().nested(12, message().varint(1, 1)));
-    assert!(matches!(decoded.pick, Some(super::generated::acme::modern::lists::Pick::OnePlain(_))));
+    assert_matches!(decoded.pick, Some(super::generated::acme::modern::lists::Pick::OnePlain(_)));
     // A member with a zero value is present.
     decode_canonical::<Lists>(message().varint(9, 0));
     decode_canonical::<Choice>(message().varint(4, 7).varint(12, 0));

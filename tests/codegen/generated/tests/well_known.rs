@@ -1,5 +1,6 @@
 //! Tests the conversions of protobuf's well-known types.
 
+use std::assert_matches;
 use std::time::{Duration, SystemTime};
 
 use riak_runtime::well_known::{AnyExt, DurationExt, OutOfRange, TimestampExt, UnpackError};
@@ -40,5 +41,5 @@ fn any_message_is_packed_by_name() {
         "this is no google.protobuf.Any: its type is \"type.googleapis.com/acme.stock.Part\""
     );
     let malformed = any::Any { value: [0xff].into(), ..packed };
-    assert!(matches!(malformed.unpack::<Part>(), Err(UnpackError::Malformed(_))));
+    assert_matches!(malformed.unpack::<Part>(), Err(UnpackError::Malformed(_)));
 }

@@ -1,6 +1,7 @@
 //! Prints derived types as schemas. protoc and the generator read these schemas as the same declarations, and the code
 //! generated from the schemas encodes the same bytes.
 
+use std::assert_matches;
 use std::path::Path;
 use std::{fs, thread};
 
@@ -274,10 +275,10 @@ fn types_that_no_schema_can_express_are_refused_with_a_remedy() {
     for (error, begin) in checks {
         assert!(error.contains(begin), "{error}");
     }
-    assert!(matches!(
+    assert_matches!(
         Schema::new().with::<Foreign>().print(),
         Err(SchemaError::NotDerived { rust: "riak_client::generated::riak::RpbPair", .. })
-    ));
+    );
     // Printing succeeds if the schema imports the file that declares `RpbPair`.
     let text = Schema::new().with::<Foreign>().import("riak.proto").print().unwrap();
     through_protoc("foreign.proto", &text);

@@ -3,6 +3,7 @@
 //!
 //! Tests of memory run in a child process with limited address space, so that an excessive allocation ends the process.
 
+use std::assert_matches;
 use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::process::Command;
@@ -298,7 +299,7 @@ fn a_long_key_is_copied_at_most_once_for_the_error_of_a_missing_field() {
     // The first entry is complete. The value of the second one lacks its `id`, and the error records the key.
     for (entry, copies) in [(field(0x12, &field(0x0a, &key)), 1), (field(0x1a, &field(0x0a, &key)), 2)] {
         let (decoded, peak) = heap::peak(|| Named::decode(&entry).map(drop));
-        assert!(matches!(decoded.unwrap_err().kind(), DecodeErrorKind::MissingField { .. }));
+        assert_matches!(decoded.unwrap_err().kind(), DecodeErrorKind::MissingField { .. });
         assert!(peak < copies * key.len() + MIB, "{peak} for {copies} copies");
         let limits = DecodeLimits::new().memory(copies * key.len() - 1);
         assert_eq!(*Named::decode_within(&entry, &limits).unwrap_err().kind(), DecodeErrorKind::TooManyElements);

@@ -1,5 +1,6 @@
 //! Tests of the driver with byte streams that fail, stall or send without end.
 
+use std::assert_matches;
 use std::io;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
@@ -79,7 +80,7 @@ async fn a_response_that_has_arrived_is_not_timed_out() {
     let call = async || frame(&connection, &GET, &Blob::new()).await;
     let (first, second, ()) = tokio::join!(call(), call(), server);
     assert_eq!((first.unwrap().code, reported.try_recv()), (10, Ok(1)));
-    assert!(matches!(second, Err(CallError::Timeout { .. })));
+    assert_matches!(second, Err(CallError::Timeout { .. }));
     driver.abort();
 }
 
@@ -102,7 +103,7 @@ async fn a_server_that_sends_without_end_postpones_no_deadline() {
     });
     let start = tokio::time::Instant::now();
     let error = frame(&connection, &GET, &Blob::new()).await.unwrap_err();
-    assert!(matches!(error, CallError::Timeout { .. }), "{error:?}");
+    assert_matches!(error, CallError::Timeout { .. });
     assert!(start.elapsed() < Duration::from_millis(100), "{:?}", start.elapsed());
     driver.abort();
     sender.abort();
@@ -174,7 +175,7 @@ async fn a_request_written_just_before_the_deadline_may_have_been_applied() {
         let body = Blob::from("value");
         let (result, _) = tokio::join!(frame(&connection, &FOLD, &body), driver.assume_sent());
         let error = result.unwrap_err();
-        assert!(matches!(error, CallError::Timeout { .. }), "{error:?}");
+        assert_matches!(error, CallError::Timeout { .. });
         assert_eq!(error.may_have_been_applied(), sent, "{error:?}");
     }
 }
@@ -212,7 +213,7 @@ async fn a_call_that_is_given_up_while_it_is_written_may_have_been_applied() {
         };
         let body = Blob::from("job");
         let (result, ()) = tokio::join!(frame(&connection, &FOLD, &body), give_up_later);
-        assert!(matches!(result, Err(CallError::Timeout { sent: true, .. })), "{moment:?}: {result:?}");
+        assert_matches!(result, Err(CallError::Timeout { sent: true, .. }), "{moment:?}: {result:?}");
     }
 }
 

@@ -1,5 +1,7 @@
 //! Tests of features that the model in [`super`] lacks: timers, limits and malformed bodies.
 
+use std::assert_matches;
+
 use super::*;
 use crate::client::{QueueLimit, ServerErrorKind};
 
@@ -86,7 +88,7 @@ fn an_unrequested_frame_closes_the_connection() {
     system.call(Kind::Unary).unwrap();
     system.receive(10, body(0, true));
     assert_eq!(system.observe(0, Kind::Unary), [Outcome::NotSent]);
-    assert!(matches!(system.pipeline.closed, Some(ConnectionError::Unasked { code: 10 })));
+    assert_matches!(system.pipeline.closed, Some(ConnectionError::Unasked { code: 10 }));
 }
 
 /// The error is about the request that the server has partly received.
@@ -109,7 +111,7 @@ fn an_error_ends_the_call_whose_request_was_being_sent() {
         let error = Frame { code: GET.error.unwrap().code, body: Blob::from(&b"\x0a\x08too long\x10\x00"[..]) };
         let closed = pipeline.receive(error, now).unwrap_err();
         pipeline.fail_all(&closed);
-        assert!(matches!(closed, ConnectionError::Interrupted(error) if error.text == "too long"));
+        assert_matches!(closed, ConnectionError::Interrupted(error) if error.text == "too long");
         let ends = calls.map(|call| match pipeline.poll_response(call, Waker::noop()) {
             Poll::Ready(result) => result.is_err_and(interrupted),
             Poll::Pending => panic!("the call has not ended"),
@@ -132,7 +134,7 @@ fn the_number_of_waiting_calls_is_limited() {
 fn a_malformed_error_fails_its_call_only() {
     let mut system = System::with_sent_requests(&[Kind::Unary]);
     system.receive(0, Blob::from([0x0a]));
-    assert!(matches!(system.poll_result(0), Some(Err(CallError::Decode(_)))));
+    assert_matches!(system.poll_result(0), Some(Err(CallError::Decode(_))));
     assert!(system.pipeline.closed.is_none());
 }
 
@@ -160,7 +162,7 @@ fn calls_after_a_crashed_call_were_not_sent_if_the_server_then_closes() {
         system.pipeline.fail_all(&ConnectionError::Closed { within_frame: false });
         let next = system.poll_result(1).unwrap().unwrap_err();
         assert!(!next.may_have_been_applied() && next.is_retryable(), "{next:?}");
-        assert!(matches!(next.connection_error(), Some(ConnectionError::Crashed { operation: "Test.Get" })));
+        assert_matches!(next.connection_error(), Some(ConnectionError::Crashed { operation: "Test.Get" }));
         assert!(system.pipeline.finished().is_some(), "the socket is closed");
     }
 }

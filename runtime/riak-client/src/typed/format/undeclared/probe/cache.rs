@@ -24,6 +24,9 @@ const MAX_PROBES: usize = 1024;
 /// deep tree, or of an `untagged` enum with many optional fields, would be refused.
 const MAX_VARIANT_PROBES: usize = 512;
 
+/// How many different values at one place [`Prober::is_among_first_values`] admits.
+const MAX_VALUES_AT_PLACE: usize = 16;
+
 /// A map with more keys and values than this is not expected to be a plain struct.
 const MAX_CHILDREN_OF_STRUCT: usize = 64;
 
@@ -56,6 +59,8 @@ pub(super) enum Sharing {
     WrittenAsName(bool),
     /// Those that the type writes as the item with this hash.
     WrittenAs(u64),
+    /// The items with this hash.
+    Equal(u64),
     /// The items with this hash that are, or are elements of, the item at this address.
     EqualWithin { address: usize, hash: u64 },
 }
@@ -77,6 +82,20 @@ impl<'v> Prober<'v> {
             .and_then(for_variant)
             .or_else(|| cached(&self.effects, MAX_PROBES, key, probe))
             .unwrap_or(Effect::Unknown)
+    }
+
+    /// Reports whether the hash `value` is one of the first few for the place of `item`, and may therefore get a probe of its
+    /// own. A place has more than one type if [`Tagging`] misses an enum, such as a flattened one. Different values then
+    /// keep the hidden data of one type from passing as the spelling of another.
+    pub(super) fn is_among_first_values(&self, item: &Item<'_>, value: u64) -> bool {
+        let place = self.key_of(self.place_of(item));
+        let mut first_values = self.first_values.borrow_mut();
+        let values = first_values.entry(place).or_default();
+        // Most probes are kept for the questions without whose answer a write is refused.
+        if values.len() < MAX_VALUES_AT_PLACE && self.effects.borrow().len() < MAX_PROBES / 4 {
+            values.insert(value);
+        }
+        values.contains(&value)
     }
 
     /// Returns a hash of a place, which includes its variant as long as variants get probes of their own.

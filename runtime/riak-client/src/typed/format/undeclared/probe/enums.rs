@@ -62,7 +62,9 @@ impl<'v> Prober<'v> {
 
     /// Also true for a struct whose first field is an enum, which then only needs more probes.
     fn is_tag(&self, map: &'v Item<'v>, key: u64) -> bool {
-        let Some(junk) = value_of(map, key).map(|value| self.with_junk_for(value)) else { return false };
+        // The error for the content of `{"Click":{…}}` names a variant too.
+        let Some(value) = value_of(map, key).filter(|value| !value.is_container()) else { return false };
+        let junk = self.with_junk_for(value);
         match (self.codec.read)(&junk) {
             Err(fault) => fault.reason.contains("variant"),
             // `#[serde(other)]` accepts any tag. Unlike a `String`, it does not keep the text.

@@ -23,7 +23,7 @@ impl<'v> Prober<'v> {
     pub(crate) fn is_unused_field(&self, field: &'v Item<'v>) -> bool {
         match self.effect(field, Edit::Junk, Sharing::All) {
             Effect::Ignored | Effect::Unknown => true,
-            Effect::Changed | Effect::JunkWritten => false,
+            Effect::Changed | Effect::JunkWritten => self.is_unused_beside_omitted_default(field),
             Effect::Refused if field.is_blank() => false,
             Effect::Refused => match self.effect(field, Edit::RemoveField, Sharing::All) {
                 // A type that converts a required field can read its own output, and a type that skips the field cannot.
@@ -31,6 +31,13 @@ impl<'v> Prober<'v> {
                 effect => effect.may_be_ignored(),
             },
         }
+    }
+
+    /// If the type leaves out a default at the place of `field`, a field with another value may be of another variant of an enum.
+    fn is_unused_beside_omitted_default(&self, field: &'v Item<'v>) -> bool {
+        self.effect(field, Edit::RemoveField, Sharing::All) == Effect::Ignored
+            && self.is_among_first_values(field, field.hash)
+            && self.effect(field, Edit::Junk, Sharing::Equal(field.hash)).may_be_ignored()
     }
 
     fn reads_own_output(&self, stored: &Item<'_>) -> bool {

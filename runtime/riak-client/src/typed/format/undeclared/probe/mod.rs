@@ -58,6 +58,8 @@ pub(super) struct Prober<'v> {
     /// The caches of [`Prober::tagging`] and [`Prober::variant_of`].
     taggings: RefCell<ByHash<Tagging>>,
     variants: RefCell<ByHash<Option<u64>>>,
+    /// For each place, the values that [`Prober::is_among_first_values`] has admitted.
+    first_values: RefCell<ByHash<Hashes>>,
 }
 
 impl<'v> Prober<'v> {
@@ -77,6 +79,7 @@ impl<'v> Prober<'v> {
             effects: RefCell::default(),
             taggings: RefCell::default(),
             variants: RefCell::default(),
+            first_values: RefCell::default(),
         }
     }
 

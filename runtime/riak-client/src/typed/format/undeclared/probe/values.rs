@@ -23,8 +23,10 @@ impl<'v> Prober<'v> {
         let is_name = is_name_or_empty(written);
         // One coarse probe settles most cases. An enum can have a time and a name in the same place, so these two do not share it.
         match self.effect(stored, Edit::Junk, Sharing::WrittenAsName(is_name)) {
-            // A type that checks or keeps any text in this place loses no value there.
-            Effect::Refused | Effect::JunkWritten => false,
+            // A type that checks or keeps any text in this place loses no value there. But a name may be of another type.
+            Effect::Refused | Effect::JunkWritten if !(is_name && self.is_among_first_values(stored, written.hash)) => {
+                false
+            }
             // One list can have both a lost `"Paid"` and a respelled `"open"`. So `"Other"` and `"Open"` each get an exact probe.
             _ if is_name => self.effect(stored, Edit::Junk, Sharing::WrittenAs(written.hash)).may_be_ignored(),
             // A list can have thousands of different times or numbers, which is too many for a probe each.

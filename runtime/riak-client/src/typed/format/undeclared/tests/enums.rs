@@ -105,6 +105,92 @@ fn an_unknown_variant_is_found_after_an_alias_in_an_untagged_enum() {
     assert_refused(update(&stored, renumber), "`[1]", "(`status`)");
 }
 
+#[derive(Serialize, Deserialize)]
+#[serde(tag = "type")]
+enum Event {
+    Task {
+        status: Priority,
+    },
+    Order {
+        status: State,
+    },
+    Item {
+        #[serde(default = "one", skip_serializing_if = "is_one")]
+        count: u32,
+    },
+    Fee {},
+}
+
+/// Checks a type that has a field `id` and an [`Event`], whose tag a write does not find. `store` returns its stored form.
+fn check_unrecognized_variants<T: Serialize + DeserializeOwned>(store: fn(u32, Value) -> Value) {
+    let task = json!({"type": "Task", "status": "normal"});
+    let item = json!({"type": "Item", "count": 1});
+    let renumber = |first: &Value, second: Value| {
+        let stored = json!([store(1, first.clone()), store(2, second.clone())]);
+        let new = json!([store(8, second), store(9, first.clone())]);
+        update(&stored, |rows: &mut Vec<T>| *rows = serde_json::from_value(new.clone()).unwrap())
+    };
+    assert_refused(renumber(&task, json!({"type": "Order", "status": "Paid"})), "`[1]", "(`status`)");
+    assert_refused(renumber(&item, json!({"type": "Fee", "count": 7})), "`[1]", "(`count`)");
+    renumber(&task, json!({"type": "Order", "status": "Open"})).unwrap();
+    renumber(&item, json!({"type": "Fee"})).unwrap();
+}
+
+fn with_id(id: u32, mut event: Value) -> Value {
+    event["id"] = json!(id);
+    event
+}
+
+#[test]
+fn hidden_data_is_found_in_a_flattened_enum() {
+    #[derive(Serialize, Deserialize)]
+    struct Row {
+        id: u32,
+        #[serde(flatten)]
+        event: Event,
+    }
+
+    check_unrecognized_variants::<Row>(with_id);
+}
+
+#[test]
+fn hidden_data_is_found_in_an_enum_inside_an_untagged_one() {
+    #[derive(Serialize, Deserialize)]
+    #[serde(untagged)]
+    enum Row {
+        Second { id: u32, event: Event },
+    }
+
+    check_unrecognized_variants::<Row>(|id, event| json!({"id": id, "event": event}));
+}
+
+#[test]
+fn an_unknown_variant_is_found_if_only_the_outer_tags_differ() {
+    #[derive(Serialize, Deserialize)]
+    #[serde(tag = "action")]
+    enum Action<S> {
+        Created { status: S },
+    }
+
+    #[derive(Serialize, Deserialize)]
+    #[serde(tag = "type")]
+    enum Entry {
+        Task { event: Action<Priority> },
+        Order { event: Action<State> },
+    }
+
+    #[derive(Serialize, Deserialize)]
+    struct Lists {
+        open: Vec<Entry>,
+        closed: Vec<Entry>,
+    }
+
+    let entry = |tag, status| json!({"type": tag, "event": {"action": "Created", "status": status}});
+    let stored = json!({"open": [entry("Task", "normal"), entry("Order", "Paid")], "closed": []});
+    let close_all = |lists: &mut Lists| lists.closed.append(&mut lists.open);
+    assert_refused(update(&stored, close_all), "`open[1]", "(`status`)");
+}
+
 /// Returns how often an update decodes the whole value.
 fn decodes<T: Serialize + DeserializeOwned>(stored: &Value, change: impl FnOnce(&mut T)) -> usize {
     DECODES.set(0);
@@ -132,6 +218,57 @@ fn the_rows_of_a_struct_share_their_probes_whatever_their_texts_are() {
         decodes(&stored, |team: &mut Team| team.rows.push(Row { title: "new".into(), priority: Priority::Normal }))
     };
     assert_eq!(push(900), push(2));
+}
+
+#[test]
+fn the_content_of_a_variant_is_no_tag() {
+    #[derive(Serialize, Deserialize)]
+    enum Row {
+        Click { id: u32, priority: Priority },
+        View(u32, Priority),
+    }
+
+    let push = |len: u32| {
+        let rows = |id| [json!({"Click": {"id": id, "priority": "normal"}}), json!({"View": [id, "normal"]})];
+        decodes(&(0..len).flat_map(rows).collect(), |rows: &mut Vec<Row>| rows.push(Row::View(0, Priority::Normal)))
+    };
+    assert_eq!(push(300), push(2));
+}
+
+#[derive(Serialize, Deserialize)]
+#[serde(from = "String")]
+struct Lowercase(String);
+
+impl From<String> for Lowercase {
+    fn from(text: String) -> Self {
+        Self(text.to_lowercase())
+    }
+}
+
+/// Returns how often an update of all rows decodes them. `store` returns the stored form of a `T` for a name.
+fn decodes_of_rows<T: Serialize + DeserializeOwned>(len: u32, store: fn(Value) -> Value) -> usize {
+    let name = |id: u32| id.to_string().bytes().map(|digit| char::from(digit - b'0' + b'A')).collect::<String>();
+    let stored = (0..len).map(|id| json!([id, store(name(id).into())])).collect();
+    decodes(&stored, |rows: &mut Vec<(u32, T)>| rows.iter_mut().for_each(|(id, _)| *id += len))
+}
+
+#[test]
+fn a_thousand_respelled_names_need_no_probe_each() {
+    assert_eq!(decodes_of_rows::<Lowercase>(1000, |name| name), decodes_of_rows::<Lowercase>(20, |name| name));
+}
+
+#[test]
+fn the_respelled_names_of_many_fields_do_not_use_up_the_probes() {
+    #[derive(Serialize, Deserialize)]
+    struct Four<T> {
+        a: T,
+        b: T,
+        c: T,
+        d: T,
+    }
+
+    let store = |name| (0..3).fold(name, |it, _| json!({"a": it, "b": it, "c": it, "d": it}));
+    assert!(decodes_of_rows::<Four<Four<Four<Lowercase>>>>(16, store) < 1000);
 }
 
 #[test]

@@ -31,6 +31,7 @@ impl Emitter<'_> {
         let modules_rule = self.options.lints.then(|| rule_that_declares_modules(Some(&allow)));
         quote! {
             /// Allows the lints that generated code triggers.
+            #[allow(clippy::allow_attributes, clippy::definition_in_module_root, reason = "only this file uses it")]
             macro_rules! _allow_lints {
                 #modules_rule
                 ($($item:item)*) => { $(#allow $item)* };

@@ -134,6 +134,7 @@ const RESTRICTION_LINTS: &[&str] = &[
     "clippy::arbitrary_source_item_ordering",
     "clippy::decimal_literal_representation",
     "clippy::default_numeric_fallback",
+    "clippy::definition_in_module_root",
     "clippy::empty_structs_with_brackets",
     "clippy::exhaustive_structs",
     "clippy::impl_trait_in_params",

@@ -39,9 +39,10 @@ impl Emitter<'_> {
         let version = Literal::u32_unsuffixed(GENERATED_CODE_VERSION);
         let text = "this code was generated for another version of riak-runtime: \
                     use the same version of protoc-gen-riak and riak-runtime, and generate it again";
-        items.add(quote!(
+        let check = quote!(
             const _: () = ::core::assert!(#runtime::GENERATED_CODE_VERSION == #version, #text);
-        ));
+        );
+        items.add_module(quote!(_allow_lints!), &mut |items| items.add(check.clone()));
         items.add(self.feature_checks());
     }
 

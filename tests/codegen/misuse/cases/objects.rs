@@ -35,14 +35,12 @@ struct IndexWithoutOrder {
     //~| NOTE: if no feature has this type
     //~| ERROR: Riak has no ordered terms of the type `IpAddr`
     //~| NOTE: if no feature has this type
-    //~| E0277
-    //~| E0277
 }
 
 #[derive(Serialize, Deserialize, RiakObject)]
-#[riak(bucket = "carts", merge)]
 //~^ ERROR: `MergeMissing` has no merge
 //~| NOTE: or write `impl riak_client::Merge for MergeMissing`
+#[riak(bucket = "carts", merge)]
 struct MergeMissing {
     #[riak(key)]
     owner: String,
@@ -75,8 +73,8 @@ fn query(riak: &Riak) {
     //~^ ERROR: a `{integer}` is no key or term of the type `String`
 }
 
-async fn load<T>(riak: &Riak, key: &str) -> Result<bool, ObjectError> {
-    Ok(riak.typed::<T>().get(key).await?.is_some())
+async fn load<T>(riak: &Riak, key: &str) -> Result<Option<T>, ObjectError> {
+    riak.typed::<T>().get(key).await
     //~^ ERROR: `T` is no Riak object
 }
 

@@ -23,8 +23,6 @@ struct Order {
     status: Status,
     //~^ ERROR: Riak has no keys and no ordered terms of the type `Status`
     //~| ERROR: Riak has no ordered terms of the type `Status`
-    //~| E0277
-    //~| E0277
 }
 
 #[derive(RiakObject)]

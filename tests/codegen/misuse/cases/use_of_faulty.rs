@@ -30,7 +30,9 @@ async fn count(riak: &Riak, app: &App) -> Result<usize, ObjectError> {
     users.update("ada", |user| user.name.clear()).await?;
     app.users.save(&User { name: "ada".into() }).await?;
     let lines = riak.typed_map::<Lines>("lines", Point(1, 2)).get().await?;
-    Ok(users.all().await?.len() + users.by_name("ada").await?.len() + lines.unwrap_or_default().lines.len())
+    // The type is named, because after any error in its operand, the compiler gives `?` the type `!`, which has no methods.
+    let (all, named): (Vec<User>, Vec<User>) = (users.all().await?, users.by_name("ada").await?);
+    Ok(all.len() + named.len() + lines.unwrap_or_default().lines.len())
 }
 
 #[derive(Clone, Debug, Default, RiakMessage)]

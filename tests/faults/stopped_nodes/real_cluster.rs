@@ -53,15 +53,20 @@ impl RealCluster {
 
     /// Runs the command that manages nodes.
     async fn manage(&self, action: &str, dir: &str) {
-        self.manage_with(action, dir, &[]).await;
-    }
-
-    async fn manage_with(&self, action: &str, dir: &str, arguments: &[&str]) {
         let mut command = Command::new(&self.command);
         // A node would keep a pipe of this process open.
-        command.args([action, dir]).args(arguments).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
+        command.args([action, dir]).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
         let status = tokio::task::spawn_blocking(move || command.status()).await.unwrap();
         assert!(status.as_ref().is_ok_and(ExitStatus::success), "{} {action} {dir}: {status:?}", self.command);
+    }
+
+    /// Evaluates an Erlang expression in a node, and returns what the command prints.
+    async fn eval(&self, dir: &str, expression: &str) -> String {
+        let mut command = Command::new(&self.command);
+        command.args(["eval", dir, expression]);
+        let output = tokio::task::spawn_blocking(move || command.output()).await.unwrap().unwrap();
+        assert!(output.status.success(), "{} eval {dir}: {output:?}", self.command);
+        String::from_utf8_lossy(&output.stdout).into_owned()
     }
 
     /// Freezes these nodes.
@@ -113,23 +118,49 @@ impl RealCluster {
 
     /// Cuts the first `count` nodes off from the others. Erlang nodes with different cookies cannot connect.
     pub(crate) async fn partition(&self, count: usize) {
-        let names: Vec<_> = self.running_nodes().await.iter().map(|name| format!("'{name}'")).collect();
+        let names = self.erlang_names().await;
         let others = names[count..].join(",");
         let cut = format!("[{{erlang:set_cookie(Node, cut_off), disconnect_node(Node)}} || Node <- [{others}]].");
         for dir in &self.dirs[..count] {
-            self.manage_with("eval", dir, &[&cut]).await;
+            self.eval(dir, &cut).await;
         }
+        self.connect_only(&self.dirs[..count], &names[..count]).await;
+        self.connect_only(&self.dirs[count..], &names[count..]).await;
     }
 
     /// Ends a partition, and waits until the nodes have got what they have missed.
     pub(crate) async fn heal(&self) {
-        let reconnect = "begin {ok, Ring} = riak_core_ring_manager:get_my_ring(), \
-                         [{erlang:set_cookie(Node, erlang:get_cookie()), net_adm:ping(Node)} \
-                         || Node <- riak_core_ring:all_members(Ring)] end.";
+        let names = self.erlang_names().await;
+        let reset = format!("[erlang:set_cookie(Node, erlang:get_cookie()) || Node <- [{}]].", names.join(","));
         for dir in &self.dirs {
-            self.manage_with("eval", dir, &[reconnect]).await;
+            self.eval(dir, &reset).await;
         }
+        self.connect_only(&self.dirs, &names).await;
         self.manage("settle", &self.dirs[0]).await;
+    }
+
+    /// Connects these nodes to each other, until each counts exactly them as up. One attempt is not enough: since OTP 25, a node
+    /// that loses a connection makes the others close theirs, to prevent overlapping partitions.
+    async fn connect_only(&self, dirs: &[String], names: &[String]) {
+        let check_and_connect = format!(
+            "begin Side = lists:sort([{}]), \
+             Up = lists:sort(riak_core_node_watcher:nodes(riak_kv)), Missing = Side -- [node() | nodes()], \
+             [net_adm:ping(Node) || Node <- Missing], {{Up, Missing}} =:= {{Side, []}} end.",
+            names.join(",")
+        );
+        self.wait_until("the nodes of one side see each other, and no other node", async || {
+            let mut are_connected = true;
+            for dir in dirs {
+                are_connected &= self.eval(dir, &check_and_connect).await.contains("true");
+            }
+            are_connected
+        })
+        .await;
+    }
+
+    /// Returns the names of the nodes that are up as Erlang atoms, in the order of their folders.
+    async fn erlang_names(&self) -> Vec<String> {
+        self.running_nodes().await.iter().map(|name| format!("'{name}'")).collect()
     }
 
     /// Returns the names of the nodes that are up.

@@ -142,16 +142,22 @@ impl RealCluster {
     /// Connects these nodes to each other, until each counts exactly them as up. One attempt is not enough: since OTP 25, a node
     /// that loses a connection makes the others close theirs, to prevent overlapping partitions.
     async fn connect_only(&self, dirs: &[String], names: &[String]) {
+        // Without `broadcast`, a node tells the others only once a minute that it is up.
         let check_and_connect = format!(
             "begin Side = lists:sort([{}]), \
              Up = lists:sort(riak_core_node_watcher:nodes(riak_kv)), Missing = Side -- [node() | nodes()], \
-             [net_adm:ping(Node) || Node <- Missing], {{Up, Missing}} =:= {{Side, []}} end.",
+             [net_adm:ping(Node) || Node <- Missing], riak_core_node_watcher ! broadcast, \
+             {{{{Up, Missing}} =:= {{Side, []}}, Up, Missing}} end.",
             names.join(",")
         );
         self.wait_until("the nodes of one side see each other, and no other node", async || {
             let mut are_connected = true;
             for dir in dirs {
-                are_connected &= self.eval(dir, &check_and_connect).await.contains("true");
+                let state = self.eval(dir, &check_and_connect).await;
+                if !state.contains("{true,") {
+                    println!("{dir} is not connected yet: {state}");
+                    are_connected = false;
+                }
             }
             are_connected
         })

@@ -19,5 +19,5 @@ pub(in crate::typed) fn check_copy<F: Format<T>, T>(encoded: &Blob, dropped: &[&
     let parsed = round_trip.parse(notation)?;
     let prober = Prober::new(codec, std::slice::from_ref(&parsed), &parsed.reencoded);
     let unread = hidden::find(Part::outermost(&prober, &parsed), Scope::All);
-    unread.map_or(Ok(()), |unread| Err(refusal::not_copied(unread)))
+    prober.unless_exhausted(unread.map_or(Ok(()), |unread| Err(refusal::not_copied(unread))))
 }

@@ -31,16 +31,24 @@ pub(super) fn write(
     let parsed: Vec<_> = round_trips.iter().map(|it| it.parse(notation)).collect::<Result<_, _>>()?;
     let new_item = parse(notation, &new)?;
     let prober = Prober::new(codec, &parsed, &new_item);
+    let result = patch_siblings(&prober, &parsed, &new_item);
+    prober.unless_exhausted(result)
+}
 
+fn patch_siblings<'v>(
+    prober: &'v Prober<'v>,
+    siblings: &'v [RoundTrip<Item<'v>>],
+    new: &'v Item<'v>,
+) -> Result<Blob, ValueFault> {
     let mut sources = Vec::new();
-    for sibling in parsed.iter().map(|round_trip| Part::outermost(&prober, round_trip)) {
-        if can_be_copied(sibling.stored, notation) {
+    for sibling in siblings.iter().map(|round_trip| Part::outermost(prober, round_trip)) {
+        if can_be_copied(sibling.stored, new.notation()) {
             sources.push(sibling);
         } else {
             hidden::ensure_none(sibling, Problem::OTHER_NOTATION)?;
         }
     }
-    verify::patch_and_verify(&prober, &Slot { new: &new_item, sources })
+    verify::patch_and_verify(prober, &Slot { new, sources })
 }
 
 /// Reports whether the bytes of a stored value are valid inside a value in `notation`. JSON in Latin-1 is not.

@@ -6,7 +6,7 @@
 //! `b` is removed. `x` may be an edited `b`. So a field that is equal in both keeps its stored *spelling*, such as `1.50`
 //! for `1.5`. But `x` never gets any *hidden data* of `b`: stored data that the type loses, such as an undeclared field.
 
-use super::change::hasher_for;
+use super::element_hash::hasher_for;
 use super::{Item, Pairs, Part, Prober, Problem, Slot, ValueFault, equal_elements, hidden};
 
 /// The elements that one sibling stores, paired with the equal elements of the new list.

@@ -8,7 +8,7 @@
 //! | *omitted* | `"tags":[]`, with `skip_serializing_if` | only that of the newest sibling, and only with [`Spelling::Stored`] |
 //! | *converted* | `"first"` and `"last"`, which the type writes as `"name"` | no, because `name` has its content |
 
-use super::{ByHash, Field, Problem, Spelling, StoredMap, ValueFault, hidden};
+use super::{ByHash, Field, Problem, Spelling, StoredMap, ValueFault, hidden, probe};
 
 /// Returns the fields to write, with each name once. `maps` has the struct as each sibling stores it, from the newest to the
 /// oldest. `is_extra` tells the extra fields from the others.
@@ -44,7 +44,7 @@ fn is_written_again(map: &StoredMap<'_>, field: Field<'_>, keeps_omitted: bool) 
     if keeps_omitted && !may_be_converted(map, field) {
         return true;
     }
-    field.value.prober.is_unused_field(field.value.stored)
+    probe::is_unused_field(field.value)
 }
 
 /// An empty field has nothing to convert. And a type that converts `"first"` writes an entry that is not stored, `"name"`.

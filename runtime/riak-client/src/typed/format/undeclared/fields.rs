@@ -11,7 +11,7 @@
 //! | `"note":1` | absent | copied, if [`extra_fields`] selects it |
 
 use super::{ByHash, Child, Entry, Field, Item, Kind, Part, Problem, Slot, Spelling, StoredMap, ValueFault};
-use super::{extra_fields, hidden};
+use super::{extra_fields, hidden, probe};
 
 /// Returns the keys and values to write for `new` in turn, and the stored values that the program has removed. `maps` is not
 /// empty, and begins with the map of the newest sibling.
@@ -48,9 +48,8 @@ fn sources_by_key<'v>(new: &'v Item<'v>, maps: &[StoredMap<'v>]) -> ByHash<Vec<F
 /// Returns the values that the program has removed, among the stored fields that are `absent` from the new map.
 fn removed_values<'v>(absent: impl Iterator<Item = Field<'v>>) -> Result<Vec<Part<'v>>, ValueFault> {
     let mut removed = Vec::new();
-    for Field { value, .. } in absent {
-        let Some(before_change) = value.reencoded else { continue };
-        if value.prober.can_be_removed(before_change) {
+    for Field { value, .. } in absent.filter(|field| field.value.reencoded.is_some()) {
+        if !value.may_lose_data() || probe::can_be_removed(value) {
             removed.push(value);
         } else {
             // `home: Address` cannot be removed. So the program has emptied the address, and `skip_serializing_if` has left it

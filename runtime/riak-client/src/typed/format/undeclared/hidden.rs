@@ -13,7 +13,7 @@
 //! A part has a stored item and a *reencoded* item, which is the one that the type writes. A part is *opaque* if the children
 //! of these two items cannot be paired, as in a `HashSet`. Its children are then searched without reencoded items.
 
-use super::{Hashes, Item, Kind, Layout, Part, Problem, ValueFault};
+use super::{Hashes, Item, Kind, Layout, Part, Problem, ValueFault, probe};
 
 /// Which hidden data a search finds.
 #[derive(Clone, Copy, PartialEq)]
@@ -54,10 +54,10 @@ pub(super) fn find(part: Part<'_>, scope: Scope) -> Option<Part<'_>> {
 }
 
 /// Reports whether the type writes the same for this part, whatever is stored.
-fn is_lost_as_a_whole(Part { prober, stored, reencoded }: Part<'_>) -> bool {
+fn is_lost_as_a_whole(part: Part<'_>) -> bool {
     // A container is judged by its children, unless it becomes a scalar, as the unknown `{"Card":{…}}` becomes `"Other"`.
-    let stays_container = stored.is_container() && reencoded.is_none_or(Item::is_container);
-    !stays_container && prober.is_lost(stored, reencoded)
+    let stays_container = part.stored.is_container() && part.reencoded.is_none_or(Item::is_container);
+    !stays_container && probe::is_ignored(part)
 }
 
 /// For an unknown variant the type writes a name or a number. For other `lost` parts it writes an empty default.
@@ -67,7 +67,7 @@ fn is_unknown_variant(lost: Part<'_>) -> bool {
 
 /// Reports whether the value of a stored field is hidden data as a whole.
 pub(super) fn is_hidden_field(value: Part<'_>) -> bool {
-    value.reencoded.is_none() && value.stored.kind != Kind::Null && value.prober.is_unused_field(value.stored)
+    value.reencoded.is_none() && value.stored.kind != Kind::Null && probe::is_unused_field(value)
 }
 
 /// Returns what is lost from an opaque map that the type writes as a map: a key that it replaces, or else the whole map,

@@ -15,7 +15,7 @@
 //! Invariant: a nested struct that has changed never gets the hidden data of its source. Encodings do not show whether the
 //! program has edited the address, or has assigned another one, to which the `zip` does not belong.
 
-use super::{Item, Kind, Layout, Part, Problem, Scope, Slot, StoredMap, ValueFault, hidden};
+use super::{Item, Kind, Layout, Part, Problem, Scope, Slot, StoredMap, ValueFault, hidden, probe};
 
 pub(super) enum Outcome<'v> {
     /// The source and the new item are maps, and each field gets an outcome of its own.
@@ -47,11 +47,11 @@ fn is_changed_struct_with_hidden_data<'v>(source: Part<'v>, new: &'v Item<'v>) -
     if stored.kind == Kind::Array && stored.child_count() != new.child_count() {
         return false;
     }
-    if prober.is_outermost(stored) || source.is_unchanged(new) {
+    if prober.is_outermost(stored) || !source.may_lose_data() || source.is_unchanged(new) {
         return false;
     }
-    // These two tests are the slowest.
-    hidden::exists(source) && !prober.is_collection(stored)
+    // The search comes last, because it would probe each row of a collection.
+    !probe::is_collection(source) && hidden::exists(source)
 }
 
 /// Decides for a source that is kept or replaced as a whole.
@@ -64,8 +64,7 @@ fn decide_for_whole<'v>(slot: &Slot<'v>, source: Part<'v>) -> Result<Outcome<'v>
     if is_merged_blindly(slot, source) {
         return Err(Problem::SIBLINGS_DIFFER.at(hidden_data));
     }
-    // `KeepStored` discards the new item, so a list that is mistaken for a set would lose its new order.
-    if source.is_certainly_unchanged(slot.new) {
+    if source.is_unchanged(slot.new) {
         return Ok(Outcome::KeepStored);
     }
     // Unknown variants do not prevent an edit, because the program sees them as `Other`, and overwrites them on purpose.
@@ -96,6 +95,6 @@ fn is_merged_blindly<'v>(slot: &Slot<'v>, source: Part<'v>) -> bool {
 
 /// Reports whether `new` may be the container `source` after an edit. The program would then expect the hidden data to stay.
 fn may_be_edited(source: Part<'_>, new: &Item<'_>) -> bool {
-    let is_cleared_collection = || new.is_blank() && !source.prober.is_struct(source.stored);
+    let is_cleared_collection = || new.is_blank() && !probe::is_struct(source);
     source.stored.is_container() && new.is_container() && !is_cleared_collection()
 }

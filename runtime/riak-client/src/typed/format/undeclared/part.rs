@@ -17,7 +17,7 @@
 //! | `"Paid"` | `"Other"` | no | yes | no |
 //! | `7`, with `skip_deserializing` | `0` | no | yes | yes |
 
-use super::{Item, Kind, Prober, RoundTrip, StoredMap, change, stored_array, stored_map};
+use super::{Item, Kind, Prober, RoundTrip, StoredMap, probe, stored_array, stored_map};
 
 #[derive(Clone, Copy)]
 pub(super) struct Part<'v> {
@@ -26,6 +26,8 @@ pub(super) struct Part<'v> {
     pub(super) stored: &'v Item<'v>,
     /// `None` if no reencoded item is paired with the stored one. The part then does not count as written or as unchanged.
     pub(super) reencoded: Option<&'v Item<'v>>,
+    /// The reencoded item of this part, or else of the innermost part around it that has one.
+    pub(super) nearest_reencoded: &'v Item<'v>,
 }
 
 pub(super) enum Layout<'v> {
@@ -37,11 +39,16 @@ pub(super) enum Layout<'v> {
 
 impl<'v> Part<'v> {
     pub(super) fn outermost(prober: &'v Prober<'v>, value: &'v RoundTrip<Item<'v>>) -> Self {
-        Self { prober, stored: &value.stored, reencoded: Some(&value.reencoded) }
+        Self { prober, stored: &value.stored, reencoded: Some(&value.reencoded), nearest_reencoded: &value.reencoded }
+    }
+
+    /// Returns a part for probing an item that the type has written, as if it were stored.
+    pub(super) fn written(prober: &'v Prober<'v>, item: &'v Item<'v>) -> Self {
+        Self { prober, stored: item, reencoded: Some(item), nearest_reencoded: item }
     }
 
     pub(super) fn child(self, stored: &'v Item<'v>, reencoded: Option<&'v Item<'v>>) -> Self {
-        Self { stored, reencoded, ..self }
+        Self { stored, reencoded, nearest_reencoded: reencoded.unwrap_or(self.nearest_reencoded), ..self }
     }
 
     pub(super) fn layout(self) -> Layout<'v> {
@@ -54,13 +61,7 @@ impl<'v> Part<'v> {
 
     /// Reports whether the program has left this part as it has read it. `new` is what it writes in this place.
     pub(super) fn is_unchanged(self, new: &'v Item<'v>) -> bool {
-        self.reencoded.is_some_and(|reencoded| change::is_unchanged(self.prober, reencoded, new))
-    }
-
-    /// Like [`is_unchanged`](Self::is_unchanged), but slower, and never takes a reordered list for a set.
-    pub(super) fn is_certainly_unchanged(self, new: &'v Item<'v>) -> bool {
-        let Self { prober, stored, reencoded } = self;
-        self.is_unchanged(new) && reencoded.is_some_and(|it| prober.only_sets_are_reordered(stored, it, new))
+        self.reencoded.is_some_and(|reencoded| self.prober.is_same(reencoded, new))
     }
 
     /// Reports whether the type writes all that is stored, although perhaps in another order, or `[1.0]` for `[1]`.
@@ -70,7 +71,7 @@ impl<'v> Part<'v> {
 
     /// Reports whether the reencoded item differs from the stored one in a way that could lose data.
     pub(super) fn may_lose_data(self) -> bool {
-        let Self { prober, stored, reencoded } = self;
+        let Self { prober, stored, reencoded, .. } = self;
         // Such as a stored `null` that is written as `0`, or a stored `[]` that is left out.
         let has_no_content =
             || stored.kind == Kind::Null || (stored.is_blank() && reencoded.is_none_or(Item::is_blank));
@@ -81,8 +82,8 @@ impl<'v> Part<'v> {
 
     /// Reports whether the program gets a default for this part, such as `0` or `None`, whatever is stored.
     pub(super) fn is_read_as_default(self) -> bool {
-        // An enum of numbers can read unknown ones as `0` too, but refuses a text.
-        self.reencoded.is_none_or(|reencoded| reencoded.is_blank() && self.prober.accepts_text(self.stored))
+        // An enum can read its unknown variants as `0` or `""` too, but refuses an array.
+        self.reencoded.is_none_or(|reencoded| reencoded.is_blank() && probe::accepts_array(self))
     }
 
     /// Returns the opaque parts at any depth that the type writes as something else, such as `"Paid"` as `"Other"`.

@@ -12,8 +12,8 @@
 //! | `{"age":2,"work":null,"former":[]}` | none: an address cannot become the outermost struct | `zip` is removed with `work` |
 //! | `{"age":1,"work":null,"former":[{"city":"Ulm"}]}` | the new element | refused |
 
-use super::change::{hasher_for, is_unchanged};
-use super::{Counts, Item, Kind, Part, Prober, Problem, Scope, Slot, ValueFault, hidden};
+use super::element_hash::hasher_for;
+use super::{Counts, Item, Kind, Part, Prober, Problem, Scope, Slot, ValueFault, hidden, probe};
 
 /// `root` has the whole new value, and the stored values that it replaces: several if concurrent writes have left *siblings*.
 /// `removed` are the stored parts that the new value lacks.
@@ -22,15 +22,16 @@ pub(super) fn refuse_moves<'v>(
     root: &Slot<'v>,
     removed: &[Part<'v>],
 ) -> Result<(), ValueFault> {
+    let old_items: Vec<_> = root.sources.iter().filter_map(|sibling| sibling.reencoded).collect();
+    // The search for hidden data comes last, because it probes each removed part.
+    if !removed.iter().any(|part| part.may_lose_data()) || !has_destination(prober, root.new, &old_items) {
+        return Ok(());
+    }
     // Unknown variants are left to `variants.rs`.
     let hidden_data = removed.iter().find_map(|&part| hidden::find(part, Scope::ExceptVariants));
-    let old_items: Vec<_> = root.sources.iter().filter_map(|sibling| sibling.reencoded).collect();
     // `MAYBE_MOVED` advises to remove the part in an update of its own. That does not help if a merge has removed it.
     let problem = if root.sources.len() > 1 { Problem::SIBLINGS_DIFFER } else { Problem::MAYBE_MOVED };
-    match hidden_data {
-        Some(data) if has_destination(prober, root.new, &old_items) => Err(problem.at(data)),
-        _ => Ok(()),
-    }
+    hidden_data.map_or(Ok(()), |data| Err(problem.at(data)))
 }
 
 /// Reports whether `new` is or contains a destination. `old_items` has the same item before the change, once for each sibling.
@@ -42,7 +43,7 @@ pub(super) fn refuse_moves<'v>(
 /// | the nested struct `{"city":"Ulm"}` | `{"city":"Rom"}` | yes |
 /// | the `HashMap` `{"ada":1}` | `{"ada":2}` | only if one of its values has one, so no |
 fn has_destination<'v>(prober: &'v Prober<'v>, new: &'v Item<'v>, old_items: &[&'v Item<'v>]) -> bool {
-    if !new.is_container() || old_items.iter().any(|old| is_unchanged(prober, old, new)) {
+    if !new.is_container() || old_items.iter().any(|old| prober.is_same(old, new)) {
         false
     } else if new.kind == Kind::Array {
         // The bytes of a member that is encrypted with a nonce are an array too, which has other elements in each write.
@@ -56,7 +57,7 @@ fn has_destination<'v>(prober: &'v Prober<'v>, new: &'v Item<'v>, old_items: &[&
 fn is_nested_struct<'v>(prober: &'v Prober<'v>, new: &'v Item<'v>, old_items: &[&'v Item<'v>]) -> bool {
     // `is_collection` experiments with the entries of a map. If the new map has none, an old one is used.
     let maps = if new.is_blank() { old_items } else { &[new] };
-    !prober.is_outermost(new) && !maps.iter().any(|map| prober.is_collection(map))
+    !prober.is_outermost(new) && !maps.iter().any(|map| probe::is_collection(Part::written(prober, map)))
 }
 
 fn has_destination_in_entries<'v>(prober: &'v Prober<'v>, new: &'v Item<'v>, old_items: &[&'v Item<'v>]) -> bool {

@@ -10,15 +10,18 @@
 //! | `[2.50,1]` | `[1,2.5]` | a `BTreeSet` | opaque |
 //! | `[1,2,3]` | `[1,2]` | any | opaque |
 
-use super::{Item, Kind, Layout, Part};
+use super::{Item, Kind, Layout, Movement, Part, probe};
 
 /// Returns the layout of the stored `array`.
 pub(super) fn pair<'v>(array: Part<'v>, reencoded: &'v Item<'v>) -> Layout<'v> {
     let Part { prober, stored, .. } = array;
     // The bytes of a member that is encrypted with a nonce are an array too. They change in each write, and so have no pairs.
-    let keeps_order = || !prober.has_nonce(reencoded) && prober.keeps_order(reencoded);
+    let may_keep_order = || stored.movement_to(reencoded) != Movement::Certain && !prober.has_nonce(reencoded);
     // `keeps_order` is slow, so it comes last.
-    let is_in_order = || is_equal_except_for_extra_fields(stored, reencoded) || keeps_order();
+    let is_in_order = || {
+        is_equal_except_for_extra_fields(stored, reencoded)
+            || (may_keep_order() && probe::keeps_order(array, reencoded.children()))
+    };
     if stored.child_count() != reencoded.child_count() || !is_in_order() {
         return Layout::Opaque;
     }

@@ -9,7 +9,7 @@
 //! | a collection | `AB-12` | `ab12` | paired, because these are two spellings of an id |
 //! | a collection | `Paid` | `Other` | no entry is paired, and the map is [opaque](Layout::Opaque) |
 
-use super::{ByHash, Entry, Item, Layout, Part, hash};
+use super::{ByHash, Entry, Item, Layout, Part, hash, probe};
 
 /// A stored struct, or a stored collection such as a `HashMap`.
 pub(super) struct StoredMap<'v> {
@@ -36,7 +36,7 @@ pub(super) fn pair<'v>(part: Part<'v>, reencoded: &'v Item<'v>) -> Layout<'v> {
     map.pair_fields(|field, _| Some(field.key.hash));
 
     let may_have_changed_keys = map.has_unpaired_fields() && !map.unpaired_entries.is_empty();
-    if may_have_changed_keys && part.prober.is_struct(reencoded) {
+    if may_have_changed_keys && probe::is_struct(part) {
         // A field that stays unpaired is undeclared, left out or converted, all of which a write can handle.
         map.pair_fields(|field, unpaired_entries| find_aliased_key(field, reencoded, unpaired_entries));
     } else if may_have_changed_keys {
@@ -63,7 +63,8 @@ impl<'v> StoredMap<'v> {
         for field in self.fields.iter_mut().filter(|field| field.value.reencoded.is_none()) {
             let key_hash = find_key(*field, &self.unpaired_entries);
             if let Some(entry) = key_hash.and_then(|key_hash| self.unpaired_entries.remove(&key_hash)) {
-                (field.name_hash, field.value.reencoded) = (entry.key.hash, Some(entry.value));
+                field.name_hash = entry.key.hash;
+                field.value = field.value.child(field.value.stored, Some(entry.value));
             }
         }
     }
@@ -71,14 +72,13 @@ impl<'v> StoredMap<'v> {
 
 /// Returns the hash of the `unpaired` key of which the key of `field` is an alias.
 fn find_aliased_key<'v>(field: Field<'v>, reencoded: &'v Item<'v>, unpaired: &ByHash<Entry<'v>>) -> Option<u64> {
-    let Part { prober, stored, .. } = field.value;
-    if prober.is_unused_field(stored) {
+    if probe::is_unused_field(field.value) {
         return None;
     }
     let mut candidates: Vec<_> = reencoded.entries().filter(|entry| unpaired.contains_key(&entry.key.hash)).collect();
-    // Each test decodes the whole value, so the likely candidates, which have the same value, come first.
-    candidates.sort_by_key(|candidate| candidate.value.hash != stored.hash);
-    candidates.into_iter().find(|&candidate| prober.is_alias(stored, candidate)).map(|entry| entry.key.hash)
+    // Each test is slow, so the likely candidates, which have the same value, come first.
+    candidates.sort_by_key(|candidate| candidate.value.hash != field.value.stored.hash);
+    candidates.into_iter().find(|&candidate| probe::is_alias(field.value, candidate)).map(|entry| entry.key.hash)
 }
 
 /// Returns a hash of a key that ignores letter case and hyphens, in which the spellings of a UUID differ.

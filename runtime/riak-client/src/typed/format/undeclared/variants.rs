@@ -13,85 +13,107 @@
 //!
 //! Scalars are compared by their *tokens*: the hashes that [`tokens`] yields for an encoding, without parsing it into items.
 
-use std::cell::LazyCell;
-
-use super::{Hashes, Item, Kind, Part, Patch, Problem, Scope, Slot, ValueFault, hash, hidden, tokens};
+use super::introduced::introduced_tokens;
+use super::{
+    Entry, Hashes, Item, Kind, Part, Patch, Prober, Problem, Scope, Slot, ValueFault, hash, hidden, probe, tokens,
+};
 
 /// `root` has the whole new value, and the stored values that it replaces. `result` has the bytes that `patch` has built.
-pub(super) fn refuse_fallbacks<'v>(root: &Slot<'v>, patch: &Patch<'v>, result: &[u8]) -> Result<(), ValueFault> {
-    let variant = find_copied(&root.sources, &patch.added).or_else(|| find_moved(&patch.removed, root.new, result));
-    variant.map_or(Ok(()), |variant| Err(Problem::VARIANT_REPLACED.at(variant.part)))
+pub(super) fn refuse_fallbacks<'v>(
+    prober: &'v Prober<'v>,
+    root: &Slot<'v>,
+    patch: &Patch<'v>,
+    result: &[u8],
+) -> Result<(), ValueFault> {
+    let variant = find_copied(prober, &root.sources, &patch.added)
+        .or_else(|| find_moved(prober, &patch.removed, root.new, result));
+    variant.map_or(Ok(()), |variant| Err(Problem::VARIANT_REPLACED.at(variant)))
 }
 
-/// Returns a `stored` variant of which one of the `added` items may be a copy. The fallbacks in other new items stand for
-/// the variants that are stored in their places.
-fn find_copied<'v>(stored: &[Part<'v>], added: &[&'v Item<'v>]) -> Option<UnknownVariant<'v>> {
-    let added_tokens = added.iter().flat_map(|item| item.tokens());
-    variants_with_fallback_among(added_tokens, stored).find(|it| added.iter().any(|item| it.may_be_in(item)))
+/// Returns an unknown variant in the `stored` values whose fallback is in one of the `added` items. The fallbacks in other new
+/// items stand for the variants that are stored in their places.
+fn find_copied<'v>(prober: &'v Prober<'v>, stored: &[Part<'v>], added: &[&'v Item<'v>]) -> Option<Part<'v>> {
+    // The added items are usually few and the stored values large, so the search begins with the former.
+    let fallbacks = fallbacks_in(prober, added, &introduced_tokens(stored));
+    let variants = unknown_variants(stored, &fallbacks.iter().map(|it| token_of(it.stored)).collect());
+    find_replaced(&variants, &fallbacks)
 }
 
-/// Returns a `removed` variant that may have moved. It may be at any place of the `new` value, even at one in which `"Other"`
-/// was stored before, and which therefore does not count as added.
-fn find_moved<'v>(removed: &[Part<'v>], new: &'v Item<'v>, result: &[u8]) -> Option<UnknownVariant<'v>> {
+/// Returns an unknown variant in the `removed` parts whose fallback is anywhere in the `new` value. That includes a place in
+/// which `"Other"` was stored before, and which therefore does not count as added.
+fn find_moved<'v>(prober: &'v Prober<'v>, removed: &[Part<'v>], new: &'v Item<'v>, result: &[u8]) -> Option<Part<'v>> {
+    let introduced = introduced_tokens(removed);
+    if introduced.is_empty() {
+        return None;
+    }
     // A fallback in `new` is harmless if the result lacks it. If `{"a":"Paid","b":"Held"}` loses `a`, the new value is
     // `{"b":"Other"}`, but the result is `{"b":"Held"}`.
-    let written_tokens = tokens(new.notation(), result);
-    variants_with_fallback_among(written_tokens, removed).find(|it| it.may_be_in(new))
-}
-
-/// Yields the unknown variants in the stored `parts` whose fallback is among the `tokens`. Equal variants are yielded once,
-/// because a list can have thousands of them, and the caller searches a whole value for each.
-fn variants_with_fallback_among<'v>(
-    tokens: impl Iterator<Item = u64>,
-    parts: &[Part<'v>],
-) -> impl Iterator<Item = UnknownVariant<'v>> {
-    // Lazy, because there usually is no candidate.
-    let tokens = LazyCell::new(|| tokens.collect::<Hashes>());
-    let mut yielded = Hashes::default();
-    // A variant is among the parts that the type writes as something else than is stored.
-    let candidates = parts.iter().flat_map(|part| part.rewritten_leaves());
-    candidates.filter_map(move |candidate| {
-        let variant = UnknownVariant::find(candidate, &tokens)?;
-        yielded.insert(hash((candidate.stored.hash, candidate.reencoded.map(|it| it.hash)))).then_some(variant)
-    })
-}
-
-/// Returns the tokens of the scalars that the type writes for `part`, although they are not stored there. For `"Paid"`, and for
-/// the set `["Paid","Open"]`, that is `"Other"`.
-fn introduced_scalars(part: Part<'_>) -> Hashes {
-    // `tokens` yields a hash for each scalar and for each container, but a container cannot be a fallback.
-    let excluded: Hashes = part.stored.tokens().chain([Kind::Array, Kind::Map].map(hash)).collect();
-    part.reencoded.into_iter().flat_map(Item::tokens).filter(|token| !excluded.contains(token)).collect()
+    let in_result = tokens(new.notation(), result).filter(|token| introduced.contains(token)).collect();
+    let variants = unknown_variants(removed, &in_result);
+    let candidates = variants.iter().flat_map(|variant| &variant.written_as).copied().collect();
+    find_replaced(&variants, &fallbacks_in(prober, &[new], &candidates))
 }
 
 struct UnknownVariant<'v> {
     /// The stored `"Paid"`.
     part: Part<'v>,
     /// The token of `"Other"`. For a variant in a set, also the tokens of the elements that the type spells differently.
-    fallbacks: Hashes,
+    written_as: Hashes,
 }
 
-impl<'v> UnknownVariant<'v> {
-    /// Returns the variant that the stored `candidate` is or contains, if its fallback is among the `tokens`.
-    fn find(candidate: Part<'v>, tokens: &Hashes) -> Option<Self> {
-        let fallbacks = introduced_scalars(candidate);
+/// Returns the unknown variants in the stored `parts` for which the type writes one of the `wanted` tokens. Equal variants are
+/// returned once, because a list can have thousands of them.
+fn unknown_variants<'v>(parts: &[Part<'v>], wanted: &Hashes) -> Vec<UnknownVariant<'v>> {
+    let (mut variants, mut found) = (Vec::new(), Hashes::default());
+    for leaf in parts.iter().filter(|_| !wanted.is_empty()).flat_map(|part| part.rewritten_leaves()) {
+        let written_as: Hashes = introduced_tokens(&[leaf]).intersection(wanted).copied().collect();
         // The program never sees the stored value of a field with `skip_deserializing`, and so cannot copy it.
-        if fallbacks.is_disjoint(tokens) || candidate.is_read_as_default() {
-            return None;
+        if written_as.is_empty() || leaf.is_read_as_default() {
+            continue;
         }
-        // This finds nothing for another spelling, such as the alias `"open"` for `"Open"`.
-        Some(Self { part: hidden::find(candidate, Scope::All)?, fallbacks })
+        // Another spelling, such as the alias `"open"` for `"Open"`, is no hidden data.
+        if let Some(part) = hidden::find(leaf, Scope::All)
+            && found.insert(hash((leaf.stored.hash, leaf.reencoded.map(|it| it.hash))))
+        {
+            variants.push(UnknownVariant { part, written_as });
+        }
     }
+    variants
+}
 
-    /// Reports whether `new` is or contains the fallback, in a place that can hold this variant. The text `"Other"` in a `String`
-    /// does not count, nor does a counter of `0` if an enum of numbers has the fallback `0`.
-    fn may_be_in(&self, new: &'v Item<'v>) -> bool {
-        if new.is_container() {
-            return new.children().iter().any(|child| self.may_be_in(child));
+/// Returns the scalars in the `new` items that have one of the `candidate` tokens, and that the type writes for any unknown value.
+/// The text `"Other"` in a `String` is no such scalar, nor is a counter of `0`.
+fn fallbacks_in<'v>(prober: &'v Prober<'v>, new: &[&'v Item<'v>], candidates: &Hashes) -> Vec<Part<'v>> {
+    let has_candidate = |item: &Item<'_>| !candidates.is_empty() && item.tokens().any(|it| candidates.contains(&it));
+    let (mut fallbacks, mut pending) = (Vec::new(), new.to_vec());
+    while let Some(item) = pending.pop() {
+        let part = Part::written(prober, item);
+        match item.kind {
+            _ if !has_candidate(item) => {}
+            Kind::Array => pending.extend(item.children()),
+            Kind::Map => {
+                pending.extend(item.entries().map(|entry| entry.value));
+                // Another key in place of that of a default has no effect either, but that key is no fallback.
+                let is_default = |entry: &Entry<'v>| probe::is_default(Part::written(prober, entry.value));
+                pending.extend(item.entries().filter(|it| has_candidate(it.key) && !is_default(it)).map(|it| it.key));
+            }
+            Kind::Null | Kind::Scalar => fallbacks.extend(probe::is_ignored(part).then_some(part)),
         }
-        let Part { prober, stored, .. } = self.part;
-        let is_fallback = new.tokens().any(|token| self.fallbacks.contains(&token));
-        // A variant in a container cannot be tried in the place of a scalar, so it is assumed to fit there.
-        is_fallback && (stored.is_container() || prober.reads_as(stored, new))
     }
+    fallbacks
+}
+
+/// Returns the first of the `variants` for which one of the new `fallbacks` may stand.
+fn find_replaced<'v>(variants: &[UnknownVariant<'v>], fallbacks: &[Part<'v>]) -> Option<Part<'v>> {
+    let stands_for = |fallback: Part<'v>, UnknownVariant { part, written_as }: &UnknownVariant<'v>| {
+        // A variant in a container cannot be tried in the place of a scalar, so it is assumed to fit there.
+        written_as.contains(&token_of(fallback.stored))
+            && (part.stored.is_container() || probe::is_read_like(fallback, part.stored))
+    };
+    let replaced = variants.iter().find(|variant| fallbacks.iter().any(|&fallback| stands_for(fallback, variant)));
+    replaced.map(|variant| variant.part)
+}
+
+fn token_of(scalar: &Item<'_>) -> u64 {
+    scalar.tokens().next().unwrap_or(scalar.hash)
 }

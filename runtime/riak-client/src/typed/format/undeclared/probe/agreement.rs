@@ -1,21 +1,21 @@
 //! [`Prober::compare`]: decides whether two encodings that the program's type has written stand for the same value.
 //!
-//! The expected one is the *baseline*: what the type has written after reading an [`Input`]. A difference from it may have no
-//! other cause than chance or time. So the type reads and writes that input again, several times. Each result is a *sample*.
+//! The expected encoding is a part of a *baseline*: what the type has written after reading an input. The actual one can differ
+//! from it through chance or time. So the type reads and writes that input again, as often as needed. Each result is a *sample*.
 //!
-//! | baseline | actual | samples | because of | agreement |
+//! | expected | actual | samples | because of | agreement |
 //! |--|--|--|--|--|
-//! | `5` | `0` | `0`, `0`, … | `skip_deserializing`, in a value that is its own baseline | [`Agreement::Equal`] |
-//! | `"x7"` | `"k2"` | `"p9"`, `"a4"`, … | a nonce | [`Agreement::EqualWhereComparable`] |
+//! | `[1,2]` | `[2,1]` | `[1,2]`, `[2,1]` | a `HashSet` | [`Agreement::Equal`] |
+//! | `5` | `0` | `0` | `skip_deserializing`, in a value that the program has just encoded | [`Agreement::Equal`] |
+//! | `"x7"` | `"k2"` | `"p9"`, `"a4"` | a nonce | [`Agreement::EqualWhereComparable`] |
 //! | `10` | `11` | `12`, `12`, … | a clock as a default | [`Agreement::Unclear`] |
 //! | `1` | `2` | `1`, `1`, … | another value | [`Agreement::Different`] |
-//!
-//! Invariant: samples are taken after the actual encoding. Earlier ones would not show that a clock has ticked since.
 
-use std::cell::LazyCell;
-use std::ops::Deref;
+use std::cell::Ref;
 
-use super::{ByHash, Input, Item, Kind, Prober, VARIATION_SAMPLES, hash};
+use super::differences::{Aspect, Comparison, Difference};
+use super::samples::{Sampled, Samples, samples_to_reorder};
+use super::{Input, Item, Kind, Prober, VARIATION_SAMPLES, hash};
 
 /// Enough samples to notice a nonce. With two, a random byte would be equal too often.
 const FEW_SAMPLES: usize = 4;
@@ -31,76 +31,99 @@ pub(crate) enum Agreement {
     Different,
 }
 
-/// The items in which a sample differs from the baseline. Maps the address of the baseline's item to the hash of the sample's.
-pub(super) struct Sample(ByHash<u64>);
-
-impl Sample {
-    /// Returns the hash of what the sample has in place of an item of the baseline.
-    fn hash_at(&self, item: &Item<'_>) -> u64 {
-        self.0.get(&hash(item.address())).copied().unwrap_or(item.hash)
-    }
+/// In which arrays another order is no difference.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Unordered {
+    Sets,
+    AllArrays,
 }
 
 impl<'v> Prober<'v> {
-    /// Compares the `new` value with what the type writes after reading `bytes`.
-    pub(crate) fn read_back(&self, bytes: &[u8], new: &'v Item<'v>) -> Agreement {
-        if bytes == new.bytes {
-            return Agreement::Equal;
-        }
-        (self.codec.recode)(bytes).map_or(Agreement::Different, |actual| self.compare(self.input_of(new), &actual))
+    /// Applies the table to each difference, and returns the worst agreement.
+    pub(crate) fn compare<'a>(&self, expected: &'v Item<'v>, actual: &'a Item<'a>, unordered: Unordered) -> Agreement {
+        let is_set = |array: &Item<'_>| unordered == Unordered::AllArrays || self.is_set(array);
+        let judge = |difference: Difference<'v, 'a>| match difference.aspect {
+            Aspect::Order if is_set(difference.expected) => Agreement::Equal,
+            Aspect::Order => Agreement::Different,
+            Aspect::Value => self.judge_value(difference.expected, difference.actual),
+        };
+        let is_atomic = |item: &Item<'_>| self.samples(item).value_at(item) != Sampled::Same;
+        let differences = Comparison { is_set: &is_set, is_atomic: &is_atomic }.differences(expected, actual);
+        differences.into_iter().map(judge).max().unwrap_or(Agreement::Equal)
     }
 
-    /// Compares the baseline of `input` with the `actual` output of a round trip. The worst of their differences decides.
-    pub(super) fn compare(&self, input: &Input<'v>, actual: &[u8]) -> Agreement {
-        if actual == input.baseline.bytes {
-            return Agreement::Equal;
+    fn judge_value(&self, expected: &Item<'_>, actual: &Item<'_>) -> Agreement {
+        let needs_sample = || self.samples(expected).count < samples_needed(expected, actual);
+        loop {
+            let sampled = self.samples(expected).value_at(expected);
+            match sampled {
+                Sampled::Varying => return Agreement::EqualWhereComparable,
+                Sampled::Other(hash) if hash == actual.hash => return Agreement::Equal,
+                _ if needs_sample() => self.take_sample(expected),
+                Sampled::Other(_) => return Agreement::Unclear,
+                Sampled::Same => return Agreement::Different,
+            }
         }
-        let Some(actual) = Item::parse(input.baseline.notation(), actual) else { return Agreement::Different };
-        // Each sample decodes the whole value, so it is taken only if `judge` looks at it.
-        let samples: [_; VARIATION_SAMPLES] = std::array::from_fn(|_| LazyCell::new(|| self.take_sample(input)));
-        let differences = self.differences(input.baseline, &actual).into_iter();
-        differences.map(|(expected, actual)| judge(expected, actual, &samples)).max().unwrap_or(Agreement::Equal)
     }
 
-    /// Reports whether a written scalar or array of bytes changes in one round trip, as it does if it is encrypted with a
-    /// nonce. This is asked about many items, so all of them share one sample.
-    pub(crate) fn has_nonce(&self, written: &'v Item<'v>) -> bool {
-        let input = self.input_of(written);
-        let changes = |item: &Item<'_>| input.sample.get_or_init(|| self.take_sample(input)).hash_at(item) != item.hash;
+    /// Reports whether two items differ at most in the order of maps and sets. Unlike in `compare`, a nonce is a difference.
+    pub(crate) fn is_same<'a>(&self, expected: &'v Item<'v>, actual: &'a Item<'a>) -> bool {
+        let is_set = |array: &Item<'_>| self.is_set(array);
+        let differences = || Comparison { is_set: &is_set, is_atomic: &|_| false }.differences(expected, actual);
+        expected.unordered_hash == actual.unordered_hash
+            && differences().iter().all(|it| it.aspect == Aspect::Order && is_set(it.expected))
+    }
+
+    /// Reports whether the type changes the order of a written array by itself, so that two orders stand for the same value.
+    pub(crate) fn is_set(&self, array: &Item<'_>) -> bool {
+        loop {
+            if let Some(is_set) = self.samples(array).is_set(array) {
+                return is_set;
+            }
+            self.take_sample(array);
+        }
+    }
+
+    /// Reports whether a written scalar or array of bytes changes in one round trip, as it does if it is encrypted with a nonce.
+    pub(crate) fn has_nonce(&self, written: &Item<'_>) -> bool {
         // A struct around such a member changes too, but its other members can be compared.
         let is_bytes = written.kind == Kind::Array && written.parse_children().all(|byte| byte.is_integer());
-        (!written.is_container() || is_bytes) && (changes(written) || written.children().iter().any(changes))
+        if written.is_container() && !is_bytes {
+            return false;
+        }
+        if self.samples(written).count == 0 {
+            self.take_sample(written);
+        }
+        let samples = self.samples(written);
+        [written].into_iter().chain(written.children()).any(|item| samples.value_at(item) != Sampled::Same)
     }
 
-    /// The sample has no differences if the type cannot read the input.
-    fn take_sample(&self, Input { root, baseline, .. }: &Input<'v>) -> Sample {
-        let bytes = (self.codec.recode)(root.bytes).unwrap_or_default();
-        let Some(sample) = Item::parse(baseline.notation(), &bytes) else { return Sample(ByHash::default()) };
-        let differences = self.differences(baseline, &sample).into_iter();
-        Sample(differences.map(|(in_baseline, in_sample)| (hash(in_baseline.address()), in_sample.hash)).collect())
+    /// Returns the samples of the baseline that contains `written`.
+    fn samples(&self, written: &Item<'_>) -> Ref<'_, Samples> {
+        self.input_of(written).samples.borrow()
     }
-}
 
-/// Applies the table to an item of the baseline, and the different item that the actual encoding has in its place.
-fn judge(expected: &Item<'_>, actual: &Item<'_>, samples: &[impl Deref<Target = Sample>]) -> Agreement {
-    let first_sample = samples[0].hash_at(expected);
-    // The type writes `actual` even for the unchanged input, so nothing else has caused the difference.
-    if first_sample == actual.hash {
-        return Agreement::Equal;
+    /// Adds a sample of the baseline that contains `written`. If the type cannot read the input, the sample counts as equal.
+    pub(super) fn take_sample(&self, written: &Item<'_>) {
+        let Input { root, baseline, samples, .. } = self.input_of(written);
+        samples.borrow_mut().count += 1;
+        let Some(bytes) = self.recode(root.bytes).filter(|bytes| *bytes != *baseline.bytes) else { return };
+        if let Some(sample) = &Item::parse(baseline.notation(), &bytes) {
+            samples.borrow_mut().add(baseline, sample);
+        }
     }
-    // The item varies by itself, so its values cannot be compared.
-    let mut later_samples = samples[1..samples_needed(expected, actual)].iter();
-    if expected.kind == actual.kind && later_samples.any(|sample| sample.hash_at(expected) != first_sample) {
-        return Agreement::EqualWhereComparable;
-    }
-    // The item is constant now. If it is no longer the expected one, a clock has ticked since the baseline.
-    if first_sample == expected.hash { Agreement::Different } else { Agreement::Unclear }
 }
 
 /// Returns how many samples have to be equal before an item counts as constant.
 fn samples_needed(expected: &Item<'_>, actual: &Item<'_>) -> usize {
-    let unordered_hash = |item: &Item<'_>| item.bytes.iter().map(hash).fold(0, u64::wrapping_add);
-    // The same bytes in another order may be a `HashSet` that is written as one text. With two elements, it has the same order
-    // half of the time.
-    if unordered_hash(expected) == unordered_hash(actual) { VARIATION_SAMPLES } else { FEW_SAMPLES }
+    let unordered_bytes = |item: &Item<'_>| item.bytes.iter().map(hash).fold(0, u64::wrapping_add);
+    if expected.kind == Kind::Array && expected.child_count() == actual.child_count() {
+        // The elements have moved and changed, so the array may be a `HashSet` whose elements have a nonce.
+        samples_to_reorder(expected).max(FEW_SAMPLES)
+    } else if expected.is_string() && unordered_bytes(expected) == unordered_bytes(actual) {
+        // The text may be a `HashSet` of two elements.
+        VARIATION_SAMPLES
+    } else {
+        FEW_SAMPLES
+    }
 }

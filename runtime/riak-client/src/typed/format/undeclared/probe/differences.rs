@@ -1,33 +1,93 @@
-//! [`Prober::differences`]: finds the items in which two encodings of a type differ, apart from the order of maps and sets.
+//! [`Comparison::differences`]: finds the items in which two encodings differ, apart from the order of maps.
 //!
-//! | first | second | differences |
+//! | expected | actual | differences |
 //! |--|--|--|
-//! | `{"a":1,"b":[2,3]}` | `{"b":[2,4],"a":1}` | `3` and `4` |
-//! | `{"a":[1]}` | `{"a":[1,2]}` | `[1]` and `[1,2]`, because their elements cannot be paired |
+//! | `{"a":1,"b":[2,3]}` | `{"b":[2,4],"a":1}` | the value `3` |
+//! | `{"a":[1]}` | `{"a":[1,2]}` | the value `[1]`, because the elements cannot be paired |
+//! | `[1,2]` | `[2,1]` | the order of `[1,2]` |
+//! | `[[1,2],[2,1]]` | `[[2,1],[1,2]]` | the order of the outer array if it is a set, and otherwise that of each inner one |
+//! | `[[1,"x"],[2,"y"]]` | `[[2,"p"],[1,"q"]]` | the value of the whole array, whose elements have both moved and changed |
 
-use super::{Item, Kind, Prober};
+use super::{ByHash, Item, Kind, Movement, hash};
 
-impl<'v> Prober<'v> {
-    /// Returns the innermost items of `first` that differ, each with the item that `second` has in its place.
-    pub(super) fn differences<'s>(
-        &self,
-        first: &'v Item<'v>,
-        second: &'s Item<'s>,
-    ) -> Vec<(&'v Item<'v>, &'s Item<'s>)> {
-        let (mut found, mut pending) = (Vec::new(), vec![(first, second)]);
-        while let Some((first, second)) = pending.pop() {
-            match (first.kind, second.kind) {
-                _ if first.hash == second.hash => {}
-                (Kind::Map, Kind::Map) if first.keys_hash() == second.keys_hash() => {
-                    pending.extend(first.common_values(second));
-                }
-                _ if second.is_permutation_of(first) && self.is_set(first) => {}
-                (Kind::Array, Kind::Array) if first.child_count() == second.child_count() => {
-                    pending.extend(first.children().iter().zip(second.children()));
-                }
-                _ => found.push((first, second)),
+pub(super) struct Difference<'e, 'a> {
+    pub(super) aspect: Aspect,
+    pub(super) expected: &'e Item<'e>,
+    pub(super) actual: &'a Item<'a>,
+    /// A hash of the path to these two items, from the two that are being compared.
+    path: u64,
+}
+
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Aspect {
+    /// Two arrays have the same elements.
+    Order,
+    Value,
+}
+
+/// What is known about the items of the expected encoding.
+pub(super) struct Comparison<'c> {
+    pub(super) is_set: &'c dyn Fn(&Item<'_>) -> bool,
+    /// Whether an item is compared as a whole, so that no difference inside it is returned.
+    pub(super) is_atomic: &'c dyn Fn(&Item<'_>) -> bool,
+}
+
+impl Comparison<'_> {
+    /// Returns the innermost items that differ.
+    pub(super) fn differences<'e, 'a>(&self, expected: &'e Item<'e>, actual: &'a Item<'a>) -> Vec<Difference<'e, 'a>> {
+        let whole = |aspect| Difference { aspect, expected, actual, path: 0 };
+        let in_children = |(expected, actual)| self.differences(expected, actual);
+        match (expected.kind, actual.kind) {
+            _ if expected.hash == actual.hash => Vec::new(),
+            _ if (self.is_atomic)(expected) => vec![whole(Aspect::Value)],
+            (Kind::Map, Kind::Map) if expected.keys_hash() == actual.keys_hash() => {
+                let values = expected.common_values(actual);
+                values.flat_map(|(key, expected, actual)| below(key.hash, in_children((expected, actual)))).collect()
             }
+            _ if self.is_reordered(expected, actual) => {
+                let elements = sorted_elements(expected).into_iter().zip(sorted_elements(actual));
+                [whole(Aspect::Order)].into_iter().chain(elements.flat_map(in_children)).collect()
+            }
+            (Kind::Array, Kind::Array) if expected.child_count() == actual.child_count() => {
+                let by_element: Vec<_> = expected.children().iter().zip(actual.children()).map(in_children).collect();
+                if have_exchanged_values(&by_element) {
+                    return vec![whole(Aspect::Value)];
+                }
+                by_element.into_iter().zip(0..).flat_map(|(found, index)| below(index, found)).collect()
+            }
+            _ => vec![whole(Aspect::Value)],
         }
-        found
     }
+
+    fn is_reordered(&self, expected: &Item<'_>, actual: &Item<'_>) -> bool {
+        match expected.movement_to(actual) {
+            Movement::None => false,
+            Movement::Certain => true,
+            Movement::Possible => (self.is_set)(expected),
+        }
+    }
+}
+
+/// Puts the key or the index of a child before the paths of its differences.
+fn below<'e, 'a>(step: u64, found: Vec<Difference<'e, 'a>>) -> impl Iterator<Item = Difference<'e, 'a>> {
+    found.into_iter().map(move |difference| Difference { path: hash((step, difference.path)), ..difference })
+}
+
+/// Two permutations of an array give the same result.
+fn sorted_elements<'v>(array: &'v Item<'v>) -> Vec<&'v Item<'v>> {
+    let mut elements: Vec<_> = array.children().iter().collect();
+    elements.sort_unstable_by_key(|element| (element.unordered_hash, element.hash));
+    elements
+}
+
+/// Reports whether the elements of an array have only exchanged their values at some path, as the `1` and the `2` in the last
+/// row of the table have. That is how a `HashSet` differs from itself if its elements are encrypted with a nonce.
+fn have_exchanged_values(by_element: &[Vec<Difference<'_, '_>>]) -> bool {
+    // The hashes of the values that are missing cancel out those of the values that are new.
+    let mut balances = ByHash::<u64>::default();
+    for difference in by_element.iter().flatten().filter(|it| it.aspect == Aspect::Value) {
+        let balance = balances.entry(difference.path).or_default();
+        *balance = balance.wrapping_add(difference.actual.hash).wrapping_sub(difference.expected.hash);
+    }
+    balances.values().any(|&balance| balance == 0)
 }

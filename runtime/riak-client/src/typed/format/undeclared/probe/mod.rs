@@ -1,120 +1,174 @@
-//! [`Prober`]: finds out how the program's type reads an item of an encoded value, by trying it.
+//! [`Prober`]: finds out how the program's type reads one item of an encoded value, by trying it.
 //!
-//! `serde` does not tell which fields a type declares. So a *probe* makes an [`Edit`] to one item, decodes the whole value as
-//! the type, and encodes it again. It compares this output with the *baseline*, which is the output without the edit. For
+//! `serde` does not tell which fields a type declares. So a *probe* makes an [`Edit`] to one item, decodes the result as the
+//! type, and encodes it again. It compares this *output* with the *baseline*, which is the output without the edit. For
 //! example, if `{"a":1,"zip":"x"}` and `{"a":1,"zip":"junk"}` both have the output `{"a":1}`, the type ignores `zip`.
 //!
-//! The methods of the prober are in these files. Each row calls the rows below it, and `effect` and `compare` call back into
-//! [`shape`] and [`order`]:
+//! Invariant: a probe never stands for another item. Two rows of a list can look alike and still have different types, as the
+//! variants of an enum do. To keep the time linear, an item in a large collection is probed in an [`Excerpt`].
 //!
-//! | files | job | methods |
-//! |--|--|--|
-//! | [`fields`], [`values`], [`shape`], [`order`] | answer the questions of other modules | `is_unused_field`, `is_lost`, `is_set`, … |
-//! | [`cache`], [`enums`] | share a probe between similar items | `effect` |
-//! | this one, and [`edit`] | run one probe | `probe` |
-//! | [`agreement`], [`differences`] | compare an output with the baseline | `compare` |
-//! | [`variation`] | finds the arrays whose order is random, without an edit | `only_sets_are_reordered` |
+//! The questions that probes answer are in [`fields`] and [`containers`]. An output is compared with its baseline in
+//! [`agreement`].
 
 mod agreement;
-mod cache;
+mod containers;
 mod differences;
 mod edit;
-mod enums;
+mod excerpt;
 mod fields;
-mod order;
-mod shape;
-mod values;
-mod variation;
+mod samples;
 
-use std::cell::{OnceCell, RefCell};
+use std::cell::{Cell, OnceCell, RefCell};
 
-pub(super) use self::agreement::Agreement;
-use self::agreement::Sample;
-use self::cache::{Place, Sharing};
+pub(super) use self::agreement::{Agreement, Unordered};
+pub(super) use self::containers::{is_collection, is_struct, keeps_order};
 use self::edit::{Edit, Effect};
-use self::enums::Tagging;
-use self::shape::Shape;
-use self::variation::VaryingArrays;
-use super::{
-    Blob, ByHash, Codec, Entry, Hashes, Item, JUNK, Kind, RoundTrip, Step, VARIATION_SAMPLES, has_junk, hash, tokens,
+use self::excerpt::{Excerpt, Excerpts};
+pub(super) use self::fields::{
+    accepts_array, can_be_removed, is_alias, is_default, is_ignored, is_read_like, is_unused_field,
 };
+use self::samples::Samples;
+use super::{Blob, ByHash, Codec, Entry, Hashes, Item, JUNK, Kind, Movement, Part, RoundTrip, Step, VARIATION_SAMPLES};
+use super::{ValueFault, has_junk, hash, refusal};
+
+/// How many bytes the probes of any write may decode.
+const MIN_BUDGET: usize = 128 << 20;
+
+/// How many more bytes the probes may decode for each byte of the stored, the reencoded and the new form.
+const BUDGET_PER_BYTE: usize = 64;
+
+pub(super) struct Prober<'v> {
+    codec: Codec,
+    /// The new value, and then each stored sibling.
+    inputs: Vec<Input<'v>>,
+    /// How many bytes may still be decoded.
+    budget: Cell<usize>,
+    /// The cache of [`Prober::effect`].
+    effects: RefCell<ByHash<Effect>>,
+    excerpts: Excerpts<'v>,
+}
 
 /// A whole encoded value, whose items can be probed.
 struct Input<'v> {
     root: &'v Item<'v>,
+    /// What the type writes after reading `root`.
     baseline: &'v Item<'v>,
-    /// The cache of [`Prober::has_nonce`].
-    sample: OnceCell<Sample>,
-    /// The cache of [`Prober::only_sets_are_reordered`].
-    varying_arrays: RefCell<VaryingArrays>,
-}
-
-pub(super) struct Prober<'v> {
-    codec: Codec,
-    inputs: Vec<Input<'v>>,
-    /// The caches of [`Prober::effect`], for probes that hold for one variant of an enum, and for the others.
-    variant_effects: RefCell<ByHash<Effect>>,
-    effects: RefCell<ByHash<Effect>>,
-    /// The caches of [`Prober::tagging`] and [`Prober::variant_of`].
-    taggings: RefCell<ByHash<Tagging>>,
-    variants: RefCell<ByHash<Option<u64>>>,
-    /// For each place, the values that [`Prober::is_among_first_values`] has admitted.
-    first_values: RefCell<ByHash<Hashes>>,
+    samples: RefCell<Samples>,
+    /// The cache of [`Prober::reads_own_output`].
+    is_baseline_readable: OnceCell<bool>,
 }
 
 impl<'v> Prober<'v> {
-    /// Returns a prober for the items of each stored and each reencoded sibling, and for those of the `new` value.
+    /// Returns a prober for the items of the stored and the reencoded `siblings`, and for those of the `new` value.
     pub(super) fn new(codec: Codec, siblings: &'v [RoundTrip<Item<'v>>], new: &'v Item<'v>) -> Self {
-        let input =
-            |root, baseline| Input { root, baseline, sample: OnceCell::new(), varying_arrays: RefCell::default() };
-        // A value that the type has written is its own baseline.
-        let mut inputs = vec![input(new, new)];
-        for RoundTrip { stored, reencoded } in siblings {
-            inputs.extend([input(stored, reencoded), input(reencoded, reencoded)]);
-        }
+        // The type has written the new value, so that value is its own baseline.
+        let forms = [(new, new)].into_iter().chain(siblings.iter().map(|it| (&it.stored, &it.reencoded)));
+        let size: usize = forms.clone().map(|(root, baseline)| root.bytes.len() + baseline.bytes.len()).sum();
+        let input = |(root, baseline)| Input {
+            root,
+            baseline,
+            samples: RefCell::default(),
+            is_baseline_readable: OnceCell::new(),
+        };
         Self {
             codec,
-            inputs,
-            variant_effects: RefCell::default(),
+            inputs: forms.map(input).collect(),
+            budget: Cell::new(MIN_BUDGET.saturating_add(size.saturating_mul(BUDGET_PER_BYTE))),
             effects: RefCell::default(),
-            taggings: RefCell::default(),
-            variants: RefCell::default(),
-            first_values: RefCell::default(),
+            excerpts: Excerpts::default(),
         }
+    }
+
+    /// Returns the `result` of a write, or a refusal if the budget is used up, because probes have then had wrong effects.
+    pub(super) fn unless_exhausted<T>(&self, result: Result<T, ValueFault>) -> Result<T, ValueFault> {
+        if self.is_exhausted() { Err(refusal::too_many_probes()) } else { result }
+    }
+
+    fn is_exhausted(&self) -> bool {
+        self.budget.get() == 0
+    }
+
+    /// Decodes `bytes` as the type, and encodes the result. Returns `None` if that fails, or if the budget is used up.
+    pub(super) fn recode(&self, bytes: &[u8]) -> Option<Blob> {
+        self.budget.update(|budget| budget.saturating_sub(bytes.len()));
+        if self.is_exhausted() { None } else { (self.codec.recode)(bytes) }
     }
 
     /// Returns the whole value that contains `item`.
     pub(super) fn root_of(&self, item: &Item<'_>) -> &'v Item<'v> {
-        self.input_of(item).root
+        let Input { root, baseline, .. } = self.input_of(item);
+        if root.contains(item) { root } else { baseline }
     }
 
     pub(super) fn is_outermost(&self, item: &Item<'_>) -> bool {
         item.address() == self.root_of(item).address()
     }
 
-    /// Items are identified by the address of their bytes, so this panics for an item from any other buffer.
     fn input_of(&self, item: &Item<'_>) -> &Input<'v> {
-        let found = self.inputs.iter().find(|input| input.root.addresses().contains(&item.address()));
-        found.expect("each item is a part of an input")
+        let has_item = |it: &&Input<'v>| it.root.contains(item) || it.baseline.contains(item);
+        self.inputs.iter().find(has_item).expect("each item is a part of an input or its baseline")
     }
 
-    /// Runs a probe, without the cache.
-    fn probe(&self, item: &'v Item<'v>, edit: Edit<'v>) -> Effect {
-        if let Edit::ReverseElements = edit {
-            return self.probe_reversal(item);
+    /// Reports whether the type can read what it writes for the stored value that contains `item`.
+    fn reads_own_output(&self, item: &Item<'_>) -> bool {
+        let input = self.input_of(item);
+        *input.is_baseline_readable.get_or_init(|| self.recode(input.baseline.bytes).is_some())
+    }
+
+    /// Returns the effect of an edit to the stored item of `part`.
+    fn effect(&self, part: Part<'v>, edit: Edit<'v>) -> Effect {
+        let key = hash((part.stored.address(), edit.id()));
+        if let Some(&effect) = self.effects.borrow().get(&key) {
+            return effect;
         }
-        let input @ Input { root, baseline, .. } = self.input_of(item);
-        let Some(output) = (self.codec.recode)(&edit.apply(root, item)) else { return Effect::Refused };
-        let is_ignored = if edit.changes_child_count() {
-            // The number of items shows the effect. `compare` would call `shape` and `is_set`, which make these edits, and so
-            // would recurse without end.
-            tokens(baseline.notation(), &output).count() == baseline.tokens().count()
-        } else if has_junk(&output) {
-            return Effect::JunkWritten;
-        } else {
-            // In doubt the edit counts as ignored, which protects the item as hidden data.
-            self.compare(input, &output) != Agreement::Different
-        };
-        if is_ignored { Effect::Ignored } else { Effect::Changed }
+        if self.is_exhausted() {
+            return Effect::Refused;
+        }
+        let in_excerpt = self.excerpts.of(part).find_map(|excerpt| self.probe_excerpt(part, &excerpt, edit));
+        let effect = in_excerpt.unwrap_or_else(|| self.probe_whole_value(part.stored, edit));
+        self.effects.borrow_mut().insert(key, effect);
+        effect
+    }
+
+    fn probe_whole_value(&self, item: &'v Item<'v>, edit: Edit<'v>) -> Effect {
+        let baseline = self.input_of(item).baseline;
+        Effect::of(self.recode(&edit.apply(self.root_of(item), item)), |output| {
+            let parse = || Item::parse(baseline.notation(), output);
+            output == baseline.bytes
+                || parse().as_ref().is_some_and(|it| self.may_equal(baseline, it, edit.unordered()))
+        })
+    }
+
+    /// Returns `None` if the type reads the row of the excerpt differently than in the whole value. That happens if the row
+    /// depends on something that the excerpt lacks, or if an `untagged` enum reads the excerpt as another variant.
+    fn probe_excerpt(&self, part: Part<'v>, excerpt: &Excerpt<'v>, edit: Edit<'v>) -> Option<Effect> {
+        let notation = part.nearest_reencoded.notation();
+        let output = self.recode(&excerpt.edited(edit)?);
+
+        // The unedited excerpt comes second, so that it also shows whether a clock has ticked before the edited one.
+        let unedited_output = self.recode(&excerpt.bytes)?;
+        let unedited_output = Item::parse(notation, &unedited_output)?;
+        let unedited_row = unedited_output.at(&excerpt.path_in_output)?;
+        let expected_row = self.excerpts.expected_row(excerpt, unedited_row)?;
+        if !self.may_equal(expected_row, unedited_row, Unordered::AllArrays) {
+            return None;
+        }
+
+        Some(Effect::of(output, |output| {
+            let output = Item::parse(notation, output);
+            let row = output.as_ref().and_then(|output| output.at(&excerpt.path_in_output));
+            row.is_some_and(|row| self.compare(expected_row, row, edit.unordered()) != Agreement::Different)
+        }))
+    }
+
+    /// In doubt two outputs count as equal, because an item whose edit is ignored is protected as hidden data.
+    fn may_equal<'a>(&self, expected: &'v Item<'v>, actual: &'a Item<'a>, unordered: Unordered) -> bool {
+        let is_different = || self.compare(expected, actual, unordered) == Agreement::Different;
+        if !is_different() {
+            return true;
+        }
+        // The samples may be older than `actual`, and a clock may have ticked since.
+        self.take_sample(expected);
+        !is_different()
     }
 }

@@ -5,7 +5,7 @@ use super::wrong_guesses::State;
 use super::*;
 
 #[derive(Serialize, Deserialize)]
-enum Priority {
+pub(super) enum Priority {
     #[serde(alias = "normal")]
     Normal,
 }
@@ -191,133 +191,72 @@ fn an_unknown_variant_is_found_if_only_the_outer_tags_differ() {
     assert_refused(update(&stored, close_all), "`open[1]", "(`status`)");
 }
 
-/// Returns how often an update decodes the whole value.
-fn decodes<T: Serialize + DeserializeOwned>(stored: &Value, change: impl FnOnce(&mut T)) -> usize {
-    DECODES.set(0);
-    update_bytes::<CountedJson, T>(&[stored.to_string().into()], change).unwrap();
-    DECODES.get()
-}
-
-#[test]
-fn the_rows_of_a_struct_share_their_probes_whatever_their_texts_are() {
-    #[derive(Serialize, Deserialize)]
-    struct Team {
-        name: String,
-        rows: Vec<Row>,
-    }
-
-    #[derive(Serialize, Deserialize)]
-    struct Row {
-        title: String,
-        priority: Priority,
-    }
-
-    let push = |len: u32| {
-        let row = |id| json!({"title": format!("title {id}"), "name": format!("name {id}"), "priority": "normal"});
-        let stored = json!({"name": "team", "rows": (0..len).map(row).collect::<Value>()});
-        decodes(&stored, |team: &mut Team| team.rows.push(Row { title: "new".into(), priority: Priority::Normal }))
-    };
-    assert_eq!(push(900), push(2));
-}
-
-#[test]
-fn the_content_of_a_variant_is_no_tag() {
-    #[derive(Serialize, Deserialize)]
-    enum Row {
-        Click { id: u32, priority: Priority },
-        View(u32, Priority),
-    }
-
-    let push = |len: u32| {
-        let rows = |id| [json!({"Click": {"id": id, "priority": "normal"}}), json!({"View": [id, "normal"]})];
-        decodes(&(0..len).flat_map(rows).collect(), |rows: &mut Vec<Row>| rows.push(Row::View(0, Priority::Normal)))
-    };
-    assert_eq!(push(300), push(2));
-}
-
+/// An [`Event`] whose variant shows neither in a path nor in the errors of `serde`.
 #[derive(Serialize, Deserialize)]
-#[serde(from = "String")]
-struct Lowercase(String);
+struct Flattened {
+    id: u32,
+    #[serde(flatten)]
+    event: Event,
+}
 
-impl From<String> for Lowercase {
-    fn from(text: String) -> Self {
-        Self(text.to_lowercase())
+/// Adds to the `id` of each row.
+fn renumber_events(events: &[Value]) -> Result<Value, String> {
+    let stored = events.iter().zip(0..).map(|(event, id)| with_id(id, event.clone())).collect();
+    update(&stored, |rows: &mut Vec<Flattened>| rows.iter_mut().for_each(|row| row.id += 1000))
+}
+
+#[test]
+fn an_undeclared_field_is_found_if_it_equals_the_omitted_default_of_another_variant() {
+    for len in [1, 200] {
+        let mut events = vec![json!({"type": "Item", "count": 1}); len];
+        renumber_events(&events).unwrap();
+        events.push(json!({"type": "Fee", "count": 1}));
+        assert_refused(renumber_events(&events), &format!("`[{len}]`"), "(`count`)");
     }
 }
 
-/// Returns how often an update of all rows decodes them. `store` returns the stored form of a `T` for a name.
-fn decodes_of_rows<T: Serialize + DeserializeOwned>(len: u32, store: fn(Value) -> Value) -> usize {
-    let name = |id: u32| id.to_string().bytes().map(|digit| char::from(digit - b'0' + b'A')).collect::<String>();
-    let stored = (0..len).map(|id| json!([id, store(name(id).into())])).collect();
-    decodes(&stored, |rows: &mut Vec<(u32, T)>| rows.iter_mut().for_each(|(id, _)| *id += len))
-}
-
 #[test]
-fn a_thousand_respelled_names_need_no_probe_each() {
-    assert_eq!(decodes_of_rows::<Lowercase>(1000, |name| name), decodes_of_rows::<Lowercase>(20, |name| name));
-}
-
-#[test]
-fn the_respelled_names_of_many_fields_do_not_use_up_the_probes() {
+fn a_field_is_hidden_data_in_the_rows_whose_conversion_ignores_it() {
     #[derive(Serialize, Deserialize)]
-    struct Four<T> {
-        a: T,
-        b: T,
-        c: T,
-        d: T,
-    }
+    #[serde(from = "(u32, bool, f32)")]
+    struct Offer(u32, bool, f32);
 
-    let store = |name| (0..3).fold(name, |it, _| json!({"a": it, "b": it, "c": it, "d": it}));
-    assert!(decodes_of_rows::<Four<Four<Four<Lowercase>>>>(16, store) < 1000);
-}
-
-#[test]
-fn a_tree_of_variants_needs_no_probe_for_each_path() {
-    #[derive(Serialize, Deserialize)]
-    #[serde(tag = "type")]
-    enum Node {
-        Left { visits: u32, priority: Priority, children: Vec<Self> },
-        Right { visits: u32, priority: Priority, children: Vec<Self> },
-    }
-
-    fn children(depth: u32) -> Value {
-        let node = |tag| json!({"type": tag, "visits": 0, "priority": "normal", "children": children(depth - 1)});
-        if depth == 0 { json!([]) } else { json!([node("Left"), node("Right")]) }
-    }
-
-    fn visit(nodes: &mut [Node]) {
-        for node in nodes {
-            let (Node::Left { visits, children, .. } | Node::Right { visits, children, .. }) = node;
-            *visits += 1;
-            visit(children);
+    impl From<(u32, bool, f32)> for Offer {
+        fn from((id, is_free, price): (u32, bool, f32)) -> Self {
+            Self(id, is_free, if is_free { 1.0 } else { price.floor() })
         }
     }
 
-    let visit_all = |depth| decodes(&children(depth), |nodes: &mut Vec<Node>| visit(nodes));
-    // Twice the depth has nine times the nodes.
-    assert!(visit_all(6) <= 3 * visit_all(3));
+    let stored = (0..=200).map(|id| json!([id, id == 200, 2.5])).collect();
+    let renumber = |offers: &mut Vec<Offer>| offers.iter_mut().for_each(|offer| offer.0 += 1000);
+    assert_refused(update(&stored, renumber), "`[200][2]`", "data");
 }
 
 #[test]
-fn rows_inside_an_untagged_enum_share_their_probes_whatever_their_keys_are() {
+fn a_row_is_probed_as_the_variant_that_the_whole_value_has() {
     #[derive(Serialize, Deserialize)]
     #[serde(untagged)]
     enum Versions {
-        Second { rows: Vec<Row> },
+        Second(Vec<Second>),
+        First(Vec<First>),
     }
 
     #[derive(Serialize, Deserialize)]
-    struct Row {
-        visits: u32,
-        priority: Priority,
-        #[serde(flatten)]
-        others: BTreeMap<String, u32>,
+    struct Second {
+        id: u32,
+        zip: u32,
     }
 
-    let visit_all = |len: u32| {
-        let row = |id| json!({"priority": "normal", "visits": 0, format!("x{id}"): 1});
-        let stored = json!({"rows": (0..len).map(row).collect::<Value>()});
-        decodes(&stored, |Versions::Second { rows }| rows.iter_mut().for_each(|row| row.visits += 1))
+    #[derive(Serialize, Deserialize)]
+    struct First {
+        id: u32,
+    }
+
+    // The first row alone is of the second version, which declares `zip`.
+    let stored = (0..200).map(|id| if id == 0 { json!({"id": id, "zip": 1}) } else { json!({"id": id}) }).collect();
+    let renumber = |versions: &mut Versions| {
+        let Versions::First(rows) = versions else { unreachable!() };
+        rows[0].id = 1000;
     };
-    assert_eq!(visit_all(900), visit_all(2));
+    assert_refused(update(&stored, renumber), "`[0]`", "(`zip`)");
 }

@@ -62,7 +62,7 @@ fn a_changed_list_whose_elements_contain_lists() {
 #[test]
 fn a_changed_map_with_hidden_data() {
     let stored = (0..LEN).map(|id| (format!("key{id}"), member(id))).collect();
-    assert_memory(30, &stored, |members: &mut HashMap<String, Member>| _ = members.remove("key7"));
+    assert_memory(20, &stored, |members: &mut HashMap<String, Member>| _ = members.remove("key7"));
 }
 
 #[test]

@@ -55,6 +55,38 @@ fn a_checked_list_whose_elements_contain_sets_can_be_reversed_and_shortened() {
 }
 
 #[test]
+fn a_list_of_sets_that_look_alike_is_not_taken_for_a_set() {
+    #[derive(Serialize, Deserialize)]
+    struct Trip {
+        stops: Vec<u32>,
+        tags: HashSet<u32>,
+    }
+
+    let trip = |stops: [u32; 2]| json!({"stops": stops, "tags": [1, 2], "line": stops[0]});
+    let stored = json!({"a": [trip([1, 2]), trip([1, 2]), trip([2, 1])]});
+    for _ in 0..10 * RUNS {
+        let reverse = |all: &mut BTreeMap<String, Vec<Trip>>| all.values_mut().for_each(|trips| trips.reverse());
+        let written = update_json(&stored, reverse).unwrap();
+        assert_eq!([&written["a"][0]["stops"][0], &written["a"][0]["line"], &written["a"][2]["line"]], [2, 2, 1]);
+    }
+}
+
+#[test]
+fn a_set_of_mirrored_pairs_does_not_prevent_a_change() {
+    #[derive(Serialize, Deserialize)]
+    struct Graph {
+        version: u32,
+        edges: HashSet<(u8, u8)>,
+    }
+
+    let stored = json!({"version": 1, "edges": [[1, 2], [2, 1]], "note": "x"});
+    for _ in 0..RUNS {
+        let written = update_json(&stored, |graph: &mut Graph| graph.version = 2).unwrap();
+        assert_eq!((&written["note"], written["edges"][0] != written["edges"][1]), (&json!("x"), true));
+    }
+}
+
+#[test]
 fn a_swap_in_a_tuple_with_an_unread_element_is_refused() {
     #[derive(Serialize, Deserialize)]
     struct Size(u8, u8, #[serde(skip_deserializing)] u8);

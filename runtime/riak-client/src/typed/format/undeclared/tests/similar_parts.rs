@@ -116,41 +116,6 @@ fn a_field_that_one_struct_reads_can_be_undeclared_in_another() {
 }
 
 #[test]
-fn the_entries_of_a_map_share_their_probes() {
-    #[derive(Serialize, Deserialize)]
-    struct Member {
-        roles: Set,
-        #[serde(skip_serializing_if = "Option::is_none")]
-        work: Option<Address>,
-    }
-
-    #[derive(Serialize, Deserialize)]
-    struct Team {
-        size: u32,
-        #[serde(flatten)]
-        members: BTreeMap<String, Member>,
-    }
-
-    fn decodes<T: Serialize + DeserializeOwned>(stored: &Value, members: fn(&mut T) -> &mut Members) -> usize {
-        DECODES.set(0);
-        let change = |value: &mut T| members(value).retain(|name, _| name.ends_with('0'));
-        update_bytes::<CountedJson, T>(&[stored.to_string().into()], change).unwrap();
-        DECODES.get()
-    }
-
-    type Members = BTreeMap<String, Member>;
-    let map = |len| (0..len).map(|at: u32| (at.to_string(), json!({"roles": ALPHABET, "work": ulm()}))).collect();
-    assert!(decodes::<Members>(&map(400), |map| map) <= decodes::<Members>(&map(100), |map| map));
-    let decodes_of_team = |len| {
-        let mut team: Value = map(len);
-        team["size"] = json!(len);
-        decodes::<Team>(&team, |team| &mut team.members)
-    };
-    let (many, few) = (decodes_of_team(800), decodes_of_team(400));
-    assert!(many <= few, "{many} > {few}");
-}
-
-#[test]
 fn dropping_a_field_leaves_fields_with_similar_names() {
     #[derive(Serialize, Deserialize)]
     struct Account {

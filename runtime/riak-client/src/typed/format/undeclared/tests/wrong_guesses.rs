@@ -276,6 +276,22 @@ fn an_unknown_number_that_is_read_as_zero_is_not_copied_as_zero() {
 }
 
 #[test]
+fn an_unknown_name_that_is_read_as_an_empty_text_is_not_copied_as_one() {
+    #[derive(Clone, Serialize, Deserialize)]
+    #[serde(from = "String")]
+    struct Color(String);
+
+    impl From<String> for Color {
+        fn from(name: String) -> Self {
+            Self(if name == "red" { name } else { String::new() })
+        }
+    }
+
+    let copy = |colors: &mut BTreeMap<String, Color>| _ = colors.insert("b".into(), colors["a"].clone());
+    assert_refused(update(&json!({"a": "teal"}), copy), "not stored", "`a`");
+}
+
+#[test]
 fn a_text_in_one_variant_does_not_hide_the_move_of_an_unknown_variant_into_another() {
     #[derive(Serialize, Deserialize)]
     #[serde(tag = "type")]
@@ -425,6 +441,32 @@ fn a_set_that_refuses_repetitions_does_not_make_hidden_data_look_used() {
     for _ in 0..500 {
         let written = update_bytes::<Json, Post>(&stored, |post| post.views = 2).unwrap();
         assert!(written.ends_with(br#""note":"x"}"#));
+    }
+}
+
+#[test]
+fn a_set_whose_elements_have_a_nonce_does_not_make_hidden_data_look_used() {
+    #[derive(PartialEq, Eq, Hash, Serialize, Deserialize)]
+    struct Card {
+        id: u32,
+        is_active: bool,
+        pin: Encrypted,
+    }
+
+    for len in [2, 5, 50] {
+        let card = |id| json!({"id": id, "is_active": id % 7 == 0, "pin": Encrypted(7)});
+        let stored = json!({"cards": (0..len).map(card).collect::<Value>(), "home": ulm()});
+        for _ in 0..100 {
+            #[derive(Serialize, Deserialize)]
+            struct Wallet {
+                home: Address,
+                cards: HashSet<Card>,
+            }
+
+            let assign = |wallet: &mut Wallet| wallet.home = address("Rom");
+            let fault = update_bytes::<Json, _>(&[stored.to_string().into()], assign).unwrap_err();
+            assert!(fault.reason.contains("(`zip`)"), "{fault}");
+        }
     }
 }
 

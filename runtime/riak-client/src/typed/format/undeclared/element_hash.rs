@@ -1,7 +1,7 @@
-//! [`is_unchanged`]: compares what a type writes for a part before and after the program's change.
+//! [`hasher_for`]: gives the equal elements of lists the same hash, even if they contain `HashSet`s.
 //!
-//! Bytes do not tell whether a part has changed, because two equal `HashSet`s or `HashMap`s can have different orders.
-//! `[1,2]` equals `[2,1]` if the type reads the array as a set, but not if it is a list or a tuple.
+//! Two equal `HashSet`s can have different orders. So `[1,2]` equals `[2,1]` if the program's type reads the array as a set, but
+//! not if it is a list or a tuple.
 //!
 //! | hash | ignores the order of | speed |
 //! |--|--|--|
@@ -9,28 +9,24 @@
 //! | [`value_hash`] | maps and sets | has to ask the type which arrays are sets |
 //! | `Item::unordered_hash` | maps and all arrays | computed by the parser |
 
-use super::{ByHash, Hashes, Item, Kind, Prober, hash};
+use super::{ByHash, Item, Kind, Prober, hash};
 
-/// Reports whether two items differ at most in the order of maps and sets.
-pub(super) fn is_unchanged<'v>(prober: &Prober<'v>, before: &'v Item<'v>, after: &'v Item<'v>) -> bool {
-    // Only if the two hashes disagree is the type asked which arrays are sets.
-    before.hash == after.hash
-        || (before.unordered_hash == after.unordered_hash && value_hash(prober, before) == value_hash(prober, after))
-}
-
-/// Returns a function that gives two of the `items` the same hash if they differ at most in the order of maps and sets.
+/// Returns a function that gives two of the `items` the same hash if they differ at most in the order of maps and sets. The
+/// type has written all of them.
 pub(super) fn hasher_for<'v>(
     prober: &'v Prober<'v>,
     items: &mut dyn Iterator<Item = &'v Item<'v>>,
 ) -> impl Fn(&'v Item<'v>) -> u64 + use<'v> {
-    // Only an item that also occurs in another order needs the slow `value_hash`.
-    let (mut first_orders, mut in_several_orders) = (ByHash::default(), Hashes::default());
+    // Items with the same `unordered_hash` form a group. Usually they all equal the first one, and take its hash.
+    let mut first_of_group = ByHash::default();
     for item in items.filter(|item| item.has_arrays) {
-        if *first_orders.entry(item.unordered_hash).or_insert(item.hash) != item.hash {
-            in_several_orders.insert(item.unordered_hash);
-        }
+        first_of_group.entry(item.unordered_hash).or_insert(item);
     }
-    move |item| if in_several_orders.contains(&item.unordered_hash) { value_hash(prober, item) } else { item.hash }
+    move |item| match first_of_group.get(&item.unordered_hash) {
+        None => item.hash,
+        Some(first) if prober.is_same(first, item) => first.hash,
+        Some(_) => value_hash(prober, item),
+    }
 }
 
 /// Returns a hash that ignores the order of maps and sets, but not that of lists and tuples.

@@ -1,0 +1,54 @@
+//! [`introduced_tokens`]: finds the scalars that the program's type may have written in place of other stored ones.
+//!
+//! The search only compares the two encodings. So it is fast, and it finds too much rather than too little:
+//!
+//! | stored | the type writes | introduced |
+//! |--|--|--|
+//! | `{"state":"Paid","note":"Other"}` | `{"state":"Other"}` | `"Other"` |
+//! | `{"a":1}` | `{"a":1,"b":0}` | nothing, because `b` has replaced nothing |
+//! | `{"a":1,"c":7}` | `{"a":1,"b":0}` | `"b"` and `0`, because `c` may be an alias of `b` |
+//! | `["Paid","Open"]`, a set | `["Open","Other"]` | `"Open"` and `"Other"` |
+
+use super::{ByHash, Hashes, Item, Kind, Part, Prober, hash, stored_array};
+
+/// Returns the [tokens](super::tokens) of the introduced scalars of all `parts`.
+pub(super) fn introduced_tokens(parts: &[Part<'_>]) -> Hashes {
+    let mut tokens = Hashes::default();
+    for &Part { prober, stored, reencoded, .. } in parts {
+        // This test is faster than the search, and settles the usual case.
+        if let Some(reencoded) = reencoded.filter(|it| !stored_array::is_equal_except_for_extra_fields(stored, it)) {
+            collect(prober, stored, reencoded, &mut tokens);
+        }
+    }
+    // Containers have tokens too.
+    tokens.retain(|token| ![Kind::Array, Kind::Map].map(hash).contains(token));
+    tokens
+}
+
+/// Parses the children one at a time, so that a long array needs no memory.
+fn collect(prober: &Prober<'_>, stored: &Item<'_>, reencoded: &Item<'_>, tokens: &mut Hashes) {
+    match (stored.kind, reencoded.kind) {
+        _ if stored.unordered_hash == reencoded.unordered_hash => {}
+        // Encrypted bytes would match any small number.
+        (_, Kind::Array) if prober.has_nonce(reencoded) => {}
+        (Kind::Array, Kind::Array) if stored.child_count() == reencoded.child_count() => {
+            for (stored, reencoded) in stored.parse_children().zip(reencoded.parse_children()) {
+                collect(prober, &stored, &reencoded, tokens);
+            }
+        }
+        (Kind::Map, Kind::Map) => {
+            let mut only_stored: ByHash<_> = stored.parse_entries().map(|(key, value)| (key.hash, value)).collect();
+            let mut only_reencoded = Vec::new();
+            for (key, value) in reencoded.parse_entries() {
+                match only_stored.remove(&key.hash) {
+                    Some(stored_value) => collect(prober, &stored_value, &value, tokens),
+                    None => only_reencoded.extend([key, value]),
+                }
+            }
+            if !only_stored.is_empty() {
+                tokens.extend(only_reencoded.iter().flat_map(Item::tokens));
+            }
+        }
+        _ => tokens.extend(reencoded.tokens()),
+    }
+}

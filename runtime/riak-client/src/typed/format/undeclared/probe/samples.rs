@@ -1,0 +1,90 @@
+//! [`Samples`]: the items of an encoded value that the program's type writes differently each time.
+//!
+//! The type reads and writes the same input several times. The first result is the *baseline*, and each further one is a
+//! *sample*. Each item that is passed to a method in this file has to be a part of the baseline.
+
+use super::differences::{Aspect, Comparison, Difference};
+use super::{ByHash, Hashes, Item, Movement, VARIATION_SAMPLES, hash};
+
+/// How the samples so far differ from the baseline. Items are identified by the hashes of their addresses.
+#[derive(Default)]
+pub(super) struct Samples {
+    pub(super) count: usize,
+    /// The arrays with a [`Movement::Certain`].
+    reordered: Hashes,
+    /// The arrays with a [`Movement::Possible`].
+    possibly_reordered: Hashes,
+    other_values: ByHash<OtherValue>,
+}
+
+/// The first value that a sample has had in place of an item.
+struct OtherValue {
+    hash: u64,
+    /// How many samples have had this value.
+    count: usize,
+}
+
+/// What the samples have in place of an item.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Sampled {
+    /// All of them have this item, or there is no sample yet.
+    Same,
+    /// All of them have the item with this hash.
+    Other(u64),
+    Varying,
+}
+
+impl Samples {
+    pub(super) fn add<'b, 's>(&mut self, baseline: &'b Item<'b>, sample: &'s Item<'s>) {
+        let comparison = Comparison { is_set: &|_| true, is_atomic: &|_| false };
+        for Difference { aspect, expected, actual, .. } in comparison.differences(baseline, sample) {
+            let id = id_of(expected);
+            match aspect {
+                Aspect::Order if expected.movement_to(actual) == Movement::Certain => _ = self.reordered.insert(id),
+                Aspect::Order => _ = self.possibly_reordered.insert(id),
+                Aspect::Value => {
+                    let first = self.other_values.entry(id).or_insert(OtherValue { hash: actual.hash, count: 0 });
+                    first.count += usize::from(first.hash == actual.hash);
+                }
+            }
+        }
+    }
+
+    pub(super) fn value_at(&self, item: &Item<'_>) -> Sampled {
+        match self.other_values.get(&id_of(item)) {
+            None => Sampled::Same,
+            Some(other) if other.count == self.count => Sampled::Other(other.hash),
+            Some(_) => Sampled::Varying,
+        }
+    }
+
+    /// Reports whether the type changes the order of an array by itself. Returns `None` if that takes more samples to tell.
+    pub(super) fn is_set(&self, array: &Item<'_>) -> Option<bool> {
+        if self.reordered.contains(&id_of(array)) {
+            Some(true)
+        } else if self.possibly_reordered.contains(&id_of(array)) {
+            // `[[1,2],[2,1]]` has become `[[2,1],[1,2]]`. If the inner arrays are the sets, some sample has `[[1,2],[1,2]]`.
+            (self.count >= VARIATION_SAMPLES).then(|| !self.has_reordered_descendant(array))
+        } else {
+            (self.count >= samples_to_reorder(array)).then_some(false)
+        }
+    }
+
+    fn has_reordered_descendant(&self, item: &Item<'_>) -> bool {
+        let is_reordered = |it| [&self.reordered, &self.possibly_reordered].iter().any(|all| all.contains(&id_of(it)));
+        item.children()
+            .iter()
+            .any(|child| child.has_arrays && (is_reordered(child) || self.has_reordered_descendant(child)))
+    }
+}
+
+fn id_of(item: &Item<'_>) -> u64 {
+    hash(item.address())
+}
+
+/// Returns after how many samples a `HashSet` with the elements of `array` has certainly had another order. Two elements
+/// have the same order half of the time, and each further one at least halves that chance.
+pub(super) fn samples_to_reorder(array: &Item<'_>) -> usize {
+    let distinct: Hashes = array.children().iter().take(VARIATION_SAMPLES).map(|it| it.unordered_hash).collect();
+    VARIATION_SAMPLES.div_ceil(distinct.len().max(2) - 1)
+}

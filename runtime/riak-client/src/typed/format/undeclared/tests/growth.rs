@@ -1,0 +1,202 @@
+//! Updates of many rows, each of which needs probes. The bytes that they decode have to grow linearly.
+
+use super::enums::Priority;
+use super::everyday::{Encrypted, Price, Time};
+use super::*;
+
+#[derive(Serialize, Deserialize)]
+struct Row<T = Time> {
+    id: u32,
+    value: T,
+}
+
+fn time(id: u32) -> Value {
+    format!("{id}.000Z").into()
+}
+
+fn row(id: u32) -> Value {
+    json!({"id": id, "value": time(id)})
+}
+
+fn rows(len: u32) -> Value {
+    (0..len).map(row).collect()
+}
+
+fn renumber<'r, T: 'r>(rows: impl IntoIterator<Item = &'r mut Row<T>>) {
+    rows.into_iter().for_each(|row| row.id += 100_000);
+}
+
+/// Edits each row of a list, whose stored `value` has to stay as it is.
+#[track_caller]
+fn assert_rows_are_linear<T: Serialize + DeserializeOwned>(value: fn(u32) -> Value) {
+    let store = |len| (0..len).map(|id| json!({"id": id, "value": value(id)})).collect();
+    let written = assert_linear(store, |rows: &mut Vec<Row<T>>| renumber(rows));
+    assert_eq!(written[999], json!({"id": 100_999, "value": value(999)}));
+}
+
+#[test]
+fn rows_with_respelled_names_aliases_and_earlier_versions() {
+    #[derive(Serialize, Deserialize)]
+    struct Contact {
+        #[serde(alias = "mail")]
+        email: String,
+    }
+
+    assert_rows_are_linear::<Priority>(|_| json!("normal"));
+    assert_rows_are_linear::<Contact>(|id| json!({"mail": id.to_string()}));
+    assert_rows_are_linear::<Price>(|id| json!({"version": 1, "amount": id + 1}));
+    assert_rows_are_linear::<Vec<Time>>(|id| json!([time(id), time(id + 1)]));
+}
+
+#[test]
+fn rows_of_many_variants() {
+    #[derive(Serialize, Deserialize)]
+    #[serde(tag = "type")]
+    enum Event {
+        Task { at: Priority },
+        Due { at: Time },
+    }
+
+    assert_rows_are_linear::<Event>(|id| {
+        if id % 2 == 0 { json!({"type": "Task", "at": "normal"}) } else { json!({"type": "Due", "at": time(id)}) }
+    });
+}
+
+#[test]
+fn rows_with_a_nonce() {
+    let store = |len| (0..len).map(|id| json!({"id": id, "value": [Encrypted(7), time(id)]})).collect();
+    assert_linear(store, |rows: &mut Vec<Row<(Encrypted, Time)>>| _ = rows.pop());
+}
+
+#[test]
+fn rows_beside_other_large_members_and_under_an_alias() {
+    #[derive(Serialize, Deserialize)]
+    struct Log {
+        text: String,
+        #[serde(alias = "entries")]
+        rows: Vec<Row>,
+        archive: (u32, BTreeMap<String, Row>),
+    }
+
+    let store = |len| {
+        let archive: Value = (0..len).map(|id| (id.to_string(), row(id))).collect();
+        json!({"text": "x".repeat(100 * len as usize), "entries": rows(len), "archive": [1, archive], "note": rows(len)})
+    };
+    assert_linear(store, |log: &mut Log| renumber(log.rows.iter_mut().chain(log.archive.1.values_mut())));
+}
+
+#[test]
+fn rows_inside_an_untagged_enum() {
+    #[derive(Serialize, Deserialize)]
+    #[serde(untagged)]
+    enum Versions {
+        Second { rows: Vec<Row> },
+    }
+
+    assert_linear(|len| json!({"rows": rows(len)}), |Versions::Second { rows }| renumber(rows));
+}
+
+#[test]
+fn rows_in_short_nested_collections() {
+    type Groups = BTreeMap<String, BTreeMap<String, Vec<Row>>>;
+    let group = || (0..10).map(|id| (id.to_string(), rows(10))).collect::<Value>();
+    let store = |len| (0..len / 100).map(|id| (id.to_string(), group())).collect();
+    assert_linear(store, |groups: &mut Groups| renumber(groups.values_mut().flat_map(BTreeMap::values_mut).flatten()));
+}
+
+#[test]
+fn nodes_of_a_tree() {
+    #[derive(Serialize, Deserialize)]
+    struct Node {
+        row: Row,
+        children: Vec<Self>,
+    }
+
+    fn tree(len: u32) -> Value {
+        let children = if len < 2 { vec![] } else { vec![tree(len / 2); 2] };
+        json!({"row": row(len), "children": children})
+    }
+
+    fn visit(node: &mut Node) {
+        node.row.id += 100_000;
+        node.children.iter_mut().for_each(visit);
+    }
+
+    assert_linear(tree, visit);
+}
+
+#[test]
+fn an_element_that_is_added_to_a_set_of_respelled_times() {
+    #[derive(PartialEq, Eq, Hash, Serialize, Deserialize)]
+    #[serde(from = "Time")]
+    struct Key(String);
+
+    impl From<Time> for Key {
+        fn from(time: Time) -> Self {
+            Self(time.0)
+        }
+    }
+
+    let written =
+        assert_linear(|len| (0..len).map(time).collect(), |set: &mut HashSet<Key>| _ = set.insert(Key("Z".into())));
+    assert_eq!(written.as_array().unwrap().len(), 1001);
+}
+
+#[test]
+fn elements_and_entries_with_hidden_data_that_are_removed() {
+    let element = |id| json!({"city": format!("c{id}"), format!("field{id}"): id});
+    let store = |len| {
+        let named: Value = (0..len).map(|id: u32| (id.to_string(), element(id))).collect();
+        json!({"age": 1, "former": (0..len).map(element).collect::<Value>(), "named": named})
+    };
+    let written = assert_linear(store, |user: &mut User| {
+        user.former.reverse();
+        user.former.truncate(user.former.len() / 2);
+        user.named.retain(|name, _| name.ends_with('1'));
+    });
+    let former: Value = (500..1000).rev().map(element).collect();
+    let named: Value = (1..1000).step_by(10).map(|id| (id.to_string(), element(id))).collect();
+    assert!(written == json!({"age": 1, "former": former, "named": named}), "the values differ");
+}
+
+#[test]
+fn entries_with_hidden_data_that_are_removed_from_a_flattened_map() {
+    #[derive(Serialize, Deserialize)]
+    struct Team {
+        size: u32,
+        #[serde(flatten)]
+        homes: BTreeMap<String, Address>,
+    }
+
+    let store = |len: u32| (0..len).map(|id| (id.to_string(), ulm())).chain([("size".into(), json!(len))]).collect();
+    let written = assert_linear(store, |team: &mut Team| team.homes.retain(|name, _| name == "7"));
+    assert_eq!(written, json!({"size": 1000, "7": ulm()}));
+}
+
+/// A list that has to have at least `MIN` rows.
+#[derive(Serialize, Deserialize)]
+#[serde(try_from = "Vec<Row>")]
+struct AtLeast<const MIN: usize>(Vec<Row>);
+
+impl<const MIN: usize> TryFrom<Vec<Row>> for AtLeast<MIN> {
+    type Error = &'static str;
+
+    fn try_from(rows: Vec<Row>) -> Result<Self, Self::Error> {
+        if rows.len() >= MIN { Ok(Self(rows)) } else { Err("too short") }
+    }
+}
+
+#[test]
+fn rows_of_a_list_with_a_small_minimum_length() {
+    assert_linear(rows, |list: &mut AtLeast<3>| renumber(&mut list.0));
+}
+
+#[test]
+fn rows_that_cannot_be_read_alone_can_be_edited_only_in_small_numbers() {
+    // Long texts keep the test fast, because the budget counts bytes.
+    let row = |id| json!({"id": id, "value": format!("{id}{}.000Z", "0".repeat(400))});
+    let stored = [Blob::from((0..1000).map(row).collect::<Value>().to_string())];
+    update_bytes::<Json, _>(&stored, |list: &mut AtLeast<1000>| renumber(&mut list.0[..10])).unwrap();
+    let fault = update_bytes::<Json, _>(&stored, |list: &mut AtLeast<1000>| renumber(&mut list.0)).unwrap_err();
+    assert!(fault.reason.contains("cannot read one without the others"), "{fault}");
+}

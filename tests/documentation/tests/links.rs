@@ -84,15 +84,16 @@ fn no_page_refers_to_a_name_that_is_not_registered() {
 
 #[test]
 fn documented_rust_versions_match_the_manifest() {
-    let manifest = fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("../../Cargo.toml")).unwrap();
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
+    let manifest = fs::read_to_string(root.join("Cargo.toml")).unwrap();
     let version = manifest.lines().find_map(|line| line.strip_prefix("rust-version = ")).unwrap();
     let expected = format!("Rust {}", version.trim_matches('"'));
-    let mut mentions = 0;
     for (page, text) in pages() {
         for (at, _) in text.match_indices("Rust 1.") {
             assert!(text[at..].starts_with(&expected), "{} does not name {expected}", page.display());
-            mentions += 1;
         }
     }
-    assert_ne!(mentions, 0, "no page names the version of Rust");
+    for page in ["README.md", "docs/client.md"] {
+        assert!(fs::read_to_string(root.join(page)).unwrap().contains(&expected), "{page} does not name {expected}");
+    }
 }

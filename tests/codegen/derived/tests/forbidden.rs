@@ -37,6 +37,28 @@
 )]
 #[allow(unfulfilled_lint_expectations)]
 #[forbid(clippy::complexity, clippy::pedantic, clippy::perf, clippy::style, clippy::suspicious)]
+// `serde`'s derives allow one lint of `clippy::correctness`, so these are its lints for the expressions that derives emit.
+#[forbid(
+    clippy::absurd_extreme_comparisons,
+    clippy::approx_constant,
+    clippy::async_yields_async,
+    clippy::bad_bit_mask,
+    clippy::derive_ord_xor_partial_ord,
+    clippy::derived_hash_with_manual_eq,
+    clippy::eq_op,
+    clippy::erasing_op,
+    clippy::ifs_same_cond,
+    clippy::impossible_comparisons,
+    clippy::ineffective_bit_mask,
+    clippy::never_loop,
+    clippy::out_of_bounds_indexing,
+    clippy::panicking_unwrap,
+    clippy::redundant_comparisons,
+    clippy::reversed_empty_ranges,
+    clippy::self_assignment,
+    clippy::unit_cmp,
+    clippy::unit_hash
+)]
 #[forbid(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
 mod strict {
     use riak_client::{RiakMap, RiakObject, VClock};

@@ -45,7 +45,7 @@ macro_rules! sets {
     ($(impl[$($generics:tt)*] $set:ty;)*) => {$(
         impl<$($generics)*> GrowOnly for $set {
             fn unite(&mut self, older: Self) {
-                // Of two equal elements, `extend` keeps the one in `self`, which is the newer.
+                // Of two equal elements, `extend` keeps the newer one in `self`. `BTreeSet::append` does not promise that.
                 self.extend(older);
             }
 

@@ -65,8 +65,9 @@ fn with_sources<'v>(
     lists: Vec<PairedList<'v>>,
     removed: Vec<Part<'v>>,
 ) -> impl Iterator<Item = Slot<'v>> {
-    // The first element without a source gets the spelling of the first removed one, and so on. That is a guess, which is
-    // harmless because a spelling is copied only to an equal value. It ends before the first element with hidden data.
+    // The first new element without a source may be an edit of the first removed one, and so on. A wrong guess is harmless,
+    // because only the spelling of equal values is copied from a guessed source. It stays among the removed elements.
+    // Guessing ends at an element with hidden data, which must not be copied. Skipping it would shift all later guesses.
     let mut guessed_sources = removed.into_iter().take_while(|&element| !hidden::exists(element));
     new.children().iter().enumerate().map(move |(index, new)| {
         let mut sources: Vec<_> = lists.iter().filter_map(|list| list.source_of(index)).collect();

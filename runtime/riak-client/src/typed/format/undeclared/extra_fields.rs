@@ -19,7 +19,8 @@ pub(super) fn select<'v>(
 ) -> Result<Vec<Field<'v>>, ValueFault> {
     let (mut selected, mut first_by_name) = (Vec::new(), ByHash::<Field<'v>>::default());
     for (index, map) in maps.iter().enumerate() {
-        // An older sibling's `"mail":null` may be an alias of the newest one's `email`, and must not be written beside it.
+        // Only the newest sibling keeps its omitted fields. If an older one has `"mail":null`, and `mail` is an alias of the newest
+        // one's `"email":"a"`, the type could not read the two together.
         let keeps_omitted = spelling == Spelling::Stored && index == 0;
         for &field in map.fields.iter().filter(|field| is_extra(field)) {
             let earlier = first_by_name.get(&field.name_hash).copied();
@@ -40,20 +41,21 @@ pub(super) fn select<'v>(
 
 /// Applies the table to an extra `field` of `map`.
 fn is_written_again(map: &StoredMap<'_>, field: Field<'_>, keeps_omitted: bool) -> bool {
-    // The field is unused or omitted, and both kinds stay. So the slow `is_unused_field` need not tell them apart.
+    // If omitted fields stay too, only converted ones are dropped. Ruling those out is faster than `is_unused_field`.
     if keeps_omitted && !may_be_converted(map, field) {
         return true;
     }
     probe::is_unused_field(field.value)
 }
 
-/// An empty field has nothing to convert. And a type that converts `"first"` writes an entry that is not stored, `"name"`.
+/// A conversion needs a stored field with content, such as `"first":"Ada"`, and a written entry that is not stored, such as `"name"`.
 fn may_be_converted(map: &StoredMap<'_>, field: Field<'_>) -> bool {
     !field.value.stored.is_blank() && !map.unpaired_entries.is_empty()
 }
 
 /// Reports whether two siblings have different values in a field that the type does not use, so that no merge has chosen
-/// between them. Two spellings of an omitted field, such as `[]` and `null`, are no conflict.
+/// between them. Two spellings of an omitted field, such as `[]` and `null`, are no conflict. A *hidden* field is an
+/// unused one that is not null.
 fn is_conflict(one: Field<'_>, other: Field<'_>) -> bool {
     one.value.stored.hash != other.value.stored.hash
         && (hidden::is_hidden_field(one.value) || hidden::is_hidden_field(other.value))

@@ -21,10 +21,10 @@ pub(super) fn combine<'v, 'm>(
     spelling: Spelling,
 ) -> Result<(impl Iterator<Item = Child<'v>> + use<'v, 'm>, Vec<Part<'v>>), ValueFault> {
     let (sources, newest) = (sources_by_key(new, maps), &maps[0]);
+    // A stored field that is absent from `new` is *removed* if the type wrote it before the change, and otherwise *extra*.
     let is_absent = |field: &Field<'v>| !sources.contains_key(&field.name_hash);
     let removed = removed_values(maps.iter().flat_map(|map| &map.fields).copied().filter(is_absent))?;
 
-    // The type writes an extra field neither before nor after the change.
     let extra = extra_fields::select(maps, |field| is_absent(field) && field.value.reencoded.is_none(), spelling)?;
     let (leading, trailing) = split_off_trailing(extra, newest);
 
@@ -52,8 +52,8 @@ fn removed_values<'v>(absent: impl Iterator<Item = Field<'v>>) -> Result<Vec<Par
         if !value.may_lose_data() || probe::can_be_removed(value) {
             removed.push(value);
         } else {
-            // `home: Address` cannot be removed. So the program has emptied the address, and `skip_serializing_if` has left it
-            // out. Like any change of a nested struct, that is refused if the address has hidden data.
+            // The field is a struct such as `home: Address`, which exists even when `skip_serializing_if` leaves it out. So the
+            // program has changed the struct, which is refused if it has hidden data.
             hidden::ensure_none(value, Problem::CHANGED)?;
         }
     }
@@ -70,12 +70,14 @@ fn split_off_trailing<'v>(mut extra: Vec<Field<'v>>, newest: &StoredMap<'v>) -> 
 
 /// Returns the key and the value to write for a new entry; `None` if the entry stays absent.
 fn declared_entry<'v>(new: Entry<'v>, sources: &[Field<'v>], newest: &StoredMap<'v>) -> Option<[Child<'v>; 2]> {
-    let was_null = || newest.unpaired_entries.get(&new.key.hash).is_some_and(|entry| entry.value.kind == Kind::Null);
+    // The type has read a field that is not stored as `None`, and the program has left it so.
+    let is_still_none =
+        || newest.unpaired_entries.get(&new.key.hash).is_some_and(|entry| entry.value.kind == Kind::Null);
     let key = match sources.first() {
         Some(stored) => Child::Stored(stored.key),
         // Suppose that a later version of the type has renamed `fax` to `phone`, with an alias, and has stored a `phone`.
         // If this version added `"fax":null`, the later one would find the field twice, and could not read the value.
-        None if new.value.kind == Kind::Null && was_null() => return None,
+        None if new.value.kind == Kind::Null && is_still_none() => return None,
         None => Child::New(Slot { new: new.key, sources: Vec::new() }),
     };
     Some([key, Child::New(Slot { new: new.value, sources: sources.iter().map(|field| field.value).collect() })])

@@ -70,8 +70,8 @@ pub(super) fn is_hidden_field(value: Part<'_>) -> bool {
     value.reencoded.is_none() && value.stored.kind != Kind::Null && probe::is_unused_field(value)
 }
 
-/// Returns what is lost from an opaque map that the type writes as a map: a key that it replaces, or else the whole map,
-/// which then has a key twice. Returns `None` if the type writes no map.
+/// If the type writes a map for an opaque map, it has lost a key, because the two would otherwise be paired. Returns the `"Paid"`
+/// of `{"Paid":1}`, for which the type writes `{"Other":1}`. For a repeated key, as in `{"a":1,"a":2}`, returns the whole map.
 fn lost_from_rewritten_map(map: Part<'_>) -> Option<Part<'_>> {
     let written = map.reencoded.filter(|it| it.kind == Kind::Map)?.entries_by_key();
     let entry = map.stored.entries().find(|entry| !written.contains_key(&entry.key.hash));
@@ -81,11 +81,12 @@ fn lost_from_rewritten_map(map: Part<'_>) -> Option<Part<'_>> {
 fn find_in_opaque_array(array: Part<'_>, scope: Scope) -> Option<Part<'_>> {
     let (stored, mut written) = (array.stored.children(), Hashes::default());
     if let Some(reencoded) = array.reencoded.filter(|it| it.kind == Kind::Array).map(Item::children) {
-        // A set drops repeated elements, which is no loss. Any other missing element is.
+        // `[1,2,3]` to `[1,2]` loses an element. `[1,2,1]` to `[1,2]` may be a set that drops a repetition, which is no loss.
         if stored.iter().map(|element| element.hash).collect::<Hashes>().len() > reencoded.len() {
             return Some(array);
         }
-        // Elements that are written back need no search. But the unread end of `[1,2,1]` only looks written back.
+        // `[2,1]` to `[1,2]` needs no search, because both elements are written. With fewer written elements, all are searched:
+        // a pair reads `[1,2,1]` without its last element, although it writes an equal one.
         if stored.len() == reencoded.len() {
             written.extend(reencoded.iter().map(|element| element.unordered_hash));
         }

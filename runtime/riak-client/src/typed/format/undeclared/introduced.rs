@@ -1,6 +1,7 @@
 //! [`introduced_tokens`]: finds the scalars that the program's type may have written in place of other stored ones.
 //!
-//! The search only compares the two encodings. So it is fast, and it finds too much rather than too little:
+//! A type with `#[serde(other)]` writes `"Other"` for an unknown variant. Proving that takes slow probes, so the caller probes
+//! only the scalars that this search finds. The search just compares two encodings, and finds too much rather than too little:
 //!
 //! | stored | the type writes | introduced |
 //! |--|--|--|
@@ -11,7 +12,7 @@
 
 use super::{ByHash, Hashes, Item, Kind, Part, Prober, hash, stored_array};
 
-/// Returns the [tokens](super::tokens) of the introduced scalars of all `parts`.
+/// Returns the *token* of each introduced scalar in the `parts`, which is its hash.
 pub(super) fn introduced_tokens(parts: &[Part<'_>]) -> Hashes {
     let mut tokens = Hashes::default();
     for &Part { prober, stored, reencoded, .. } in parts {
@@ -20,16 +21,17 @@ pub(super) fn introduced_tokens(parts: &[Part<'_>]) -> Hashes {
             collect(prober, stored, reencoded, &mut tokens);
         }
     }
-    // Containers have tokens too.
+    // `Item::tokens` also yields a hash for each array and each map, which are no scalars.
     tokens.retain(|token| ![Kind::Array, Kind::Map].map(hash).contains(token));
     tokens
 }
 
-/// Parses the children one at a time, so that a long array needs no memory.
+/// Adds to `tokens` all of `reencoded` that `stored` does not have in the same place. Children are parsed one at a time, so that a
+/// long array needs no memory.
 fn collect(prober: &Prober<'_>, stored: &Item<'_>, reencoded: &Item<'_>, tokens: &mut Hashes) {
     match (stored.kind, reencoded.kind) {
         _ if stored.unordered_hash == reencoded.unordered_hash => {}
-        // Encrypted bytes would match any small number.
+        // An encrypted member such as `[7,0,201,…]` differs in each write, and would introduce all numbers up to 255.
         (_, Kind::Array) if prober.has_nonce(reencoded) => {}
         (Kind::Array, Kind::Array) if stored.child_count() == reencoded.child_count() => {
             for (stored, reencoded) in stored.parse_children().zip(reencoded.parse_children()) {

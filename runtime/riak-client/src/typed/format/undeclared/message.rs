@@ -19,22 +19,30 @@ use super::{Blob, Codec, ValueFault, refusal};
 
 /// Returns the bytes to store in place of `siblings`.
 pub(super) fn write(codec: Codec, siblings: &[Blob], new: Blob, content_type: &str) -> Result<Blob, ValueFault> {
-    // `discards_in` watches the decoder while the closure runs. A sibling that cannot be read is replaced anyway.
-    let discards_fields = |it| Ignore::discards_in(|| _ = codec.is_readable(it)) && codec.is_readable(it);
-    let has_discarded_fields = siblings.iter().any(discards_fields);
+    let has_discarded_fields = siblings.iter().any(|sibling| discards_fields(codec, sibling));
     match siblings {
         // The program has changed nothing, so the stored bytes can stay.
         [stored] if has_discarded_fields && (codec.recode)(stored).is_some_and(|it| it == new) => Ok(stored.clone()),
         _ if has_discarded_fields => Err(refusal::fields_discarded()),
         // After a merge, the new message can lack unknown fields. A value in another format cannot be split into fields.
-        [_, _, ..] if content_type.to_ascii_lowercase().contains("protobuf") => {
-            // Another program may have encoded the declared fields differently, so the siblings are encoded again, as `new` is.
-            let all: Vec<_> =
-                siblings.iter().filter_map(|it| Some(UnknownData::of(codec, &(codec.recode)(it)?))).collect();
-            all.iter().try_fold(new, |merged, sibling| restore(codec, &merged, sibling, &all))
-        }
+        [_, _, ..] if content_type.to_ascii_lowercase().contains("protobuf") => restore_all(codec, siblings, new),
         _ => Ok(new),
     }
+}
+
+/// Reports whether the type reads a stored message, but discards some of its fields.
+fn discards_fields(codec: Codec, stored: &Blob) -> bool {
+    // `discards_in` reports whether any protobuf decoder discards a field while the closure runs.
+    let mut is_readable = false;
+    let has_discarded = Ignore::discards_in(|| is_readable = codec.is_readable(stored));
+    has_discarded && is_readable
+}
+
+/// Returns `merged` with the unknown fields that it has lost from any of the `siblings`.
+fn restore_all(codec: Codec, siblings: &[Blob], merged: Blob) -> Result<Blob, ValueFault> {
+    // Another program may have encoded the declared fields differently, so the siblings are encoded again, as `merged` is.
+    let all: Vec<_> = siblings.iter().filter_map(|it| Some(UnknownData::of(codec, &(codec.recode)(it)?))).collect();
+    all.iter().try_fold(merged, |merged, sibling| restore(codec, &merged, sibling, &all))
 }
 
 /// Returns `merged` with the unknown fields that it has lost from `sibling`, which is one of `all` siblings.
@@ -46,7 +54,7 @@ fn restore(codec: Codec, merged: &[u8], sibling: &UnknownData, all: &[UnknownDat
         let is_present = in_merged.count(field) >= sibling.count(field);
         // A merge does not drop what all siblings have. So if such a field is missing, the program has removed it.
         let is_in_all = all.iter().all(|other| other.count(field) == sibling.count(field));
-        match &field.outermost_bytes {
+        match &field.restorable_bytes {
             _ if is_present || is_in_all => {}
             Some(bytes) if !numbers_in_use.contains(&field.number) => restored.extend(bytes),
             _ => return Err(refusal::field_lost_in_merge(field.number)),

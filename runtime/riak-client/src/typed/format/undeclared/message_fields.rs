@@ -27,7 +27,7 @@ pub(super) struct Field {
     /// The number of the first unknown field.
     pub(super) number: u64,
     /// The encoding of `7:"a"`, which can be added to another message. `None` for `1:{7:"a"}`.
-    pub(super) outermost_bytes: Option<Vec<u8>>,
+    pub(super) restorable_bytes: Option<Vec<u8>>,
 }
 
 impl UnknownData {
@@ -49,7 +49,7 @@ fn examine(codec: Codec, field: Vec<u8>) -> Option<Field> {
     let is_outermost = unknown_fields.contains(&field);
     let number = number(unknown_fields.first()?)?;
     let hash = if is_outermost { hash(&field) } else { unordered_hash(&field, MAX_DEPTH) };
-    Some(Field { hash, number, outermost_bytes: is_outermost.then_some(field) })
+    Some(Field { hash, number, restorable_bytes: is_outermost.then_some(field) })
 }
 
 /// Returns the numbers of the declared and unknown fields of the outermost message.

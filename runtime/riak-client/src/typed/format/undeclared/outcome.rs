@@ -26,7 +26,7 @@ pub(super) enum Outcome<'v> {
     WriteNew,
     /// The source is unchanged, and is copied with its hidden data.
     KeepStored,
-    /// The source is replaced with its hidden data. The caller has to check that the program has not moved it elsewhere.
+    /// The new item is written, and the hidden data of the source is dropped. The caller checks that the source has not moved.
     Remove,
 }
 
@@ -82,15 +82,18 @@ fn is_unread_and_assigned<'v>(slot: &Slot<'v>, source: Part<'v>) -> bool {
 }
 
 /// Reports whether a merge has chosen between `source` and another sibling's part, without seeing the hidden data of `source`.
+///
+/// | `source` | another sibling | new item | is merged blindly |
+/// |--|--|--|--|
+/// | `"Paid"` | `"Paid"` | any | no, because there was no choice |
+/// | `"Paid"` | `"Held"` or `"Open"` | any | yes |
+/// | the set `["Paid","Open"]` | `["Open"]` | the unchanged source | no, because all hidden data stays |
+/// | the set `["Paid","Open"]` | `["Held"]` | any | yes |
 fn is_merged_blindly<'v>(slot: &Slot<'v>, source: Part<'v>) -> bool {
-    if !slot.siblings_differ() {
-        return false;
-    }
-    // Nothing is lost if the merge has kept the set `["Paid","Open"]`, and the other siblings have the same set, or one
-    // without hidden data, such as `["Open"]`.
-    let is_kept_container = slot.new.is_container() && source.is_unchanged(slot.new);
-    let has_other_data = |other: &Part<'v>| other.stored.hash != source.stored.hash && !other.is_written_back();
-    !is_kept_container || slot.sources.iter().any(has_other_data)
+    let adds_no_data = |other: &Part<'v>| other.stored.hash == source.stored.hash || other.is_written_back();
+    let keeps_all_data =
+        || slot.new.is_container() && source.is_unchanged(slot.new) && slot.sources.iter().all(adds_no_data);
+    slot.siblings_differ() && !keeps_all_data()
 }
 
 /// Reports whether `new` may be the container `source` after an edit. The program would then expect the hidden data to stay.

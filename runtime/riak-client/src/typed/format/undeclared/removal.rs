@@ -29,7 +29,7 @@ pub(super) fn refuse_moves<'v>(
     }
     // Unknown variants are left to `variants.rs`.
     let hidden_data = removed.iter().find_map(|&part| hidden::find(part, Scope::ExceptVariants));
-    // `MAYBE_MOVED` advises to remove the part in an update of its own. That does not help if a merge has removed it.
+    // With siblings, the merge may have removed the part. The advice of `MAYBE_MOVED`, a separate update, would not help then.
     let problem = if root.sources.len() > 1 { Problem::SIBLINGS_DIFFER } else { Problem::MAYBE_MOVED };
     hidden_data.map_or(Ok(()), |data| Err(problem.at(data)))
 }
@@ -53,9 +53,10 @@ fn has_destination<'v>(prober: &'v Prober<'v>, new: &'v Item<'v>, old_items: &[&
     }
 }
 
-/// Reports whether a map is neither the outermost struct nor a collection such as a `HashMap`.
+/// Reports whether a map is neither the outermost struct nor a collection such as a `HashMap`. A changed struct may be another
+/// one that the program has moved here. A collection has no undeclared fields of its own, so only its values matter.
 fn is_nested_struct<'v>(prober: &'v Prober<'v>, new: &'v Item<'v>, old_items: &[&'v Item<'v>]) -> bool {
-    // `is_collection` experiments with the entries of a map. If the new map has none, an old one is used.
+    // `{}` can be an emptied `HashMap`, or a struct whose fields are all left out. Only a map with entries shows which.
     let maps = if new.is_blank() { old_items } else { &[new] };
     !prober.is_outermost(new) && !maps.iter().any(|map| probe::is_collection(Part::written(prober, map)))
 }

@@ -30,6 +30,7 @@ pub(super) fn patch_and_verify<'v>(prober: &'v Prober<'v>, root: &Slot<'v>) -> R
         variants::refuse_fallbacks(prober, root, &patch, &result)?;
         let is_read_as_new = match read_back(prober, &result, root.new) {
             Agreement::Equal => true,
+            // An encrypted amount cannot be compared, so it may have been misread.
             Agreement::EqualWhereComparable => !copies_possible_version(root, spelling),
             Agreement::Unclear | Agreement::Different => false,
         };
@@ -64,8 +65,8 @@ fn copies_possible_version(root: &Slot<'_>, spelling: Spelling) -> bool {
     match spelling {
         // The first attempt copies all that is unchanged.
         Spelling::Stored => integers.next().is_some(),
-        // The second one copies only hidden data. `"version":1` is mistaken for that if it affects only the encrypted amount,
-        // because the type then seems to ignore it.
+        // The second one copies only hidden data. In `{"version":1,"amount":"<encrypted>"}`, the version counts as hidden data:
+        // another version changes only the amount, which differs in each write anyway.
         Spelling::New => integers.any(hidden::exists),
     }
 }

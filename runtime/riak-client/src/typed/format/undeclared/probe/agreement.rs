@@ -2,6 +2,7 @@
 //!
 //! The expected encoding is a part of a *baseline*: what the type has written after reading an input. The actual one can differ
 //! from it through chance or time. So the type reads and writes that input again, as often as needed. Each result is a *sample*.
+//! All methods in this file take samples when they need them, and share them with later calls.
 //!
 //! | expected | actual | samples | because of | agreement |
 //! |--|--|--|--|--|
@@ -26,7 +27,7 @@ pub(crate) enum Agreement {
     Equal,
     /// The encodings differ only in members that the type writes differently each time.
     EqualWhereComparable,
-    /// The type no longer writes the baseline, so the difference proves nothing.
+    /// The samples equal neither encoding, as after a clock has ticked twice. So the cause of the difference is unknown.
     Unclear,
     Different,
 }
@@ -52,8 +53,9 @@ impl<'v> Prober<'v> {
         differences.into_iter().map(judge).max().unwrap_or(Agreement::Equal)
     }
 
+    /// Takes samples until one explains the difference, or until there are enough.
     fn judge_value(&self, expected: &Item<'_>, actual: &Item<'_>) -> Agreement {
-        let needs_sample = || self.samples(expected).count < samples_needed(expected, actual);
+        let needs_sample = || self.samples(expected).count() < samples_needed(expected, actual);
         loop {
             let sampled = self.samples(expected).value_at(expected);
             match sampled {
@@ -91,7 +93,7 @@ impl<'v> Prober<'v> {
         if written.is_container() && !is_bytes {
             return false;
         }
-        if self.samples(written).count == 0 {
+        if self.samples(written).count() == 0 {
             self.take_sample(written);
         }
         let samples = self.samples(written);
@@ -106,11 +108,9 @@ impl<'v> Prober<'v> {
     /// Adds a sample of the baseline that contains `written`. If the type cannot read the input, the sample counts as equal.
     pub(super) fn take_sample(&self, written: &Item<'_>) {
         let Input { root, baseline, samples, .. } = self.input_of(written);
-        samples.borrow_mut().count += 1;
-        let Some(bytes) = self.recode(root.bytes).filter(|bytes| *bytes != *baseline.bytes) else { return };
-        if let Some(sample) = &Item::parse(baseline.notation(), &bytes) {
-            samples.borrow_mut().add(baseline, sample);
-        }
+        let bytes = self.recode(root.bytes).filter(|bytes| *bytes != *baseline.bytes);
+        let sample = bytes.as_ref().and_then(|bytes| Item::parse(baseline.notation(), bytes));
+        samples.borrow_mut().add(baseline, sample.as_ref());
     }
 }
 
@@ -118,10 +118,10 @@ impl<'v> Prober<'v> {
 fn samples_needed(expected: &Item<'_>, actual: &Item<'_>) -> usize {
     let unordered_bytes = |item: &Item<'_>| item.bytes.iter().map(hash).fold(0, u64::wrapping_add);
     if expected.kind == Kind::Array && expected.child_count() == actual.child_count() {
-        // The elements have moved and changed, so the array may be a `HashSet` whose elements have a nonce.
+        // `[[1,"x"],[2,"y"]]` and `[[2,"p"],[1,"q"]]` may be two orders of a `HashSet` whose elements have a nonce.
         samples_to_reorder(expected).max(FEW_SAMPLES)
     } else if expected.is_string() && unordered_bytes(expected) == unordered_bytes(actual) {
-        // The text may be a `HashSet` of two elements.
+        // `"rw"` and `"wr"` may be a `HashSet` that is written as one text. It has the same order in half of the samples.
         VARIATION_SAMPLES
     } else {
         FEW_SAMPLES

@@ -42,7 +42,9 @@ impl Comparison<'_> {
             _ if (self.is_atomic)(expected) => vec![whole(Aspect::Value)],
             (Kind::Map, Kind::Map) if expected.keys_hash() == actual.keys_hash() => {
                 let values = expected.common_values(actual);
-                values.flat_map(|(key, expected, actual)| below(key.hash, in_children((expected, actual)))).collect()
+                values
+                    .flat_map(|(key, expected, actual)| prepend_step(key.hash, in_children((expected, actual))))
+                    .collect()
             }
             _ if self.is_reordered(expected, actual) => {
                 let elements = sorted_elements(expected).into_iter().zip(sorted_elements(actual));
@@ -53,12 +55,13 @@ impl Comparison<'_> {
                 if have_exchanged_values(&by_element) {
                     return vec![whole(Aspect::Value)];
                 }
-                by_element.into_iter().zip(0..).flat_map(|(found, index)| below(index, found)).collect()
+                by_element.into_iter().zip(0..).flat_map(|(found, index)| prepend_step(index, found)).collect()
             }
             _ => vec![whole(Aspect::Value)],
         }
     }
 
+    /// Reports whether `actual` is the array `expected` in another order. The fourth row of the table is the unclear case.
     fn is_reordered(&self, expected: &Item<'_>, actual: &Item<'_>) -> bool {
         match expected.movement_to(actual) {
             Movement::None => false,
@@ -69,7 +72,7 @@ impl Comparison<'_> {
 }
 
 /// Puts the key or the index of a child before the paths of its differences.
-fn below<'e, 'a>(step: u64, found: Vec<Difference<'e, 'a>>) -> impl Iterator<Item = Difference<'e, 'a>> {
+fn prepend_step<'e, 'a>(step: u64, found: Vec<Difference<'e, 'a>>) -> impl Iterator<Item = Difference<'e, 'a>> {
     found.into_iter().map(move |difference| Difference { path: hash((step, difference.path)), ..difference })
 }
 
@@ -80,10 +83,11 @@ fn sorted_elements<'v>(array: &'v Item<'v>) -> Vec<&'v Item<'v>> {
     elements
 }
 
-/// Reports whether the elements of an array have only exchanged their values at some path, as the `1` and the `2` in the last
-/// row of the table have. That is how a `HashSet` differs from itself if its elements are encrypted with a nonce.
+/// Reports whether the elements of an array have exchanged their values in at least one field, as `[1,"x"]` and `[2,"y"]` have
+/// exchanged their numbers in the table. The array may then be a `HashSet` whose elements have another nonce in each write.
+/// `by_element` has the differences at each index.
 fn have_exchanged_values(by_element: &[Vec<Difference<'_, '_>>]) -> bool {
-    // The hashes of the values that are missing cancel out those of the values that are new.
+    // For each field, the actual values are added and the expected ones subtracted. An exchange gives zero.
     let mut balances = ByHash::<u64>::default();
     for difference in by_element.iter().flatten().filter(|it| it.aspect == Aspect::Value) {
         let balance = balances.entry(difference.path).or_default();

@@ -4,11 +4,18 @@
 //! type, and encodes it again. It compares this *output* with the *baseline*, which is the output without the edit. For
 //! example, if `{"a":1,"zip":"x"}` and `{"a":1,"zip":"junk"}` both have the output `{"a":1}`, the type ignores `zip`.
 //!
-//! Invariant: a probe never stands for another item. Two rows of a list can look alike and still have different types, as the
-//! variants of an enum do. To keep the time linear, an item in a large collection is probed in an [`Excerpt`].
+//! Each item gets its own probes, because two rows of a list can look alike and still have different types, as the variants of an
+//! enum do. A *budget* limits the bytes that all probes of a write decode, so that its time stays linear.
 //!
-//! The questions that probes answer are in [`fields`] and [`containers`]. An output is compared with its baseline in
-//! [`agreement`].
+//! Each row of this table calls the rows below it:
+//!
+//! | files | job |
+//! |--|--|
+//! | [`fields`], [`containers`] | answer the questions of other modules, such as [`is_unused_field`] |
+//! | this one | caches the probes, and counts the budget |
+//! | [`run`], [`edit`] | run one probe |
+//! | [`excerpt`], [`level`], [`outline`] | make a small copy of a large value, so that a probe is fast |
+//! | [`agreement`], [`samples`], [`differences`] | compare an output with the baseline |
 
 mod agreement;
 mod containers;
@@ -16,6 +23,9 @@ mod differences;
 mod edit;
 mod excerpt;
 mod fields;
+mod level;
+mod outline;
+mod run;
 mod samples;
 
 use std::cell::{Cell, OnceCell, RefCell};
@@ -121,54 +131,9 @@ impl<'v> Prober<'v> {
         if let Some(&effect) = self.effects.borrow().get(&key) {
             return effect;
         }
-        if self.is_exhausted() {
-            return Effect::Refused;
-        }
-        let in_excerpt = self.excerpts.of(part).find_map(|excerpt| self.probe_excerpt(part, &excerpt, edit));
-        let effect = in_excerpt.unwrap_or_else(|| self.probe_whole_value(part.stored, edit));
+        // Without a budget the effect does not matter, because `unless_exhausted` refuses the write.
+        let effect = if self.is_exhausted() { Effect::Refused } else { run::probe(part, edit) };
         self.effects.borrow_mut().insert(key, effect);
         effect
-    }
-
-    fn probe_whole_value(&self, item: &'v Item<'v>, edit: Edit<'v>) -> Effect {
-        let baseline = self.input_of(item).baseline;
-        Effect::of(self.recode(&edit.apply(self.root_of(item), item)), |output| {
-            let parse = || Item::parse(baseline.notation(), output);
-            output == baseline.bytes
-                || parse().as_ref().is_some_and(|it| self.may_equal(baseline, it, edit.unordered()))
-        })
-    }
-
-    /// Returns `None` if the type reads the row of the excerpt differently than in the whole value. That happens if the row
-    /// depends on something that the excerpt lacks, or if an `untagged` enum reads the excerpt as another variant.
-    fn probe_excerpt(&self, part: Part<'v>, excerpt: &Excerpt<'v>, edit: Edit<'v>) -> Option<Effect> {
-        let notation = part.nearest_reencoded.notation();
-        let output = self.recode(&excerpt.edited(edit)?);
-
-        // The unedited excerpt comes second, so that it also shows whether a clock has ticked before the edited one.
-        let unedited_output = self.recode(&excerpt.bytes)?;
-        let unedited_output = Item::parse(notation, &unedited_output)?;
-        let unedited_row = unedited_output.at(&excerpt.path_in_output)?;
-        let expected_row = self.excerpts.expected_row(excerpt, unedited_row)?;
-        if !self.may_equal(expected_row, unedited_row, Unordered::AllArrays) {
-            return None;
-        }
-
-        Some(Effect::of(output, |output| {
-            let output = Item::parse(notation, output);
-            let row = output.as_ref().and_then(|output| output.at(&excerpt.path_in_output));
-            row.is_some_and(|row| self.compare(expected_row, row, edit.unordered()) != Agreement::Different)
-        }))
-    }
-
-    /// In doubt two outputs count as equal, because an item whose edit is ignored is protected as hidden data.
-    fn may_equal<'a>(&self, expected: &'v Item<'v>, actual: &'a Item<'a>, unordered: Unordered) -> bool {
-        let is_different = || self.compare(expected, actual, unordered) == Agreement::Different;
-        if !is_different() {
-            return true;
-        }
-        // The samples may be older than `actual`, and a clock may have ticked since.
-        self.take_sample(expected);
-        !is_different()
     }
 }

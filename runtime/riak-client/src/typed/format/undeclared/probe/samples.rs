@@ -9,10 +9,10 @@ use super::{ByHash, Hashes, Item, Movement, VARIATION_SAMPLES, hash};
 /// How the samples so far differ from the baseline. Items are identified by the hashes of their addresses.
 #[derive(Default)]
 pub(super) struct Samples {
-    pub(super) count: usize,
-    /// The arrays with a [`Movement::Certain`].
+    count: usize,
+    /// The arrays whose elements have certainly moved, as from `[1,2]` to `[2,1]`.
     reordered: Hashes,
-    /// The arrays with a [`Movement::Possible`].
+    /// The arrays that have changed as from `[[1,2],[2,1]]` to `[[2,1],[1,2]]`. Either the outer array is a set, or both inner ones are.
     possibly_reordered: Hashes,
     other_values: ByHash<OtherValue>,
 }
@@ -35,7 +35,14 @@ pub(super) enum Sampled {
 }
 
 impl Samples {
-    pub(super) fn add<'b, 's>(&mut self, baseline: &'b Item<'b>, sample: &'s Item<'s>) {
+    pub(super) fn count(&self) -> usize {
+        self.count
+    }
+
+    /// Records the differences of a `sample`. `None` stands for a sample without any.
+    pub(super) fn add<'b, 's>(&mut self, baseline: &'b Item<'b>, sample: Option<&'s Item<'s>>) {
+        self.count += 1;
+        let Some(sample) = sample else { return };
         let comparison = Comparison { is_set: &|_| true, is_atomic: &|_| false };
         for Difference { aspect, expected, actual, .. } in comparison.differences(baseline, sample) {
             let id = id_of(expected);
@@ -63,7 +70,7 @@ impl Samples {
         if self.reordered.contains(&id_of(array)) {
             Some(true)
         } else if self.possibly_reordered.contains(&id_of(array)) {
-            // `[[1,2],[2,1]]` has become `[[2,1],[1,2]]`. If the inner arrays are the sets, some sample has `[[1,2],[1,2]]`.
+            // Inner sets change their orders independently, so half of the samples would show only one of them reordered.
             (self.count >= VARIATION_SAMPLES).then(|| !self.has_reordered_descendant(array))
         } else {
             (self.count >= samples_to_reorder(array)).then_some(false)

@@ -3,7 +3,7 @@
 //! Some writes have to change the program's value, but get only a reference, and its type need not be `Clone`. So they change
 //! a decoded copy. That copy has the default in each field with `skip_deserializing`, and the write would store this default.
 
-use super::{Blob, Codec, Format, Notation, Part, Prober, RoundTrip, Scope, ValueFault, hidden, refusal};
+use super::{Blob, Codec, Format, Notation, RoundTrip, Scope, ValueFault, hidden, probe, refusal};
 
 /// Fails if decoding `encoded`, which is the result of [`Format::encode`], loses a field other than the `dropped` ones.
 pub(in crate::typed) fn check_copy<F: Format<T>, T>(encoded: &Blob, dropped: &[&str]) -> Result<(), ValueFault> {
@@ -15,9 +15,10 @@ pub(in crate::typed) fn check_copy<F: Format<T>, T>(encoded: &Blob, dropped: &[&
     if round_trip.is_exact() {
         return Ok(());
     }
-    // The program's value takes the place of a stored one, and the copy is what would be written.
-    let parsed = round_trip.parse(notation)?;
-    let prober = Prober::new(codec, std::slice::from_ref(&parsed), &parsed.reencoded);
-    let unread = hidden::find(Part::outermost(&prober, &parsed), Scope::All);
-    prober.unless_exhausted(unread.map_or(Ok(()), |unread| Err(refusal::not_copied(unread))))
+    // Decoding the program's value loses the same parts as decoding a stored value does, so the same search finds them.
+    let copy = round_trip.reencoded.clone();
+    probe::with_prober(codec, &[round_trip], &copy, notation, |_, originals, _| {
+        let unread = originals.into_iter().find_map(|original| hidden::find(original, Scope::All));
+        unread.map_or(Ok(()), |unread| Err(refusal::not_copied(unread)))
+    })
 }

@@ -3,8 +3,9 @@
 //! *Siblings* are the stored values that concurrent writes have left; usually there is one. Each is decoded as the program's
 //! type, and encoded again. The data that is missing after this [`RoundTrip`] is *hidden data*, which the write has to keep.
 
-use super::round_trip::{RoundTrip, parse};
-use super::{Blob, Codec, Item, Notation, Part, Prober, Problem, Slot, ValueFault, hidden, refusal, verify};
+use super::{
+    Blob, Codec, Item, Notation, Part, Prober, Problem, RoundTrip, Slot, ValueFault, hidden, probe, refusal, verify,
+};
 
 /// Returns `new` with the hidden data of `siblings`, apart from the fields of the outermost struct that are `dropped`.
 pub(super) fn write(
@@ -28,20 +29,12 @@ pub(super) fn write(
     if round_trips.iter().all(RoundTrip::is_exact) {
         return Ok(new);
     }
-    let parsed: Vec<_> = round_trips.iter().map(|it| it.parse(notation)).collect::<Result<_, _>>()?;
-    let new_item = parse(notation, &new)?;
-    let prober = Prober::new(codec, &parsed, &new_item);
-    let result = patch_siblings(&prober, &parsed, &new_item);
-    prober.unless_exhausted(result)
+    probe::with_prober(codec, &round_trips, &new, notation, patch_siblings)
 }
 
-fn patch_siblings<'v>(
-    prober: &'v Prober<'v>,
-    siblings: &'v [RoundTrip<Item<'v>>],
-    new: &'v Item<'v>,
-) -> Result<Blob, ValueFault> {
+fn patch_siblings<'v>(prober: &'v Prober<'v>, siblings: Vec<Part<'v>>, new: &'v Item<'v>) -> Result<Blob, ValueFault> {
     let mut sources = Vec::new();
-    for sibling in siblings.iter().map(|round_trip| Part::outermost(prober, round_trip)) {
+    for sibling in siblings {
         if can_be_copied(sibling.stored, new.notation()) {
             sources.push(sibling);
         } else {

@@ -24,7 +24,7 @@ pub(super) fn hasher_for<'v>(
     }
     move |item| match first_of_group.get(&item.unordered_hash) {
         None => item.hash,
-        Some(first) if prober.is_same(first, item) => first.hash,
+        Some(first) if prober.baseline_of(first).is_same(first, item) => first.hash,
         Some(_) => value_hash(prober, item),
     }
 }
@@ -39,7 +39,7 @@ fn value_hash<'v>(prober: &Prober<'v>, item: &'v Item<'v>) -> u64 {
     // A sum is the same in any order, and a chain of hashes is not.
     let children = match item.kind {
         Kind::Map => entries.fold(0, u64::wrapping_add),
-        _ if item.children().len() > 1 && prober.is_set(item) => elements.fold(0, u64::wrapping_add),
+        _ if item.children().len() > 1 && prober.baseline_of(item).is_set(item) => elements.fold(0, u64::wrapping_add),
         _ => elements.fold(0, |earlier, element| hash((earlier, element))),
     };
     // `unordered_hash` adds the kind and the tags of the container.

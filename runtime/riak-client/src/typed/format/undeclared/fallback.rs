@@ -9,7 +9,9 @@ use super::introduced::introduced_tokens;
 use super::{Entry, Hashes, Item, Kind, Part, Prober, Scope, hash, hidden, probe};
 
 pub(super) struct UnknownVariant<'v> {
-    /// The stored `"Paid"`.
+    /// The stored `"Paid"`, or the set that has it.
+    stored: &'v Item<'v>,
+    /// What a refusal names: the variant, or the first hidden data of the set.
     pub(super) part: Part<'v>,
     /// The token of `"Other"`. For a variant in a set, also the tokens of the elements that the type spells differently.
     pub(super) fallback_tokens: Hashes,
@@ -28,10 +30,12 @@ impl<'v> UnknownVariant<'v> {
         if tokens.is_empty() {
             return Vec::new();
         }
-        let mut seen = Hashes::default();
-        let leaves = stored.iter().flat_map(|part| part.rewritten_leaves());
-        let variants = leaves.filter_map(|leaf| Self::in_leaf(leaf, tokens));
-        variants.filter(|it| seen.insert(hash((it.part.stored.hash, it.fallback_tokens.iter().min())))).collect()
+        let (mut variants, mut seen) = (Vec::new(), Hashes::default());
+        for leaf in stored.iter().flat_map(|part| part.rewritten_leaves()) {
+            let stored_and_written = hash((leaf.stored.hash, leaf.reencoded.map(|it| it.hash)));
+            variants.extend(Self::in_leaf(leaf, tokens).filter(|_| seen.insert(stored_and_written)));
+        }
+        variants
     }
 
     /// `leaf` is a stored scalar or set that the type writes as something else.
@@ -42,7 +46,8 @@ impl<'v> UnknownVariant<'v> {
             return None;
         }
         // This finds nothing for another spelling, such as the alias `"open"` for `"Open"`.
-        Some(Self { part: hidden::find(leaf, Scope::All)?, fallback_tokens })
+        let part = hidden::find(leaf, Scope::All)?;
+        Some(Self { stored: leaf.stored, part, fallback_tokens })
     }
 }
 
@@ -54,7 +59,8 @@ impl<'v> Fallback<'v> {
             return Vec::new();
         }
         let first_token = |item: &Item<'_>| item.tokens().find(|token| tokens.contains(token));
-        // In `{"count":0}`, the probe of the key would succeed too, because the missing `count` gets its default.
+        // A fallback can be a key, as in `{"Other":1}`. The key of a struct's default, as in `{"count":0}`, would pass the probe too:
+        // with another key in its place, the type fills in `"count":0` again.
         let may_be_fallback_key = |entry: &Entry<'v>| {
             first_token(entry.key).is_some() && !probe::is_default(Part::written(prober, entry.value))
         };
@@ -77,7 +83,7 @@ impl<'v> Fallback<'v> {
 
     /// Reports whether the type would read the stored `variant` in this place, and write this fallback for it.
     pub(super) fn may_stand_for(&self, variant: &UnknownVariant<'v>) -> bool {
-        let stored = variant.part.stored;
+        let stored = variant.stored;
         // A variant in a container cannot be tried in the place of a scalar, so it is assumed to fit there.
         variant.fallback_tokens.contains(&self.token)
             && (stored.is_container() || probe::is_read_like(self.part, stored))

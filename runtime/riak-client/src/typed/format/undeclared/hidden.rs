@@ -79,18 +79,20 @@ fn lost_from_rewritten_map(map: Part<'_>) -> Option<Part<'_>> {
 }
 
 fn find_in_opaque_array(array: Part<'_>, scope: Scope) -> Option<Part<'_>> {
-    let (stored, mut written) = (array.stored.children(), Hashes::default());
-    if let Some(reencoded) = array.reencoded.filter(|it| it.kind == Kind::Array).map(Item::children) {
-        // `[1,2,3]` to `[1,2]` loses an element. `[1,2,1]` to `[1,2]` may be a set that drops a repetition, which is no loss.
-        if stored.iter().map(|element| element.hash).collect::<Hashes>().len() > reencoded.len() {
-            return Some(array);
-        }
-        // `[2,1]` to `[1,2]` needs no search, because both elements are written. With fewer written elements, all are searched:
-        // a pair reads `[1,2,1]` without its last element, although it writes an equal one.
-        if stored.len() == reencoded.len() {
-            written.extend(reencoded.iter().map(|element| element.unordered_hash));
-        }
+    let stored = array.stored.children();
+    let reencoded = array.reencoded.filter(|it| it.kind == Kind::Array).map(Item::children);
+    if reencoded.is_some_and(|reencoded| lacks_elements(stored, reencoded)) {
+        return Some(array);
     }
-    let mut not_written = stored.iter().filter(|element| !written.contains(&element.unordered_hash));
-    not_written.find_map(|element| find(array.child(element, None), scope))
+    // An element that the type writes back has no hidden data. Equal elements show that only if the lengths are equal too: the
+    // last element of `[1,2,1]` is unread if the type is `(u8, u8, IgnoredAny)`, although the type writes a `1`.
+    let all_written = reencoded.filter(|reencoded| reencoded.len() == stored.len()).unwrap_or_default();
+    let written_back: Hashes = all_written.iter().map(|element| element.unordered_hash).collect();
+    let mut others = stored.iter().filter(|element| !written_back.contains(&element.unordered_hash));
+    others.find_map(|element| find(array.child(element, None), scope))
+}
+
+/// `[1,2]` lacks an element of `[1,2,3]`. It lacks none of `[1,2,1]`, because a set drops a repetition without a loss.
+fn lacks_elements(stored: &[Item<'_>], reencoded: &[Item<'_>]) -> bool {
+    stored.iter().map(|element| element.hash).collect::<Hashes>().len() > reencoded.len()
 }

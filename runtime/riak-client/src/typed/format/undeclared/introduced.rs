@@ -15,7 +15,7 @@ use super::{ByHash, Hashes, Item, Kind, Part, Prober, hash, stored_array};
 /// Returns the *token* of each introduced scalar in the `parts`, which is its hash.
 pub(super) fn introduced_tokens(parts: &[Part<'_>]) -> Hashes {
     let mut tokens = Hashes::default();
-    for &Part { prober, stored, reencoded, .. } in parts {
+    for &Part { prober, stored, reencoded } in parts {
         // This test is faster than the search, and settles the usual case.
         if let Some(reencoded) = reencoded.filter(|it| !stored_array::is_equal_except_for_extra_fields(stored, it)) {
             collect(prober, stored, reencoded, &mut tokens);
@@ -32,7 +32,7 @@ fn collect(prober: &Prober<'_>, stored: &Item<'_>, reencoded: &Item<'_>, tokens:
     match (stored.kind, reencoded.kind) {
         _ if stored.unordered_hash == reencoded.unordered_hash => {}
         // An encrypted member such as `[7,0,201,…]` differs in each write, and would introduce all numbers up to 255.
-        (_, Kind::Array) if prober.has_nonce(reencoded) => {}
+        (_, Kind::Array) if prober.baseline_of(reencoded).has_nonce(reencoded) => {}
         (Kind::Array, Kind::Array) if stored.child_count() == reencoded.child_count() => {
             for (stored, reencoded) in stored.parse_children().zip(reencoded.parse_children()) {
                 collect(prober, &stored, &reencoded, tokens);

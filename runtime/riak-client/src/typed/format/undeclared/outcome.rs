@@ -60,7 +60,7 @@ fn decide_for_whole<'v>(slot: &Slot<'v>, source: Part<'v>) -> Result<Outcome<'v>
     if is_unread_and_assigned(slot, source) {
         return Ok(Outcome::WriteNew);
     }
-    // This comes before `KeepStored`, which ends the search of the other siblings.
+    // The caller ignores the other sources after a `KeepStored`, so a conflict with them has to be found first.
     if is_merged_blindly(slot, source) {
         return Err(Problem::SIBLINGS_DIFFER.at(hidden_data));
     }
@@ -74,14 +74,15 @@ fn decide_for_whole<'v>(slot: &Slot<'v>, source: Part<'v>) -> Result<Outcome<'v>
     }
 }
 
-/// Reports whether the program has assigned a scalar with `skip_deserializing`. It has never seen the stored value, so it
-/// cannot have moved that.
+/// Reports whether the program has assigned a scalar with `skip_deserializing`, such as the total `12`. The type has read the
+/// stored `7` as `0`, so the program cannot have copied the `7` to another place.
 fn is_unread_and_assigned<'v>(slot: &Slot<'v>, source: Part<'v>) -> bool {
     let is_assigned = !slot.sources.iter().any(|source| source.is_unchanged(slot.new));
     is_assigned && !source.stored.is_container() && source.is_read_as_default()
 }
 
-/// Reports whether a merge has chosen between `source` and another sibling's part, without seeing the hidden data of `source`.
+/// *Siblings* are stored values from concurrent writes, which the program has merged into one. Reports whether that merge has
+/// chosen between `source` and another sibling's part, without seeing the hidden data of `source`.
 ///
 /// | `source` | another sibling | new item | is merged blindly |
 /// |--|--|--|--|

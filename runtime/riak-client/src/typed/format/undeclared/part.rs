@@ -26,8 +26,6 @@ pub(super) struct Part<'v> {
     pub(super) stored: &'v Item<'v>,
     /// `None` if no reencoded item is paired with the stored one. The part then does not count as written or as unchanged.
     pub(super) reencoded: Option<&'v Item<'v>>,
-    /// The reencoded item of this part, or else of the innermost part around it that has one.
-    pub(super) nearest_reencoded: &'v Item<'v>,
 }
 
 pub(super) enum Layout<'v> {
@@ -39,16 +37,16 @@ pub(super) enum Layout<'v> {
 
 impl<'v> Part<'v> {
     pub(super) fn outermost(prober: &'v Prober<'v>, value: &'v RoundTrip<Item<'v>>) -> Self {
-        Self { prober, stored: &value.stored, reencoded: Some(&value.reencoded), nearest_reencoded: &value.reencoded }
+        Self { prober, stored: &value.stored, reencoded: Some(&value.reencoded) }
     }
 
     /// Returns a part for probing an item that the type has written, as if it were stored.
     pub(super) fn written(prober: &'v Prober<'v>, item: &'v Item<'v>) -> Self {
-        Self { prober, stored: item, reencoded: Some(item), nearest_reencoded: item }
+        Self { prober, stored: item, reencoded: Some(item) }
     }
 
     pub(super) fn child(self, stored: &'v Item<'v>, reencoded: Option<&'v Item<'v>>) -> Self {
-        Self { stored, reencoded, nearest_reencoded: reencoded.unwrap_or(self.nearest_reencoded), ..self }
+        Self { stored, reencoded, ..self }
     }
 
     pub(super) fn layout(self) -> Layout<'v> {
@@ -61,7 +59,7 @@ impl<'v> Part<'v> {
 
     /// Reports whether the program has left this part as it has read it. `new` is what it writes in this place.
     pub(super) fn is_unchanged(self, new: &'v Item<'v>) -> bool {
-        self.reencoded.is_some_and(|reencoded| self.prober.is_same(reencoded, new))
+        self.reencoded.is_some_and(|reencoded| self.prober.baseline_of(reencoded).is_same(reencoded, new))
     }
 
     /// Reports whether the type writes all that is stored, although perhaps in another order, or `[1.0]` for `[1]`.
@@ -71,12 +69,12 @@ impl<'v> Part<'v> {
 
     /// Reports whether the reencoded item differs from the stored one in a way that could lose data.
     pub(super) fn may_lose_data(self) -> bool {
-        let Self { prober, stored, reencoded, .. } = self;
+        let Self { prober, stored, reencoded } = self;
         // Such as a stored `null` that is written as `0`, or a stored `[]` that is left out.
         let has_no_content =
             || stored.kind == Kind::Null || (stored.is_blank() && reencoded.is_none_or(Item::is_blank));
         // An encrypted member differs in each write.
-        let has_nonce = || reencoded.is_some_and(|reencoded| prober.has_nonce(reencoded));
+        let has_nonce = || reencoded.is_some_and(|reencoded| prober.baseline_of(reencoded).has_nonce(reencoded));
         !(self.is_written_back() || has_no_content() || has_nonce())
     }
 

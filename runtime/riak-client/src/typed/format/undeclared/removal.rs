@@ -41,13 +41,13 @@ pub(super) fn refuse_moves<'v>(
 /// | the list `[a, b]` | `[b]` | no |
 /// | the list `[a, b]` | `[a, c]` | yes |
 /// | the nested struct `{"city":"Ulm"}` | `{"city":"Rom"}` | yes |
-/// | the `HashMap` `{"ada":1}` | `{"ada":2}` | only if one of its values has one, so no |
+/// | the `HashMap` `{"ada":1}` | `{"ada":2}` | no: it is a collection, and a number is no destination |
 fn has_destination<'v>(prober: &'v Prober<'v>, new: &'v Item<'v>, old_items: &[&'v Item<'v>]) -> bool {
-    if !new.is_container() || old_items.iter().any(|old| prober.is_same(old, new)) {
+    if !new.is_container() || old_items.iter().any(|old| prober.baseline_of(old).is_same(old, new)) {
         false
     } else if new.kind == Kind::Array {
         // The bytes of a member that is encrypted with a nonce are an array too, which has other elements in each write.
-        has_added_element(prober, new, old_items) && !prober.has_nonce(new)
+        has_added_element(prober, new, old_items) && !prober.baseline_of(new).has_nonce(new)
     } else {
         is_nested_struct(prober, new, old_items) || has_destination_in_entries(prober, new, old_items)
     }

@@ -8,14 +8,15 @@ use super::{ByHash, Item, Kind, Part, hash};
 /// A shorter array needs little memory, and may be a tuple, whose elements are of different types.
 const MIN_LEN: usize = 64;
 
-/// Encodes `new`, in which each scalar is spelled as the stored one for which the type writes it, if there is one.
+/// Encodes `new` with the stored *spellings*: if `5` is stored and the type writes `5.0` for it, each new `5.0` becomes `5`.
 ///
 /// Returns `None` unless `source` and `new` are arrays of scalars, and the type writes the stored scalars with their values and
 /// in their order. Also returns `None` if a spelling or a CBOR tag would be lost, as in `[5,5.0]`.
 pub(super) fn with_stored_spelling<'v>(source: Part<'v>, new: &Item<'v>) -> Option<Vec<u8>> {
     let is_flat = |array: &Item<'_>| array.kind == Kind::Array && array.parse_children().all(|it| !it.is_container());
     let is_long = source.stored.child_count() >= MIN_LEN;
-    if !(is_long && source.is_written_back() && !source.stored.has_tags() && is_flat(source.stored) && is_flat(new)) {
+    let loses_only_spelling = source.is_written_back() && !source.stored.has_tags();
+    if !(is_long && loses_only_spelling && is_flat(source.stored) && is_flat(new)) {
         return None;
     }
     let mut spellings = ByHash::default();

@@ -16,7 +16,8 @@ use super::{Item, Kind, Layout, Movement, Part, probe};
 pub(super) fn pair<'v>(array: Part<'v>, reencoded: &'v Item<'v>) -> Layout<'v> {
     let Part { prober, stored, .. } = array;
     // The bytes of a member that is encrypted with a nonce are an array too. They change in each write, and so have no pairs.
-    let may_keep_order = || stored.movement_to(reencoded) != Movement::Certain && !prober.has_nonce(reencoded);
+    let may_keep_order =
+        || stored.movement_to(reencoded) != Movement::Certain && !prober.baseline_of(reencoded).has_nonce(reencoded);
     // `keeps_order` is slow, so it comes last.
     let is_in_order = || {
         is_equal_except_for_extra_fields(stored, reencoded)

@@ -63,8 +63,7 @@ impl<'v> StoredMap<'v> {
         for field in self.fields.iter_mut().filter(|field| field.value.reencoded.is_none()) {
             let key_hash = find_key(*field, &self.unpaired_entries);
             if let Some(entry) = key_hash.and_then(|key_hash| self.unpaired_entries.remove(&key_hash)) {
-                field.name_hash = entry.key.hash;
-                field.value = field.value.child(field.value.stored, Some(entry.value));
+                (field.name_hash, field.value.reencoded) = (entry.key.hash, Some(entry.value));
             }
         }
     }
@@ -72,7 +71,7 @@ impl<'v> StoredMap<'v> {
 
 /// Returns the hash of the `unpaired` key of which the key of `field` is an alias.
 fn find_aliased_key<'v>(field: Field<'v>, reencoded: &'v Item<'v>, unpaired: &ByHash<Entry<'v>>) -> Option<u64> {
-    if probe::is_unused_field(field.value) {
+    if !probe::is_declared(field.value) {
         return None;
     }
     let mut candidates: Vec<_> = reencoded.entries().filter(|entry| unpaired.contains_key(&entry.key.hash)).collect();

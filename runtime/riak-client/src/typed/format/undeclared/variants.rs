@@ -46,8 +46,8 @@ fn find_moved<'v>(prober: &'v Prober<'v>, removed: &[Part<'v>], new: &'v Item<'v
     // In the last row of the table, `new` is `{"b":"Other"}`. That fallback is harmless, because the result lacks it.
     let result_tokens: Hashes = tokens(new.notation(), result).filter(|token| introduced.contains(token)).collect();
     let variants = UnknownVariant::find_all(removed, &result_tokens);
-    let removed_tokens = variants.iter().flat_map(|variant| &variant.fallback_tokens).copied().collect();
-    first_replaced(&variants, &Fallback::find_all(prober, &[new], &removed_tokens))
+    let fallback_tokens = variants.iter().flat_map(|variant| &variant.fallback_tokens).copied().collect();
+    first_replaced(&variants, &Fallback::find_all(prober, &[new], &fallback_tokens))
 }
 
 /// Returns the first of the `variants` for which one of the `fallbacks` may stand.

@@ -17,7 +17,7 @@
 //! If the amount is encrypted with a nonce, its bytes differ in each write, so no comparison shows that 205 cents are read as
 //! 20,500. An attempt is then rejected if it copies anything that looks like `"version":1`.
 
-use super::probe::{Agreement, Unordered};
+use super::probe::Agreement;
 use super::{Blob, Item, Patch, Prober, Problem, Slot, Spelling, ValueFault, hidden, removal, variants};
 
 /// Returns the bytes to store. `root` is the whole new value, with the stored siblings as its sources.
@@ -28,7 +28,10 @@ pub(super) fn patch_and_verify<'v>(prober: &'v Prober<'v>, root: &Slot<'v>) -> R
         // These refusals do not depend on the spelling, so they end the write without a second attempt.
         removal::refuse_moves(prober, root, &patch.removed)?;
         variants::refuse_fallbacks(prober, root, &patch, &result)?;
-        let is_read_as_new = match read_back(prober, &result, root.new) {
+        if result == *root.new.bytes {
+            return Ok(result);
+        }
+        let is_read_as_new = match prober.baseline_of(root.new).agreement_with(&result) {
             Agreement::Equal => true,
             // An encrypted amount cannot be compared, so it may have been misread.
             Agreement::EqualWhereComparable => !copies_possible_version(root, spelling),
@@ -41,20 +44,6 @@ pub(super) fn patch_and_verify<'v>(prober: &'v Prober<'v>, root: &Slot<'v>) -> R
     // The new value is stored without a patch, unless that loses data.
     root.sources.iter().try_for_each(|&sibling| hidden::ensure_none(sibling, Problem::READ_DIFFERENTLY))?;
     Ok(Blob::copy_from_slice(root.new.bytes))
-}
-
-/// Compares the `new` value with what the type writes after reading `result`.
-fn read_back<'v>(prober: &Prober<'v>, result: &[u8], new: &'v Item<'v>) -> Agreement {
-    if result == new.bytes {
-        return Agreement::Equal;
-    }
-    match prober.recode(result) {
-        Some(output) if output == *new.bytes => Agreement::Equal,
-        Some(output) => Item::parse(new.notation(), &output)
-            .as_ref()
-            .map_or(Agreement::Different, |it| prober.compare(new, it, Unordered::Sets)),
-        None => Agreement::Different,
-    }
 }
 
 /// Reports whether an attempt copies what may be the number of an earlier version. That is any stored integer that the type

@@ -4,7 +4,7 @@
 //! [`Effect`]. Some containers are neither a collection nor a struct: a tuple, an empty container, or a struct whose errors
 //! are caught, as in an `untagged` enum that falls back to a `Value`.
 
-use super::{Edit, Effect, Item, Kind, Part};
+use super::{Edit, Effect, Item, Kind, Part, effect_of};
 
 /// Reports whether a container is a list, a set or a map in Rust.
 ///
@@ -13,7 +13,7 @@ use super::{Edit, Effect, Item, Kind, Part};
 /// | `[1,2]` | reads `[1,2,1]`, and writes something else for `[]` |
 /// | `{"a":1}` | writes one entry for `{"a":1,"a":1}`, and does not ignore an unknown key |
 pub(crate) fn is_collection(container: Part<'_>) -> bool {
-    let effect = |edit| container.prober.effect(container, edit);
+    let effect = |edit| effect_of(container, edit);
     match container.stored.kind {
         _ if container.stored.child_count() == 0 => false,
         Kind::Array => {
@@ -26,7 +26,7 @@ pub(crate) fn is_collection(container: Part<'_>) -> bool {
 
 /// Reports whether a container is a struct in Rust, which refuses `{"a":1,"a":1}`.
 pub(crate) fn is_struct(container: Part<'_>) -> bool {
-    container.stored.kind == Kind::Map && container.prober.effect(container, Edit::RepeatChildren) == Effect::Refused
+    container.stored.kind == Kind::Map && effect_of(container, Edit::RepeatChildren) == Effect::Refused
 }
 
 /// Reports whether the type writes the elements of an array in their stored order. `written` has as many elements as the
@@ -40,10 +40,11 @@ pub(crate) fn is_struct(container: Part<'_>) -> bool {
 pub(crate) fn keeps_order<'v>(array: Part<'v>, written: &'v [Item<'v>]) -> bool {
     let stored = array.stored.children();
     let differs_in_stored = |&index: &usize| stored[index].hash != stored[0].hash;
-    let differs_in_written = |&index: &usize| !array.prober.is_same(&written[0], &written[index]);
+    let differs_in_written =
+        |&index: &usize| !array.prober.baseline_of(array.stored).is_same(&written[0], &written[index]);
     let others = || 1..stored.len();
     match others().filter(differs_in_stored).find(differs_in_written) {
-        Some(index) => array.prober.effect(array, Edit::SwapElements(index)) != Effect::Ignored,
+        Some(index) => effect_of(array, Edit::SwapElements(index)) != Effect::Ignored,
         // If the elements of either array are all equal, any order pairs them correctly.
         None => others().find(differs_in_stored).is_none() || others().find(differs_in_written).is_none(),
     }

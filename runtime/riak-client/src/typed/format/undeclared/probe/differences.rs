@@ -14,7 +14,7 @@ pub(super) struct Difference<'e, 'a> {
     pub(super) aspect: Aspect,
     pub(super) expected: &'e Item<'e>,
     pub(super) actual: &'a Item<'a>,
-    /// A hash of the path to these two items, from the two that are being compared.
+    /// A hash of the path to these two items, by which [`have_exchanged_values`] finds the same field in other elements.
     path: u64,
 }
 
@@ -61,11 +61,12 @@ impl Comparison<'_> {
         }
     }
 
-    /// Reports whether `actual` is the array `expected` in another order. The fourth row of the table is the unclear case.
+    /// Reports whether `actual` is the array `expected` in another order.
     fn is_reordered(&self, expected: &Item<'_>, actual: &Item<'_>) -> bool {
         match expected.movement_to(actual) {
             Movement::None => false,
             Movement::Certain => true,
+            // `[[1,2],[2,1]]` to `[[2,1],[1,2]]`: either the outer array or each inner one has another order.
             Movement::Possible => (self.is_set)(expected),
         }
     }

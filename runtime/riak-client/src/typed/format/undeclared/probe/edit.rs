@@ -1,6 +1,6 @@
 //! [`Edit`]: a small change to one item of an encoded value, whose [`Effect`] shows how the program's type reads that item.
 
-use super::{Blob, Entry, Item, JUNK, Step, Unordered, has_junk, hash};
+use super::{Entry, Item, JUNK, Step, Unordered, hash};
 
 /// The last four edits change a field. They have to be applied to its value, which is the `1` in their examples.
 #[derive(Clone, Copy)]
@@ -40,21 +40,12 @@ pub(super) enum Effect {
 }
 
 impl Effect {
-    /// Returns the effect that an `output` shows. `is_as_before` compares it with the output without the edit.
-    pub(super) fn of(output: Option<Blob>, is_as_before: impl FnOnce(&[u8]) -> bool) -> Self {
-        match output {
-            None => Self::Refused,
-            Some(output) if !has_junk(&output) && is_as_before(&output) => Self::Ignored,
-            Some(_) => Self::Changed,
-        }
-    }
-
     pub(super) fn is_accepted(self) -> bool {
         self != Self::Refused
     }
 }
 
-impl<'v> Edit<'v> {
+impl Edit<'_> {
     /// Returns a hash that differs for the different edits of one item.
     pub(super) fn id(self) -> u64 {
         let argument = match self {

@@ -3,7 +3,7 @@
 //! Each question makes an [`Edit`] to the stored item of a [`Part`], lets the type read and write the result, and looks at the
 //! [`Effect`]. For a field, that item is its value.
 
-use super::{Edit, Effect, Entry, Item, Kind, Part, is_collection};
+use super::{Edit, Effect, Entry, Item, Kind, Part, effect_of, is_collection};
 
 /// Reports whether the type writes the same for another value in place of this one. It has then not really read the value.
 ///
@@ -15,17 +15,17 @@ use super::{Edit, Effect, Entry, Item, Kind, Part, is_collection};
 /// | `"Ann"`, which it makes lowercase | `"ann"` | writes that value | no |
 /// | `"10:00:00.000"`, a time | `"10:00:00"` | fails | no |
 pub(crate) fn is_ignored(value: Part<'_>) -> bool {
-    value.prober.effect(value, Edit::OtherValue) == Effect::Ignored
+    effect_of(value, Edit::OtherValue) == Effect::Ignored
 }
 
 /// Reports whether the type writes the same for `other` in place of this value, as it does for `"Paid"` in place of `"Other"`.
 pub(crate) fn is_read_like<'v>(value: Part<'v>, other: &Item<'v>) -> bool {
-    value.prober.effect(value, Edit::Replace(other.bytes)) == Effect::Ignored
+    effect_of(value, Edit::Replace(other.bytes)) == Effect::Ignored
 }
 
 /// Reports whether the type accepts an array in place of a scalar. A field with `skip_deserializing` does, and an enum does not.
 pub(crate) fn accepts_array(value: Part<'_>) -> bool {
-    value.prober.effect(value, Edit::Replace(value.stored.notation().empty_array())).is_accepted()
+    effect_of(value, Edit::Replace(value.stored.notation().empty_array())).is_accepted()
 }
 
 /// Reports whether a stored field, which the type does not write, has no effect on what the type writes.
@@ -39,7 +39,7 @@ pub(crate) fn accepts_array(value: Part<'_>) -> bool {
 /// | is an optional list that the type converts | refused | noticed | no |
 /// | is a required list | refused | refused | yes, unless the type converts it |
 pub(crate) fn is_unused_field(field: Part<'_>) -> bool {
-    let effect = |edit| field.prober.effect(field, edit);
+    let effect = |edit| effect_of(field, edit);
     match effect(Edit::OtherValue) {
         Effect::Ignored => true,
         Effect::Changed => false,
@@ -55,20 +55,25 @@ pub(crate) fn is_unused_field(field: Part<'_>) -> bool {
 
 /// Reports whether the type writes the same if a field is absent.
 pub(crate) fn is_default(field: Part<'_>) -> bool {
-    field.prober.effect(field, Edit::RemoveField) == Effect::Ignored
+    effect_of(field, Edit::RemoveField) == Effect::Ignored
+}
+
+/// Reports whether a struct declares a stored field, under this name or as an alias. It then refuses to read the field twice.
+pub(crate) fn is_declared(field: Part<'_>) -> bool {
+    effect_of(field, Edit::RepeatField) == Effect::Refused
 }
 
 /// Reports whether the key of a stored field is an alias of the key of the `written` entry. The type then accepts either
 /// of the two entries, but refuses both together as a duplicate.
 pub(crate) fn is_alias<'v>(field: Part<'v>, written: Entry<'v>) -> bool {
-    let accepts = |edit| field.prober.effect(field, edit).is_accepted();
+    let accepts = |edit| effect_of(field, edit).is_accepted();
     !accepts(Edit::AddBesideField(written)) && accepts(Edit::ReplaceField(written))
 }
 
 /// Reports whether a program can remove a stored field. It cannot remove `home: Address`, and can remove
 /// `work: Option<Address>` or an entry of a `HashMap`. A scalar or a collection that is left out when empty counts as removed.
 pub(crate) fn can_be_removed(field: Part<'_>) -> bool {
-    let accepts = |edit| field.prober.effect(field, edit).is_accepted();
+    let accepts = |edit| effect_of(field, edit).is_accepted();
     let is_written_as_map = field.reencoded.is_some_and(|it| it.kind == Kind::Map);
     // A struct refuses a repeated key, and a `HashMap` does not.
     let is_entry_of_map = || accepts(Edit::RepeatField);

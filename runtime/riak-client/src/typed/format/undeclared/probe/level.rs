@@ -26,44 +26,48 @@ pub(super) struct Level<'v> {
 pub(super) enum Role {
     /// A child of a struct or a tuple.
     Field,
-    /// An element or a value of a collection.
+    /// An element, a key or a value of a collection.
     Row,
-    /// A key of a collection, or a child that its outline keeps anyway. The collection cannot be reduced to such a child.
-    Other,
+    /// A child that the outline of a collection keeps beside each row. As a row, it would occur twice.
+    Companion,
 }
 
-impl Level<'_> {
+impl<'v> Level<'v> {
+    pub(super) fn child(&self) -> &'v Item<'v> {
+        &self.container.children()[self.position]
+    }
+
     pub(super) fn role(&self) -> Role {
         let Outline::Collection { companions } = &*self.outline else { return Role::Field };
-        let is_key = self.container.kind == Kind::Map && self.position.is_multiple_of(2);
         let is_companion = companions.iter().any(|it| self.container.position_of(it) == self.position);
-        if is_key || is_companion { Role::Other } else { Role::Row }
+        if is_companion { Role::Companion } else { Role::Row }
     }
 
     /// Returns the index of the child in the reduced container.
     pub(super) fn reduced_position(&self) -> usize {
-        match (&*self.outline, self.container.kind) {
-            (Outline::Struct { .. }, _) => self.position,
-            // The key comes first.
-            (Outline::Collection { .. }, Kind::Map) => 1,
-            (Outline::Collection { .. }, _) => 0,
+        match *self.outline {
+            Outline::Struct { .. } => self.position,
+            Outline::Collection { .. } => self.position % self.children_per_row(),
         }
+    }
+
+    /// A key and its value stay together.
+    fn children_per_row(&self) -> usize {
+        if self.container.kind == Kind::Map { 2 } else { 1 }
     }
 
     /// Encodes the reduced container, with these bytes as the child.
     fn reduce(&self, child: &[u8]) -> Vec<u8> {
-        match &*self.outline {
-            Outline::Struct { children } => {
-                let mut children: Vec<&[u8]> = children.iter().map(AsRef::as_ref).collect();
-                children[self.position] = child;
-                self.container.with_children(children)
-            }
+        let mut children: Vec<&[u8]> = match &*self.outline {
+            Outline::Struct { children } => children.iter().map(AsRef::as_ref).collect(),
             Outline::Collection { companions } => {
-                let key =
-                    (self.container.kind == Kind::Map).then(|| self.container.children()[self.position - 1].bytes);
-                self.container.with_children(key.into_iter().chain([child]).chain(companions.iter().map(|it| it.bytes)))
+                let start = self.position - self.reduced_position();
+                let row = &self.container.children()[start..start + self.children_per_row()];
+                row.iter().chain(companions.iter().copied()).map(|it| it.bytes).collect()
             }
-        }
+        };
+        children[self.reduced_position()] = child;
+        self.container.with_children(children)
     }
 }
 

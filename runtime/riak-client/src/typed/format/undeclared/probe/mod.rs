@@ -5,135 +5,144 @@
 //! example, if `{"a":1,"zip":"x"}` and `{"a":1,"zip":"junk"}` both have the output `{"a":1}`, the type ignores `zip`.
 //!
 //! Each item gets its own probes, because two rows of a list can look alike and still have different types, as the variants of an
-//! enum do. A *budget* limits the bytes that all probes of a write decode, so that its time stays linear.
-//!
-//! Each row of this table calls the rows below it:
+//! enum do. To keep that fast, an item in a large collection is probed in an *excerpt*, which lacks the other rows.
 //!
 //! | files | job |
 //! |--|--|
 //! | [`fields`], [`containers`] | answer the questions of other modules, such as [`is_unused_field`] |
-//! | this one | caches the probes, and counts the budget |
+//! | this one | chooses between an excerpt and the whole value, and caches the probes |
 //! | [`run`], [`edit`] | run one probe |
-//! | [`excerpt`], [`level`], [`outline`] | make a small copy of a large value, so that a probe is fast |
-//! | [`agreement`], [`samples`], [`differences`] | compare an output with the baseline |
+//! | [`excerpt`], [`level`], [`outline`], [`footprint`] | make an excerpt, and check it against the whole value |
+//! | [`baseline`], [`samples`], [`differences`] | compare an output with the baseline |
+//! | [`recoder`] | calls the type, and limits how many bytes it decodes |
 
-mod agreement;
+mod baseline;
 mod containers;
 mod differences;
 mod edit;
 mod excerpt;
 mod fields;
+mod footprint;
 mod level;
 mod outline;
+mod recoder;
 mod run;
 mod samples;
 
-use std::cell::{Cell, OnceCell, RefCell};
+use std::cell::{OnceCell, RefCell};
 
-pub(super) use self::agreement::{Agreement, Unordered};
+pub(super) use self::baseline::Agreement;
+use self::baseline::{Baseline, Unordered};
 pub(super) use self::containers::{is_collection, is_struct, keeps_order};
 use self::edit::{Edit, Effect};
 use self::excerpt::{Excerpt, Excerpts};
 pub(super) use self::fields::{
-    accepts_array, can_be_removed, is_alias, is_default, is_ignored, is_read_like, is_unused_field,
+    accepts_array, can_be_removed, is_alias, is_declared, is_default, is_ignored, is_read_like, is_unused_field,
 };
-use self::samples::Samples;
-use super::{Blob, ByHash, Codec, Entry, Hashes, Item, JUNK, Kind, Movement, Part, RoundTrip, Step, VARIATION_SAMPLES};
-use super::{ValueFault, has_junk, hash, refusal};
-
-/// How many bytes the probes of any write may decode.
-const MIN_BUDGET: usize = 128 << 20;
-
-/// How many more bytes the probes may decode for each byte of the stored, the reencoded and the new form.
-const BUDGET_PER_BYTE: usize = 64;
+use self::footprint::Footprints;
+use self::recoder::Recoder;
+use super::round_trip::parse;
+use super::{Blob, ByHash, Codec, Entry, Hashes, Item, JUNK, Kind, Movement, Notation, Part, RoundTrip, Step};
+use super::{VARIATION_SAMPLES, ValueFault, has_junk, hash, refusal};
 
 pub(super) struct Prober<'v> {
-    codec: Codec,
+    recoder: &'v Recoder,
     /// The new value, and then each stored sibling.
-    inputs: Vec<Input<'v>>,
-    /// How many bytes may still be decoded.
-    budget: Cell<usize>,
+    values: Vec<Value<'v>>,
     /// The cache of [`Prober::effect`].
     effects: RefCell<ByHash<Effect>>,
     excerpts: Excerpts<'v>,
 }
 
-/// A whole encoded value, whose items can be probed.
-struct Input<'v> {
-    root: &'v Item<'v>,
-    /// What the type writes after reading `root`.
-    baseline: &'v Item<'v>,
-    samples: RefCell<Samples>,
-    /// The cache of [`Prober::reads_own_output`].
-    is_baseline_readable: OnceCell<bool>,
+/// A whole value, whose items can be probed. The cells are caches, and are about the output of the baseline.
+struct Value<'v> {
+    baseline: Baseline<'v>,
+    footprints: OnceCell<Footprints>,
+    is_output_readable: OnceCell<bool>,
+}
+
+/// Calls `search` with a prober for the stored and reencoded `siblings` and for the `new` value, and returns its result. Returns a
+/// refusal instead if the probes have needed too many decodes, because their effects are then wrong.
+pub(super) fn with_prober<T>(
+    codec: Codec,
+    siblings: &[RoundTrip<Blob>],
+    new: &[u8],
+    notation: Notation,
+    search: impl for<'v> FnOnce(&'v Prober<'v>, Vec<Part<'v>>, &'v Item<'v>) -> Result<T, ValueFault>,
+) -> Result<T, ValueFault> {
+    let size = siblings.iter().map(|it| it.stored.len()).sum::<usize>().max(new.len());
+    let recoder = Recoder::new(codec, size);
+    let siblings: Vec<_> = siblings.iter().map(|it| it.parse(notation)).collect::<Result<_, _>>()?;
+    let new = parse(notation, new)?;
+    let prober = Prober::new(&recoder, &siblings, &new);
+    let result = search(&prober, siblings.iter().map(|it| Part::outermost(&prober, it)).collect(), &new);
+    if recoder.is_exhausted() { Err(refusal::too_many_probes()) } else { result }
+}
+
+/// Returns the effect of an edit to the stored item of `part`.
+fn effect_of<'v>(part: Part<'v>, edit: Edit<'v>) -> Effect {
+    part.prober.effect(part.stored, edit)
 }
 
 impl<'v> Prober<'v> {
-    /// Returns a prober for the items of the stored and the reencoded `siblings`, and for those of the `new` value.
-    pub(super) fn new(codec: Codec, siblings: &'v [RoundTrip<Item<'v>>], new: &'v Item<'v>) -> Self {
-        // The type has written the new value, so that value is its own baseline.
-        let forms = [(new, new)].into_iter().chain(siblings.iter().map(|it| (&it.stored, &it.reencoded)));
-        let size: usize = forms.clone().map(|(root, baseline)| root.bytes.len() + baseline.bytes.len()).sum();
-        let input = |(root, baseline)| Input {
-            root,
-            baseline,
-            samples: RefCell::default(),
-            is_baseline_readable: OnceCell::new(),
+    fn new(recoder: &'v Recoder, siblings: &'v [RoundTrip<Item<'v>>], new: &'v Item<'v>) -> Self {
+        let value = |(input, output)| Value {
+            baseline: Baseline::new(recoder, input, output),
+            footprints: OnceCell::new(),
+            is_output_readable: OnceCell::new(),
         };
+        // The type has written the new value, so that value is its own output.
+        let round_trips = [(new, new)].into_iter().chain(siblings.iter().map(|it| (&it.stored, &it.reencoded)));
         Self {
-            codec,
-            inputs: forms.map(input).collect(),
-            budget: Cell::new(MIN_BUDGET.saturating_add(size.saturating_mul(BUDGET_PER_BYTE))),
+            recoder,
+            values: round_trips.map(value).collect(),
             effects: RefCell::default(),
             excerpts: Excerpts::default(),
         }
     }
 
-    /// Returns the `result` of a write, or a refusal if the budget is used up, because probes have then had wrong effects.
-    pub(super) fn unless_exhausted<T>(&self, result: Result<T, ValueFault>) -> Result<T, ValueFault> {
-        if self.is_exhausted() { Err(refusal::too_many_probes()) } else { result }
+    /// Returns the baseline whose input or output contains `item`.
+    pub(super) fn baseline_of(&self, item: &Item<'_>) -> &Baseline<'v> {
+        &self.value_of(item).baseline
     }
 
-    fn is_exhausted(&self) -> bool {
-        self.budget.get() == 0
+    fn value_of(&self, item: &Item<'_>) -> &Value<'v> {
+        let has_item = |it: &&Value<'v>| it.baseline.input.contains(item) || it.baseline.output.contains(item);
+        self.values.iter().find(has_item).expect("each item is a part of an input or an output")
     }
 
-    /// Decodes `bytes` as the type, and encodes the result. Returns `None` if that fails, or if the budget is used up.
-    pub(super) fn recode(&self, bytes: &[u8]) -> Option<Blob> {
-        self.budget.update(|budget| budget.saturating_sub(bytes.len()));
-        if self.is_exhausted() { None } else { (self.codec.recode)(bytes) }
-    }
-
-    /// Returns the whole value that contains `item`.
+    /// Returns the outermost item of the encoding that contains `item`.
     pub(super) fn root_of(&self, item: &Item<'_>) -> &'v Item<'v> {
-        let Input { root, baseline, .. } = self.input_of(item);
-        if root.contains(item) { root } else { baseline }
+        let Baseline { input, output, .. } = self.baseline_of(item);
+        if input.contains(item) { input } else { output }
     }
 
     pub(super) fn is_outermost(&self, item: &Item<'_>) -> bool {
         item.address() == self.root_of(item).address()
     }
 
-    fn input_of(&self, item: &Item<'_>) -> &Input<'v> {
-        let has_item = |it: &&Input<'v>| it.root.contains(item) || it.baseline.contains(item);
-        self.inputs.iter().find(has_item).expect("each item is a part of an input or its baseline")
-    }
-
     /// Reports whether the type can read what it writes for the stored value that contains `item`.
     fn reads_own_output(&self, item: &Item<'_>) -> bool {
-        let input = self.input_of(item);
-        *input.is_baseline_readable.get_or_init(|| self.recode(input.baseline.bytes).is_some())
+        let Value { baseline, is_output_readable, .. } = self.value_of(item);
+        *is_output_readable.get_or_init(|| self.recoder.recode(baseline.output.bytes).is_some())
     }
 
-    /// Returns the effect of an edit to the stored item of `part`.
-    fn effect(&self, part: Part<'v>, edit: Edit<'v>) -> Effect {
-        let key = hash((part.stored.address(), edit.id()));
-        if let Some(&effect) = self.effects.borrow().get(&key) {
-            return effect;
+    /// Returns the effect of an edit to `item`.
+    fn effect(&self, item: &'v Item<'v>, edit: Edit<'v>) -> Effect {
+        // The write is refused anyway, and building an edited value takes time.
+        if self.recoder.is_exhausted() {
+            return Effect::Refused;
         }
-        // Without a budget the effect does not matter, because `unless_exhausted` refuses the write.
-        let effect = if self.is_exhausted() { Effect::Refused } else { run::probe(part, edit) };
-        self.effects.borrow_mut().insert(key, effect);
-        effect
+        let key = hash((item.address(), edit.id()));
+        *self.effects.borrow_mut().entry(key).or_insert_with(|| self.probe(item, edit))
+    }
+
+    fn probe(&self, item: &'v Item<'v>, edit: Edit<'v>) -> Effect {
+        let (root, Value { baseline, footprints, .. }) = (self.root_of(item), self.value_of(item));
+        let whole_output = || footprints.get_or_init(|| Footprints::of(baseline.output));
+        let excerpt = self.excerpts.make(self.recoder, root, item);
+        excerpt
+            .and_then(|excerpt| run::probe_excerpt(self.recoder, &excerpt, edit, whole_output))
+            .unwrap_or_else(|| run::probe_whole_value(baseline, root, item, edit))
     }
 }

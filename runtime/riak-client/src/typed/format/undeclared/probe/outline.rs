@@ -1,13 +1,12 @@
-//! [`Outline`]: guesses how a large container can be made small, so that the program's type still reads one of its children.
+//! [`Outline`]: how a large container can be made small, so that the program's type still reads one of its children.
 //!
-//! The result is a part of an *excerpt*, which is a small copy of a large value. A wrong guess only costs time, because each
-//! excerpt is checked before it is used. If the child `b` is needed:
+//! Each smaller form is tried, and is used only if the type can read it. If the child `b` is needed:
 //!
-//! | container | [`Reduction::Strong`] | [`Reduction::Weak`] |
-//! |--|--|--|
-//! | the list `[a,b,…,x,y,z]` | `[b]` | `[b,z,y,x]` |
-//! | the struct `{"rows":b,"tags":[x,y,…],"text":"A long…"}` | `{"rows":b,"tags":[x],"text":""}` | unchanged |
-//! | a struct with a flattened map, `{"size":9,"ada":a,"bob":b,…}` | `{"bob":b}` | `{"bob":b,"size":9}` |
+//! | container | becomes |
+//! |--|--|
+//! | the list `[a,b,…,x,y,z]` | `[b]`, or if the list has a minimum length, `[b,z,y,x]` |
+//! | a struct with a flattened map, `{"size":9,"ada":a,"bob":b,…}` | `{"bob":b,"size":9}` |
+//! | the struct `{"rows":b,"tags":[x,y,…],"text":"A long…"}` | `{"rows":b,"tags":[x],"text":""}` |
 
 use std::borrow::Cow;
 
@@ -19,16 +18,14 @@ const MAX_SMALL_LEN: usize = 512;
 /// A container with more children than this is taken for a collection. A map has two children for each entry.
 const MAX_CHILDREN_OF_STRUCT: usize = 128;
 
-/// How many other elements a weak reduction keeps, for a list with a minimum length, such as the points of a polygon.
+/// How many other elements stay in a list with a minimum length, such as the points of a polygon.
 const OTHER_ELEMENTS: usize = 3;
 
-#[derive(Clone, Copy, Hash)]
-pub(super) enum Reduction {
-    /// Gives the smallest excerpt, and suits most types.
-    Strong,
-    /// For a type that refuses the smallest excerpt.
-    Weak,
-}
+/// How many levels of a struct's large members are shortened. Without a limit, a deep tree would take quadratic time.
+const MAX_DEPTH: usize = 4;
+
+/// Reports whether the type reads the whole value if these bytes replace the item that is being made small.
+type IsReadable<'r> = &'r dyn Fn(&[u8]) -> bool;
 
 /// The children that stay in a large container.
 pub(super) enum Outline<'v> {
@@ -39,18 +36,17 @@ pub(super) enum Outline<'v> {
 }
 
 impl<'v> Outline<'v> {
-    /// `is_readable` reports whether the type reads some bytes in place of the `container`.
-    pub(super) fn new(container: &'v Item<'v>, reduction: Reduction, is_readable: impl Fn(&[u8]) -> bool) -> Self {
-        let child_bytes = || container.children().iter().map(|child| child.bytes);
+    pub(super) fn new(container: &'v Item<'v>, is_readable: IsReadable<'_>) -> Self {
+        let children = || container.children().iter().map(|child| child.bytes);
         // A struct or a tuple refuses to read its children twice.
-        let accepts_repetition = || is_readable(&container.with_children(child_bytes().chain(child_bytes())));
-        let is_collection = has_many_children(container) || accepts_repetition();
-        match reduction {
-            Reduction::Strong if is_collection => Self::Collection { companions: Vec::new() },
-            Reduction::Weak if is_collection => Self::Collection { companions: likely_required(container) },
-            Reduction::Strong => Self::Struct { children: container.children().iter().map(shortened).collect() },
-            Reduction::Weak => Self::Struct { children: child_bytes().map(Cow::from).collect() },
+        let accepts_repetition = || is_readable(&container.with_children(children().chain(children())));
+        if !has_many_children(container) && !accepts_repetition() {
+            return Self::Struct {
+                children: shorten_children(container, container.children(), MAX_DEPTH, is_readable),
+            };
         }
+        let only_one = container.with_children(one_element_or_entry(container).iter().map(|child| child.bytes));
+        Self::Collection { companions: if is_readable(&only_one) { Vec::new() } else { likely_required(container) } }
     }
 }
 
@@ -62,18 +58,11 @@ fn has_many_children(container: &Item<'_>) -> bool {
     container.child_count() > MAX_CHILDREN_OF_STRUCT
 }
 
-/// Returns a small item that the type probably accepts in place of `item`.
-fn shortened<'v>(item: &Item<'v>) -> Cow<'v, [u8]> {
-    let is_tuple = || item.children().iter().any(|element| element.kind != item.children()[0].kind);
-    // A collection keeps its first element or entry, because some collections must not be empty.
-    let kept_children = match item.kind {
-        _ if !is_large(item) => return item.bytes.into(),
-        Kind::Null | Kind::Scalar => return item.notation().short_text("").into(),
-        Kind::Array if has_many_children(item) || !is_tuple() => 1,
-        Kind::Map if has_many_children(item) => 2,
-        Kind::Array | Kind::Map => item.child_count(),
-    };
-    item.with_children(item.parse_children().take(kept_children).map(|child| shortened(&child))).into()
+/// Returns the middle element of an array, or the key and the value of the middle entry of a map. In a struct with a flattened
+/// map, the middle is the least likely place of a field.
+fn one_element_or_entry<'v>(container: &'v Item<'v>) -> &'v [Item<'v>] {
+    let mut all = container.children().chunks(if container.kind == Kind::Map { 2 } else { 1 });
+    all.nth(all.len() / 2).unwrap_or_default()
 }
 
 /// Returns the children without which the type may refuse a collection.
@@ -81,10 +70,46 @@ fn likely_required<'v>(collection: &'v Item<'v>) -> Vec<&'v Item<'v>> {
     if collection.kind == Kind::Array {
         return collection.children().iter().rev().take(OTHER_ELEMENTS).collect();
     }
-    // The values of a flattened map look alike, and are the majority. So an entry that looks different may be a required field.
-    let first_key = |value: &'v Item<'v>| value.entries().next().map(|entry| entry.key.hash);
-    let look = |entry: &Entry<'v>| (entry.value.kind, entry.value.is_number(), first_key(entry.value));
-    let middle = collection.entries().count() / 2;
-    let usual_look = collection.entries().nth(middle).as_ref().map(look);
-    collection.entries().filter(|it| Some(look(it)) != usual_look).flat_map(|it| [it.key, it.value]).collect()
+    // The values of a flattened map look alike. So an entry that looks different may be a required field.
+    let look = |value: &'v Item<'v>| (value.kind, value.is_number(), value.entries().next().map(|it| it.key.hash));
+    let usual_look = one_element_or_entry(collection).last().map(look);
+    let is_unusual = |entry: &Entry<'v>| Some(look(entry.value)) != usual_look;
+    collection.entries().filter(is_unusual).flat_map(|entry| [entry.key, entry.value]).collect()
+}
+
+/// Shortens one after another of the `kept` children of a `container`.
+fn shorten_children<'v>(
+    container: &'v Item<'v>,
+    kept: &'v [Item<'v>],
+    levels_left: usize,
+    is_readable: IsReadable<'_>,
+) -> Vec<Cow<'v, [u8]>> {
+    let mut children: Vec<_> = kept.iter().map(|child| Cow::from(child.bytes)).collect();
+    for (position, child) in kept.iter().enumerate().filter(|(_, child)| levels_left > 0 && is_large(child)) {
+        let is_readable_as_child = |bytes: &[u8]| {
+            let mut replaced: Vec<&[u8]> = children.iter().map(AsRef::as_ref).collect();
+            replaced[position] = bytes;
+            is_readable(&container.with_children(replaced))
+        };
+        children[position] = shorten(child, levels_left - 1, &is_readable_as_child);
+    }
+    children
+}
+
+/// Returns a smaller item that the type reads in place of a large one, or else that item.
+fn shorten<'v>(item: &'v Item<'v>, levels_left: usize, is_readable: IsReadable<'_>) -> Cow<'v, [u8]> {
+    if !item.is_container() {
+        let empty_text = item.notation().short_text("");
+        return if is_readable(&empty_text) { empty_text.into() } else { item.bytes.into() };
+    }
+    // One child stays, because some collections must not be empty.
+    let only_one = one_element_or_entry(item);
+    let kept = if is_readable(&item.with_children(only_one.iter().map(|child| child.bytes))) {
+        only_one
+    } else if has_many_children(item) {
+        return item.bytes.into();
+    } else {
+        item.children()
+    };
+    item.with_children(shorten_children(item, kept, levels_left, is_readable)).into()
 }

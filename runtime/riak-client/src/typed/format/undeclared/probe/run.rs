@@ -1,58 +1,46 @@
-//! [`probe`]: makes an edit to one item, lets the program's type read and write the result, and returns the effect.
+//! Runs one probe: makes an edit to an item, lets the program's type read and write the result, and returns the effect.
 //!
-//! The effect is found by comparing two outputs of the type: the one with the edit, and the *baseline* without it. An item in a
-//! large collection is edited in an [`Excerpt`], a small copy of the value that has only the item's row. Any other item is edited
-//! in the whole value.
-//!
-//! A field whose default is the present time makes two outputs differ without an edit. So the unedited value is always read
-//! again *after* the edited one. If the clock has ticked, that output differs from the baseline too, and the field is then left
-//! out of the comparison.
+//! The effect is found by comparing the type's output with the [`Baseline`], which is its output without the edit.
 
-use super::{Agreement, Edit, Effect, Excerpt, Item, Part, Prober, Unordered};
+use super::{Baseline, Edit, Effect, Excerpt, Footprints, Item, Recoder, has_junk, parse};
 
-/// Edits the stored item of `part`.
-pub(super) fn probe<'v>(part: Part<'v>, edit: Edit<'v>) -> Effect {
-    let in_excerpt = part.prober.excerpts.of(part).find_map(|excerpt| probe_excerpt(part, &excerpt, edit));
-    in_excerpt.unwrap_or_else(|| probe_whole_value(part, edit))
-}
-
-fn probe_whole_value<'v>(Part { prober, stored, .. }: Part<'v>, edit: Edit<'v>) -> Effect {
-    let baseline = prober.input_of(stored).baseline;
-    let output = prober.recode(&edit.apply(prober.root_of(stored), stored));
-    Effect::of(output, |output| {
-        let parse = || Item::parse(baseline.notation(), output);
-        output == baseline.bytes || parse().as_ref().is_some_and(|it| may_equal(prober, baseline, it, edit.unordered()))
-    })
-}
-
-/// Returns `None` if the type reads the row of the excerpt differently than in the whole value. That happens if the row depends
-/// on something that the excerpt lacks, or if an `untagged` enum reads the excerpt as another variant.
-fn probe_excerpt<'v>(part: Part<'v>, excerpt: &Excerpt<'v>, edit: Edit<'v>) -> Option<Effect> {
-    let (prober, notation) = (part.prober, part.nearest_reencoded.notation());
-    let edited_output = prober.recode(&excerpt.edited(edit)?);
-    let unedited_output = prober.recode(&excerpt.bytes)?;
-
-    let unedited_output = Item::parse(notation, &unedited_output)?;
-    let unedited_row = unedited_output.at(&excerpt.path_in_output)?;
-    let expected_row = prober.excerpts.expected_row(excerpt, unedited_row)?;
-    if !may_equal(prober, expected_row, unedited_row, Unordered::AllArrays) {
-        return None;
+/// Edits `item`, a descendant of `root`. `root` is the input of the `baseline`, or its output.
+pub(super) fn probe_whole_value<'v>(
+    baseline: &Baseline<'v>,
+    root: &'v Item<'v>,
+    item: &'v Item<'v>,
+    edit: Edit<'_>,
+) -> Effect {
+    let Some(output) = baseline.recoder.recode(&edit.apply(root, item)) else { return Effect::Refused };
+    // Junk shows a change even in a part of the output that varies too much to be compared.
+    if has_junk(&output) || !baseline.changed_items(&output, edit.unordered()).is_empty() {
+        Effect::Changed
+    } else {
+        Effect::Ignored
     }
-
-    Some(Effect::of(edited_output, |output| {
-        let output = Item::parse(notation, output);
-        let row = output.as_ref().and_then(|output| output.at(&excerpt.path_in_output));
-        row.is_some_and(|row| prober.compare(expected_row, row, edit.unordered()) != Agreement::Different)
-    }))
 }
 
-/// In doubt two outputs count as equal. The edit then counts as ignored, which protects the item from being lost.
-fn may_equal<'v, 'a>(prober: &Prober<'v>, expected: &'v Item<'v>, actual: &'a Item<'a>, unordered: Unordered) -> bool {
-    let is_different = || prober.compare(expected, actual, unordered) == Agreement::Different;
-    if !is_different() {
-        return true;
+/// Edits the item of an `excerpt`, which is a small copy of a large value. `whole_output` returns the items that the type
+/// writes for the large value.
+///
+/// Returns `None` if the excerpt does not show the effect, so that the whole value has to be probed.
+pub(super) fn probe_excerpt<'f>(
+    recoder: &Recoder,
+    excerpt: &Excerpt,
+    edit: Edit<'_>,
+    whole_output: impl Fn() -> &'f Footprints,
+) -> Option<Effect> {
+    let input = Item::parse(excerpt.notation, &excerpt.bytes)?;
+    let unedited_bytes = recoder.recode(&excerpt.bytes)?;
+    let Some(edited_bytes) = recoder.recode(&edit.apply(&input, excerpt.item_in(&input))) else {
+        return Some(Effect::Refused);
+    };
+    let unedited = parse(excerpt.notation, &unedited_bytes).ok()?;
+    let changed = Baseline::new(recoder, &input, &unedited).changed_items(&edited_bytes, edit.unordered());
+    if changed.is_empty() {
+        return Some(Effect::Ignored);
     }
-    // Reads the unedited value again, in case a clock has ticked.
-    prober.take_sample(expected);
-    !is_different()
+    // An `untagged` enum may read the excerpt as a variant that declares `zip`, and the whole value as one that does not. The edit
+    // then changes only a `zip` that the whole output lacks.
+    changed.iter().any(|item| whole_output().contains(&unedited, item)).then_some(Effect::Changed)
 }

@@ -4,7 +4,10 @@
 //! *sample*. Each item that is passed to a method in this file has to be a part of the baseline.
 
 use super::differences::{Aspect, Comparison, Difference};
-use super::{ByHash, Hashes, Item, Movement, VARIATION_SAMPLES, hash};
+use super::{ByHash, Hashes, Item, Kind, Movement, VARIATION_SAMPLES, hash};
+
+/// Enough samples to notice a nonce. With two, a random byte would be equal too often.
+const FEW_SAMPLES: usize = 4;
 
 /// How the samples so far differ from the baseline. Items are identified by the hashes of their addresses.
 #[derive(Default)]
@@ -70,7 +73,7 @@ impl Samples {
         if self.reordered.contains(&id_of(array)) {
             Some(true)
         } else if self.possibly_reordered.contains(&id_of(array)) {
-            // Inner sets change their orders independently, so half of the samples would show only one of them reordered.
+            // If the inner arrays are the sets, half of the samples reorder only one of them, which is then in `reordered`.
             (self.count >= VARIATION_SAMPLES).then(|| !self.has_reordered_descendant(array))
         } else {
             (self.count >= samples_to_reorder(array)).then_some(false)
@@ -89,9 +92,23 @@ fn id_of(item: &Item<'_>) -> u64 {
     hash(item.address())
 }
 
-/// Returns after how many samples a `HashSet` with the elements of `array` has certainly had another order. Two elements
-/// have the same order half of the time, and each further one at least halves that chance.
-pub(super) fn samples_to_reorder(array: &Item<'_>) -> usize {
+/// Returns how many samples have to lack the difference between two items before it counts as real.
+pub(super) fn samples_to_compare(expected: &Item<'_>, actual: &Item<'_>) -> usize {
+    let unordered_bytes = |item: &Item<'_>| item.bytes.iter().map(hash).fold(0, u64::wrapping_add);
+    if expected.kind == Kind::Array && expected.child_count() == actual.child_count() {
+        // `[[1,"x"],[2,"y"]]` and `[[2,"p"],[1,"q"]]` may be two orders of a `HashSet` whose elements have a nonce.
+        samples_to_reorder(expected).max(FEW_SAMPLES)
+    } else if expected.is_string() && unordered_bytes(expected) == unordered_bytes(actual) {
+        // `"rw"` and `"wr"` may be a `HashSet` that is written as one text.
+        VARIATION_SAMPLES
+    } else {
+        FEW_SAMPLES
+    }
+}
+
+/// Returns how many samples show that `array` is no `HashSet`, with a chance of error of 2^-40. A set of `n` elements keeps its
+/// order in one sample with a chance of at most 2^-(n-1). So two elements need 40 samples, three need 20, and so on.
+fn samples_to_reorder(array: &Item<'_>) -> usize {
     let distinct: Hashes = array.children().iter().take(VARIATION_SAMPLES).map(|it| it.unordered_hash).collect();
     VARIATION_SAMPLES.div_ceil(distinct.len().max(2) - 1)
 }

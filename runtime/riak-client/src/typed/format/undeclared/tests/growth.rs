@@ -86,6 +86,69 @@ fn rows_beside_other_large_members_and_under_an_alias() {
 }
 
 #[test]
+fn rows_beside_a_large_member_that_cannot_be_shortened() {
+    #[derive(Serialize, Deserialize)]
+    struct Log {
+        rows: Vec<Row>,
+        signed: (Time, Vec<Row>),
+    }
+
+    let store = |len| json!({"rows": rows(len), "signed": [format!("{}Z", "0".repeat(600)), rows(len)]});
+    assert_linear(store, |log: &mut Log| renumber(&mut log.rows));
+}
+
+#[test]
+fn rows_of_a_list_that_is_converted_to_a_map() {
+    #[derive(Deserialize)]
+    #[serde(untagged)]
+    enum Stored {
+        List(Vec<Row<u32>>),
+        Map(BTreeMap<String, Row<u32>>),
+    }
+
+    #[derive(Serialize, Deserialize)]
+    #[serde(from = "Stored")]
+    struct ById(BTreeMap<String, Row<u32>>);
+
+    impl From<Stored> for ById {
+        fn from(stored: Stored) -> Self {
+            match stored {
+                Stored::List(rows) => Self(rows.into_iter().map(|row| (row.id.to_string(), row)).collect()),
+                Stored::Map(rows) => Self(rows),
+            }
+        }
+    }
+
+    let list = |len| (0..len).map(|id| json!({"id": id, "value": 2})).collect::<Value>();
+    let written = assert_linear(list, |rows: &mut ById| _ = rows.0.remove("1"));
+    assert_eq!((written.get("1"), &written["2"]), (None, &json!({"id": 2, "value": 2})));
+}
+
+#[test]
+fn rows_of_a_list_that_a_conversion_renames() {
+    #[derive(Deserialize)]
+    struct StoredOrder {
+        items: Option<Vec<Row>>,
+        lines: Option<Vec<Row>>,
+    }
+
+    #[derive(Serialize, Deserialize)]
+    #[serde(from = "StoredOrder")]
+    struct Order {
+        lines: Vec<Row>,
+    }
+
+    impl From<StoredOrder> for Order {
+        fn from(StoredOrder { items, lines }: StoredOrder) -> Self {
+            Self { lines: lines.or(items).unwrap_or_default() }
+        }
+    }
+
+    let written = assert_linear(|len| json!({"items": rows(len)}), |order: &mut Order| _ = order.lines.pop());
+    assert_eq!((written.get("items"), written["lines"].as_array().map(Vec::len)), (None, Some(999)));
+}
+
+#[test]
 fn rows_inside_an_untagged_enum() {
     #[derive(Serialize, Deserialize)]
     #[serde(untagged)]
@@ -198,5 +261,5 @@ fn rows_that_cannot_be_read_alone_can_be_edited_only_in_small_numbers() {
     let stored = [Blob::from((0..1000).map(row).collect::<Value>().to_string())];
     update_bytes::<Json, _>(&stored, |list: &mut AtLeast<1000>| renumber(&mut list.0[..10])).unwrap();
     let fault = update_bytes::<Json, _>(&stored, |list: &mut AtLeast<1000>| renumber(&mut list.0)).unwrap_err();
-    assert!(fault.reason.contains("cannot read one without the others"), "{fault}");
+    assert!(fault.reason.contains("has reached its limit"), "{fault}");
 }

@@ -87,6 +87,27 @@ fn a_set_of_mirrored_pairs_does_not_prevent_a_change() {
 }
 
 #[test]
+fn a_large_set_with_a_minimum_length_keeps_its_hidden_data() {
+    #[derive(Serialize, Deserialize)]
+    #[serde(try_from = "HashSet<Address>")]
+    struct AtLeastTwo(HashSet<Address>);
+
+    impl TryFrom<HashSet<Address>> for AtLeastTwo {
+        type Error = &'static str;
+
+        fn try_from(set: HashSet<Address>) -> Result<Self, Self::Error> {
+            if set.len() >= 2 { Ok(Self(set)) } else { Err("too short") }
+        }
+    }
+
+    let set: Value = [ulm()].into_iter().chain((0..200).map(|id| json!({"city": id.to_string()}))).collect();
+    for _ in 0..RUNS {
+        let written = update_json(&json!([1, set]), |(count, _): &mut (u32, AtLeastTwo)| *count += 1);
+        assert_eq!(written, Ok(json!([2, set])));
+    }
+}
+
+#[test]
 fn a_swap_in_a_tuple_with_an_unread_element_is_refused() {
     #[derive(Serialize, Deserialize)]
     struct Size(u8, u8, #[serde(skip_deserializing)] u8);

@@ -216,6 +216,35 @@ fn an_unknown_variant_in_a_reordered_set_is_not_copied_as_other() {
 }
 
 #[test]
+fn other_hidden_data_in_a_set_does_not_hide_the_copy_of_an_unknown_variant() {
+    #[derive(PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+    struct Task {
+        state: State,
+    }
+
+    let stored = json!([[{"done": true, "state": "Paid"}, {"state": "Open"}], null]);
+    let copy = |(tasks, last): &mut (BTreeSet<Task>, Option<State>)| *last = tasks.last().map(|task| task.state);
+    assert_refused(update(&stored, copy), "`[0][0]`", "would store the variant");
+}
+
+#[test]
+fn an_unknown_variant_under_an_alias_is_kept_or_overwritten_but_not_copied() {
+    #[derive(Serialize, Deserialize)]
+    struct Task {
+        visits: u32,
+        #[serde(alias = "status")]
+        state: State,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        last: Option<State>,
+    }
+
+    let stored = json!({"visits": 0, "status": "Paid"});
+    assert_eq!(update(&stored, |task: &mut Task| task.visits = 1), Ok(json!({"visits": 1, "status": "Paid"})));
+    assert_eq!(update(&stored, |task: &mut Task| task.state = State::Open), Ok(json!({"visits": 0, "status": "Open"})));
+    assert_refused(update(&stored, |task: &mut Task| task.last = Some(task.state)), "not stored", "(`status`)");
+}
+
+#[test]
 fn a_struct_with_a_fallback_is_not_taken_for_a_map() {
     #[derive(Serialize, Deserialize)]
     #[serde(untagged)]

@@ -14,20 +14,28 @@ use super::{Item, Kind, Layout, Movement, Part, probe};
 
 /// Returns the layout of the stored `array`.
 pub(super) fn pair<'v>(array: Part<'v>, reencoded: &'v Item<'v>) -> Layout<'v> {
-    let Part { prober, stored, .. } = array;
-    // The bytes of a member that is encrypted with a nonce are an array too. They change in each write, and so have no pairs.
-    let may_keep_order =
-        || stored.movement_to(reencoded) != Movement::Certain && !prober.baseline_of(reencoded).has_nonce(reencoded);
-    // `keeps_order` is slow, so it comes last.
-    let is_in_order = || {
-        is_equal_except_for_extra_fields(stored, reencoded)
-            || (may_keep_order() && probe::keeps_order(array, reencoded.children()))
-    };
-    if stored.child_count() != reencoded.child_count() || !is_in_order() {
+    let stored = array.stored;
+    if stored.child_count() != reencoded.child_count() || !is_in_order(array, reencoded) {
         return Layout::Opaque;
     }
     let pairs = stored.children().iter().zip(reencoded.children());
     Layout::Elements(pairs.map(|(stored, reencoded)| array.child(stored, Some(reencoded))).collect())
+}
+
+/// Reports whether each stored element has become the reencoded one at its position. Both arrays have the same length.
+fn is_in_order<'v>(array: Part<'v>, reencoded: &'v Item<'v>) -> bool {
+    let Part { prober, stored, .. } = array;
+    if is_equal_except_for_extra_fields(stored, reencoded) {
+        return true;
+    }
+    match stored.movement_to(reencoded) {
+        Movement::Certain => false,
+        // The elements differ only in the order of their sets, or in the spelling of numbers.
+        Movement::None if array.is_written_back() => true,
+        // The bytes of a member that is encrypted with a nonce change in each write, and so have no pairs.
+        _ if prober.baseline_of(reencoded).has_nonce(reencoded) => false,
+        _ => probe::keeps_order(array, reencoded.children()),
+    }
 }
 
 /// Reports whether `stored` equals `reencoded`, except that its structs may have more fields. The common fields have to be in

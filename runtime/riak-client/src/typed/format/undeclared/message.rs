@@ -52,12 +52,16 @@ fn restore(codec: Codec, merged: &[u8], sibling: &UnknownData, all: &[UnknownDat
     for field in &sibling.fields {
         // A repeated field can occur several times, so counts are compared.
         let is_present = in_merged.count(field) >= sibling.count(field);
-        // A merge does not drop what all siblings have. So if such a field is missing, the program has removed it.
         let is_in_all = all.iter().all(|other| other.count(field) == sibling.count(field));
-        match &field.restorable_bytes {
-            _ if is_present || is_in_all => {}
-            Some(bytes) if !numbers_in_use.contains(&field.number) => restored.extend(bytes),
-            _ => return Err(refusal::field_lost_in_merge(field.number)),
+        let lost = || refusal::field_lost_in_merge(field.number);
+        match (&field.restorable_bytes, is_in_all, numbers_in_use.contains(&field.number)) {
+            _ if is_present => {}
+            // The program has edited or removed a nested message, or has changed the unknown field itself.
+            (None, true, _) | (Some(_), true, true) => {}
+            // Either the program has removed the field on purpose, or its merge has built a new message without it.
+            (Some(_), true, false) => return Err(lost()),
+            (Some(bytes), false, false) => restored.extend(bytes),
+            (None, false, _) | (Some(_), false, true) => return Err(lost()),
         }
     }
     // The last member of a oneof wins. So the unknown fields come first, and cannot override a member that is set.

@@ -67,7 +67,7 @@ impl<'v> Baseline<'v> {
         if changed.is_empty() || self.samples.borrow().count() > earlier_samples {
             return changed;
         }
-        // All samples are older than `actual`, so they would not show that a clock has ticked since.
+        // A default may be the present time. If that has advanced from 10 to 11 since the last sample, only a new sample has it.
         self.take_sample();
         find()
     }
@@ -92,7 +92,8 @@ impl<'v> Baseline<'v> {
         loop {
             let earlier_samples = self.samples.borrow().count();
             let judged = comparison.differences(self.output, actual).into_iter().map(judge).collect();
-            // New samples may have shown that an item varies as a whole, which makes the differences inside it meaningless.
+            // New samples may have shown that an item varies as a whole, which makes the differences inside it meaningless. The
+            // loop ends, because no difference needs more than `VARIATION_SAMPLES`.
             if self.samples.borrow().count() == earlier_samples {
                 return judged;
             }

@@ -20,7 +20,7 @@ pub(super) struct Difference<'e, 'a> {
 
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum Aspect {
-    /// Two arrays have the same elements.
+    /// Two arrays have the same elements in different orders.
     Order,
     Value,
 }
@@ -88,7 +88,8 @@ fn sorted_elements<'v>(array: &'v Item<'v>) -> Vec<&'v Item<'v>> {
 /// exchanged their numbers in the table. The array may then be a `HashSet` whose elements have another nonce in each write.
 /// `by_element` has the differences at each index.
 fn have_exchanged_values(by_element: &[Vec<Difference<'_, '_>>]) -> bool {
-    // For each field, the actual values are added and the expected ones subtracted. An exchange gives zero.
+    // For each field, the actual values are added and the expected ones subtracted. The exchange of `1` and `2`
+    // gives (2 - 1) + (1 - 2) = 0.
     let mut balances = ByHash::<u64>::default();
     for difference in by_element.iter().flatten().filter(|it| it.aspect == Aspect::Value) {
         let balance = balances.entry(difference.path).or_default();

@@ -12,7 +12,7 @@
 //! | [`fields`], [`containers`] | answer the questions of other modules, such as [`is_unused_field`] |
 //! | this one | chooses between an excerpt and the whole value, and caches the probes |
 //! | [`run`], [`edit`] | run one probe |
-//! | [`excerpt`], [`level`], [`outline`], [`footprint`] | make an excerpt, and check it against the whole value |
+//! | [`excerpt`], [`level`], [`outline`], [`shorten`], [`footprint`] | make an excerpt, and check it against the whole value |
 //! | [`baseline`], [`samples`], [`differences`] | compare an output with the baseline |
 //! | [`recoder`] | calls the type, and limits how many bytes it decodes |
 
@@ -28,6 +28,7 @@ mod outline;
 mod recoder;
 mod run;
 mod samples;
+mod shorten;
 
 use std::cell::{OnceCell, RefCell};
 

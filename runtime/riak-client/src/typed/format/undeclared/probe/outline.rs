@@ -10,7 +10,8 @@
 
 use std::borrow::Cow;
 
-use super::{Entry, Item, Kind};
+use super::shorten::shorten_fields;
+use super::{Entry, Item, JUNK, Kind};
 
 /// An item with more bytes than this is large.
 const MAX_SMALL_LEN: usize = 512;
@@ -21,11 +22,8 @@ const MAX_CHILDREN_OF_STRUCT: usize = 128;
 /// How many other elements stay in a list with a minimum length, such as the points of a polygon.
 const OTHER_ELEMENTS: usize = 3;
 
-/// How many levels of a struct's large members are shortened. Without a limit, a deep tree would take quadratic time.
-const MAX_DEPTH: usize = 4;
-
 /// Reports whether the type reads the whole value if these bytes replace the item that is being made small.
-type IsReadable<'r> = &'r dyn Fn(&[u8]) -> bool;
+pub(super) type IsReadable<'r> = &'r dyn Fn(&[u8]) -> bool;
 
 /// The children that stay in a large container.
 pub(super) enum Outline<'v> {
@@ -37,30 +35,58 @@ pub(super) enum Outline<'v> {
 
 impl<'v> Outline<'v> {
     pub(super) fn new(container: &'v Item<'v>, is_readable: IsReadable<'_>) -> Self {
-        let children = || container.children().iter().map(|child| child.bytes);
-        // A struct or a tuple refuses to read its children twice.
-        let accepts_repetition = || is_readable(&container.with_children(children().chain(children())));
-        if !has_many_children(container) && !accepts_repetition() {
-            return Self::Struct {
-                children: shorten_children(container, container.children(), MAX_DEPTH, is_readable),
-            };
+        match companions_in_collection(container, is_readable) {
+            Some(companions) => Self::Collection { companions },
+            None => Self::Struct { children: shorten_fields(container, is_readable) },
         }
-        let only_one = container.with_children(one_element_or_entry(container).iter().map(|child| child.bytes));
-        Self::Collection { companions: if is_readable(&only_one) { Vec::new() } else { likely_required(container) } }
     }
+}
+
+/// Returns the children that have to stay beside each row; `None` if the container cannot be reduced to one row.
+fn companions_in_collection<'v>(container: &'v Item<'v>, is_readable: IsReadable<'_>) -> Option<Vec<&'v Item<'v>>> {
+    let children = || container.children().iter().map(|child| child.bytes);
+    // A struct refuses `{"a":1,"a":1}`, and a pair refuses `[1,2,1,2]`.
+    let accepts_repetition = || is_readable(&container.with_children(children().chain(children())));
+    if !(has_many_children(container) || accepts_repetition()) || may_have_catch_all(container, is_readable) {
+        return None;
+    }
+    if is_readable(&container.with_children(one_element_or_entry(container).iter().map(|child| child.bytes))) {
+        return Some(Vec::new());
+    }
+    let companions = likely_required(container);
+    // Such a map is a struct with many fields, or one that is read through a `Value`. Its rows are further down.
+    let is_struct = container.kind == Kind::Map && companions.iter().any(|it| is_large(it));
+    (!is_struct).then_some(companions)
+}
+
+/// Reports whether the type may read a container that it cannot really use, as an enum with a variant `Unknown(Value)` does. It
+/// would read a reduced container as that variant, in which each field is written back, and so would seem to be declared.
+fn may_have_catch_all<'v>(container: &'v Item<'v>, is_readable: IsReadable<'_>) -> bool {
+    let (junk, empty_array) = (container.notation().short_text(JUNK), container.notation().empty_array());
+    // This finds a catch-all in place of the container, or anywhere around it.
+    if is_readable(&junk) {
+        return true;
+    }
+    // `Unknown(Map)` takes only maps, but with any values.
+    let Some(Entry { key, .. }) = container.entries().next() else { return false };
+    let takes_any_value =
+        [&junk, empty_array].iter().all(|value| is_readable(&container.with_children([key.bytes, value])));
+    // No struct has this form, so the catch-all is a variant of the values, which stay whole.
+    let is_map_of_rows = has_many_children(container) && container.entries().all(|entry| entry.value.kind == Kind::Map);
+    takes_any_value && !is_map_of_rows
 }
 
 pub(super) fn is_large(item: &Item<'_>) -> bool {
     item.bytes.len() > MAX_SMALL_LEN
 }
 
-fn has_many_children(container: &Item<'_>) -> bool {
+pub(super) fn has_many_children(container: &Item<'_>) -> bool {
     container.child_count() > MAX_CHILDREN_OF_STRUCT
 }
 
-/// Returns the middle element of an array, or the key and the value of the middle entry of a map. In a struct with a flattened
-/// map, the middle is the least likely place of a field.
-fn one_element_or_entry<'v>(container: &'v Item<'v>) -> &'v [Item<'v>] {
+/// Returns the middle element of an array, or the key and the value of the middle entry of a map. The middle is used because
+/// a struct with a flattened map usually has its own fields first or last.
+pub(super) fn one_element_or_entry<'v>(container: &'v Item<'v>) -> &'v [Item<'v>] {
     let mut all = container.children().chunks(if container.kind == Kind::Map { 2 } else { 1 });
     all.nth(all.len() / 2).unwrap_or_default()
 }
@@ -75,41 +101,4 @@ fn likely_required<'v>(collection: &'v Item<'v>) -> Vec<&'v Item<'v>> {
     let usual_look = one_element_or_entry(collection).last().map(look);
     let is_unusual = |entry: &Entry<'v>| Some(look(entry.value)) != usual_look;
     collection.entries().filter(is_unusual).flat_map(|entry| [entry.key, entry.value]).collect()
-}
-
-/// Shortens one after another of the `kept` children of a `container`.
-fn shorten_children<'v>(
-    container: &'v Item<'v>,
-    kept: &'v [Item<'v>],
-    levels_left: usize,
-    is_readable: IsReadable<'_>,
-) -> Vec<Cow<'v, [u8]>> {
-    let mut children: Vec<_> = kept.iter().map(|child| Cow::from(child.bytes)).collect();
-    for (position, child) in kept.iter().enumerate().filter(|(_, child)| levels_left > 0 && is_large(child)) {
-        let is_readable_as_child = |bytes: &[u8]| {
-            let mut replaced: Vec<&[u8]> = children.iter().map(AsRef::as_ref).collect();
-            replaced[position] = bytes;
-            is_readable(&container.with_children(replaced))
-        };
-        children[position] = shorten(child, levels_left - 1, &is_readable_as_child);
-    }
-    children
-}
-
-/// Returns a smaller item that the type reads in place of a large one, or else that item.
-fn shorten<'v>(item: &'v Item<'v>, levels_left: usize, is_readable: IsReadable<'_>) -> Cow<'v, [u8]> {
-    if !item.is_container() {
-        let empty_text = item.notation().short_text("");
-        return if is_readable(&empty_text) { empty_text.into() } else { item.bytes.into() };
-    }
-    // One child stays, because some collections must not be empty.
-    let only_one = one_element_or_entry(item);
-    let kept = if is_readable(&item.with_children(only_one.iter().map(|child| child.bytes))) {
-        only_one
-    } else if has_many_children(item) {
-        return item.bytes.into();
-    } else {
-        item.children()
-    };
-    item.with_children(shorten_children(item, kept, levels_left, is_readable)).into()
 }

@@ -38,7 +38,7 @@ pub(super) fn probe_excerpt<'f>(
     let unedited = parse(excerpt.notation, &unedited_bytes).ok()?;
     let changed = Baseline::new(recoder, &input, &unedited).changed_items(&edited_bytes, edit.unordered());
     if changed.is_empty() {
-        return Some(Effect::Ignored);
+        return Some(if has_junk(&edited_bytes) { Effect::Changed } else { Effect::Ignored });
     }
     // An `untagged` enum may read the excerpt as a variant that declares `zip`, and the whole value as one that does not. The edit
     // then changes only a `zip` that the whole output lacks.

@@ -260,3 +260,43 @@ fn a_row_is_probed_as_the_variant_that_the_whole_value_has() {
     };
     assert_refused(update(&stored, renumber), "`[0]`", "(`zip`)");
 }
+
+/// Checks rows of each size, because a large one is reduced for its probes. `Unknown` is the type of the catch-all variant.
+fn check_catch_all<Unknown: Serialize + DeserializeOwned>() {
+    #[derive(Serialize, Deserialize)]
+    #[serde(tag = "type")]
+    enum Entry<Unknown> {
+        Note {
+            text: String,
+            status: State,
+            lines: Vec<Address>,
+        },
+        #[serde(untagged)]
+        Unknown(Unknown),
+    }
+
+    let edit = |entries: &mut Vec<Entry<Unknown>>| {
+        let Entry::Note { text, .. } = &mut entries[0] else { unreachable!() };
+        text.push('!');
+    };
+    for len in [1, 600] {
+        let lines = vec![json!({"city": "Rom"}); len];
+        let note = json!({"type": "Note", "text": "x".repeat(len), "status": "Open", "lines": lines});
+        let call = json!({"type": "Call", "source": "web", "lines": [ulm()]});
+        update(&json!([note, call]), edit).unwrap();
+        for (field, value, name) in [("status", json!("Paid"), "`status`"), ("source", json!("web"), "`source`")] {
+            let mut note = note.clone();
+            note[field] = value;
+            assert_refused(update(&json!([note, call]), edit), "`[0]`", name);
+        }
+        let mut note = note;
+        note["lines"][0] = ulm();
+        assert_refused(update(&json!([note, call]), edit), "`[0].lines[0]`", "`zip`");
+    }
+}
+
+#[test]
+fn a_catch_all_variant_does_not_make_hidden_data_look_declared() {
+    check_catch_all::<Value>();
+    check_catch_all::<BTreeMap<String, Value>>();
+}

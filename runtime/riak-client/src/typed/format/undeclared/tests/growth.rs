@@ -149,6 +149,56 @@ fn rows_of_a_list_that_a_conversion_renames() {
 }
 
 #[test]
+fn rows_beside_many_other_fields() {
+    #[derive(Serialize, Deserialize)]
+    struct Log {
+        rows: Vec<Row>,
+    }
+
+    for fields in [30, 70] {
+        let store = |len| {
+            let mut log: Value =
+                (0..fields).map(|id| (format!("text{id}"), "x".repeat(4 * len as usize / 10))).collect();
+            log["rows"] = rows(len);
+            log
+        };
+        assert_linear(store, |log: &mut Log| renumber(&mut log.rows));
+    }
+}
+
+#[test]
+fn rows_with_a_set_of_encrypted_elements() {
+    #[derive(PartialEq, Eq, Hash, Serialize, Deserialize)]
+    struct Key {
+        name: String,
+        secret: Sealed,
+    }
+
+    /// Is written with a nonce, and refuses any other text.
+    #[derive(Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
+    #[serde(try_from = "String", into = "String")]
+    struct Sealed;
+
+    impl TryFrom<String> for Sealed {
+        type Error = &'static str;
+
+        fn try_from(text: String) -> Result<Self, Self::Error> {
+            text.starts_with("sealed").then_some(Self).ok_or("not sealed")
+        }
+    }
+
+    impl From<Sealed> for String {
+        fn from(Sealed: Sealed) -> Self {
+            format!("sealed {}", fastrand::u64(..))
+        }
+    }
+
+    let keys = || ["a", "b"].map(|name| json!({"name": name, "secret": Sealed}));
+    let stored = (0..30).map(|id| json!({"id": id, "value": keys()})).collect::<Value>().to_string();
+    update_bytes::<Json, _>(&[stored.into()], |rows: &mut Vec<Row<HashSet<Key>>>| renumber(rows)).unwrap();
+}
+
+#[test]
 fn rows_inside_an_untagged_enum() {
     #[derive(Serialize, Deserialize)]
     #[serde(untagged)]

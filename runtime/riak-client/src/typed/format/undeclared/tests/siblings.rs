@@ -1,5 +1,8 @@
 //! Merges of siblings, also of a map whose entries hold hidden data.
 
+use riak_runtime::wire::UnknownFields;
+use riak_runtime::{Decode, Message};
+
 use super::*;
 
 type Homes = BTreeMap<String, Address>;
@@ -132,25 +135,33 @@ fn a_null_differs_from_a_value_in_a_field_that_is_not_written() {
     }
 }
 
-#[test]
-fn the_content_type_of_protobuf_can_have_capitals() {
-    use riak_runtime::wire::UnknownFields;
-    use riak_runtime::{Decode, Message};
+/// Protobuf, with a capital in its content type.
+struct Capitalized;
 
-    struct Capitalized;
+impl Format<UnknownFields> for Capitalized {
+    const CONTENT_TYPE: &'static str = "application/x-Protobuf";
 
-    impl Format<UnknownFields> for Capitalized {
-        const CONTENT_TYPE: &'static str = "application/x-Protobuf";
-
-        fn encode(value: &UnknownFields) -> Result<Blob, ValueFault> {
-            Ok(value.encode_to_vec().into())
-        }
-
-        fn decode(bytes: &Blob) -> Result<UnknownFields, ValueFault> {
-            Ok(UnknownFields::decode(bytes.as_slice())?)
-        }
+    fn encode(value: &UnknownFields) -> Result<Blob, ValueFault> {
+        Ok(value.encode_to_vec().into())
     }
 
+    fn decode(bytes: &Blob) -> Result<UnknownFields, ValueFault> {
+        Ok(UnknownFields::decode(bytes.as_slice())?)
+    }
+}
+
+#[test]
+fn the_content_type_of_protobuf_can_have_capitals() {
     let [newest, older] = [&[8, 1][..], &[8, 1, 16, 7]].map(Blob::copy_from_slice);
     assert_eq!(update_bytes::<Capitalized, _>(&[newest, older], |_| ()).unwrap().as_slice(), [16, 7, 8, 1]);
+}
+
+#[test]
+fn a_merge_that_builds_a_new_message_does_not_lose_an_unknown_field_of_all_siblings() {
+    let newest = Blob::from(*b"\x38\x01");
+    for older in [newest.clone(), Blob::from(*b"\x38\x01\x38\x02")] {
+        let rebuild = |message: &mut UnknownFields| *message = UnknownFields::default();
+        let fault = update_bytes::<Capitalized, _>(&[newest.clone(), older], rebuild).unwrap_err();
+        assert!(fault.reason.contains("the number 7"), "{fault}");
+    }
 }

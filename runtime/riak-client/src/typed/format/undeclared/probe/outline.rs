@@ -11,7 +11,7 @@
 use std::borrow::Cow;
 
 use super::shorten::shorten_fields;
-use super::{Entry, Item, JUNK, Kind};
+use super::{Entry, Item, Kind};
 
 /// An item with more bytes than this is large.
 const MAX_SMALL_LEN: usize = 512;
@@ -33,21 +33,41 @@ pub(super) enum Outline<'v> {
     Struct { children: Vec<Cow<'v, [u8]>> },
 }
 
+/// How much of a container may be left out.
+#[derive(Clone, Copy, Hash)]
+pub(super) enum Reduction {
+    /// Anything without which the type still reads the value.
+    Full,
+    /// Only the rows of a long collection. An `untagged` enum could read any other reduction as another variant.
+    OnlyRows,
+}
+
 impl<'v> Outline<'v> {
-    pub(super) fn new(container: &'v Item<'v>, is_readable: IsReadable<'_>) -> Self {
-        match companions_in_collection(container, is_readable) {
-            Some(companions) => Self::Collection { companions },
-            None => Self::Struct { children: shorten_fields(container, is_readable) },
+    pub(super) fn new(container: &'v Item<'v>, reduction: Reduction, is_readable: IsReadable<'_>) -> Self {
+        match reduction {
+            Reduction::Full => match companions_in_collection(container, is_readable) {
+                Some(companions) => Self::Collection { companions },
+                None => Self::Struct { children: shorten_fields(container, is_readable) },
+            },
+            Reduction::OnlyRows if has_many_children(container) && has_only_rows(container) => {
+                // A list that is too short could be read as another variant too.
+                let is_list = container.kind == Kind::Array;
+                Self::Collection { companions: if is_list { likely_required(container) } else { Vec::new() } }
+            }
+            Reduction::OnlyRows => {
+                Self::Struct { children: container.children().iter().map(|child| child.bytes.into()).collect() }
+            }
         }
     }
 }
 
-/// Returns the children that have to stay beside each row; `None` if the container cannot be reduced to one row.
+/// Returns the children that have to stay beside each row; `None` if the container is no collection.
 fn companions_in_collection<'v>(container: &'v Item<'v>, is_readable: IsReadable<'_>) -> Option<Vec<&'v Item<'v>>> {
     let children = || container.children().iter().map(|child| child.bytes);
     // A struct refuses `{"a":1,"a":1}`, and a pair refuses `[1,2,1,2]`.
     let accepts_repetition = || is_readable(&container.with_children(children().chain(children())));
-    if !(has_many_children(container) || accepts_repetition()) || may_have_catch_all(container, is_readable) {
+    let is_collection = has_many_children(container) || (has_only_rows(container) && accepts_repetition());
+    if !is_collection {
         return None;
     }
     if is_readable(&container.with_children(one_element_or_entry(container).iter().map(|child| child.bytes))) {
@@ -59,21 +79,9 @@ fn companions_in_collection<'v>(container: &'v Item<'v>, is_readable: IsReadable
     (!is_struct).then_some(companions)
 }
 
-/// Reports whether the type may read a container that it cannot really use, as an enum with a variant `Unknown(Value)` does. It
-/// would read a reduced container as that variant, in which each field is written back, and so would seem to be declared.
-fn may_have_catch_all<'v>(container: &'v Item<'v>, is_readable: IsReadable<'_>) -> bool {
-    let (junk, empty_array) = (container.notation().short_text(JUNK), container.notation().empty_array());
-    // This finds a catch-all in place of the container, or anywhere around it.
-    if is_readable(&junk) {
-        return true;
-    }
-    // `Unknown(Map)` takes only maps, but with any values.
-    let Some(Entry { key, .. }) = container.entries().next() else { return false };
-    let takes_any_value =
-        [&junk, empty_array].iter().all(|value| is_readable(&container.with_children([key.bytes, value])));
-    // No struct has this form, so the catch-all is a variant of the values, which stay whole.
-    let is_map_of_rows = has_many_children(container) && container.entries().all(|entry| entry.value.kind == Kind::Map);
-    takes_any_value && !is_map_of_rows
+/// A scalar in a map may be a tag, on which the type of the other entries depends.
+pub(super) fn has_only_rows<'v>(container: &'v Item<'v>) -> bool {
+    container.entries().all(|entry| entry.value.is_container())
 }
 
 pub(super) fn is_large(item: &Item<'_>) -> bool {

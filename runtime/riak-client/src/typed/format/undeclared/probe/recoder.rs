@@ -30,6 +30,12 @@ impl Recoder {
         if self.is_exhausted() { None } else { (self.codec.recode)(bytes) }
     }
 
+    /// Returns why the type cannot read `bytes`; `None` if it can.
+    pub(super) fn error_of(&self, bytes: Vec<u8>) -> Option<String> {
+        self.budget.update(|budget| budget.saturating_sub(bytes.len()));
+        (self.codec.read)(&bytes.into()).err().map(|fault| fault.reason)
+    }
+
     pub(super) fn is_exhausted(&self) -> bool {
         self.budget.get() == 0
     }

@@ -12,7 +12,7 @@ use std::borrow::Cow;
 use std::cmp::Reverse;
 
 use super::Item;
-use super::outline::{IsReadable, has_many_children, is_large, one_element_or_entry};
+use super::outline::{IsReadable, has_many_children, has_only_rows, is_large, one_element_or_entry};
 
 /// A field with more bytes than this is shortened. Inside such a field, only large items are.
 const MAX_SHORT_FIELD_LEN: usize = 64;
@@ -62,7 +62,8 @@ fn shorten<'v>(item: &'v Item<'v>, depth: usize, is_readable: IsReadable<'_>) ->
     }
     // One child stays, because some collections must not be empty.
     let only_one = one_element_or_entry(item);
-    let kept = if is_readable(&item.with_children(only_one.iter().map(|child| child.bytes))) {
+    let may_be_collection = has_many_children(item) || has_only_rows(item);
+    let kept = if may_be_collection && is_readable(&item.with_children(only_one.iter().map(|child| child.bytes))) {
         only_one
     } else if has_many_children(item) {
         return item.bytes.into();

@@ -300,3 +300,49 @@ fn a_catch_all_variant_does_not_make_hidden_data_look_declared() {
     check_catch_all::<Value>();
     check_catch_all::<BTreeMap<String, Value>>();
 }
+
+#[test]
+fn a_catch_all_of_texts_or_of_elements_does_not_hide_an_unknown_variant() {
+    #[derive(Serialize, Deserialize)]
+    #[serde(untagged)]
+    enum Entry {
+        Note { text: String, status: State },
+        Pair(String, State),
+        Texts(BTreeMap<String, String>),
+        Elements(Vec<Value>),
+    }
+
+    let edit = |entries: &mut Vec<Entry>| {
+        let (Entry::Note { text, .. } | Entry::Pair(text, _)) = &mut entries[0] else { unreachable!() };
+        text.push('!');
+    };
+    let text = "x".repeat(600);
+    assert_refused(update(&json!([{"text": text, "status": "Paid"}]), edit), "`[0]`", "`status`");
+    assert_refused(update(&json!([[text, "Paid"]]), edit), "`[0][1]`", "data");
+}
+
+#[test]
+fn rows_are_not_probed_as_an_earlier_version_that_needs_fewer_fields() {
+    #[derive(Serialize, Deserialize)]
+    #[serde(untagged)]
+    enum Versions {
+        Second { author: Author, rows: Vec<(u32, State)> },
+        First { rows: Vec<(u32, String)> },
+    }
+
+    #[derive(Serialize, Deserialize)]
+    struct Author {
+        email: String,
+        name: String,
+    }
+
+    let renumber = |versions: &mut Versions| {
+        let Versions::Second { rows, .. } = versions else { unreachable!() };
+        rows[0].0 = 1000;
+    };
+    for len in [2, 60, 200] {
+        let rows: Value = (0..len).map(|id| json!([id, if id == 0 { "Paid" } else { "Open" }])).collect();
+        let stored = json!({"author": {"email": "x".repeat(50), "name": "x".repeat(50)}, "rows": rows});
+        assert_refused(update(&stored, renumber), "`rows[0][1]`", "data");
+    }
+}

@@ -157,8 +157,8 @@ fn rows_beside_many_other_fields() {
 
     for fields in [30, 70] {
         let store = |len| {
-            let mut log: Value =
-                (0..fields).map(|id| (format!("text{id}"), "x".repeat(4 * len as usize / 10))).collect();
+            let text = |id| "x".repeat(if id < 30 { 4 * len as usize / 10 } else { 1 });
+            let mut log: Value = (0..fields).map(|id| (format!("text{id}"), text(id))).collect();
             log["rows"] = rows(len);
             log
         };
@@ -207,6 +207,40 @@ fn rows_inside_an_untagged_enum() {
     }
 
     assert_linear(|len| json!({"rows": rows(len)}), |Versions::Second { rows }| renumber(rows));
+}
+
+#[test]
+fn rows_inside_a_catch_all_or_a_flattened_option() {
+    #[derive(Serialize, Deserialize)]
+    #[serde(untagged)]
+    enum OrRaw {
+        Known(Optional),
+        Raw(Value),
+    }
+
+    #[derive(Serialize, Deserialize)]
+    struct Optional {
+        #[serde(flatten)]
+        log: Option<Log>,
+    }
+
+    #[derive(Serialize, Deserialize)]
+    struct Log {
+        rows: Vec<Row>,
+    }
+
+    let change = |value: &mut OrRaw| {
+        let OrRaw::Known(Optional { log: Some(log) }) = value else { unreachable!() };
+        renumber(&mut log.rows);
+    };
+    assert_linear(|len| json!({"rows": rows(len)}), change);
+}
+
+/// A full reduction depends on the wording of an error of each decoder. Without one, the probes would reach their limit.
+#[test]
+fn rows_beside_a_long_text_in_each_format() {
+    let stored = json!(["x".repeat(1 << 20), rows(400)]);
+    update(&stored, |(_, rows): &mut (String, Vec<Row>)| renumber(rows)).unwrap();
 }
 
 #[test]

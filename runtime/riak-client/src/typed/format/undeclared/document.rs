@@ -1,4 +1,4 @@
-//! [`write`] for JSON, CBOR and `MessagePack`: parses the stored siblings, so that the new value can be patched.
+//! [`write()`] for JSON, CBOR and `MessagePack`: parses the stored siblings, so that the new value can be patched.
 //!
 //! *Siblings* are the stored values that concurrent writes have left; usually there is one. Each is decoded as the program's
 //! type, and encoded again. The data that is missing after this [`RoundTrip`] is *hidden data*, which the write has to keep.

@@ -1,4 +1,4 @@
-//! [`write`] for protobuf: keeps the unknown fields of stored messages, or refuses the write.
+//! [`write()`] for protobuf: keeps the unknown fields of stored messages, or refuses the write.
 //!
 //! A message *keeps* the fields that its type does not declare if it has a member with `#[riak(unknown)]`, and otherwise
 //! *discards* them. Only the protobuf decoder reports such fields, so a value in a format of the program's own is replaced.
@@ -53,15 +53,17 @@ fn restore(codec: Codec, merged: &[u8], sibling: &UnknownData, all: &[UnknownDat
         // A repeated field can occur several times, so counts are compared.
         let is_present = in_merged.count(field) >= sibling.count(field);
         let is_in_all = all.iter().all(|other| other.count(field) == sibling.count(field));
-        let lost = || refusal::field_lost_in_merge(field.number);
-        match (&field.restorable_bytes, is_in_all, numbers_in_use.contains(&field.number)) {
+        let is_number_free = !numbers_in_use.contains(&field.number);
+        match &field.restorable_bytes {
             _ if is_present => {}
-            // The program has edited or removed a nested message, or has changed the unknown field itself.
-            (None, true, _) | (Some(_), true, true) => {}
-            // Either the program has removed the field on purpose, or its merge has built a new message without it.
-            (Some(_), true, false) => return Err(lost()),
-            (Some(bytes), false, false) => restored.extend(bytes),
-            (None, false, _) | (Some(_), false, true) => return Err(lost()),
+            // Only some siblings have the field, so the merge has chosen one without it.
+            Some(bytes) if is_number_free && !is_in_all => restored.extend(bytes),
+            // The program has changed the unknown field itself.
+            Some(_) if !is_number_free && is_in_all => {}
+            // The program has edited or removed the nested message that has the field.
+            None if is_in_all => {}
+            // That includes a missing field of all siblings: the merge may have built a new message, and forgotten it.
+            _ => return Err(refusal::field_lost_in_merge(field.number)),
         }
     }
     // The last member of a oneof wins. So the unknown fields come first, and cannot override a member that is set.

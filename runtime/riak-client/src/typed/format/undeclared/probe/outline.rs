@@ -44,6 +44,7 @@ pub(super) enum Reduction {
 
 impl<'v> Outline<'v> {
     pub(super) fn new(container: &'v Item<'v>, reduction: Reduction, is_readable: IsReadable<'_>) -> Self {
+        let reduction = if is_read_through_value(container, is_readable) { Reduction::OnlyRows } else { reduction };
         match reduction {
             Reduction::Full => match companions_in_collection(container, is_readable) {
                 Some(companions) => Self::Collection { companions },
@@ -61,12 +62,22 @@ impl<'v> Outline<'v> {
     }
 }
 
+/// Reports whether a map is a struct that the program converts from a `Value`. That code may try one version after another.
+fn is_read_through_value(container: &Item<'_>, is_readable: IsReadable<'_>) -> bool {
+    let has_required_field = || !is_readable(&container.with_children([b""; 0]));
+    container.kind == Kind::Map && has_required_field() && accepts_repetition(container, is_readable)
+}
+
+/// A collection and a `Value` accept their children twice. A struct refuses `{"a":1,"a":1}`, and a pair refuses `[1,2,1,2]`.
+fn accepts_repetition(container: &Item<'_>, is_readable: IsReadable<'_>) -> bool {
+    let children = || container.children().iter().map(|child| child.bytes);
+    is_readable(&container.with_children(children().chain(children())))
+}
+
 /// Returns the children that have to stay beside each row; `None` if the container is no collection.
 fn companions_in_collection<'v>(container: &'v Item<'v>, is_readable: IsReadable<'_>) -> Option<Vec<&'v Item<'v>>> {
-    let children = || container.children().iter().map(|child| child.bytes);
-    // A struct refuses `{"a":1,"a":1}`, and a pair refuses `[1,2,1,2]`.
-    let accepts_repetition = || is_readable(&container.with_children(children().chain(children())));
-    let is_collection = has_many_children(container) || (has_only_rows(container) && accepts_repetition());
+    let is_collection =
+        has_many_children(container) || (has_only_rows(container) && accepts_repetition(container, is_readable));
     if !is_collection {
         return None;
     }
@@ -74,7 +85,7 @@ fn companions_in_collection<'v>(container: &'v Item<'v>, is_readable: IsReadable
         return Some(Vec::new());
     }
     let companions = likely_required(container);
-    // Such a map is a struct with many fields, or one that is read through a `Value`. Its rows are further down.
+    // Such a map is a struct with many fields. Its rows are further down.
     let is_struct = container.kind == Kind::Map && companions.iter().any(|it| is_large(it));
     (!is_struct).then_some(companions)
 }

@@ -346,3 +346,41 @@ fn rows_are_not_probed_as_an_earlier_version_that_needs_fewer_fields() {
         assert_refused(update(&stored, renumber), "`rows[0][1]`", "data");
     }
 }
+
+#[test]
+fn rows_are_not_probed_as_the_version_to_which_a_conversion_falls_back() {
+    #[derive(Serialize, Deserialize)]
+    struct Second {
+        authors: Vec<Address>,
+        rows: Vec<(u32, State)>,
+    }
+
+    #[derive(Serialize, Deserialize)]
+    struct First {
+        rows: Vec<(u32, String)>,
+    }
+
+    #[derive(Serialize, Deserialize)]
+    #[serde(untagged, try_from = "Value")]
+    enum Versions {
+        Second(Second),
+        First(First),
+    }
+
+    impl TryFrom<Value> for Versions {
+        type Error = serde_json::Error;
+
+        fn try_from(stored: Value) -> Result<Self, Self::Error> {
+            Second::deserialize(&stored).map(Self::Second).or_else(|_| First::deserialize(&stored).map(Self::First))
+        }
+    }
+
+    let renumber = |versions: &mut Versions| {
+        let Versions::Second(second) = versions else { unreachable!() };
+        second.rows[0].0 = 1000;
+    };
+    for len in [2, 60, 200] {
+        let rows: Value = (0..len).map(|id| json!([id, if id == 0 { "Paid" } else { "Open" }])).collect();
+        assert_refused(update(&json!({"authors": [], "rows": rows}), renumber), "`rows[0][1]`", "data");
+    }
+}

@@ -6,7 +6,10 @@
 //! A probe is slow, so each search gets the *tokens* of the fallbacks that matter. A token is the hash of a scalar.
 
 use super::introduced::introduced_tokens;
-use super::{Entry, Hashes, Item, Kind, Part, Prober, Scope, hash, hidden, probe};
+use super::{Hashes, Item, Part, Prober, Scope, hash, hidden, probe};
+
+/// Each probe of the new value decodes all of it. With more candidates than this, a search of the stored value is faster.
+const MAX_EARLY_PROBES: usize = 8;
 
 pub(super) struct UnknownVariant<'v> {
     /// The stored `"Paid"`, or the set that has it.
@@ -52,40 +55,34 @@ impl<'v> UnknownVariant<'v> {
 }
 
 impl<'v> Fallback<'v> {
-    /// Returns the fallbacks, at any depth of the `new` items, that have one of the `tokens`. The text `"Other"` in a `String`
-    /// is no fallback.
+    /// Returns the scalars and keys, at any depth of the `new` items, that have one of the `tokens` and may be fallbacks.
     pub(super) fn find_all(prober: &'v Prober<'v>, new: &[&'v Item<'v>], tokens: &Hashes) -> Vec<Self> {
         if tokens.is_empty() {
             return Vec::new();
         }
-        let first_token = |item: &Item<'_>| item.tokens().find(|token| tokens.contains(token));
-        // A fallback can be a key, as in `{"Other":1}`. The key of a struct's default, as in `{"count":0}`, would pass the probe too:
-        // with another key in its place, the type fills in `"count":0` again.
-        let may_be_fallback_key = |entry: &Entry<'v>| {
-            first_token(entry.key).is_some() && !probe::is_default(Part::written(prober, entry.value))
-        };
         let (mut fallbacks, mut pending) = (Vec::new(), new.to_vec());
         while let Some(item) = pending.pop() {
-            let Some(token) = first_token(item) else { continue };
-            let part = Part::written(prober, item);
-            match item.kind {
-                Kind::Array => pending.extend(item.children()),
-                Kind::Map => {
-                    pending.extend(item.entries().map(|entry| entry.value));
-                    pending.extend(item.entries().filter(may_be_fallback_key).map(|entry| entry.key));
-                }
-                Kind::Null | Kind::Scalar if probe::is_ignored(part) => fallbacks.push(Self { part, token }),
-                Kind::Null | Kind::Scalar => {}
+            // `Item::tokens` yields the token of a scalar, or those of all scalars in a container.
+            match item.tokens().find(|token| tokens.contains(token)) {
+                None => {}
+                Some(_) if item.is_container() => pending.extend(item.children()),
+                Some(token) => fallbacks.push(Self { part: Part::written(prober, item), token }),
             }
+        }
+        // A few probes can save the caller a search of the stored value. The text `"Other"` in a `String` is no fallback.
+        if fallbacks.len() <= MAX_EARLY_PROBES {
+            fallbacks.retain(|fallback| probe::is_ignored(fallback.part));
         }
         fallbacks
     }
 
     /// Reports whether the type would read the stored `variant` in this place, and write this fallback for it.
     pub(super) fn may_stand_for(&self, variant: &UnknownVariant<'v>) -> bool {
-        let stored = variant.stored;
-        // A variant in a container cannot be tried in the place of a scalar, so it is assumed to fit there.
-        variant.fallback_tokens.contains(&self.token)
-            && (stored.is_container() || probe::is_read_like(self.part, stored))
+        // A variant in a container cannot be tried in the place of a scalar, so any other value is tried.
+        let fits = || match variant.stored {
+            stored if stored.is_container() => probe::is_ignored(self.part),
+            stored => probe::is_read_like(self.part, stored),
+        };
+        variant.fallback_tokens.contains(&self.token) && fits()
     }
 }

@@ -53,11 +53,6 @@ pub(crate) fn is_unused_field(field: Part<'_>) -> bool {
     }
 }
 
-/// Reports whether the type writes the same if a field is absent.
-pub(crate) fn is_default(field: Part<'_>) -> bool {
-    effect_of(field, Edit::RemoveField) == Effect::Ignored
-}
-
 /// Reports whether a struct declares a stored field, under this name or as an alias. It then refuses to read the field twice.
 pub(crate) fn is_declared(field: Part<'_>) -> bool {
     effect_of(field, Edit::RepeatField) == Effect::Refused

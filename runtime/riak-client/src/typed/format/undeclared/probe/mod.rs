@@ -5,7 +5,7 @@
 //! example, if `{"a":1,"zip":"x"}` and `{"a":1,"zip":"junk"}` both have the output `{"a":1}`, the type ignores `zip`.
 //!
 //! Each item gets its own probes, because two rows of a list can look alike and still have different types, as the variants of an
-//! enum do. To keep that fast, an item in a large collection is probed in an *excerpt*, which lacks the other rows.
+//! enum do. To keep that fast, a stored item in a large collection is probed in an *excerpt*, which lacks the other rows.
 //!
 //! | files | job |
 //! |--|--|
@@ -38,7 +38,7 @@ pub(super) use self::containers::{is_collection, is_struct, keeps_order};
 use self::edit::{Edit, Effect};
 use self::excerpt::{Excerpt, Excerpts};
 pub(super) use self::fields::{
-    accepts_array, can_be_removed, is_alias, is_declared, is_default, is_ignored, is_read_like, is_unused_field,
+    accepts_array, can_be_removed, is_alias, is_declared, is_ignored, is_read_like, is_unused_field,
 };
 use self::footprint::Footprints;
 use self::recoder::Recoder;
@@ -141,7 +141,10 @@ impl<'v> Prober<'v> {
     fn probe(&self, item: &'v Item<'v>, edit: Edit<'v>) -> Effect {
         let (root, Value { baseline, footprints, .. }) = (self.root_of(item), self.value_of(item));
         let whole_output = || footprints.get_or_init(|| Footprints::of(baseline.output));
-        let excerpt = self.excerpts.make(self.recoder, root, item);
+        // If the type reads an excerpt as another variant, that shows in hidden data that it then writes. What the type has written
+        // itself has none, so it is always probed as a whole.
+        let is_stored = !baseline.output.contains(item);
+        let excerpt = is_stored.then(|| self.excerpts.make(self.recoder, root, item)).flatten();
         excerpt
             .and_then(|excerpt| run::probe_excerpt(self.recoder, &excerpt, edit, whole_output))
             .unwrap_or_else(|| run::probe_whole_value(baseline, root, item, edit))

@@ -50,10 +50,9 @@ impl<'v> Outline<'v> {
                 Some(companions) => Self::Collection { companions },
                 None => Self::Struct { children: shorten_fields(container, is_readable) },
             },
-            Reduction::OnlyRows if has_many_children(container) && has_only_rows(container) => {
-                // A list that is too short could be read as another variant too.
-                let is_list = container.kind == Kind::Array;
-                Self::Collection { companions: if is_list { likely_required(container) } else { Vec::new() } }
+            // A collection without these children could be read as another variant too.
+            Reduction::OnlyRows if has_many_children(container) => {
+                Self::Collection { companions: likely_required(container) }
             }
             Reduction::OnlyRows => {
                 Self::Struct { children: container.children().iter().map(|child| child.bytes.into()).collect() }

@@ -357,6 +357,7 @@ fn rows_are_not_probed_as_the_version_to_which_a_conversion_falls_back() {
 
     #[derive(Serialize, Deserialize)]
     struct First {
+        #[serde(default)]
         rows: Vec<(u32, String)>,
     }
 
@@ -382,5 +383,30 @@ fn rows_are_not_probed_as_the_version_to_which_a_conversion_falls_back() {
     for len in [2, 60, 200] {
         let rows: Value = (0..len).map(|id| json!([id, if id == 0 { "Paid" } else { "Open" }])).collect();
         assert_refused(update(&json!({"authors": [], "rows": rows}), renumber), "`rows[0][1]`", "data");
+    }
+}
+
+#[test]
+fn an_unknown_variant_is_not_moved_in_a_flattened_map_inside_a_catch_all() {
+    #[derive(Serialize, Deserialize)]
+    #[serde(untagged)]
+    enum Board {
+        Known {
+            owner: Vec<Address>,
+            #[serde(flatten)]
+            rows: BTreeMap<String, Vec<State>>,
+        },
+        Raw(Value),
+    }
+
+    let rename = |board: &mut Board| {
+        let Board::Known { rows, .. } = board else { unreachable!() };
+        let row = rows.remove("0").unwrap();
+        rows.insert("new".into(), row);
+    };
+    for len in [3, 200] {
+        let mut stored: Value = (0..len).map(|id| (id.to_string(), json!(["Open"]))).collect();
+        (stored["0"], stored["owner"]) = (json!(["Paid"]), json!([]));
+        assert_refused(update(&stored, rename), "`0[0]`", "would store the variant");
     }
 }

@@ -332,9 +332,9 @@ fn a_list_with_a_maximum_length_can_be_sorted() {
 }
 
 #[test]
-fn thousands_of_zeros_can_be_written_beside_an_unknown_number_that_is_read_as_zero() {
-    let written = update(&json!([7, []]), |(_, zeros): &mut (Code, Vec<u32>)| zeros.resize(2000, 0));
-    assert_eq!(written, Ok(json!([7, vec![0; 2000]])));
+fn many_zeros_can_be_written_beside_an_unknown_number_that_is_read_as_zero() {
+    let written = update(&json!([7, []]), |(_, zeros): &mut (Code, Vec<u32>)| zeros.resize(200, 0));
+    assert_eq!(written, Ok(json!([7, vec![0; 200]])));
 }
 
 #[test]

@@ -203,10 +203,16 @@ fn rows_inside_an_untagged_enum() {
     #[derive(Serialize, Deserialize)]
     #[serde(untagged)]
     enum Versions {
-        Second { rows: Vec<Row> },
+        Second { groups: Vec<Vec<Row>> },
+        First { seen: BTreeMap<String, Time> },
     }
 
-    assert_linear(|len| json!({"rows": rows(len)}), |Versions::Second { rows }| renumber(rows));
+    let change = |versions: &mut Versions| match versions {
+        Versions::Second { groups } => renumber(groups.iter_mut().flatten()),
+        Versions::First { seen } => seen.values_mut().for_each(|time| time.0.insert(0, 'x')),
+    };
+    assert_linear(|len| json!({"groups": [rows(len)]}), change);
+    assert_linear(|len| json!({"seen": (0..len).map(|id| (id.to_string(), time(id))).collect::<Value>()}), change);
 }
 
 #[test]

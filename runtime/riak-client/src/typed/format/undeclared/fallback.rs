@@ -8,7 +8,7 @@
 use super::introduced::introduced_tokens;
 use super::{Hashes, Item, Part, Prober, Scope, hash, hidden, probe};
 
-/// Each probe of the new value decodes all of it. With more candidates than this, a search of the stored value is faster.
+/// A probe of a candidate can decode the whole new value. With more candidates than this, a search of the stored value is faster.
 const MAX_EARLY_PROBES: usize = 8;
 
 pub(super) struct UnknownVariant<'v> {

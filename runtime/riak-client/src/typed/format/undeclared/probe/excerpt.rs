@@ -14,6 +14,8 @@ use super::{ByHash, Item, JUNK, Notation, Recoder, hash};
 pub(super) struct Excerpt {
     pub(super) bytes: Vec<u8>,
     pub(super) notation: Notation,
+    /// Whether the row is inside an `untagged` enum, or something else that tries several types.
+    pub(super) has_alternatives: bool,
     /// The index of each child on the way from the outermost item of `bytes` down to the probed one.
     path: Vec<usize>,
 }
@@ -36,13 +38,14 @@ impl<'v> Excerpts<'v> {
     /// Returns the excerpt of the value `root` for its descendant `item`; `None` if the item is in no row.
     pub(super) fn make(&self, recoder: &Recoder, root: &'v Item<'v>, item: &Item<'_>) -> Option<Excerpt> {
         let mut levels = self.levels_above_row(recoder, root, item, Reduction::Full)?;
-        if self.has_alternatives(recoder, &levels) {
+        let has_alternatives = self.has_alternatives(recoder, &levels);
+        if has_alternatives {
             levels = self.levels_above_row(recoder, root, item, Reduction::OnlyRows)?;
         }
         let row = levels.last()?.child();
         let path_in_row = row.ancestors_of(item).map(|(container, _, child)| container.position_of(child));
         let path = levels.iter().map(Level::reduced_position).chain(path_in_row).collect();
-        Some(Excerpt { bytes: wrap(&levels, row.bytes), notation: root.notation(), path })
+        Some(Excerpt { bytes: wrap(&levels, row.bytes), notation: root.notation(), has_alternatives, path })
     }
 
     /// Returns the large containers from `root` down to the innermost row that has `item`; `None` if there is no such row.

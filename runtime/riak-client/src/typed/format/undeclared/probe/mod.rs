@@ -5,7 +5,7 @@
 //! example, if `{"a":1,"zip":"x"}` and `{"a":1,"zip":"junk"}` both have the output `{"a":1}`, the type ignores `zip`.
 //!
 //! Each item gets its own probes, because two rows of a list can look alike and still have different types, as the variants of an
-//! enum do. To keep that fast, a stored item in a large collection is probed in an *excerpt*, which lacks the other rows.
+//! enum do. To keep that fast, an item in a large collection is probed in an *excerpt*, which lacks the other rows.
 //!
 //! | files | job |
 //! |--|--|
@@ -141,12 +141,15 @@ impl<'v> Prober<'v> {
     fn probe(&self, item: &'v Item<'v>, edit: Edit<'v>) -> Effect {
         let (root, Value { baseline, footprints, .. }) = (self.root_of(item), self.value_of(item));
         let whole_output = || footprints.get_or_init(|| Footprints::of(baseline.output));
-        // If the type reads an excerpt as another variant, that shows in hidden data that it then writes. What the type has written
-        // itself has none, so it is always probed as a whole.
-        let is_stored = !baseline.output.contains(item);
-        let excerpt = is_stored.then(|| self.excerpts.make(self.recoder, root, item)).flatten();
-        excerpt
-            .and_then(|excerpt| run::probe_excerpt(self.recoder, &excerpt, edit, whole_output))
-            .unwrap_or_else(|| run::probe_whole_value(baseline, root, item, edit))
+        let in_excerpt = |excerpt: Excerpt| {
+            let effect = run::probe_excerpt(self.recoder, &excerpt, edit, whole_output)?;
+            // If the type reads an excerpt as another variant, that shows only in hidden data, which the type then writes. What
+            // it has written itself has none. There, a fallback such as `"Other"` could pass as an ordinary text.
+            let is_stored = !baseline.output.contains(item);
+            let may_hide_fallback = !item.is_container() && effect.is_accepted();
+            (is_stored || !(excerpt.has_alternatives || may_hide_fallback)).then_some(effect)
+        };
+        let excerpt = self.excerpts.make(self.recoder, root, item);
+        excerpt.and_then(in_excerpt).unwrap_or_else(|| run::probe_whole_value(baseline, root, item, edit))
     }
 }

@@ -2,6 +2,7 @@
 
 use super::enums::Priority;
 use super::everyday::{Encrypted, Price, Time};
+use super::wrong_guesses::State;
 use super::*;
 
 #[derive(Serialize, Deserialize)]
@@ -247,6 +248,25 @@ fn rows_inside_a_catch_all_or_a_flattened_option() {
 fn rows_beside_a_long_text_in_each_format() {
     let stored = json!(["x".repeat(1 << 20), rows(400)]);
     update(&stored, |(_, rows): &mut (String, Vec<Row>)| renumber(rows)).unwrap();
+}
+
+#[test]
+fn entries_that_are_removed_from_many_maps() {
+    let store = |len| (0..len).map(|id: u32| (id.to_string(), json!({"a": time(id), "b": time(id)}))).collect();
+    assert_linear(store, |days: &mut BTreeMap<String, BTreeMap<String, Time>>| {
+        days.values_mut().for_each(|day| _ = day.remove("b"));
+    });
+}
+
+#[test]
+fn known_variants_that_are_named_like_the_fallback_of_an_overwritten_one() {
+    #[derive(Serialize, Deserialize)]
+    enum Category {
+        Other,
+    }
+
+    let store = |len| json!(["Paid", vec!["Other"; len as usize]]);
+    assert_linear(store, |(state, _): &mut (State, Vec<Category>)| *state = State::Open);
 }
 
 #[test]

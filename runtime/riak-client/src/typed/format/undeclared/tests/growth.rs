@@ -254,7 +254,9 @@ fn rows_beside_a_long_text_in_each_format() {
 fn entries_that_are_removed_from_many_maps() {
     let store = |len| (0..len).map(|id: u32| (id.to_string(), json!({"a": time(id), "b": time(id)}))).collect();
     assert_linear(store, |days: &mut BTreeMap<String, BTreeMap<String, Time>>| {
-        days.values_mut().for_each(|day| _ = day.remove("b"));
+        for day in days.values_mut() {
+            day.remove("b");
+        }
     });
 }
 

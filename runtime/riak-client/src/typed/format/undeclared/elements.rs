@@ -1,10 +1,15 @@
 //! [`combine`]: finds the stored element that each element of a new list comes from, which is called its *source*.
 //!
-//! An element is recognized only by being unchanged, wherever it has moved. So a changed element is reported as removed.
+//! An element is recognized only by being unchanged, wherever it has moved. If the type has read `[a, b, c]`, and now writes
+//! `[c, a, x]`:
 //!
-//! If the type has read `[a, b, c]`, and now writes `[c, a, x]`, then `c` and `a` have their stored elements as sources, and
-//! `b` is removed. `x` may be an edited `b`. So a field that is equal in both keeps its stored *spelling*, such as `1.50`
-//! for `1.5`. But `x` never gets any *hidden data* of `b`: stored data that the type loses, such as an undeclared field.
+//! | element | result |
+//! |--|--|
+//! | `c` and `a` | have their stored elements as sources, and so keep all that is stored |
+//! | `b` | is reported as removed, even if the program has edited it |
+//! | `x` | may be the edited `b`, so a field that is equal in both keeps its stored *spelling*, such as `1.50` for `1.5` |
+//!
+//! `x` never gets any *hidden data* of `b`: stored data that the type loses, such as an undeclared field.
 
 use super::element_hash::hasher_for;
 use super::{Item, Pairs, Part, Prober, Problem, Slot, ValueFault, equal_elements, hidden};
@@ -56,24 +61,20 @@ pub(super) fn combine<'v>(
     if lists.len() > 1 {
         removed.iter().try_for_each(|&element| hidden::ensure_none(element, Problem::SIBLINGS_DIFFER))?;
     }
-    Ok((with_sources(new, lists, removed.clone()), removed))
-}
-
-/// Yields each element of `new` with the stored elements that are paired with it, or else with one of the `removed` ones.
-fn with_sources<'v>(
-    new: &'v Item<'v>,
-    lists: Vec<PairedList<'v>>,
-    removed: Vec<Part<'v>>,
-) -> impl Iterator<Item = Slot<'v>> {
-    // The first new element without a source may be an edit of the first removed one, and so on. A wrong guess is harmless,
-    // because only the spelling of equal values is copied from a guessed source. It stays among the removed elements.
-    // Guessing ends at an element with hidden data, which must not be copied. Skipping it would shift all later guesses.
-    let mut guessed_sources = removed.into_iter().take_while(|&element| !hidden::exists(element));
-    new.children().iter().enumerate().map(move |(index, new)| {
+    let mut spelling_sources = spelling_sources(removed.clone());
+    let slots = new.children().iter().enumerate().map(move |(index, new)| {
         let mut sources: Vec<_> = lists.iter().filter_map(|list| list.source_of(index)).collect();
         if sources.is_empty() {
-            sources.extend(guessed_sources.next());
+            sources.extend(spelling_sources.next());
         }
         Slot { new, sources }
-    })
+    });
+    Ok((slots, removed))
+}
+
+/// Yields a source for each new element that equals no stored one, as `b` is for `x`. The first such element is taken for an edit
+/// of the first `removed` one, and so on. A wrong guess is harmless, because these sources have only their spelling to give.
+fn spelling_sources(removed: Vec<Part<'_>>) -> impl Iterator<Item = Part<'_>> {
+    // `filter` would pair all later elements with the wrong source, so the guesses end at the first hidden data.
+    removed.into_iter().take_while(|&element| !hidden::exists(element))
 }

@@ -10,8 +10,8 @@
 
 use super::{ByHash, Field, Problem, Spelling, StoredMap, ValueFault, hidden, probe};
 
-/// Returns the fields to write, with each name once. `maps` has the struct as each sibling stores it, from the newest to the
-/// oldest. `is_extra` tells the extra fields from the others.
+/// Returns the fields to write, with each name once. `maps` has the struct as each *sibling* stores it, from the newest to the
+/// oldest; concurrent writes leave several. `is_extra` tells the extra fields from the others.
 pub(super) fn select<'v>(
     maps: &[StoredMap<'v>],
     is_extra: impl Fn(&Field<'v>) -> bool,
@@ -23,15 +23,14 @@ pub(super) fn select<'v>(
         // one's `"email":"a"`, the type could not read the two together.
         let keeps_omitted = spelling == Spelling::Stored && index == 0;
         for &field in map.fields.iter().filter(|field| is_extra(field)) {
-            let earlier = first_by_name.get(&field.name_hash).copied();
-            first_by_name.entry(field.name_hash).or_insert(field);
-            if earlier.is_some_and(|earlier| is_conflict(earlier, field)) {
-                return Err(Problem::SIBLINGS_DIFFER.at(field.value));
-            }
-            if !is_written_again(map, field, keeps_omitted) {
+            let first = *first_by_name.entry(field.name_hash).or_insert(field);
+            refuse_conflict(first, field)?;
+            // The probe is slow. It is not needed if the field is either unused or omitted, and both kinds stay.
+            let stays = (keeps_omitted && !may_be_converted(map, field)) || probe::is_unused_field(field.value);
+            if !stays {
                 // If a converted `"address":{…}` has an undeclared `zip`, that would be lost with it.
                 hidden::ensure_none(field.value, Problem::CHANGED)?;
-            } else if earlier.is_none() {
+            } else if std::ptr::eq(first.key, field.key) {
                 selected.push(field);
             }
         }
@@ -39,24 +38,17 @@ pub(super) fn select<'v>(
     Ok(selected)
 }
 
-/// Applies the table to an extra `field` of `map`.
-fn is_written_again(map: &StoredMap<'_>, field: Field<'_>, keeps_omitted: bool) -> bool {
-    // If omitted fields stay too, only converted ones are dropped. Ruling those out is faster than `is_unused_field`.
-    if keeps_omitted && !may_be_converted(map, field) {
-        return true;
-    }
-    probe::is_unused_field(field.value)
-}
-
 /// A conversion needs a stored field with content, such as `"first":"Ada"`, and a written entry that is not stored, such as `"name"`.
 fn may_be_converted(map: &StoredMap<'_>, field: Field<'_>) -> bool {
     !field.value.stored.is_blank() && !map.unpaired_entries.is_empty()
 }
 
-/// Reports whether two siblings have different values in a field that the type does not use, so that no merge has chosen
-/// between them. Two spellings of an omitted field, such as `[]` and `null`, are no conflict. A *hidden* field is an
-/// unused one that is not null.
-fn is_conflict(one: Field<'_>, other: Field<'_>) -> bool {
-    one.value.stored.hash != other.value.stored.hash
-        && (hidden::is_hidden_field(one.value) || hidden::is_hidden_field(other.value))
+/// Fails if two siblings have different values in an unused field, because the program's merge has not seen them. Two spellings of
+/// an omitted field, such as `[]` and `null`, are no conflict.
+fn refuse_conflict(first: Field<'_>, later: Field<'_>) -> Result<(), ValueFault> {
+    let differ = first.value.stored.hash != later.value.stored.hash;
+    if differ && (hidden::is_hidden_field(first.value) || hidden::is_hidden_field(later.value)) {
+        return Err(Problem::SIBLINGS_DIFFER.at(later.value));
+    }
+    Ok(())
 }

@@ -46,8 +46,9 @@ pub(super) fn find(part: Part<'_>, scope: Scope) -> Option<Part<'_>> {
     match (part.layout(), stored.kind) {
         (Layout::Fields(map), _) => map.fields.iter().find_map(|field| find_in_field(field.value)),
         (Layout::Elements(elements), _) => elements.into_iter().find_map(|element| find(element, scope)),
-        (Layout::Opaque, Kind::Map) => lost_from_rewritten_map(part)
-            .or_else(|| stored.entries().find_map(|it| find_in_field(part.child(it.value, None)))),
+        (Layout::Opaque, Kind::Map) => {
+            lost_key(part).or_else(|| stored.entries().find_map(|it| find_in_field(part.child(it.value, None))))
+        }
         (Layout::Opaque, Kind::Array) => find_in_opaque_array(part, scope),
         (Layout::Opaque, Kind::Null | Kind::Scalar) => None,
     }
@@ -70,24 +71,31 @@ pub(super) fn is_hidden_field(value: Part<'_>) -> bool {
     value.reencoded.is_none() && value.stored.kind != Kind::Null && probe::is_unused_field(value)
 }
 
-/// If the type writes a map for an opaque map, it has lost a key, because the two would otherwise be paired. Returns the `"Paid"`
-/// of `{"Paid":1}`, for which the type writes `{"Other":1}`. For a repeated key, as in `{"a":1,"a":2}`, returns the whole map.
-fn lost_from_rewritten_map(map: Part<'_>) -> Option<Part<'_>> {
+/// Returns the key that the type has lost from an opaque map; `None` if the type writes no map for it.
+///
+/// | stored | reencoded | result |
+/// |--|--|--|
+/// | `{"Paid":1}` | `{"Other":1}` | the key `"Paid"` |
+/// | `{"a":1,"a":2}` | `{"a":2,"b":0}` | the whole map, because no single key is missing |
+fn lost_key(map: Part<'_>) -> Option<Part<'_>> {
     let written = map.reencoded.filter(|it| it.kind == Kind::Map)?.entries_by_key();
     let entry = map.stored.entries().find(|entry| !written.contains_key(&entry.key.hash));
     Some(entry.map_or(map, |entry| map.child(entry.key, None)))
 }
 
+/// | stored | reencoded | result |
+/// |--|--|--|
+/// | `[1,2,3]` | `[1,2]` | the array |
+/// | `["Paid","Open"]` | `["Open","Other"]` | only `"Paid"` is searched, because `"Open"` is written back |
+/// | `[1,2,1]` | `[1,2]` | all elements are searched: the last `1` may be unread, although a `1` is written |
+/// | `[1,2]` | no array | all elements are searched |
 fn find_in_opaque_array(array: Part<'_>, scope: Scope) -> Option<Part<'_>> {
     let stored = array.stored.children();
-    let reencoded = array.reencoded.filter(|it| it.kind == Kind::Array).map(Item::children);
-    if reencoded.is_some_and(|reencoded| lacks_elements(stored, reencoded)) {
-        return Some(array);
-    }
-    // An element that the type writes back has no hidden data. Equal elements show that only if the lengths are equal too: the
-    // last element of `[1,2,1]` is unread if the type is `(u8, u8, IgnoredAny)`, although the type writes a `1`.
-    let all_written = reencoded.filter(|reencoded| reencoded.len() == stored.len()).unwrap_or_default();
-    let written_back: Hashes = all_written.iter().map(|element| element.unordered_hash).collect();
+    let written_back: Hashes = match array.reencoded.filter(|it| it.kind == Kind::Array).map(Item::children) {
+        Some(reencoded) if lacks_elements(stored, reencoded) => return Some(array),
+        Some(reencoded) if reencoded.len() == stored.len() => reencoded.iter().map(|it| it.unordered_hash).collect(),
+        _ => Hashes::default(),
+    };
     let mut others = stored.iter().filter(|element| !written_back.contains(&element.unordered_hash));
     others.find_map(|element| find(array.child(element, None), scope))
 }

@@ -15,7 +15,7 @@ use super::{ByHash, Hashes, Item, Kind, Part, Prober, hash, stored_array};
 /// Returns the *token* of each introduced scalar in the `parts`, which is its hash.
 pub(super) fn introduced_tokens(parts: &[Part<'_>]) -> Hashes {
     let mut tokens = Hashes::default();
-    for &Part { prober, stored, reencoded } in parts {
+    for &Part { prober, stored, reencoded, .. } in parts {
         // This test is faster than the search, and settles the usual case.
         if let Some(reencoded) = reencoded.filter(|it| !stored_array::is_equal_except_for_extra_fields(stored, it)) {
             collect(prober, stored, reencoded, &mut tokens);

@@ -1,7 +1,8 @@
 //! [`write()`] for protobuf: keeps the unknown fields of stored messages, or refuses the write.
 //!
 //! A message *keeps* the fields that its type does not declare if it has a member with `#[riak(unknown)]`, and otherwise
-//! *discards* them. Only the protobuf decoder reports such fields, so a value in a format of the program's own is replaced.
+//! *discards* them. This crate's protobuf decoder reports both cases. If a format uses another decoder, nothing is reported, and
+//! the new value is stored as it is.
 //!
 //! Concurrent writes leave several stored messages, the *siblings*. If the program's merge chooses the newest one, it lacks the
 //! unknown fields of the older one. Suppose that the type does not declare the field 7, and declares the field 1 as a message:
@@ -47,25 +48,35 @@ fn restore_all(codec: Codec, siblings: &[Blob], merged: Blob) -> Result<Blob, Va
 
 /// Returns `merged` with the unknown fields that it has lost from `sibling`, which is one of `all` siblings.
 fn restore(codec: Codec, merged: &[u8], sibling: &UnknownData, all: &[UnknownData]) -> Result<Blob, ValueFault> {
-    let (in_merged, numbers_in_use) = (UnknownData::of(codec, merged), field_numbers(merged));
+    let (in_merged, numbers_in_merged) = (UnknownData::of(codec, merged), field_numbers(merged));
     let mut restored = Vec::new();
-    for field in &sibling.fields {
-        // A repeated field can occur several times, so counts are compared.
-        let is_present = in_merged.count(field) >= sibling.count(field);
-        let is_in_all = all.iter().all(|other| other.count(field) == sibling.count(field));
-        let is_number_free = !numbers_in_use.contains(&field.number);
-        match &field.restorable_bytes {
-            _ if is_present => {}
-            // Only some siblings have the field, so the merge has chosen one without it.
-            Some(bytes) if is_number_free && !is_in_all => restored.extend(bytes),
-            // The program has changed the unknown field itself.
-            Some(_) if !is_number_free && is_in_all => {}
-            // The program has edited or removed the nested message that has the field.
-            None if is_in_all => {}
-            // That includes a missing field of all siblings: the merge may have built a new message, and forgotten it.
+    // A repeated field can occur several times, so counts are compared.
+    for field in sibling.fields.iter().filter(|field| in_merged.count(field) < sibling.count(field)) {
+        let loss = match &field.restorable_bytes {
+            None => Loss::InNestedMessage,
+            Some(_) if numbers_in_merged.contains(&field.number) => Loss::Replaced,
+            Some(bytes) => Loss::Absent(bytes),
+        };
+        let is_in_all_siblings = all.iter().all(|other| other.count(field) == sibling.count(field));
+        match loss {
+            // The merge has chosen a sibling without the field.
+            Loss::Absent(bytes) if !is_in_all_siblings => restored.extend(bytes),
+            // The siblings agree, so the program has changed the field or the nested message on purpose.
+            Loss::Replaced | Loss::InNestedMessage if is_in_all_siblings => {}
+            // Either the siblings conflict, or the merge has built a new message and forgotten a field that all of them have.
             _ => return Err(refusal::field_lost_in_merge(field.number)),
         }
     }
     // The last member of a oneof wins. So the unknown fields come first, and cannot override a member that is set.
     Ok([&restored, merged].concat().into())
+}
+
+/// How a merged message lacks an unknown field of a sibling.
+enum Loss<'f> {
+    /// The sibling has `7:"a"`, which has these bytes, and the merged message has no field 7.
+    Absent(&'f [u8]),
+    /// The sibling has `7:"a"`, and the merged message has `7:"b"`.
+    Replaced,
+    /// The sibling has `1:{7:"a"}`, and the merged message has another field 1, or none.
+    InNestedMessage,
 }

@@ -7,9 +7,9 @@
 //! |--|--|--|
 //! | `{"city":"Ulm"}` | `{"city":"Rom"}` | [`Outcome::CombineFields`] |
 //! | `{"city":"Ulm","zip":1}`, nested | `{"city":"Rom"}` | refused |
-//! | `{"city":"Ulm","zip":1}` | `null` | [`Outcome::Remove`] |
+//! | `{"city":"Ulm","zip":1}` | `null` | [`Outcome::Drop`] |
 //! | `"Paid"` | `"Other"` | [`Outcome::KeepStored`] |
-//! | `"Paid"` | `"Open"` | [`Outcome::Remove`] |
+//! | `"Paid"` | `"Open"` | [`Outcome::Drop`] |
 //! | the total `7` | `12` | [`Outcome::WriteNew`] |
 //!
 //! Invariant: a nested struct that has changed never gets the hidden data of its source. Encodings do not show whether the
@@ -22,12 +22,12 @@ pub(super) enum Outcome<'v> {
     CombineFields(StoredMap<'v>),
     /// The source and the new item are arrays, and each element gets an outcome of its own.
     CombineElements(Vec<Part<'v>>),
-    /// The source has nothing to keep.
+    /// The new item is written, and the source has nothing to keep.
     WriteNew,
     /// The source is unchanged, and is copied with its hidden data.
     KeepStored,
     /// The new item is written, and the hidden data of the source is dropped. The caller checks that the source has not moved.
-    Remove,
+    Drop,
 }
 
 /// Returns the outcome for one of the sources of `slot`, which has a source from each stored sibling.
@@ -54,14 +54,22 @@ fn is_changed_struct_with_hidden_data<'v>(source: Part<'v>, new: &'v Item<'v>) -
     !probe::is_collection(source) && hidden::exists(source)
 }
 
-/// Decides for a source that is kept or replaced as a whole.
+/// Decides for a source that is kept or replaced as a whole. The first row that applies counts:
+///
+/// | the source | outcome |
+/// |--|--|
+/// | has no hidden data, or is a total that the program has assigned | [`Outcome::WriteNew`] |
+/// | has hidden data in which siblings differ | refused |
+/// | is unchanged | [`Outcome::KeepStored`] |
+/// | is a container with hidden data, and may have been edited | refused |
+/// | is replaced by something else | [`Outcome::Drop`] |
 fn decide_for_whole<'v>(slot: &Slot<'v>, source: Part<'v>) -> Result<Outcome<'v>, ValueFault> {
     let Some(hidden_data) = hidden::find(source, Scope::All) else { return Ok(Outcome::WriteNew) };
     if is_unread_and_assigned(slot, source) {
         return Ok(Outcome::WriteNew);
     }
     // The caller ignores the other sources after a `KeepStored`, so a conflict with them has to be found first.
-    if is_merged_blindly(slot, source) {
+    if is_sibling_conflict(slot, source) {
         return Err(Problem::SIBLINGS_DIFFER.at(hidden_data));
     }
     if source.is_unchanged(slot.new) {
@@ -70,27 +78,27 @@ fn decide_for_whole<'v>(slot: &Slot<'v>, source: Part<'v>) -> Result<Outcome<'v>
     // Unknown variants do not prevent an edit, because the program sees them as `Other`, and overwrites them on purpose.
     match hidden::find(source, Scope::ExceptVariants) {
         Some(hidden_data) if may_be_edited(source, slot.new) => Err(Problem::CHANGED.at(hidden_data)),
-        _ => Ok(Outcome::Remove),
+        _ => Ok(Outcome::Drop),
     }
 }
 
-/// Reports whether the program has assigned a scalar with `skip_deserializing`, such as the total `12`. The type has read the
-/// stored `7` as `0`, so the program cannot have copied the `7` to another place.
+/// Reports whether the program has assigned a scalar with `skip_deserializing`, such as the total `12`. The stored `7` cannot
+/// have moved to another place, because the program has never seen it.
 fn is_unread_and_assigned<'v>(slot: &Slot<'v>, source: Part<'v>) -> bool {
     let is_assigned = !slot.sources.iter().any(|source| source.is_unchanged(slot.new));
     is_assigned && !source.stored.is_container() && source.is_read_as_default()
 }
 
-/// *Siblings* are stored values from concurrent writes, which the program has merged into one. Reports whether that merge has
-/// chosen between `source` and another sibling's part, without seeing the hidden data of `source`.
+/// Reports whether siblings differ in a part with hidden data. *Siblings* are stored values from concurrent writes, which the
+/// program has merged into one. That merge cannot see hidden data, so its choice between them is arbitrary.
 ///
-/// | `source` | another sibling | new item | is merged blindly |
+/// | `source` | another sibling | new item | is a conflict |
 /// |--|--|--|--|
 /// | `"Paid"` | `"Paid"` | any | no, because there was no choice |
 /// | `"Paid"` | `"Held"` or `"Open"` | any | yes |
 /// | the set `["Paid","Open"]` | `["Open"]` | the unchanged source | no, because all hidden data stays |
 /// | the set `["Paid","Open"]` | `["Held"]` | any | yes |
-fn is_merged_blindly<'v>(slot: &Slot<'v>, source: Part<'v>) -> bool {
+fn is_sibling_conflict<'v>(slot: &Slot<'v>, source: Part<'v>) -> bool {
     let adds_no_data = |other: &Part<'v>| other.stored.hash == source.stored.hash || other.is_written_back();
     let keeps_all_data =
         || slot.new.is_container() && source.is_unchanged(slot.new) && slot.sources.iter().all(adds_no_data);

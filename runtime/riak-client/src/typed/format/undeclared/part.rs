@@ -26,6 +26,8 @@ pub(super) struct Part<'v> {
     pub(super) stored: &'v Item<'v>,
     /// `None` if no reencoded item is paired with the stored one. The part then does not count as written or as unchanged.
     pub(super) reencoded: Option<&'v Item<'v>>,
+    /// The reencoded item of the innermost part around this one that has any. For the outermost part, its own.
+    pub(super) reencoded_ancestor: &'v Item<'v>,
 }
 
 pub(super) enum Layout<'v> {
@@ -37,16 +39,21 @@ pub(super) enum Layout<'v> {
 
 impl<'v> Part<'v> {
     pub(super) fn outermost(prober: &'v Prober<'v>, value: &'v RoundTrip<Item<'v>>) -> Self {
-        Self { prober, stored: &value.stored, reencoded: Some(&value.reencoded) }
+        Self { prober, stored: &value.stored, reencoded: Some(&value.reencoded), reencoded_ancestor: &value.reencoded }
     }
 
     /// Returns a part for probing an item that the type has written, as if it were stored.
-    pub(super) fn written(prober: &'v Prober<'v>, item: &'v Item<'v>) -> Self {
-        Self { prober, stored: item, reencoded: Some(item) }
+    pub(super) fn from_output(prober: &'v Prober<'v>, item: &'v Item<'v>) -> Self {
+        Self { prober, stored: item, reencoded: Some(item), reencoded_ancestor: item }
+    }
+
+    /// Reports whether this part is a result of [`Part::from_output`].
+    pub(super) fn is_from_output(self) -> bool {
+        std::ptr::eq(self.stored, self.reencoded_ancestor)
     }
 
     pub(super) fn child(self, stored: &'v Item<'v>, reencoded: Option<&'v Item<'v>>) -> Self {
-        Self { stored, reencoded, ..self }
+        Self { stored, reencoded, reencoded_ancestor: self.reencoded.unwrap_or(self.reencoded_ancestor), ..self }
     }
 
     pub(super) fn layout(self) -> Layout<'v> {
@@ -69,7 +76,7 @@ impl<'v> Part<'v> {
 
     /// Reports whether the reencoded item differs from the stored one in a way that could lose data.
     pub(super) fn may_lose_data(self) -> bool {
-        let Self { prober, stored, reencoded } = self;
+        let Self { prober, stored, reencoded, .. } = self;
         // Such as a stored `null` that is written as `0`, or a stored `[]` that is left out.
         let has_no_content =
             || stored.kind == Kind::Null || (stored.is_blank() && reencoded.is_none_or(Item::is_blank));

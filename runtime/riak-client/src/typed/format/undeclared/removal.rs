@@ -9,7 +9,7 @@
 //!
 //! | new value | destination | result |
 //! |--|--|--|
-//! | `{"age":2,"work":null,"former":[]}` | none: an address cannot become the outermost struct | `zip` is removed with `work` |
+//! | `{"age":2,"work":null,"former":[]}` | none, because only the outermost struct has changed | `zip` is removed with `work` |
 //! | `{"age":1,"work":null,"former":[{"city":"Ulm"}]}` | the new element | refused |
 
 use super::element_hash::hasher_for;
@@ -53,12 +53,12 @@ fn has_destination<'v>(prober: &'v Prober<'v>, new: &'v Item<'v>, old_items: &[&
     }
 }
 
-/// Reports whether a map is neither the outermost struct nor a collection such as a `HashMap`. A changed struct may be another
-/// one that the program has moved here. A collection has no undeclared fields of its own, so only its values matter.
+/// Reports whether the changed map `new` is a nested struct, which is a destination. A collection such as a `HashMap` is none,
+/// because it has no undeclared fields of its own.
 fn is_nested_struct<'v>(prober: &'v Prober<'v>, new: &'v Item<'v>, old_items: &[&'v Item<'v>]) -> bool {
-    // `{}` can be an emptied `HashMap`, or a struct whose fields are all left out. Only a map with entries shows which.
+    // A probe needs entries to tell a struct from a collection. So for `{}`, the map is probed as it was before the change.
     let maps = if new.is_blank() { old_items } else { &[new] };
-    !prober.is_outermost(new) && !maps.iter().any(|map| probe::is_collection(Part::written(prober, map)))
+    !prober.is_outermost(new) && !maps.iter().any(|map| probe::is_collection(Part::from_output(prober, map)))
 }
 
 fn has_destination_in_entries<'v>(prober: &'v Prober<'v>, new: &'v Item<'v>, old_items: &[&'v Item<'v>]) -> bool {

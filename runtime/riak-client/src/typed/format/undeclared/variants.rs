@@ -10,13 +10,12 @@
 //! | `{"a":"Paid","b":"Other"}` | moves `a` to `b` | `{"b":"Other"}` | refused by [`find_moved`] |
 //! | `{"a":"Paid","b":"Held"}` | removes `a` | `{"b":"Held"}` | accepted |
 //!
-//! Both searches match an [`UnknownVariant`] in the stored value with a [`Fallback`] in the new one. Finding either is slow. So each
-//! search begins on the side that is usually small, and limits the other side to the *tokens* that it has found. A token is the
-//! hash of a scalar, such as `"Other"`.
+//! A *token* is the hash of a scalar. The *suspect* tokens are those that the type writes in place of other stored ones, as it
+//! does with `"Other"`. Only they can be fallbacks.
 
-use super::fallback::{Fallback, UnknownVariant};
+use super::fallback::find_replaced_variant;
 use super::introduced::introduced_tokens;
-use super::{Hashes, Item, Part, Patch, Prober, Problem, Slot, ValueFault, tokens};
+use super::{Item, Part, Patch, Prober, Problem, Slot, ValueFault, tokens};
 
 /// `root` has the whole new value, and the stored values that it replaces. `result` has the bytes that `patch` has built.
 pub(super) fn refuse_fallbacks<'v>(
@@ -32,26 +31,17 @@ pub(super) fn refuse_fallbacks<'v>(
 
 /// Returns an unknown variant, anywhere in the `stored` values, whose fallback is in one of the `added` items.
 fn find_copied<'v>(prober: &'v Prober<'v>, stored: &[Part<'v>], added: &[&'v Item<'v>]) -> Option<Part<'v>> {
-    let fallbacks = Fallback::find_all(prober, added, &introduced_tokens(stored));
-    let added_tokens = fallbacks.iter().map(|fallback| fallback.token).collect();
-    first_replaced(&UnknownVariant::find_all(stored, &added_tokens), &fallbacks)
+    find_replaced_variant(prober, stored, added, &introduced_tokens(stored))
 }
 
 /// Returns an unknown variant in the `removed` parts whose fallback is anywhere in the `new` value.
 fn find_moved<'v>(prober: &'v Prober<'v>, removed: &[Part<'v>], new: &'v Item<'v>, result: &[u8]) -> Option<Part<'v>> {
-    let introduced = introduced_tokens(removed);
-    if introduced.is_empty() {
+    let suspects = introduced_tokens(removed);
+    if suspects.is_empty() {
         return None;
     }
-    // In the last row of the table, `new` is `{"b":"Other"}`. That fallback is harmless, because the result lacks it.
-    let result_tokens: Hashes = tokens(new.notation(), result).filter(|token| introduced.contains(token)).collect();
-    let variants = UnknownVariant::find_all(removed, &result_tokens);
-    let fallback_tokens = variants.iter().flat_map(|variant| &variant.fallback_tokens).copied().collect();
-    first_replaced(&variants, &Fallback::find_all(prober, &[new], &fallback_tokens))
-}
-
-/// Returns the first of the `variants` for which one of the `fallbacks` may stand.
-fn first_replaced<'v>(variants: &[UnknownVariant<'v>], fallbacks: &[Fallback<'v>]) -> Option<Part<'v>> {
-    let replaced = variants.iter().find(|variant| fallbacks.iter().any(|fallback| fallback.may_stand_for(variant)));
-    replaced.map(|variant| variant.part)
+    // In the last row of the table, `new` is `{"b":"Other"}`, but the result is `{"b":"Held"}`. A fallback that is not stored
+    // does no harm.
+    let suspects_in_result = tokens(new.notation(), result).filter(|token| suspects.contains(token)).collect();
+    find_replaced_variant(prober, removed, &[new], &suspects_in_result)
 }

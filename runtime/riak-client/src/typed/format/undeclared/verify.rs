@@ -31,7 +31,7 @@ pub(super) fn patch_and_verify<'v>(prober: &'v Prober<'v>, root: &Slot<'v>) -> R
         if result == *root.new.bytes {
             return Ok(result);
         }
-        let is_read_as_new = match prober.baseline_of(root.new).agreement_with(&result) {
+        let is_read_as_new = match Agreement::after_reading(prober.baseline_of(root.new), &result) {
             Agreement::Equal => true,
             // An encrypted amount cannot be compared, so it may have been misread.
             Agreement::EqualWhereComparable => !copies_possible_version(root, spelling),

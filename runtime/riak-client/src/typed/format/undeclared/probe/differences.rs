@@ -14,7 +14,8 @@ pub(super) struct Difference<'e, 'a> {
     pub(super) aspect: Aspect,
     pub(super) expected: &'e Item<'e>,
     pub(super) actual: &'a Item<'a>,
-    /// A hash of the path to these two items, by which [`have_exchanged_values`] finds the same field in other elements.
+    /// A hash of the path from the two compared containers down to these items. It is the same for the `n` of `{"n":1}` and of
+    /// `{"n":2}`, which lets [`have_exchanged_values`] follow one field through the elements of an array.
     path: u64,
 }
 
@@ -84,12 +85,13 @@ fn sorted_elements<'v>(array: &'v Item<'v>) -> Vec<&'v Item<'v>> {
     elements
 }
 
-/// Reports whether the elements of an array have exchanged their values in at least one field, as `[1,"x"]` and `[2,"y"]` have
-/// exchanged their numbers in the table. The array may then be a `HashSet` whose elements have another nonce in each write.
-/// `by_element` has the differences at each index.
+/// Reports whether some field has the same values as before, but in other elements. `by_element` has the differences at each index.
+///
+/// From `[[1,"x"],[2,"y"]]` to `[[2,"p"],[1,"q"]]`, that holds for the numbers. So this may be a `HashSet` in another order, in
+/// which each element has also got another nonce. Comparing it by index would then report the numbers as changed.
 fn have_exchanged_values(by_element: &[Vec<Difference<'_, '_>>]) -> bool {
-    // For each field, the actual values are added and the expected ones subtracted. The exchange of `1` and `2`
-    // gives (2 - 1) + (1 - 2) = 0.
+    // For each field, the hashes of the actual values are added, and those of the expected ones subtracted. If the values are the
+    // same in any order, they cancel out, as in (2 - 1) + (1 - 2) = 0.
     let mut balances = ByHash::<u64>::default();
     for difference in by_element.iter().flatten().filter(|it| it.aspect == Aspect::Value) {
         let balance = balances.entry(difference.path).or_default();

@@ -1,6 +1,6 @@
-//! [`Edit`]: a small change to one item of an encoded value, whose [`Effect`] shows how the program's type reads that item.
+//! [`Edit`]: a small change to one item of an encoded value, whose effect shows how the program's type reads that item.
 
-use super::{Entry, Item, JUNK, Step, Unordered, hash};
+use super::{Entry, Item, JUNK, Unordered, hash};
 
 /// The last four edits change a field. They have to be applied to its value, which is the `1` in their examples.
 #[derive(Clone, Copy)]
@@ -27,22 +27,6 @@ pub(super) enum Edit<'v> {
     AddBesideField(Entry<'v>),
     /// `{"a":1}` to `{"c":3}`, for the entry `"c":3`.
     ReplaceField(Entry<'v>),
-}
-
-/// What an edit does to the *output*, which the type writes after reading the edited value.
-#[derive(Clone, Copy, PartialEq)]
-pub(super) enum Effect {
-    /// The type cannot read the edited value.
-    Refused,
-    /// The output is the same as without the edit.
-    Ignored,
-    Changed,
-}
-
-impl Effect {
-    pub(super) fn is_accepted(self) -> bool {
-        self != Self::Refused
-    }
 }
 
 impl Edit<'_> {
@@ -98,7 +82,8 @@ fn replace_field<'b, 'r: 'b>(
     value: &'r Item<'r>,
     replace: impl Fn(EntryBytes<'b>) -> Vec<EntryBytes<'b>>,
 ) -> Vec<u8> {
-    let Some((map, Step::Key(key), _)) = root.ancestors_of(value).last() else { unreachable!("the item is in a map") };
+    let (map, position) = root.ancestors_of(value).last().expect("the value is in a map");
+    let key = &map.children()[position - 1];
     let other_fields = map.children_without(key).map(|bytes| -> &'b [u8] { bytes });
     let replacement = replace([key.bytes, value.bytes]).into_iter().flatten();
     root.with_replaced(map, &map.with_children(other_fields.chain(replacement)))

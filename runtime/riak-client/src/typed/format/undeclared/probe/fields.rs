@@ -48,7 +48,7 @@ pub(crate) fn is_unused_field(field: Part<'_>) -> bool {
             Effect::Ignored => true,
             Effect::Changed => false,
             // A type that converts a required field can read its own output, and a type that skips the field cannot.
-            Effect::Refused => !field.prober.reads_own_output(field.stored),
+            Effect::Refused => !field.prober.baseline_of(field.stored).is_output_readable(),
         },
     }
 }

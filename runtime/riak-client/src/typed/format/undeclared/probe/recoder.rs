@@ -26,14 +26,18 @@ impl Recoder {
 
     /// Decodes `bytes` as the type, and encodes the result. Returns `None` if either fails, or if the budget is used up.
     pub(super) fn recode(&self, bytes: &[u8]) -> Option<Blob> {
-        self.budget.update(|budget| budget.saturating_sub(bytes.len()));
-        if self.is_exhausted() { None } else { (self.codec.recode)(bytes) }
+        (self.spend(bytes)?.recode)(bytes)
     }
 
-    /// Returns why the type cannot read `bytes`; `None` if it can.
-    pub(super) fn error_of(&self, bytes: Vec<u8>) -> Option<String> {
+    /// Returns why the type cannot read `bytes`. Returns `None` if it can, or if the budget is used up.
+    pub(super) fn error_of(&self, bytes: &[u8]) -> Option<String> {
+        (self.spend(bytes)?.read)(&Blob::copy_from_slice(bytes)).err().map(|fault| fault.reason)
+    }
+
+    /// Takes the size of `bytes` from the budget, and returns the codec unless the budget is then used up.
+    fn spend(&self, bytes: &[u8]) -> Option<Codec> {
         self.budget.update(|budget| budget.saturating_sub(bytes.len()));
-        (self.codec.read)(&bytes.into()).err().map(|fault| fault.reason)
+        (!self.is_exhausted()).then_some(self.codec)
     }
 
     pub(super) fn is_exhausted(&self) -> bool {

@@ -46,6 +46,7 @@ impl Samples {
     pub(super) fn add<'b, 's>(&mut self, baseline: &'b Item<'b>, sample: Option<&'s Item<'s>>) {
         self.count += 1;
         let Some(sample) = sample else { return };
+        // Both outputs are for the same input, so any array that seems to have another order is a candidate for a set.
         let comparison = Comparison { is_set: &|_| true, is_atomic: &|_| false };
         for Difference { aspect, expected, actual, .. } in comparison.differences(baseline, sample) {
             let id = id_of(expected);
@@ -73,7 +74,8 @@ impl Samples {
         if self.reordered.contains(&id_of(array)) {
             Some(true)
         } else if self.possibly_reordered.contains(&id_of(array)) {
-            // If the inner arrays are the sets, half of the samples reorder only one of them, which is then in `reordered`.
+            // If the inner arrays are the sets, some sample has `[[2,1],[2,1]]`, in which only one of them is reordered. If there
+            // is no such sample among many, the outer array is the set.
             (self.count >= VARIATION_SAMPLES).then(|| !self.has_reordered_descendant(array))
         } else {
             (self.count >= samples_to_reorder(array)).then_some(false)
@@ -92,7 +94,7 @@ fn id_of(item: &Item<'_>) -> u64 {
     hash(item.address())
 }
 
-/// Returns how many samples have to lack the difference between two items before it counts as real.
+/// Returns how many samples are needed to rule out that `actual` differs from the `expected` item of the baseline only by chance.
 pub(super) fn samples_to_compare(expected: &Item<'_>, actual: &Item<'_>) -> usize {
     let unordered_bytes = |item: &Item<'_>| item.bytes.iter().map(hash).fold(0, u64::wrapping_add);
     if expected.kind == Kind::Array && expected.child_count() == actual.child_count() {
@@ -106,8 +108,9 @@ pub(super) fn samples_to_compare(expected: &Item<'_>, actual: &Item<'_>) -> usiz
     }
 }
 
-/// Returns how many samples show that `array` is no `HashSet`, with a chance of error of 2^-40. A set of `n` elements keeps its
-/// order in one sample with a chance of at most 2^-(n-1). So two elements need 40 samples, three need 20, and so on.
+/// Returns how many samples show that `array` is no `HashSet`. A set of two elements keeps its order in each sample with a chance
+/// of 1/2, and so in all 40 `VARIATION_SAMPLES` with a chance of 2^-40. For the same chance, three elements need 20 samples, and
+/// `n` elements need 40/(n-1).
 fn samples_to_reorder(array: &Item<'_>) -> usize {
     let distinct: Hashes = array.children().iter().take(VARIATION_SAMPLES).map(|it| it.unordered_hash).collect();
     VARIATION_SAMPLES.div_ceil(distinct.len().max(2) - 1)

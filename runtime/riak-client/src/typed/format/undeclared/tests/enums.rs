@@ -410,3 +410,56 @@ fn an_unknown_variant_is_not_moved_in_a_flattened_map_inside_a_catch_all() {
         assert_refused(update(&stored, rename), "`0[0]`", "would store the variant");
     }
 }
+
+#[test]
+fn a_row_is_not_probed_as_the_version_that_a_conversion_chooses_for_short_lists() {
+    #[derive(Serialize, Deserialize)]
+    enum StrictState {
+        Open,
+        Paid,
+    }
+
+    #[derive(Serialize, Deserialize)]
+    #[serde(untagged, try_from = "Value")]
+    enum Versions {
+        Second(Vec<(u32, State)>),
+        First(Vec<(u32, StrictState)>),
+    }
+
+    impl TryFrom<Value> for Versions {
+        type Error = serde_json::Error;
+
+        fn try_from(stored: Value) -> Result<Self, Self::Error> {
+            let second = Vec::deserialize(&stored).ok().filter(|rows| rows.len() > 1);
+            second.map_or_else(|| Vec::deserialize(&stored).map(Self::First), |rows| Ok(Self::Second(rows)))
+        }
+    }
+
+    let renumber = |versions: &mut Versions| {
+        let Versions::Second(rows) = versions else { unreachable!() };
+        rows[0].0 = 1000;
+    };
+    for len in [2, 200] {
+        let stored = (0..len).map(|id| json!([id, if id == 0 { "Paid" } else { "Open" }])).collect();
+        assert_refused(update(&stored, renumber), "`[0][1]`", "data");
+    }
+}
+
+#[test]
+fn a_field_that_a_conversion_reads_only_in_the_first_row_is_hidden_data_in_the_others() {
+    #[derive(Serialize, Deserialize)]
+    #[serde(from = "Vec<(u32, String)>")]
+    struct Prices(Vec<(u32, String)>);
+
+    impl From<Vec<(u32, String)>> for Prices {
+        fn from(mut rows: Vec<(u32, String)>) -> Self {
+            rows[1..].iter_mut().for_each(|row| row.1 = "same".into());
+            Self(rows)
+        }
+    }
+
+    for len in [2, 200] {
+        let stored = (0..len).map(|id| json!([id, "euro"])).collect();
+        assert_refused(update(&stored, |prices: &mut Prices| prices.0[1].0 = 1000), "`[1][1]`", "data");
+    }
+}

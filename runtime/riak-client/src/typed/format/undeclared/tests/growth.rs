@@ -243,11 +243,44 @@ fn rows_inside_a_catch_all_or_a_flattened_option() {
     assert_linear(|len| json!({"rows": rows(len)}), change);
 }
 
-/// A full reduction depends on the wording of an error of each decoder. Without one, the probes would reach their limit.
 #[test]
 fn rows_beside_a_long_text_in_each_format() {
     let stored = json!(["x".repeat(1 << 20), rows(400)]);
     update(&stored, |(_, rows): &mut (String, Vec<Row>)| renumber(rows)).unwrap();
+}
+
+#[test]
+fn rows_beside_a_long_text_inside_an_untagged_enum() {
+    #[derive(Serialize, Deserialize)]
+    #[serde(untagged)]
+    enum OrRaw {
+        Known { text: String, rows: Vec<Row> },
+        Raw(Value),
+    }
+
+    let change = |value: &mut OrRaw| {
+        let OrRaw::Known { rows, .. } = value else { unreachable!() };
+        renumber(rows);
+    };
+    assert_linear(|len| json!({"text": "x".repeat(100 * len as usize), "rows": rows(len)}), change);
+}
+
+/// The new maps are probed in excerpts only if each decoder streams them. Otherwise the probes would reach their limit.
+#[test]
+fn entries_with_hidden_data_that_are_removed_from_many_maps_in_each_format() {
+    #[derive(Serialize, Deserialize)]
+    struct Diary {
+        text: String,
+        days: BTreeMap<String, BTreeMap<String, Address>>,
+    }
+
+    let diary = |day: Value| {
+        let days: Value = (0..400).map(|id: u32| (id.to_string(), day.clone())).collect();
+        json!({"text": "x".repeat(1 << 20), "days": days})
+    };
+    let remove = |diary: &mut Diary| diary.days.values_mut().for_each(|day| _ = day.remove("b"));
+    let written = update(&diary(json!({"a": ulm(), "b": bonn()})), remove).unwrap();
+    assert!(written == diary(json!({"a": ulm()})), "the values differ");
 }
 
 #[test]

@@ -1,25 +1,28 @@
 //! [`shorten_fields`]: replaces the long fields of a struct by short ones that the program's type can still read.
 //!
-//! A probe of one row has to decode the struct around the row's collection, so the other fields should be cheap:
+//! A probe of one row of a list has to decode the struct around that list, so the other fields should be cheap:
 //!
-//! | field | becomes | unless the type refuses that, as if it is |
+//! | field | becomes | stays as it is, for example, if it |
 //! |--|--|--|
-//! | `"A long text…"` | `""` | encrypted |
-//! | `[a,b,c,…]` | `[b]` | a list with a minimum length |
-//! | `{"id":1,"text":"A long text…"}` | `{"id":1,"text":""}` | |
+//! | `"A long text…"` | `""` | is encrypted |
+//! | `[a,b,c,…]` | `[b]` | has a minimum length |
+//! | `{"id":1,"text":"A long text…"}` | `{"id":1,"text":""}` | has only short fields |
 
 use std::borrow::Cow;
 use std::cmp::Reverse;
 
 use super::Item;
-use super::outline::{IsReadable, has_many_children, has_only_rows, is_large, one_element_or_entry};
+use super::shape::{Shape, is_large, middle_row};
 
-/// A field with more bytes than this is shortened. Inside such a field, only large items are.
+/// A field of the struct with more bytes than this is shortened. Further down, only large items are.
 const MAX_SHORT_FIELD_LEN: usize = 64;
 
 /// These two limit the number of decodes, for a wide struct and for a deep tree.
 const MAX_SHORTENED_CHILDREN: usize = 64;
 const MAX_DEPTH: usize = 4;
+
+/// Reports whether the type reads the whole value if these bytes replace the item that is being made small.
+pub(super) type IsReadable<'r> = &'r dyn Fn(&[u8]) -> bool;
 
 /// Returns the bytes of each child of a struct or a tuple.
 pub(super) fn shorten_fields<'v>(container: &'v Item<'v>, is_readable: IsReadable<'_>) -> Vec<Cow<'v, [u8]>> {
@@ -60,15 +63,12 @@ fn shorten<'v>(item: &'v Item<'v>, depth: usize, is_readable: IsReadable<'_>) ->
         let empty_text = item.notation().short_text("");
         return if is_readable(&empty_text) { empty_text.into() } else { item.bytes.into() };
     }
-    // One child stays, because some collections must not be empty.
-    let only_one = one_element_or_entry(item);
-    let may_be_collection = has_many_children(item) || has_only_rows(item);
-    let kept = if may_be_collection && is_readable(&item.with_children(only_one.iter().map(|child| child.bytes))) {
-        only_one
-    } else if has_many_children(item) {
-        return item.bytes.into();
-    } else {
-        item.children()
+    // One element or entry stays, because some collections must not be empty.
+    let is_one_row_enough = || is_readable(&item.with_children(middle_row(item).iter().map(|child| child.bytes)));
+    let kept = match Shape::of(item) {
+        Shape::Collection | Shape::Ambiguous if is_one_row_enough() => middle_row(item),
+        Shape::Collection => return item.bytes.into(),
+        Shape::Ambiguous | Shape::Struct => item.children(),
     };
     item.with_children(shorten_children(item, kept, depth, is_readable)).into()
 }

@@ -3,22 +3,22 @@
 //! The way to `b` in `{"title":"Log","rows":[a,b,c,…]}` has two levels, from which [`wrap`] builds
 //! `{"title":"Log","rows":[b]}`. Keys count as children:
 //!
-//! | container | outline | `position` | `reduced_position` |
+//! | container | reduction | `position` | `reduced_position` |
 //! |--|--|--|--|
 //! | the whole value | struct | 3 | 3 |
 //! | the list | collection | 1 | 0 |
 
 use std::rc::Rc;
 
-use super::outline::Outline;
-use super::{Item, Kind};
+use super::shape::children_per_row;
+use super::{Item, Reduction};
 
 pub(super) struct Level<'v> {
     pub(super) container: &'v Item<'v>,
     /// The index of the child that has the item.
     pub(super) position: usize,
     /// Which other children stay.
-    pub(super) outline: Rc<Outline<'v>>,
+    pub(super) reduction: Rc<Reduction<'v>>,
 }
 
 /// What the child at a level is.
@@ -28,8 +28,8 @@ pub(super) enum Role {
     Field,
     /// An element, a key or a value of a collection.
     Row,
-    /// A child that the outline of a collection keeps beside each row. As a row, it would occur twice.
-    Companion,
+    /// A child that stays beside each row, because the type requires it. As a row, it would occur twice.
+    Required,
 }
 
 impl<'v> Level<'v> {
@@ -38,32 +38,30 @@ impl<'v> Level<'v> {
     }
 
     pub(super) fn role(&self) -> Role {
-        let Outline::Collection { companions } = &*self.outline else { return Role::Field };
-        let is_companion = companions.iter().any(|it| self.container.position_of(it) == self.position);
-        if is_companion { Role::Companion } else { Role::Row }
+        let Reduction::Collection { required } = &*self.reduction else { return Role::Field };
+        if required.iter().any(|it| it.address() == self.child().address()) { Role::Required } else { Role::Row }
+    }
+
+    /// Returns the child of an array, or the key and the value of which one is the child of a map.
+    pub(super) fn row(&self) -> &'v [Item<'v>] {
+        let len = children_per_row(self.container);
+        &self.container.children()[self.position - self.position % len..][..len]
     }
 
     /// Returns the index of the child in the reduced container.
     pub(super) fn reduced_position(&self) -> usize {
-        match *self.outline {
-            Outline::Struct { .. } => self.position,
-            Outline::Collection { .. } => self.position % self.children_per_row(),
+        match *self.reduction {
+            Reduction::Struct { .. } => self.position,
+            Reduction::Collection { .. } => self.position % children_per_row(self.container),
         }
-    }
-
-    /// A key and its value stay together.
-    fn children_per_row(&self) -> usize {
-        if self.container.kind == Kind::Map { 2 } else { 1 }
     }
 
     /// Encodes the reduced container, with these bytes as the child.
     fn reduce(&self, child: &[u8]) -> Vec<u8> {
-        let mut children: Vec<&[u8]> = match &*self.outline {
-            Outline::Struct { children } => children.iter().map(AsRef::as_ref).collect(),
-            Outline::Collection { companions } => {
-                let start = self.position - self.reduced_position();
-                let row = &self.container.children()[start..start + self.children_per_row()];
-                row.iter().chain(companions.iter().copied()).map(|it| it.bytes).collect()
+        let mut children: Vec<&[u8]> = match &*self.reduction {
+            Reduction::Struct { children } => children.iter().map(AsRef::as_ref).collect(),
+            Reduction::Collection { required } => {
+                self.row().iter().chain(required.iter().copied()).map(|it| it.bytes).collect()
             }
         };
         children[self.reduced_position()] = child;

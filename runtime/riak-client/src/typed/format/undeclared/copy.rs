@@ -15,10 +15,10 @@ pub(in crate::typed) fn check_copy<F: Format<T>, T>(encoded: &Blob, dropped: &[&
     if round_trip.is_exact() {
         return Ok(());
     }
-    // Decoding the program's value loses the same parts as decoding a stored value does, so the same search finds them.
+    // The program's value takes the role of a stored one, and the copy that of the new one. What the copy lacks is then hidden data.
     let copy = round_trip.reencoded.clone();
-    probe::with_prober(codec, &[round_trip], &copy, notation, |_, originals, _| {
-        let unread = originals.into_iter().find_map(|original| hidden::find(original, Scope::All));
-        unread.map_or(Ok(()), |unread| Err(refusal::not_copied(unread)))
+    probe::with_prober(codec, &[round_trip], &copy, notation, |_prober, originals, _copy| {
+        let hidden_data = originals.into_iter().find_map(|original| hidden::find(original, Scope::All));
+        hidden_data.map_or(Ok(()), |hidden_data| Err(refusal::not_copied(hidden_data)))
     })
 }

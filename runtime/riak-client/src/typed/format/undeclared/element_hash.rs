@@ -11,19 +11,22 @@
 
 use super::{ByHash, Item, Kind, Prober, hash};
 
-/// Returns a function that gives two of the `items` the same hash if they differ at most in the order of maps and sets. The
-/// type has written all of them.
+/// Returns a function that hashes any of the `items`. Two of them get the same hash if they differ at most in the order of maps and
+/// sets. The items must be from the type's own encodings, because only those show which arrays are sets.
 pub(super) fn hasher_for<'v>(
     prober: &'v Prober<'v>,
     items: &mut dyn Iterator<Item = &'v Item<'v>>,
 ) -> impl Fn(&'v Item<'v>) -> u64 + use<'v> {
-    // Items with the same `unordered_hash` form a group. Usually they all equal the first one, and take its hash.
+    // Equal items have the same `unordered_hash`, and so are in the same group.
     let mut first_of_group = ByHash::default();
     for item in items.filter(|item| item.has_arrays) {
         first_of_group.entry(item.unordered_hash).or_insert(item);
     }
+    // Two equal items always take the same arm, so the three kinds of hash need not agree with each other.
     move |item| match first_of_group.get(&item.unordered_hash) {
+        // The item has no array, and so no set.
         None => item.hash,
+        // The usual case, which avoids the slow `value_hash`.
         Some(first) if prober.baseline_of(first).is_same(first, item) => first.hash,
         Some(_) => value_hash(prober, item),
     }
@@ -42,6 +45,6 @@ fn value_hash<'v>(prober: &Prober<'v>, item: &'v Item<'v>) -> u64 {
         _ if item.children().len() > 1 && prober.baseline_of(item).is_set(item) => elements.fold(0, u64::wrapping_add),
         _ => elements.fold(0, |earlier, element| hash((earlier, element))),
     };
-    // `unordered_hash` adds the kind and the tags of the container.
+    // Without `unordered_hash`, `[]` would equal `{}`, and CBOR tags would be ignored.
     hash((item.unordered_hash, children))
 }

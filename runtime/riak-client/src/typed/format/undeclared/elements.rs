@@ -73,8 +73,8 @@ pub(super) fn combine<'v>(
 }
 
 /// Yields a source for each new element that equals no stored one, as `b` is for `x`. The first such element is taken for an edit
-/// of the first `removed` one, and so on. A wrong guess is harmless, because these sources have only their spelling to give.
+/// of the first `removed` one, and so on. A wrong guess can only write `1.50` for `1.5`, because these sources have no hidden data.
 fn spelling_sources(removed: Vec<Part<'_>>) -> impl Iterator<Item = Part<'_>> {
-    // `filter` would pair all later elements with the wrong source, so the guesses end at the first hidden data.
+    // Skipping an element with hidden data would shift all later sources by one position, so the sources end there.
     removed.into_iter().take_while(|&element| !hidden::exists(element))
 }

@@ -4,33 +4,40 @@
 //!
 //! | extra field | example | is written again |
 //! |--|--|--|
-//! | *unused* | an undeclared `"note":1` | yes; the write is refused if a sibling has another `note` |
-//! | *omitted* | `"tags":[]`, with `skip_serializing_if` | only that of the newest sibling, and only with [`Spelling::Stored`] |
+//! | *unused* | an undeclared `"note":1` | yes |
+//! | *omitted* | `"tags":[]`, which `skip_serializing_if` leaves out | depends on [`Omitted`] |
 //! | *converted* | `"first"` and `"last"`, which the type writes as `"name"` | no, because `name` has its content |
+//!
+//! Concurrent writes leave several stored structs, the *siblings*. The result gets the unused fields of all of them.
 
-use super::{ByHash, Field, Problem, Spelling, StoredMap, ValueFault, hidden, probe};
+use super::{ByHash, Field, Hashes, Problem, Spelling, StoredMap, ValueFault, hidden, probe};
 
-/// Returns the fields to write, with each name once. `maps` has the struct as each *sibling* stores it, from the newest to the
-/// oldest; concurrent writes leave several. `is_extra` tells the extra fields from the others.
+/// What becomes of the omitted fields of one sibling.
+#[derive(Clone, Copy, PartialEq)]
+enum Omitted {
+    Keep,
+    Drop,
+}
+
+/// Returns the fields to write, with each name once. `siblings` are ordered from the newest to the oldest. `is_extra` tells their
+/// extra fields from the others.
 pub(super) fn select<'v>(
-    maps: &[StoredMap<'v>],
+    siblings: &[StoredMap<'v>],
     is_extra: impl Fn(&Field<'v>) -> bool,
     spelling: Spelling,
 ) -> Result<Vec<Field<'v>>, ValueFault> {
-    let (mut selected, mut first_by_name) = (Vec::new(), ByHash::<Field<'v>>::default());
-    for (index, map) in maps.iter().enumerate() {
-        // Only the newest sibling keeps its omitted fields. If an older one has `"mail":null`, and `mail` is an alias of the newest
-        // one's `"email":"a"`, the type could not read the two together.
-        let keeps_omitted = spelling == Spelling::Stored && index == 0;
-        for &field in map.fields.iter().filter(|field| is_extra(field)) {
-            let first = *first_by_name.entry(field.name_hash).or_insert(field);
-            refuse_conflict(first, field)?;
-            // The probe is slow. It is not needed if the field is either unused or omitted, and both kinds stay.
-            let stays = (keeps_omitted && !may_be_converted(map, field)) || probe::is_unused_field(field.value);
-            if !stays {
+    refuse_conflicts(siblings.iter().flat_map(|sibling| &sibling.fields).filter(|field| is_extra(field)))?;
+    let (mut selected, mut seen_names) = (Vec::new(), Hashes::default());
+    for (index, sibling) in siblings.iter().enumerate() {
+        // An older sibling's `"mail":null` may be an alias of the newest one's `"email":"a"`. With both, `serde` would fail with
+        // "duplicate field".
+        let omitted = if spelling == Spelling::Stored && index == 0 { Omitted::Keep } else { Omitted::Drop };
+        for &field in sibling.fields.iter().filter(|field| is_extra(field)) {
+            let is_new_name = seen_names.insert(field.name_hash);
+            if !is_written_again(sibling, field, omitted) {
                 // If a converted `"address":{…}` has an undeclared `zip`, that would be lost with it.
                 hidden::ensure_none(field.value, Problem::CHANGED)?;
-            } else if std::ptr::eq(first.key, field.key) {
+            } else if is_new_name {
                 selected.push(field);
             }
         }
@@ -38,17 +45,26 @@ pub(super) fn select<'v>(
     Ok(selected)
 }
 
-/// A conversion needs a stored field with content, such as `"first":"Ada"`, and a written entry that is not stored, such as `"name"`.
-fn may_be_converted(map: &StoredMap<'_>, field: Field<'_>) -> bool {
-    !field.value.stored.is_blank() && !map.unpaired_entries.is_empty()
+/// Applies the table to an extra `field` of `map`.
+fn is_written_again(map: &StoredMap<'_>, field: Field<'_>, omitted: Omitted) -> bool {
+    // A conversion turns a field with content, such as `"first":"Ada"`, into an entry that is not stored, such as `"name"`.
+    let may_be_converted = !field.value.stored.is_blank() && !map.unpaired_entries.is_empty();
+    match omitted {
+        // Unused and omitted fields are both written again, so the slow probe that tells them apart is skipped.
+        Omitted::Keep if !may_be_converted => true,
+        Omitted::Keep | Omitted::Drop => probe::is_unused_field(field.value),
+    }
 }
 
 /// Fails if two siblings have different values in an unused field, because the program's merge has not seen them. Two spellings of
 /// an omitted field, such as `[]` and `null`, are no conflict.
-fn refuse_conflict(first: Field<'_>, later: Field<'_>) -> Result<(), ValueFault> {
-    let differ = first.value.stored.hash != later.value.stored.hash;
-    if differ && (hidden::is_hidden_field(first.value) || hidden::is_hidden_field(later.value)) {
-        return Err(Problem::SIBLINGS_DIFFER.at(later.value));
+fn refuse_conflicts<'m, 'v: 'm>(fields: impl Iterator<Item = &'m Field<'v>>) -> Result<(), ValueFault> {
+    let mut first_by_name = ByHash::default();
+    for &Field { name_hash, value, .. } in fields {
+        let first = *first_by_name.entry(name_hash).or_insert(value);
+        if first.stored.hash != value.stored.hash && [first, value].into_iter().any(hidden::is_hidden_field) {
+            return Err(Problem::SIBLINGS_DIFFER.at(value));
+        }
     }
     Ok(())
 }

@@ -5,18 +5,19 @@
 //! *tokens*, which are the hashes of scalars.
 //!
 //! Suppose that `{"a":"Paid","b":"open"}` is stored, that the type writes `{"a":"Other","b":"Open"}` for it, and that the program
-//! adds `"c":"Other"`. The suspect tokens are those of `"Other"` and `"Open"`, which are written but not stored:
+//! adds `"c":"Other"`. The *introduced* tokens are those of `"Other"` and `"Open"`, which are written but not stored:
 //!
 //! | step | finds | result |
 //! |--|--|--|
-//! | [`candidates`] | the new scalars with a suspect token | the `"Other"` of `c` |
+//! | [`candidates`] | the new scalars with an introduced token | the `"Other"` of `c` |
 //! | [`unknown_variants`] | the unknown variants for which the type writes one of these | the `"Paid"` of `a` |
 //! | [`may_stand_for`] | whether the type reads `"c":"Paid"` as `"c":"Other"` | yes, unless `c` is a `String` or another enum |
 
 use super::introduced::introduced_tokens;
 use super::{Hashes, Item, Part, Prober, Scope, hash, hidden, probe};
 
-/// Up to this many candidates are probed at once, which may save the search of the stored value.
+/// Probing a few candidates early often leaves none, and so saves the search of the stored value. With more than this, that search
+/// is the faster way.
 const MAX_EARLY_PROBES: usize = 8;
 
 /// A scalar or a key of the new value that may be a fallback.
@@ -27,21 +28,21 @@ struct Candidate<'v> {
 
 struct UnknownVariant<'v> {
     /// The stored `"Paid"`. For a variant in a set, the whole set, because it is unknown which element has become which.
-    leaf: Part<'v>,
-    /// The tokens that the type writes in place of `leaf`, such as that of `"Other"`.
+    part: Part<'v>,
+    /// The tokens that the type writes in place of `part`, such as that of `"Other"`.
     written_tokens: Hashes,
-    /// The part of `leaf` that a refusal names.
+    /// What a refusal names: `part` itself, or the first hidden data in the set.
     hidden_data: Part<'v>,
 }
 
-/// Returns an unknown variant in the `stored` parts whose fallback is in the `new` items, and has one of the `suspects` as its token.
+/// Returns an unknown variant in the `stored` parts whose fallback is in the `new` items, and has one of the `introduced` tokens.
 pub(super) fn find_replaced_variant<'v>(
     prober: &'v Prober<'v>,
     stored: &[Part<'v>],
     new: &[&'v Item<'v>],
-    suspects: &Hashes,
+    introduced: &Hashes,
 ) -> Option<Part<'v>> {
-    let candidates = candidates(prober, new, suspects);
+    let candidates = candidates(prober, new, introduced);
     if candidates.is_empty() {
         return None;
     }
@@ -50,18 +51,18 @@ pub(super) fn find_replaced_variant<'v>(
     variants.into_iter().find(is_replaced).map(|variant| variant.hidden_data)
 }
 
-fn candidates<'v>(prober: &'v Prober<'v>, new: &[&'v Item<'v>], suspects: &Hashes) -> Vec<Candidate<'v>> {
-    let (mut candidates, mut pending) = (Vec::new(), if suspects.is_empty() { Vec::new() } else { new.to_vec() });
+fn candidates<'v>(prober: &'v Prober<'v>, new: &[&'v Item<'v>], introduced: &Hashes) -> Vec<Candidate<'v>> {
+    let (mut candidates, mut pending) = (Vec::new(), if introduced.is_empty() { Vec::new() } else { new.to_vec() });
     while let Some(item) = pending.pop() {
-        // The tokens of a container include those of all its descendants, so a container without a suspect is skipped.
-        match item.tokens().find(|token| suspects.contains(token)) {
+        // The tokens of a container include those of all its descendants, so a container without any match is skipped.
+        match item.tokens().find(|token| introduced.contains(token)) {
             None => {}
             Some(_) if item.is_container() => pending.extend(item.children()),
             Some(token) => candidates.push(Candidate { part: Part::from_output(prober, item), token }),
         }
     }
     if candidates.len() <= MAX_EARLY_PROBES {
-        // The type writes a fallback whatever it has read. So this removes the `"Other"` in a `String`.
+        // An enum writes `"Other"` for a random text too, and a `String` does not.
         candidates.retain(|candidate| probe::is_ignored(candidate.part));
     }
     candidates
@@ -71,16 +72,16 @@ fn candidates<'v>(prober: &'v Prober<'v>, new: &[&'v Item<'v>], suspects: &Hashe
 /// because a list can have thousands of them.
 fn unknown_variants<'v>(parts: &[Part<'v>], tokens: &Hashes) -> Vec<UnknownVariant<'v>> {
     let (mut variants, mut seen) = (Vec::new(), Hashes::default());
-    for leaf in parts.iter().flat_map(|part| part.rewritten_leaves()) {
-        let written_tokens = introduced_tokens(&[leaf]);
+    for part in parts.iter().flat_map(|part| part.rewritten_leaves()) {
+        let written_tokens = introduced_tokens(&[part]);
         // The program never sees the stored value of a field with `skip_deserializing`, and so cannot copy it.
-        if written_tokens.is_disjoint(tokens) || leaf.is_read_as_default() {
+        if written_tokens.is_disjoint(tokens) || part.is_read_as_default() {
             continue;
         }
         // This finds nothing for the alias `"open"`, which is only another spelling of `"Open"`.
-        let Some(hidden_data) = hidden::find(leaf, Scope::All) else { continue };
-        if seen.insert(hash((leaf.stored.hash, leaf.reencoded.map(|it| it.hash)))) {
-            variants.push(UnknownVariant { leaf, written_tokens, hidden_data });
+        let Some(hidden_data) = hidden::find(part, Scope::All) else { continue };
+        if seen.insert(hash((part.stored.hash, part.reencoded.map(|it| it.hash)))) {
+            variants.push(UnknownVariant { part, written_tokens, hidden_data });
         }
     }
     variants
@@ -88,9 +89,9 @@ fn unknown_variants<'v>(parts: &[Part<'v>], tokens: &Hashes) -> Vec<UnknownVaria
 
 /// Reports whether the type would read the `variant` in the place of the `candidate`, and write the candidate for it.
 fn may_stand_for<'v>(candidate: &Candidate<'v>, variant: &UnknownVariant<'v>) -> bool {
-    match variant.leaf.stored {
+    match variant.part.stored {
         _ if !variant.written_tokens.contains(&candidate.token) => false,
-        // A set or a variant with data does not fit in the place of a scalar. So any fallback there counts.
+        // A whole set cannot be tried in place of the candidate. To be safe, the fallback of any enum is taken for a match.
         container if container.is_container() => probe::is_ignored(candidate.part),
         scalar => probe::is_read_like(candidate.part, scalar),
     }

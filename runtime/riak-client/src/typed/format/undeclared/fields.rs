@@ -1,43 +1,63 @@
-//! [`combine`]: decides which entries a struct or a map gets, from its new value and from the maps that siblings store.
+//! [`combine`]: decides which entries a struct or a map gets, from its new value and from its stored ones.
 //!
-//! In these examples, the program's type declares `email` with the alias `mail`, and `work` and `fax` as `Option`s. It
-//! does not declare `note`, which is therefore *hidden data*:
+//! There are several stored maps if concurrent writes have left *siblings*. In these examples, the program's type declares `email`
+//! with the alias `mail`, and `work` and `fax` as `Option`s. It does not declare `note`, which is therefore *hidden data*:
 //!
-//! | stored | new | result |
-//! |--|--|--|
-//! | `"mail":"a"` | `"email":"b"` | the new value under the stored key |
-//! | `"work":{…}` | absent | reported as removed |
-//! | absent | `"fax":null` | stays absent |
-//! | `"note":1` | absent | copied, if [`extra_fields`] selects it |
+//! | stored | new | [`Status`] of the stored field | result |
+//! |--|--|--|--|
+//! | `"mail":"a"` | `"email":"b"` | present | `"mail":"b"` |
+//! | `"work":{…}` | absent | removed | absent, and reported to the caller |
+//! | `"note":1` | absent | extra | `"note":1`, if [`extra_fields`] selects it |
+//! | absent | `"fax":null` | | absent |
 
 use super::{ByHash, Child, Entry, Field, Item, Kind, Part, Problem, Slot, Spelling, StoredMap, ValueFault};
 use super::{extra_fields, hidden, probe};
 
-/// Returns the keys and values to write for `new` in turn, and the stored values that the program has removed. `maps` is not
-/// empty, and begins with the map of the newest sibling.
+/// For each key of the new map, the fields that the siblings store under that key or under an alias of it.
+type Sources<'v> = ByHash<Vec<Field<'v>>>;
+
+/// Whether the type writes a stored field.
+#[derive(PartialEq)]
+enum Status {
+    /// It does so after the program's change.
+    Present,
+    /// It does so only before the change.
+    Removed,
+    /// It never does.
+    Extra,
+}
+
+impl Status {
+    fn of(field: &Field<'_>, sources: &Sources<'_>) -> Self {
+        match field.value.reencoded {
+            _ if sources.contains_key(&field.name_hash) => Self::Present,
+            Some(_) => Self::Removed,
+            None => Self::Extra,
+        }
+    }
+}
+
+/// Returns the children to write for `new`, which are keys and values in turn, and the stored values that the program has removed.
+/// `siblings` is not empty, and begins with the newest one.
 pub(super) fn combine<'v, 'm>(
     new: &'v Item<'v>,
-    maps: &'m [StoredMap<'v>],
+    siblings: &'m [StoredMap<'v>],
     spelling: Spelling,
 ) -> Result<(impl Iterator<Item = Child<'v>> + use<'v, 'm>, Vec<Part<'v>>), ValueFault> {
-    let (sources, newest) = (sources_by_key(new, maps), &maps[0]);
-    // A stored field that is absent from `new` is *removed* if the type wrote it before the change, and otherwise *extra*.
-    let is_absent = |field: &Field<'v>| !sources.contains_key(&field.name_hash);
-    let removed = removed_values(maps.iter().flat_map(|map| &map.fields).copied().filter(is_absent))?;
+    let (sources, newest) = (find_sources(new, siblings), &siblings[0]);
+    let removed = removed_values(siblings, &sources)?;
+    let extra = extra_fields::select(siblings, |field| Status::of(field, &sources) == Status::Extra, spelling)?;
 
-    let extra = extra_fields::select(maps, |field| is_absent(field) && field.value.reencoded.is_none(), spelling)?;
-    let (leading, trailing) = split_off_trailing(extra, newest);
-
+    let (leading, trailing) = split_leading(extra, newest);
     let copy = |field: Field<'v>| [Child::Stored(field.key), Child::Stored(field.value.stored)];
-    let declared = new.entries().filter_map(move |entry| declared_entry(entry, &sources[&entry.key.hash], newest));
-    let entries = leading.into_iter().map(copy).chain(declared).chain(trailing.into_iter().map(copy));
+    let present = new.entries().filter_map(move |entry| present_entry(entry, &sources[&entry.key.hash], newest));
+    let entries = leading.into_iter().map(copy).chain(present).chain(trailing.into_iter().map(copy));
     Ok((entries.flatten(), removed))
 }
 
-/// Returns, for each key of `new`, the fields that the siblings store for it.
-fn sources_by_key<'v>(new: &'v Item<'v>, maps: &[StoredMap<'v>]) -> ByHash<Vec<Field<'v>>> {
-    let mut sources: ByHash<_> = new.entries().map(|it| (it.key.hash, Vec::with_capacity(maps.len()))).collect();
-    for &field in maps.iter().flat_map(|map| &map.fields) {
+fn find_sources<'v>(new: &'v Item<'v>, siblings: &[StoredMap<'v>]) -> Sources<'v> {
+    let mut sources: Sources<'v> = new.entries().map(|it| (it.key.hash, Vec::with_capacity(siblings.len()))).collect();
+    for &field in siblings.iter().flat_map(|sibling| &sibling.fields) {
         if let Some(fields) = sources.get_mut(&field.name_hash) {
             fields.push(field);
         }
@@ -45,15 +65,15 @@ fn sources_by_key<'v>(new: &'v Item<'v>, maps: &[StoredMap<'v>]) -> ByHash<Vec<F
     sources
 }
 
-/// Returns the values that the program has removed, among the stored fields that are `absent` from the new map.
-fn removed_values<'v>(absent: impl Iterator<Item = Field<'v>>) -> Result<Vec<Part<'v>>, ValueFault> {
+fn removed_values<'v>(siblings: &[StoredMap<'v>], sources: &Sources<'v>) -> Result<Vec<Part<'v>>, ValueFault> {
+    let fields = siblings.iter().flat_map(|sibling| &sibling.fields);
     let mut removed = Vec::new();
-    for Field { value, .. } in absent.filter(|field| field.value.reencoded.is_some()) {
+    for &Field { value, .. } in fields.filter(|field| Status::of(field, sources) == Status::Removed) {
         if !value.may_lose_data() || probe::can_be_removed(value) {
             removed.push(value);
         } else {
-            // The field is a struct such as `home: Address`, which exists even when `skip_serializing_if` leaves it out. So the
-            // program has changed the struct, which is refused if it has hidden data.
+            // A program cannot remove `home: Address`. It has changed that struct so that `skip_serializing_if` leaves it out, and
+            // a nested struct with hidden data must not change.
             hidden::ensure_none(value, Problem::CHANGED)?;
         }
     }
@@ -62,22 +82,22 @@ fn removed_values<'v>(absent: impl Iterator<Item = Field<'v>>) -> Result<Vec<Par
 
 /// Splits the `extra` fields into those with which the `newest` map begins, and the others. The former stay at the start,
 /// because some programs need their `$type` first.
-fn split_off_trailing<'v>(mut extra: Vec<Field<'v>>, newest: &StoredMap<'v>) -> (Vec<Field<'v>>, Vec<Field<'v>>) {
+fn split_leading<'v>(mut extra: Vec<Field<'v>>, newest: &StoredMap<'v>) -> (Vec<Field<'v>>, Vec<Field<'v>>) {
     let leading = extra.iter().zip(&newest.fields).take_while(|(one, other)| std::ptr::eq(one.key, other.key));
     let trailing = extra.split_off(leading.count());
     (extra, trailing)
 }
 
-/// Returns the key and the value to write for a new entry; `None` if the entry stays absent.
-fn declared_entry<'v>(new: Entry<'v>, sources: &[Field<'v>], newest: &StoredMap<'v>) -> Option<[Child<'v>; 2]> {
-    // The type has read a field that is not stored as `None`, and the program has left it so.
-    let is_still_none =
-        || newest.unpaired_entries.get(&new.key.hash).is_some_and(|entry| entry.value.kind == Kind::Null);
+/// Returns the key and the value to write for a new entry; `None` for the `"fax":null` of the table.
+///
+/// That `null` must not be added. A later version of the type may have renamed `fax` to `phone`, with an alias, and have stored a
+/// `phone`. It would then find that field twice, and could not read the value.
+fn present_entry<'v>(new: Entry<'v>, sources: &[Field<'v>], newest: &StoredMap<'v>) -> Option<[Child<'v>; 2]> {
+    let default = newest.unpaired_entries.get(&new.key.hash);
+    let is_unchanged_null = new.value.kind == Kind::Null && default.is_some_and(|it| it.value.kind == Kind::Null);
     let key = match sources.first() {
         Some(stored) => Child::Stored(stored.key),
-        // Suppose that a later version of the type has renamed `fax` to `phone`, with an alias, and has stored a `phone`.
-        // If this version added `"fax":null`, the later one would find the field twice, and could not read the value.
-        None if new.value.kind == Kind::Null && is_still_none() => return None,
+        None if is_unchanged_null => return None,
         None => Child::New(Slot { new: new.key, sources: Vec::new() }),
     };
     Some([key, Child::New(Slot { new: new.value, sources: sources.iter().map(|field| field.value).collect() })])

@@ -47,7 +47,7 @@ pub(super) fn find(part: Part<'_>, scope: Scope) -> Option<Part<'_>> {
         (Layout::Fields(map), _) => map.fields.iter().find_map(|field| find_in_field(field.value)),
         (Layout::Elements(elements), _) => elements.into_iter().find_map(|element| find(element, scope)),
         (Layout::Opaque, Kind::Map) => {
-            lost_key(part).or_else(|| stored.entries().find_map(|it| find_in_field(part.child(it.value, None))))
+            lost_from_keys(part).or_else(|| stored.entries().find_map(|it| find_in_field(part.child(it.value, None))))
         }
         (Layout::Opaque, Kind::Array) => find_in_opaque_array(part, scope),
         (Layout::Opaque, Kind::Null | Kind::Scalar) => None,
@@ -61,7 +61,7 @@ fn is_lost_as_a_whole(part: Part<'_>) -> bool {
     !stays_container && probe::is_ignored(part)
 }
 
-/// For an unknown variant the type writes a name or a number. For other `lost` parts it writes an empty default.
+/// Tells `"Paid"`, for which the type writes `"Other"`, from a field with `skip_deserializing`, for which it writes `0` or `""`.
 fn is_unknown_variant(lost: Part<'_>) -> bool {
     lost.reencoded.is_some_and(|it| it.kind == Kind::Scalar) && !lost.is_read_as_default()
 }
@@ -71,23 +71,25 @@ pub(super) fn is_hidden_field(value: Part<'_>) -> bool {
     value.reencoded.is_none() && value.stored.kind != Kind::Null && probe::is_unused_field(value)
 }
 
-/// Returns the key that the type has lost from an opaque map; `None` if the type writes no map for it.
+/// Returns what the type has lost of the keys of an opaque map; `None` if the type writes no map for it.
 ///
 /// | stored | reencoded | result |
 /// |--|--|--|
 /// | `{"Paid":1}` | `{"Other":1}` | the key `"Paid"` |
 /// | `{"a":1,"a":2}` | `{"a":2,"b":0}` | the whole map, because no single key is missing |
-fn lost_key(map: Part<'_>) -> Option<Part<'_>> {
+fn lost_from_keys(map: Part<'_>) -> Option<Part<'_>> {
     let written = map.reencoded.filter(|it| it.kind == Kind::Map)?.entries_by_key();
     let entry = map.stored.entries().find(|entry| !written.contains_key(&entry.key.hash));
     Some(entry.map_or(map, |entry| map.child(entry.key, None)))
 }
 
+/// Searches an array whose elements are not paired with reencoded ones.
+///
 /// | stored | reencoded | result |
 /// |--|--|--|
 /// | `[1,2,3]` | `[1,2]` | the array |
 /// | `["Paid","Open"]` | `["Open","Other"]` | only `"Paid"` is searched, because `"Open"` is written back |
-/// | `[1,2,1]` | `[1,2]` | all elements are searched: the last `1` may be unread, although a `1` is written |
+/// | `[1,2,1]` | `[1,2]` | all elements are searched, because the type may be `(u8, u8, IgnoredAny)` |
 /// | `[1,2]` | no array | all elements are searched |
 fn find_in_opaque_array(array: Part<'_>, scope: Scope) -> Option<Part<'_>> {
     let stored = array.stored.children();

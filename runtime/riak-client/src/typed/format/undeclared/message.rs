@@ -54,7 +54,7 @@ fn restore(codec: Codec, merged: &[u8], sibling: &UnknownData, all: &[UnknownDat
     for field in sibling.fields.iter().filter(|field| in_merged.count(field) < sibling.count(field)) {
         let loss = match &field.restorable_bytes {
             None => Loss::InNestedMessage,
-            Some(_) if numbers_in_merged.contains(&field.number) => Loss::Replaced,
+            Some(_) if numbers_in_merged.contains(&field.unknown_number) => Loss::Replaced,
             Some(bytes) => Loss::Absent(bytes),
         };
         let is_in_all_siblings = all.iter().all(|other| other.count(field) == sibling.count(field));
@@ -64,7 +64,7 @@ fn restore(codec: Codec, merged: &[u8], sibling: &UnknownData, all: &[UnknownDat
             // The siblings agree, so the program has changed the field or the nested message on purpose.
             Loss::Replaced | Loss::InNestedMessage if is_in_all_siblings => {}
             // Either the siblings conflict, or the merge has built a new message and forgotten a field that all of them have.
-            _ => return Err(refusal::field_lost_in_merge(field.number)),
+            _ => return Err(refusal::field_lost_in_merge(field.unknown_number)),
         }
     }
     // The last member of a oneof wins. So the unknown fields come first, and cannot override a member that is set.

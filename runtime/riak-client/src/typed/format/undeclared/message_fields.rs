@@ -19,20 +19,20 @@ pub(super) struct UnknownData {
     counts: Counts,
 }
 
-/// A field of the outermost message that is unknown, or is a declared message with an unknown field at any depth. If the type
-/// declares only the field 1, both `7:"a"` and `1:{7:"a"}` have the `number` 7.
+/// A field of the outermost message that has unknown data. If the type does not declare the number 7, that is the unknown field
+/// `7:"a"` itself, or the nested message `1:{7:"a"}`.
 pub(super) struct Field {
     /// The hash of the whole field, including its declared parts.
     hash: u64,
-    /// The number of the first unknown field.
-    pub(super) number: u64,
+    /// The number of the first unknown field, which is 7 in both examples.
+    pub(super) unknown_number: u64,
     /// The encoding of `7:"a"`, which can be added to another message. `None` for `1:{7:"a"}`.
     pub(super) restorable_bytes: Option<Vec<u8>>,
 }
 
 impl UnknownData {
     pub(super) fn of(codec: Codec, message: &[u8]) -> Self {
-        let fields: Vec<_> = fields(message).into_iter().filter_map(|field| examine(codec, field)).collect();
+        let fields: Vec<_> = split(message).into_iter().filter_map(|field| with_unknown_data(codec, field)).collect();
         Self { counts: Counts::of(fields.iter().map(|field| field.hash)), fields }
     }
 
@@ -43,22 +43,22 @@ impl UnknownData {
 }
 
 /// Returns `None` if the type declares all of an encoded field.
-fn examine(codec: Codec, field: Vec<u8>) -> Option<Field> {
+fn with_unknown_data(codec: Codec, field: Vec<u8>) -> Option<Field> {
     let unknown_fields = UnknownFields::kept_in(|| _ = codec.is_readable(&Blob::copy_from_slice(&field)));
-    // If the type does not declare the field itself, it keeps exactly these bytes. Otherwise it keeps a part of them.
+    // The decoder keeps all of `7:"a"`, but of `1:{7:"a"}` only the inner field.
     let is_outermost = unknown_fields.contains(&field);
-    let number = number(unknown_fields.first()?)?;
+    let unknown_number = number(unknown_fields.first()?)?;
     let hash = if is_outermost { hash(&field) } else { unordered_hash(&field, MAX_DEPTH) };
-    Some(Field { hash, number, restorable_bytes: is_outermost.then_some(field) })
+    Some(Field { hash, unknown_number, restorable_bytes: is_outermost.then_some(field) })
 }
 
 /// Returns the numbers of the declared and unknown fields of the outermost message.
 pub(super) fn field_numbers(message: &[u8]) -> Hashes {
-    fields(message).iter().filter_map(|field| number(field)).collect()
+    split(message).iter().filter_map(|field| number(field)).collect()
 }
 
 /// Splits a message into its fields. `UnknownFields` declares no field, so it keeps each as a whole.
-fn fields(message: &[u8]) -> Vec<Vec<u8>> {
+fn split(message: &[u8]) -> Vec<Vec<u8>> {
     UnknownFields::kept_in(|| _ = UnknownFields::decode(message))
 }
 
@@ -83,5 +83,5 @@ fn nested_fields(field: &[u8]) -> Option<Vec<Vec<u8>>> {
     let (_, tag_len) = varint::decode(field).filter(|&(tag, _)| is_length_delimited(tag))?;
     let (_, length_len) = varint::decode(&field[tag_len..])?;
     let payload = &field[tag_len + length_len..];
-    Some(fields(payload)).filter(|fields| fields.concat() == payload)
+    Some(split(payload)).filter(|fields| fields.concat() == payload)
 }

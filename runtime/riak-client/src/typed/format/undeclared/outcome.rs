@@ -7,9 +7,9 @@
 //! |--|--|--|
 //! | `{"city":"Ulm"}` | `{"city":"Rom"}` | [`Outcome::CombineFields`] |
 //! | `{"city":"Ulm","zip":1}`, nested | `{"city":"Rom"}` | refused |
-//! | `{"city":"Ulm","zip":1}` | `null` | [`Outcome::Drop`] |
+//! | `{"city":"Ulm","zip":1}` | `null` | [`Outcome::WriteNewAndRemove`] |
 //! | `"Paid"` | `"Other"` | [`Outcome::KeepStored`] |
-//! | `"Paid"` | `"Open"` | [`Outcome::Drop`] |
+//! | `"Paid"` | `"Open"` | [`Outcome::WriteNewAndRemove`] |
 //! | the total `7` | `12` | [`Outcome::WriteNew`] |
 //!
 //! Invariant: a nested struct that has changed never gets the hidden data of its source. Encodings do not show whether the
@@ -27,7 +27,7 @@ pub(super) enum Outcome<'v> {
     /// The source is unchanged, and is copied with its hidden data.
     KeepStored,
     /// The new item is written, and the hidden data of the source is dropped. The caller checks that the source has not moved.
-    Drop,
+    WriteNewAndRemove,
 }
 
 /// Returns the outcome for one of the sources of `slot`, which has a source from each stored sibling.
@@ -58,11 +58,11 @@ fn is_changed_struct_with_hidden_data<'v>(source: Part<'v>, new: &'v Item<'v>) -
 ///
 /// | the source | outcome |
 /// |--|--|
-/// | has no hidden data, or is a total that the program has assigned | [`Outcome::WriteNew`] |
+/// | has no hidden data, or is a scalar with `skip_deserializing` that the program has assigned | [`Outcome::WriteNew`] |
 /// | has hidden data in which siblings differ | refused |
 /// | is unchanged | [`Outcome::KeepStored`] |
 /// | is a container with hidden data, and may have been edited | refused |
-/// | is replaced by something else | [`Outcome::Drop`] |
+/// | is replaced by something else | [`Outcome::WriteNewAndRemove`] |
 fn decide_for_whole<'v>(slot: &Slot<'v>, source: Part<'v>) -> Result<Outcome<'v>, ValueFault> {
     let Some(hidden_data) = hidden::find(source, Scope::All) else { return Ok(Outcome::WriteNew) };
     if is_unread_and_assigned(slot, source) {
@@ -78,12 +78,12 @@ fn decide_for_whole<'v>(slot: &Slot<'v>, source: Part<'v>) -> Result<Outcome<'v>
     // Unknown variants do not prevent an edit, because the program sees them as `Other`, and overwrites them on purpose.
     match hidden::find(source, Scope::ExceptVariants) {
         Some(hidden_data) if may_be_edited(source, slot.new) => Err(Problem::CHANGED.at(hidden_data)),
-        _ => Ok(Outcome::Drop),
+        _ => Ok(Outcome::WriteNewAndRemove),
     }
 }
 
-/// Reports whether the program has assigned a scalar with `skip_deserializing`, such as the total `12`. The stored `7` cannot
-/// have moved to another place, because the program has never seen it.
+/// Reports whether the program has assigned a scalar with `skip_deserializing`, such as the total `12`. That overwrites the stored
+/// `7` on purpose. It needs no check for a move, because the program has read `0`, and has never had the `7`.
 fn is_unread_and_assigned<'v>(slot: &Slot<'v>, source: Part<'v>) -> bool {
     let is_assigned = !slot.sources.iter().any(|source| source.is_unchanged(slot.new));
     is_assigned && !source.stored.is_container() && source.is_read_as_default()
@@ -100,6 +100,7 @@ fn is_unread_and_assigned<'v>(slot: &Slot<'v>, source: Part<'v>) -> bool {
 /// | the set `["Paid","Open"]` | `["Held"]` | any | yes |
 fn is_sibling_conflict<'v>(slot: &Slot<'v>, source: Part<'v>) -> bool {
     let adds_no_data = |other: &Part<'v>| other.stored.hash == source.stored.hash || other.is_written_back();
+    // A merge of sets can contain both siblings. A scalar can be only one of them.
     let keeps_all_data =
         || slot.new.is_container() && source.is_unchanged(slot.new) && slot.sources.iter().all(adds_no_data);
     slot.siblings_differ() && !keeps_all_data()

@@ -26,7 +26,8 @@ pub(super) struct Part<'v> {
     pub(super) stored: &'v Item<'v>,
     /// `None` if no reencoded item is paired with the stored one. The part then does not count as written or as unchanged.
     pub(super) reencoded: Option<&'v Item<'v>>,
-    /// The reencoded item of the innermost part around this one that has any. For the outermost part, its own.
+    /// The reencoded container around this part. For the `zip` of the first table, that is `{"a":1}`. If the container has no
+    /// reencoded item either, this is the next one further out.
     pub(super) reencoded_ancestor: &'v Item<'v>,
 }
 
@@ -45,11 +46,6 @@ impl<'v> Part<'v> {
     /// Returns a part for probing an item that the type has written, as if it were stored.
     pub(super) fn from_output(prober: &'v Prober<'v>, item: &'v Item<'v>) -> Self {
         Self { prober, stored: item, reencoded: Some(item), reencoded_ancestor: item }
-    }
-
-    /// Reports whether this part is a result of [`Part::from_output`].
-    pub(super) fn is_from_output(self) -> bool {
-        std::ptr::eq(self.stored, self.reencoded_ancestor)
     }
 
     pub(super) fn child(self, stored: &'v Item<'v>, reencoded: Option<&'v Item<'v>>) -> Self {
@@ -94,7 +90,7 @@ impl<'v> Part<'v> {
     /// Returns the opaque parts at any depth that the type writes as something else, such as `"Paid"` as `"Other"`.
     pub(super) fn rewritten_leaves(self) -> Vec<Self> {
         let Some(reencoded) = self.reencoded else { return Vec::new() };
-        // A list with an undeclared field in each element has no such part. That is tested first, because `layout` needs memory.
+        // The second test saves the memory of `layout` for a long list whose elements only lose undeclared fields.
         if !self.may_lose_data() || stored_array::is_equal_except_for_extra_fields(self.stored, reencoded) {
             return Vec::new();
         }

@@ -10,8 +10,9 @@
 //! | `{"a":"Paid","b":"Other"}` | moves `a` to `b` | `{"b":"Other"}` | refused by [`find_moved`] |
 //! | `{"a":"Paid","b":"Held"}` | removes `a` | `{"b":"Held"}` | accepted |
 //!
-//! A *token* is the hash of a scalar. The *suspect* tokens are those that the type writes in place of other stored ones, as it
-//! does with `"Other"`. Only they can be fallbacks.
+//! A copy leaves the variant where it is, so that search looks at all stored variants, but only at the fallbacks that are added. A
+//! move can end at a place that seems unchanged, like `b` in the third row. So that search looks at all fallbacks, but only at the
+//! variants that are removed.
 
 use super::fallback::find_replaced_variant;
 use super::introduced::introduced_tokens;
@@ -36,12 +37,12 @@ fn find_copied<'v>(prober: &'v Prober<'v>, stored: &[Part<'v>], added: &[&'v Ite
 
 /// Returns an unknown variant in the `removed` parts whose fallback is anywhere in the `new` value.
 fn find_moved<'v>(prober: &'v Prober<'v>, removed: &[Part<'v>], new: &'v Item<'v>, result: &[u8]) -> Option<Part<'v>> {
-    let suspects = introduced_tokens(removed);
-    if suspects.is_empty() {
+    // The hashes of the scalars that the type writes in place of removed ones, such as that of `"Other"`.
+    let introduced = introduced_tokens(removed);
+    if introduced.is_empty() {
         return None;
     }
-    // In the last row of the table, `new` is `{"b":"Other"}`, but the result is `{"b":"Held"}`. A fallback that is not stored
-    // does no harm.
-    let suspects_in_result = tokens(new.notation(), result).filter(|token| suspects.contains(token)).collect();
-    find_replaced_variant(prober, removed, &[new], &suspects_in_result)
+    // In the last row of the table, `new` is `{"b":"Other"}`. That is accepted, because the result has no `"Other"`.
+    let in_result = tokens(new.notation(), result).filter(|token| introduced.contains(token)).collect();
+    find_replaced_variant(prober, removed, &[new], &in_result)
 }

@@ -13,7 +13,7 @@
 //! | `1` | `2` | `1`, `1`, … | another value | [`Agreement::Different`] |
 
 use super::differences::{Aspect, Comparison, Difference};
-use super::samples::{Sampled, Samples, samples_to_compare};
+use super::samples::{Sampled, Samples, samples_needed_for_value};
 use super::{Baseline, Item};
 
 /// From the best agreement to the worst.
@@ -27,7 +27,7 @@ pub(crate) enum Agreement {
     Different,
 }
 
-/// In which arrays another order is no difference.
+/// The arrays whose order a comparison ignores.
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum Unordered {
     Sets,
@@ -49,7 +49,8 @@ impl Agreement {
         let older_samples = expected.sample_count();
         expected.sample_until(|samples| {
             let agreement = Judge { samples, unordered }.worst_agreement(expected.output, &actual)?;
-            // A default may be the present time. If the clock has ticked, only a sample that is newer than `actual` shows that.
+            // A default may be the present time: `10` in the expected output and in all samples so far, and `11` in `actual`. Only
+            // a sample that is newer than `actual` has an `11` too, and so shows that the value varies.
             let needs_newer_sample = agreement == Self::Different && samples.count() == older_samples;
             (!needs_newer_sample).then_some(agreement)
         })
@@ -65,7 +66,7 @@ struct Judge<'s> {
 impl Judge<'_> {
     fn worst_agreement<'e, 'a>(&self, expected: &'e Item<'e>, actual: &'a Item<'a>) -> Option<Agreement> {
         let comparison = Comparison {
-            // An array that may be a set yields a difference in its order, for which `agreement` asks for more samples.
+            // While it is unknown whether an array is a set, it counts as one. `agreement` then returns `None` for its order.
             is_set: &|array| self.is_unordered(array).unwrap_or(true),
             // The samples say nothing about the inside of an item that varies as a whole.
             is_atomic: &|item| self.samples.value_at(item) != Sampled::Same,
@@ -78,12 +79,15 @@ impl Judge<'_> {
         if aspect == Aspect::Order {
             return Some(if self.is_unordered(expected)? { Agreement::Equal } else { Agreement::Different });
         }
+        let has_enough_samples = || self.samples.count() >= samples_needed_for_value(expected, actual);
         match self.samples.value_at(expected) {
+            // A nonce.
             Sampled::Varying => Some(Agreement::EqualWhereComparable),
+            // A field that is always read as `0`.
             Sampled::Other(hash) if hash == actual.hash => Some(Agreement::Equal),
-            _ if self.samples.count() < samples_to_compare(expected, actual) => None,
-            Sampled::Other(_) => Some(Agreement::Unclear),
-            Sampled::Same => Some(Agreement::Different),
+            // In the last two cases, a further sample could still show that the value varies.
+            Sampled::Other(_) => has_enough_samples().then_some(Agreement::Unclear),
+            Sampled::Same => has_enough_samples().then_some(Agreement::Different),
         }
     }
 

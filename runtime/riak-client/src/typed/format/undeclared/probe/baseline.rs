@@ -34,7 +34,10 @@ impl<'v> Baseline<'v> {
         self.samples.borrow().count()
     }
 
-    /// Takes one sample after another while `answer` returns `None`. So `answer` must not wait for more than a fixed number.
+    /// Takes one sample after another while `answer` returns `None`.
+    ///
+    /// The loop has no limit, so `answer` has to return `Some` from a certain count on. It must not call this baseline, whose samples
+    /// are borrowed meanwhile.
     pub(super) fn sample_until<T>(&self, answer: impl Fn(&Samples) -> Option<T>) -> T {
         let mut samples = self.samples.borrow_mut();
         loop {
@@ -66,7 +69,8 @@ impl<'v> Baseline<'v> {
         (!item.is_container() || is_bytes(item)) && self.varies(item)
     }
 
-    /// Like [`has_nonce`](Self::has_nonce), but also true for a `HashSet` whose elements have both moved and got other nonces.
+    /// Reports whether the samples have another value in place of `item`. For a struct whose member changes, that holds only for
+    /// the member.
     pub(super) fn varies(&self, item: &Item<'_>) -> bool {
         // A single byte of a nonce can be equal by chance, so any byte that changes counts for the whole array.
         let bytes = if is_bytes(item) { item.children() } else { &[] };

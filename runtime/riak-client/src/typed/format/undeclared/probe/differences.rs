@@ -14,8 +14,8 @@ pub(super) struct Difference<'e, 'a> {
     pub(super) aspect: Aspect,
     pub(super) expected: &'e Item<'e>,
     pub(super) actual: &'a Item<'a>,
-    /// A hash of the path from the two compared containers down to these items. It is the same for the `n` of `{"n":1}` and of
-    /// `{"n":2}`, which lets [`have_exchanged_values`] follow one field through the elements of an array.
+    /// Only for [`have_exchanged_values`]: a hash of the keys and indexes that lead to these items. The elements of a reordered array
+    /// add no index.
     path: u64,
 }
 
@@ -85,7 +85,7 @@ fn sorted_elements<'v>(array: &'v Item<'v>) -> Vec<&'v Item<'v>> {
     elements
 }
 
-/// Reports whether some field has the same values as before, but in other elements. `by_element` has the differences at each index.
+/// Reports whether the values of some field have only moved between the elements of an array. `by_element` has the differences at each index.
 ///
 /// From `[[1,"x"],[2,"y"]]` to `[[2,"p"],[1,"q"]]`, that holds for the numbers. So this may be a `HashSet` in another order, in
 /// which each element has also got another nonce. Comparing it by index would then report the numbers as changed.

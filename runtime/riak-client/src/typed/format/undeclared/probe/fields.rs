@@ -9,7 +9,7 @@ use super::{Edit, Effect, Entry, Item, Kind, Part, effect_of, is_collection};
 ///
 /// | stored | the type writes | for another value, it | is ignored |
 /// |--|--|--|--|
-/// | `"Paid"`, an undeclared variant | `"Other"` | writes `"Other"` | yes |
+/// | `"Paid"`, an undeclared variant of an enum with `#[serde(other)]` | `"Other"` | writes `"Other"` | yes |
 /// | `7`, with `skip_deserializing` | `0` | writes `0` | yes |
 /// | `"open"`, an alias | `"Open"` | writes `"Other"`, or fails | no |
 /// | `"Ann"`, which it makes lowercase | `"ann"` | writes that value | no |
@@ -29,27 +29,28 @@ pub(crate) fn accepts_array(value: Part<'_>) -> bool {
 }
 
 /// Reports whether a stored field, which the type does not write, has no effect on what the type writes.
-///
-/// | the field | another value in it is | its removal is | is unused |
-/// |--|--|--|--|
-/// | is undeclared, or is a text with `skip_serializing` | ignored | | yes |
-/// | is a `0` that `skip_serializing_if` leaves out | written | | no |
-/// | is a `[]` that `skip_serializing_if` leaves out | refused, because that value is a text | | no |
-/// | is a list with `skip_serializing` and `default` | refused | ignored | yes |
-/// | is an optional list that the type converts | refused | noticed | no |
-/// | is a required list | refused | refused | yes, unless the type converts it |
 pub(crate) fn is_unused_field(field: Part<'_>) -> bool {
-    let effect = |edit| effect_of(field, edit);
-    match effect(Edit::OtherValue) {
+    match effect_of(field, Edit::OtherValue) {
+        // An undeclared field, or a text with `skip_serializing`.
         Effect::Ignored => true,
+        // A `0` that `skip_serializing_if` leaves out.
         Effect::Changed => false,
+        // The other value is a text, which a list refuses. This is a `[]` that `skip_serializing_if` leaves out.
         Effect::Refused if field.stored.is_blank() => false,
-        Effect::Refused => match effect(Edit::RemoveField) {
-            Effect::Ignored => true,
-            Effect::Changed => false,
-            // A type that converts a required field can read its own output, and a type that skips the field cannot.
-            Effect::Refused => !field.prober.baseline_of(field.stored).is_output_readable(),
-        },
+        Effect::Refused => is_unused_without_other_value(field),
+    }
+}
+
+/// Decides [`is_unused_field`] for a declared field that accepts no other value, such as a list.
+fn is_unused_without_other_value(field: Part<'_>) -> bool {
+    match effect_of(field, Edit::RemoveField) {
+        // The field has `skip_serializing` and `default`.
+        Effect::Ignored => true,
+        // The field is optional, and the type converts it into another one.
+        Effect::Changed => false,
+        // The field is required. If it has `skip_serializing`, the type cannot read its own output, which lacks the field. If the
+        // type can, it has converted the field into one that it also accepts.
+        Effect::Refused => !field.prober.baseline_of(field.stored).is_output_readable(),
     }
 }
 

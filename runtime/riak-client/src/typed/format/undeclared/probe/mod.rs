@@ -1,7 +1,7 @@
 //! [`Prober`]: finds out how the program's type reads one item of an encoded value, by trying it.
 //!
 //! `serde` does not tell which fields a type declares. So a *probe* makes an [`Edit`] to one item, decodes the result as the
-//! type, and encodes it again. It compares this *output* with the *baseline*, which is the output without the edit. For
+//! type, and encodes it again. It compares this *output* with the output without the edit, which a [`Baseline`] keeps. For
 //! example, if `{"a":1,"zip":"x"}` and `{"a":1,"zip":"junk"}` both have the output `{"a":1}`, the type ignores `zip`.
 //!
 //! Each item gets its own probes, because two rows of a list can look alike and still have different types, as the variants of an
@@ -13,7 +13,7 @@
 //! | this one | chooses between an excerpt and the whole value, and caches the probes |
 //! | [`edit`], [`effect`] | run one probe |
 //! | [`excerpt`] | makes an excerpt, and checks that the type reads it like the whole value |
-//! | [`agreement`], [`differences`] | compare an output with the baseline |
+//! | [`agreement`], [`differences`] | compare two outputs |
 //! | [`baseline`], [`samples`] | find out which items of an output vary without an edit |
 //! | [`recoder`] | calls the type, and limits how many bytes it decodes |
 
@@ -54,8 +54,10 @@ pub(super) struct Prober<'v> {
     excerpts: Excerpts<'v>,
 }
 
-/// Calls `search` with a prober for the stored and reencoded `siblings` and for the `new` value, and returns its result. Returns a
-/// refusal instead if the probes have needed too many decodes, because their effects are then wrong.
+/// Parses the values, and calls `search` with a prober, the outermost part of each sibling, and the outermost item of `new`.
+///
+/// Returns the result of `search`, unless the probes have used up their budget. From then on each probe reports
+/// [`Effect::Refused`] without a test, so that result may be wrong, and is replaced by a refusal.
 pub(super) fn with_prober<T>(
     codec: Codec,
     siblings: &[RoundTrip<Blob>],
@@ -82,6 +84,7 @@ fn effect_of<'v>(part: Part<'v>, edit: Edit<'v>) -> Effect {
     let probe_whole_value =
         || Effect::observe(prober.baseline_of(item), &edit.apply(prober.root_of(item), item), edit.unordered());
     let probe = || prober.excerpts.probe(part, edit).unwrap_or_else(probe_whole_value);
+    // The cache stays borrowed during the probe, which never starts another one.
     *prober.effects.borrow_mut().entry(hash((item.address(), edit.id()))).or_insert_with(probe)
 }
 
@@ -103,6 +106,11 @@ impl<'v> Prober<'v> {
     pub(super) fn root_of(&self, item: &Item<'_>) -> &'v Item<'v> {
         let Baseline { input, output, .. } = self.baseline_of(item);
         if input.contains(item) { input } else { output }
+    }
+
+    /// Reports whether the type has written `item`, which is then a part of the new value or of a reencoded one.
+    fn is_in_output(&self, item: &Item<'_>) -> bool {
+        self.baseline_of(item).output.contains(item)
     }
 
     pub(super) fn is_outermost(&self, item: &Item<'_>) -> bool {

@@ -6,7 +6,7 @@
 use super::differences::{Aspect, Comparison, Difference};
 use super::{ByHash, Hashes, Item, Kind, Movement, VARIATION_SAMPLES, hash};
 
-/// Enough samples to notice a nonce. With two, a random byte would be equal too often.
+/// Enough samples to notice a nonce: even a single random byte is equal in all four with a chance of only 2^-32.
 const FEW_SAMPLES: usize = 4;
 
 /// How the samples so far differ from the baseline. Items are identified by the hashes of their addresses.
@@ -17,11 +17,11 @@ pub(super) struct Samples {
     reordered: Hashes,
     /// The arrays that have changed as from `[[1,2],[2,1]]` to `[[2,1],[1,2]]`. Either the outer array is a set, or both inner ones are.
     possibly_reordered: Hashes,
-    other_values: ByHash<OtherValue>,
+    differing_values: ByHash<DifferingValue>,
 }
 
 /// The first value that a sample has had in place of an item.
-struct OtherValue {
+struct DifferingValue {
     hash: u64,
     /// How many samples have had this value.
     count: usize,
@@ -54,7 +54,8 @@ impl Samples {
                 Aspect::Order if expected.movement_to(actual) == Movement::Certain => _ = self.reordered.insert(id),
                 Aspect::Order => _ = self.possibly_reordered.insert(id),
                 Aspect::Value => {
-                    let first = self.other_values.entry(id).or_insert(OtherValue { hash: actual.hash, count: 0 });
+                    let first =
+                        self.differing_values.entry(id).or_insert(DifferingValue { hash: actual.hash, count: 0 });
                     first.count += usize::from(first.hash == actual.hash);
                 }
             }
@@ -62,7 +63,7 @@ impl Samples {
     }
 
     pub(super) fn value_at(&self, item: &Item<'_>) -> Sampled {
-        match self.other_values.get(&id_of(item)) {
+        match self.differing_values.get(&id_of(item)) {
             None => Sampled::Same,
             Some(other) if other.count == self.count => Sampled::Other(other.hash),
             Some(_) => Sampled::Varying,
@@ -74,11 +75,11 @@ impl Samples {
         if self.reordered.contains(&id_of(array)) {
             Some(true)
         } else if self.possibly_reordered.contains(&id_of(array)) {
-            // If the inner arrays are the sets, some sample has `[[2,1],[2,1]]`, in which only one of them is reordered. If there
-            // is no such sample among many, the outer array is the set.
+            // The baseline has `[[1,2],[2,1]]`. If the inner arrays are the sets, a sample soon has `[[2,1],[2,1]]`, which puts the
+            // first of them into `reordered`. If that never happens, the outer array is the set.
             (self.count >= VARIATION_SAMPLES).then(|| !self.has_reordered_descendant(array))
         } else {
-            (self.count >= samples_to_reorder(array)).then_some(false)
+            (self.count >= samples_needed_for_order(array)).then_some(false)
         }
     }
 
@@ -95,11 +96,11 @@ fn id_of(item: &Item<'_>) -> u64 {
 }
 
 /// Returns how many samples are needed to rule out that `actual` differs from the `expected` item of the baseline only by chance.
-pub(super) fn samples_to_compare(expected: &Item<'_>, actual: &Item<'_>) -> usize {
+pub(super) fn samples_needed_for_value(expected: &Item<'_>, actual: &Item<'_>) -> usize {
     let unordered_bytes = |item: &Item<'_>| item.bytes.iter().map(hash).fold(0, u64::wrapping_add);
     if expected.kind == Kind::Array && expected.child_count() == actual.child_count() {
         // `[[1,"x"],[2,"y"]]` and `[[2,"p"],[1,"q"]]` may be two orders of a `HashSet` whose elements have a nonce.
-        samples_to_reorder(expected).max(FEW_SAMPLES)
+        samples_needed_for_order(expected).max(FEW_SAMPLES)
     } else if expected.is_string() && unordered_bytes(expected) == unordered_bytes(actual) {
         // `"rw"` and `"wr"` may be a `HashSet` that is written as one text.
         VARIATION_SAMPLES
@@ -111,7 +112,7 @@ pub(super) fn samples_to_compare(expected: &Item<'_>, actual: &Item<'_>) -> usiz
 /// Returns how many samples show that `array` is no `HashSet`. A set of two elements keeps its order in each sample with a chance
 /// of 1/2, and so in all 40 `VARIATION_SAMPLES` with a chance of 2^-40. For the same chance, three elements need 20 samples, and
 /// `n` elements need 40/(n-1).
-fn samples_to_reorder(array: &Item<'_>) -> usize {
+fn samples_needed_for_order(array: &Item<'_>) -> usize {
     let distinct: Hashes = array.children().iter().take(VARIATION_SAMPLES).map(|it| it.unordered_hash).collect();
     VARIATION_SAMPLES.div_ceil(distinct.len().max(2) - 1)
 }

@@ -10,15 +10,15 @@
 
 use std::rc::Rc;
 
-use super::shape::children_per_row;
-use super::{Item, Reduction};
+use super::shape::{children_per_row, is_large};
+use super::{ByHash, Item, Recoder, Reduction, hash};
 
 pub(super) struct Level<'v> {
     pub(super) container: &'v Item<'v>,
     /// The index of the child that has the item.
-    pub(super) position: usize,
+    position: usize,
     /// Which other children stay.
-    pub(super) reduction: Rc<Reduction<'v>>,
+    reduction: Rc<Reduction<'v>>,
 }
 
 /// What the child at a level is.
@@ -28,7 +28,7 @@ pub(super) enum Role {
     Field,
     /// An element, a key or a value of a collection.
     Row,
-    /// A child that stays beside each row, because the type requires it. As a row, it would occur twice.
+    /// A child that stays beside each row, because the type requires it.
     Required,
 }
 
@@ -66,6 +66,31 @@ impl<'v> Level<'v> {
         };
         children[self.reduced_position()] = child;
         self.container.with_children(children)
+    }
+}
+
+/// Finds the levels above items. It keeps the reduction of each container, because finding one takes several decodes.
+#[derive(Default)]
+pub(super) struct Levels<'v> {
+    reductions: ByHash<Rc<Reduction<'v>>>,
+}
+
+impl<'v> Levels<'v> {
+    /// Returns the levels from the whole value `root` down towards `item`. They end at the first container that is small.
+    pub(super) fn down_to(&mut self, recoder: &Recoder, root: &'v Item<'v>, item: &Item<'_>) -> Vec<Level<'v>> {
+        let mut levels = Vec::new();
+        for (container, position) in root.ancestors_of(item).take_while(|(container, _)| is_large(container)) {
+            let is_readable = |bytes: &[u8]| recoder.recode(&wrap(&levels, bytes)).is_some();
+            let reduce = || Rc::new(Reduction::of(container, &is_readable));
+            let reduction = Rc::clone(self.reductions.entry(hash(container.address())).or_insert_with(reduce));
+            let level = Level { container, position, reduction };
+            // Reducing the container to a required child would write that child twice.
+            if level.role() == Role::Required {
+                break;
+            }
+            levels.push(level);
+        }
+        levels
     }
 }
 

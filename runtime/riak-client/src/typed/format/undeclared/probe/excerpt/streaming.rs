@@ -1,28 +1,40 @@
-//! [`is_streamed`]: finds out whether the program's type decodes a row of a collection before it reads the next one.
+//! [`confirms`]: checks that a row of a collection has the same Rust type, whether or not the other rows are present.
 //!
 //! A decoder cannot go back in its input. To try several variants, as an `untagged` enum does, a type has to read the whole
-//! collection into a buffer first. So if a row is streamed, its type does not depend on the other rows.
+//! collection into a buffer first. So the type of a row is fixed if the row is *streamed*: decoded before the next one is read.
 //!
-//! The test puts a `null` in place of the row. It lets the type read that value once as a whole, and once cut off after the `null`:
+//! The test replaces the row by `null`, and appends a junk row. If the error is the same when the input ends before that junk, the
+//! type has refused the `null` without reading on:
 //!
 //! | type | error for `[null,"junk"]` | error for `[null,` | is streamed |
 //! |--|--|--|--|
 //! | `Vec<Row>` | `null` is no `Row` | the same | yes |
 //! | an `untagged` enum around it | no variant matches | the input ends | no |
 //! | `Vec<Option<String>>` | none | the input ends | no, because the test cannot tell |
+//!
+//! For a row of a map, the inputs are `{"key":null,"junk":"junk"}` and `{"key":null,`.
 
-use super::{JUNK, Level, Recoder, wrap};
+use super::{Effect, Item, JUNK, Level, Recoder, wrap};
 
-/// The row is the child at the last of the `levels`, which lead from the whole value down to that row.
-pub(super) fn is_streamed(recoder: &Recoder, levels: &[Level<'_>]) -> bool {
+/// Reports whether the `effect` of an edit to `item`, which has been observed without the other rows, also holds with them.
+/// `levels` are the containers from the whole value down to the row that has `item`.
+pub(super) fn confirms(recoder: &Recoder, levels: &[Level<'_>], item: &Item<'_>, effect: Effect) -> bool {
+    // The type of the row alone decides what is refused, and whether a container is a struct. But an accepted scalar can still be
+    // overwritten later, as by a conversion that keeps the currency only in the first row.
+    let depends_only_on_type = effect == Effect::Refused || item.is_container();
+    depends_only_on_type && is_streamed(recoder, levels)
+}
+
+fn is_streamed(recoder: &Recoder, levels: &[Level<'_>]) -> bool {
     let Some((level, outer_levels)) = levels.split_last() else { return false };
-    let (null, junk) = (level.container.notation().null(), level.container.notation().short_text(JUNK));
+    let notation = level.container.notation();
+    let (null, junk) = (notation.null(), notation.short_text(JUNK));
     let children = match level.row() {
         [key, _value] => vec![key.bytes, null, &junk, &junk],
         _element => vec![null, &junk],
     };
-    let whole = wrap(outer_levels, &level.container.with_children(children));
-    let start_of_junk = whole.windows(junk.len()).position(|window| window == junk).unwrap_or(0);
-    let error = recoder.error_of(&whole);
-    error.is_some() && error == recoder.error_of(&whole[..start_of_junk])
+    let complete = wrap(outer_levels, &level.container.with_children(children));
+    let Some(start_of_junk) = complete.windows(junk.len()).position(|window| window == junk) else { return false };
+    let error = recoder.error_of(&complete);
+    error.is_some() && error == recoder.error_of(&complete[..start_of_junk])
 }

@@ -16,8 +16,7 @@
 use super::introduced::introduced_tokens;
 use super::{Hashes, Item, Part, Prober, Scope, hash, hidden, probe};
 
-/// Probing a few candidates early often leaves none, and so saves the search of the stored value. With more than this, that search
-/// is the faster way.
+/// Only affects speed. Up to this many candidates are probed before the stored value is searched, which is then often unnecessary.
 const MAX_EARLY_PROBES: usize = 8;
 
 /// A scalar or a key of the new value that may be a fallback.
@@ -30,7 +29,7 @@ struct UnknownVariant<'v> {
     /// The stored `"Paid"`. For a variant in a set, the whole set, because it is unknown which element has become which.
     part: Part<'v>,
     /// The tokens that the type writes in place of `part`, such as that of `"Other"`.
-    written_tokens: Hashes,
+    introduced: Hashes,
     /// What a refusal names: `part` itself, or the first hidden data in the set.
     hidden_data: Part<'v>,
 }
@@ -42,7 +41,14 @@ pub(super) fn find_replaced_variant<'v>(
     new: &[&'v Item<'v>],
     introduced: &Hashes,
 ) -> Option<Part<'v>> {
-    let candidates = candidates(prober, new, introduced);
+    if introduced.is_empty() {
+        return None;
+    }
+    let mut candidates = candidates(prober, new, introduced);
+    if candidates.len() <= MAX_EARLY_PROBES {
+        // An enum writes `"Other"` for a random text too, and a `String` does not.
+        candidates.retain(|candidate| probe::is_ignored(candidate.part));
+    }
     if candidates.is_empty() {
         return None;
     }
@@ -52,7 +58,7 @@ pub(super) fn find_replaced_variant<'v>(
 }
 
 fn candidates<'v>(prober: &'v Prober<'v>, new: &[&'v Item<'v>], introduced: &Hashes) -> Vec<Candidate<'v>> {
-    let (mut candidates, mut pending) = (Vec::new(), if introduced.is_empty() { Vec::new() } else { new.to_vec() });
+    let (mut candidates, mut pending) = (Vec::new(), new.to_vec());
     while let Some(item) = pending.pop() {
         // The tokens of a container include those of all its descendants, so a container without any match is skipped.
         match item.tokens().find(|token| introduced.contains(token)) {
@@ -60,10 +66,6 @@ fn candidates<'v>(prober: &'v Prober<'v>, new: &[&'v Item<'v>], introduced: &Has
             Some(_) if item.is_container() => pending.extend(item.children()),
             Some(token) => candidates.push(Candidate { part: Part::from_output(prober, item), token }),
         }
-    }
-    if candidates.len() <= MAX_EARLY_PROBES {
-        // An enum writes `"Other"` for a random text too, and a `String` does not.
-        candidates.retain(|candidate| probe::is_ignored(candidate.part));
     }
     candidates
 }
@@ -73,15 +75,15 @@ fn candidates<'v>(prober: &'v Prober<'v>, new: &[&'v Item<'v>], introduced: &Has
 fn unknown_variants<'v>(parts: &[Part<'v>], tokens: &Hashes) -> Vec<UnknownVariant<'v>> {
     let (mut variants, mut seen) = (Vec::new(), Hashes::default());
     for part in parts.iter().flat_map(|part| part.rewritten_leaves()) {
-        let written_tokens = introduced_tokens(&[part]);
+        let introduced = introduced_tokens(&[part]);
         // The program never sees the stored value of a field with `skip_deserializing`, and so cannot copy it.
-        if written_tokens.is_disjoint(tokens) || part.is_read_as_default() {
+        if introduced.is_disjoint(tokens) || part.is_read_as_default() {
             continue;
         }
         // This finds nothing for the alias `"open"`, which is only another spelling of `"Open"`.
         let Some(hidden_data) = hidden::find(part, Scope::All) else { continue };
         if seen.insert(hash((part.stored.hash, part.reencoded.map(|it| it.hash)))) {
-            variants.push(UnknownVariant { part, written_tokens, hidden_data });
+            variants.push(UnknownVariant { part, introduced, hidden_data });
         }
     }
     variants
@@ -90,7 +92,7 @@ fn unknown_variants<'v>(parts: &[Part<'v>], tokens: &Hashes) -> Vec<UnknownVaria
 /// Reports whether the type would read the `variant` in the place of the `candidate`, and write the candidate for it.
 fn may_stand_for<'v>(candidate: &Candidate<'v>, variant: &UnknownVariant<'v>) -> bool {
     match variant.part.stored {
-        _ if !variant.written_tokens.contains(&candidate.token) => false,
+        _ if !variant.introduced.contains(&candidate.token) => false,
         // A whole set cannot be tried in place of the candidate. To be safe, the fallback of any enum is taken for a match.
         container if container.is_container() => probe::is_ignored(candidate.part),
         scalar => probe::is_read_like(candidate.part, scalar),

@@ -72,8 +72,8 @@ fn removed_values<'v>(siblings: &[StoredMap<'v>], sources: &Sources<'v>) -> Resu
         if !value.may_lose_data() || probe::can_be_removed(value) {
             removed.push(value);
         } else {
-            // A program cannot remove `home: Address`. It has changed that struct so that `skip_serializing_if` leaves it out, and
-            // a nested struct with hidden data must not change.
+            // The field is not optional, like `home: Address`. It is absent only because the program has emptied the struct, and
+            // `skip_serializing_if` leaves it out. That is a change of a nested struct, which must not have hidden data.
             hidden::ensure_none(value, Problem::CHANGED)?;
         }
     }
@@ -88,17 +88,20 @@ fn split_leading<'v>(mut extra: Vec<Field<'v>>, newest: &StoredMap<'v>) -> (Vec<
     (extra, trailing)
 }
 
-/// Returns the key and the value to write for a new entry; `None` for the `"fax":null` of the table.
-///
-/// That `null` must not be added. A later version of the type may have renamed `fax` to `phone`, with an alias, and have stored a
-/// `phone`. It would then find that field twice, and could not read the value.
+/// Returns the key and the value to write for a new entry; `None` if the entry stays absent.
 fn present_entry<'v>(new: Entry<'v>, sources: &[Field<'v>], newest: &StoredMap<'v>) -> Option<[Child<'v>; 2]> {
-    let default = newest.unpaired_entries.get(&new.key.hash);
-    let is_unchanged_null = new.value.kind == Kind::Null && default.is_some_and(|it| it.value.kind == Kind::Null);
     let key = match sources.first() {
         Some(stored) => Child::Stored(stored.key),
-        None if is_unchanged_null => return None,
+        // Suppose that a later version of the type has renamed `fax` to `phone`, with an alias, and has stored a `phone`. If this
+        // version added `"fax":null`, the later one would find the field twice, and could not read the value.
+        None if is_still_null(new, newest) => return None,
         None => Child::New(Slot { new: new.key, sources: Vec::new() }),
     };
     Some([key, Child::New(Slot { new: new.value, sources: sources.iter().map(|field| field.value).collect() })])
+}
+
+/// Reports whether the type writes `null` for a field that is not stored, both before and after the program's change.
+fn is_still_null(new: Entry<'_>, stored: &StoredMap<'_>) -> bool {
+    let before_change = || stored.unpaired_entries.get(&new.key.hash);
+    new.value.kind == Kind::Null && before_change().is_some_and(|entry| entry.value.kind == Kind::Null)
 }

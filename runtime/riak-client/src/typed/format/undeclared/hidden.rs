@@ -11,7 +11,8 @@
 //! | `{"Paid":1}` | `{"Other":1}` | the key, because the type replaces it |
 //!
 //! A part has a stored item and a *reencoded* item, which is the one that the type writes. A part is *opaque* if the children
-//! of these two items cannot be paired, as in a `HashSet`. Its children are then searched without reencoded items.
+//! of these two items cannot be paired, as in a `HashSet`. So a part without a reencoded item is either not written, or is inside an
+//! opaque part. The search need not know which: in both cases it asks the type, with a probe.
 
 use super::{Hashes, Item, Kind, Layout, Part, Problem, ValueFault, probe};
 
@@ -47,7 +48,7 @@ pub(super) fn find(part: Part<'_>, scope: Scope) -> Option<Part<'_>> {
         (Layout::Fields(map), _) => map.fields.iter().find_map(|field| find_in_field(field.value)),
         (Layout::Elements(elements), _) => elements.into_iter().find_map(|element| find(element, scope)),
         (Layout::Opaque, Kind::Map) => {
-            lost_from_keys(part).or_else(|| stored.entries().find_map(|it| find_in_field(part.child(it.value, None))))
+            find_lost_key(part).or_else(|| stored.entries().find_map(|it| find_in_field(part.child(it.value, None))))
         }
         (Layout::Opaque, Kind::Array) => find_in_opaque_array(part, scope),
         (Layout::Opaque, Kind::Null | Kind::Scalar) => None,
@@ -71,13 +72,13 @@ pub(super) fn is_hidden_field(value: Part<'_>) -> bool {
     value.reencoded.is_none() && value.stored.kind != Kind::Null && probe::is_unused_field(value)
 }
 
-/// Returns what the type has lost of the keys of an opaque map; `None` if the type writes no map for it.
+/// A map is opaque if the type loses one of its keys. Returns that key; `None` if the type writes no map for it.
 ///
 /// | stored | reencoded | result |
 /// |--|--|--|
 /// | `{"Paid":1}` | `{"Other":1}` | the key `"Paid"` |
-/// | `{"a":1,"a":2}` | `{"a":2,"b":0}` | the whole map, because no single key is missing |
-fn lost_from_keys(map: Part<'_>) -> Option<Part<'_>> {
+/// | `{"a":1,"a":2}` | `{"a":2,"b":0}` | the whole map, which has a repeated key |
+fn find_lost_key(map: Part<'_>) -> Option<Part<'_>> {
     let written = map.reencoded.filter(|it| it.kind == Kind::Map)?.entries_by_key();
     let entry = map.stored.entries().find(|entry| !written.contains_key(&entry.key.hash));
     Some(entry.map_or(map, |entry| map.child(entry.key, None)))
@@ -89,7 +90,7 @@ fn lost_from_keys(map: Part<'_>) -> Option<Part<'_>> {
 /// |--|--|--|
 /// | `[1,2,3]` | `[1,2]` | the array |
 /// | `["Paid","Open"]` | `["Open","Other"]` | only `"Paid"` is searched, because `"Open"` is written back |
-/// | `[1,2,1]` | `[1,2]` | all elements are searched, because the type may be `(u8, u8, IgnoredAny)` |
+/// | `[1,2,1]` | `[1,2]` | all elements are searched: a set drops the second `1` without a loss, but a tuple may not have read it |
 /// | `[1,2]` | no array | all elements are searched |
 fn find_in_opaque_array(array: Part<'_>, scope: Scope) -> Option<Part<'_>> {
     let stored = array.stored.children();

@@ -7,9 +7,9 @@
 //! |--|--|--|
 //! | `{"city":"Ulm"}` | `{"city":"Rom"}` | [`Outcome::CombineFields`] |
 //! | `{"city":"Ulm","zip":1}`, nested | `{"city":"Rom"}` | refused |
-//! | `{"city":"Ulm","zip":1}` | `null` | [`Outcome::WriteNewAndRemove`] |
+//! | `{"city":"Ulm","zip":1}` | `null` | [`Outcome::RemoveSource`] |
 //! | `"Paid"` | `"Other"` | [`Outcome::KeepStored`] |
-//! | `"Paid"` | `"Open"` | [`Outcome::WriteNewAndRemove`] |
+//! | `"Paid"` | `"Open"` | [`Outcome::RemoveSource`] |
 //! | the total `7` | `12` | [`Outcome::WriteNew`] |
 //!
 //! Invariant: a nested struct that has changed never gets the hidden data of its source. Encodings do not show whether the
@@ -27,7 +27,7 @@ pub(super) enum Outcome<'v> {
     /// The source is unchanged, and is copied with its hidden data.
     KeepStored,
     /// The new item is written, and the hidden data of the source is dropped. The caller checks that the source has not moved.
-    WriteNewAndRemove,
+    RemoveSource,
 }
 
 /// Returns the outcome for one of the sources of `slot`, which has a source from each stored sibling.
@@ -43,7 +43,7 @@ pub(super) fn decide<'v>(slot: &Slot<'v>, source: Part<'v>) -> Result<Outcome<'v
 /// Reports whether `source` is a nested struct or tuple that has hidden data at any depth, and differs from `new`.
 fn is_changed_struct_with_hidden_data<'v>(source: Part<'v>, new: &'v Item<'v>) -> bool {
     let Part { prober, stored, .. } = source;
-    // A tuple cannot change its length, so this is a list.
+    // An array with another length is a list, because a tuple has a fixed length.
     if stored.kind == Kind::Array && stored.child_count() != new.child_count() {
         return false;
     }
@@ -62,7 +62,7 @@ fn is_changed_struct_with_hidden_data<'v>(source: Part<'v>, new: &'v Item<'v>) -
 /// | has hidden data in which siblings differ | refused |
 /// | is unchanged | [`Outcome::KeepStored`] |
 /// | is a container with hidden data, and may have been edited | refused |
-/// | is replaced by something else | [`Outcome::WriteNewAndRemove`] |
+/// | is replaced by something else | [`Outcome::RemoveSource`] |
 fn decide_for_whole<'v>(slot: &Slot<'v>, source: Part<'v>) -> Result<Outcome<'v>, ValueFault> {
     let Some(hidden_data) = hidden::find(source, Scope::All) else { return Ok(Outcome::WriteNew) };
     if is_unread_and_assigned(slot, source) {
@@ -78,7 +78,7 @@ fn decide_for_whole<'v>(slot: &Slot<'v>, source: Part<'v>) -> Result<Outcome<'v>
     // Unknown variants do not prevent an edit, because the program sees them as `Other`, and overwrites them on purpose.
     match hidden::find(source, Scope::ExceptVariants) {
         Some(hidden_data) if may_be_edited(source, slot.new) => Err(Problem::CHANGED.at(hidden_data)),
-        _ => Ok(Outcome::WriteNewAndRemove),
+        _ => Ok(Outcome::RemoveSource),
     }
 }
 
@@ -89,21 +89,24 @@ fn is_unread_and_assigned<'v>(slot: &Slot<'v>, source: Part<'v>) -> bool {
     is_assigned && !source.stored.is_container() && source.is_read_as_default()
 }
 
-/// Reports whether siblings differ in a part with hidden data. *Siblings* are stored values from concurrent writes, which the
-/// program has merged into one. That merge cannot see hidden data, so its choice between them is arbitrary.
+/// Reports whether siblings differ in `source`, which has hidden data, so that some of that data would be lost. *Siblings* are stored
+/// values from concurrent writes, which the program has merged into one without seeing their hidden data.
+///
+/// Any difference is a conflict, except if the result is the unchanged container `source`, and no other sibling has other hidden data:
 ///
 /// | `source` | another sibling | new item | is a conflict |
 /// |--|--|--|--|
-/// | `"Paid"` | `"Paid"` | any | no, because there was no choice |
+/// | `"Paid"` | `"Paid"` | any | no |
 /// | `"Paid"` | `"Held"` or `"Open"` | any | yes |
-/// | the set `["Paid","Open"]` | `["Open"]` | the unchanged source | no, because all hidden data stays |
+/// | the set `["Paid","Open"]` | `["Open"]` | the unchanged source | no |
 /// | the set `["Paid","Open"]` | `["Held"]` | any | yes |
 fn is_sibling_conflict<'v>(slot: &Slot<'v>, source: Part<'v>) -> bool {
-    let adds_no_data = |other: &Part<'v>| other.stored.hash == source.stored.hash || other.is_written_back();
-    // A merge of sets can contain both siblings. A scalar can be only one of them.
-    let keeps_all_data =
-        || slot.new.is_container() && source.is_unchanged(slot.new) && slot.sources.iter().all(adds_no_data);
-    slot.siblings_differ() && !keeps_all_data()
+    if !slot.siblings_differ() {
+        return false;
+    }
+    let has_other_hidden_data = |other: &Part<'v>| other.stored.hash != source.stored.hash && !other.is_written_back();
+    let is_unchanged_container = slot.new.is_container() && source.is_unchanged(slot.new);
+    !is_unchanged_container || slot.sources.iter().any(has_other_hidden_data)
 }
 
 /// Reports whether `new` may be the container `source` after an edit. The program would then expect the hidden data to stay.

@@ -14,6 +14,8 @@
 //! | stored | reencoded | `is_written_back` | `may_lose_data` | `is_read_as_default` |
 //! |--|--|--|--|--|
 //! | `[2,1]` | `[1,2]` | yes | no | no |
+//! | `null` | `0` | no | no, because `null` is no data | no |
+//! | an encrypted text | the same with another nonce | no | no, because the type has decrypted it | no |
 //! | `"Paid"` | `"Other"` | no | yes | no |
 //! | `7`, with `skip_deserializing` | `0` | no | yes | yes |
 
@@ -43,7 +45,7 @@ impl<'v> Part<'v> {
         Self { prober, stored: &value.stored, reencoded: Some(&value.reencoded), reencoded_ancestor: &value.reencoded }
     }
 
-    /// Returns a part for probing an item that the type has written, as if it were stored.
+    /// Returns a part for an item that the type has written. The item is both `stored` and `reencoded`, so that it can be probed.
     pub(super) fn from_output(prober: &'v Prober<'v>, item: &'v Item<'v>) -> Self {
         Self { prober, stored: item, reencoded: Some(item), reencoded_ancestor: item }
     }
@@ -60,7 +62,8 @@ impl<'v> Part<'v> {
         }
     }
 
-    /// Reports whether the program has left this part as it has read it. `new` is what it writes in this place.
+    /// Reports whether the program has left this part as it has read it. So `new`, which it writes in this place, has to equal the
+    /// reencoded item, apart from the order of maps and sets.
     pub(super) fn is_unchanged(self, new: &'v Item<'v>) -> bool {
         self.reencoded.is_some_and(|reencoded| self.prober.baseline_of(reencoded).is_same(reencoded, new))
     }
@@ -83,14 +86,14 @@ impl<'v> Part<'v> {
 
     /// Reports whether the program gets a default for this part, such as `0` or `None`, whatever is stored.
     pub(super) fn is_read_as_default(self) -> bool {
-        // An enum can read its unknown variants as `0` or `""` too, but refuses an array.
+        // An enum may write `0` for an unknown number too. A skipped field accepts even `[]` in its place, and an enum does not.
         self.reencoded.is_none_or(|reencoded| reencoded.is_blank() && probe::accepts_array(self))
     }
 
     /// Returns the opaque parts at any depth that the type writes as something else, such as `"Paid"` as `"Other"`.
     pub(super) fn rewritten_leaves(self) -> Vec<Self> {
         let Some(reencoded) = self.reencoded else { return Vec::new() };
-        // The second test saves the memory of `layout` for a long list whose elements only lose undeclared fields.
+        // If the part only loses undeclared fields, nothing is rewritten. That test needs no memory, unlike `layout`.
         if !self.may_lose_data() || stored_array::is_equal_except_for_extra_fields(self.stored, reencoded) {
             return Vec::new();
         }

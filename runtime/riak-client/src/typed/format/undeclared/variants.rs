@@ -1,18 +1,14 @@
 //! [`refuse_fallbacks`]: refuses a write that would store `Other` for an unknown variant.
 //!
-//! A type with `#[serde(other)]` reads a stored `"Paid"` as its *fallback*, `Other`. An unchanged `Other` is written as
-//! `"Paid"` again. But if the program copies or moves it, nothing shows that the new `Other` stands for `"Paid"`.
+//! A type with `#[serde(other)]` reads each undeclared variant, here `"Paid"` and `"Held"`, as its *fallback*, `Other`. An unchanged
+//! `Other` is written as the stored variant again. But if the program copies or moves it, nothing shows what the new `Other` stands for.
 //!
-//! | stored | the program | result | |
-//! |--|--|--|--|
-//! | `{"a":"Paid","b":"Open"}` | overwrites `a` | `{"a":"Open","b":"Open"}` | accepted |
-//! | `{"a":"Paid","b":"Open"}` | copies `a` to `b` | `{"a":"Paid","b":"Other"}` | refused by [`find_copied`] |
-//! | `{"a":"Paid","b":"Other"}` | moves `a` to `b` | `{"b":"Other"}` | refused by [`find_moved`] |
-//! | `{"a":"Paid","b":"Held"}` | removes `a` | `{"b":"Held"}` | accepted |
-//!
-//! A copy leaves the variant where it is, so that search looks at all stored variants, but only at the fallbacks that are added. A
-//! move can end at a place that seems unchanged, like `b` in the third row. So that search looks at all fallbacks, but only at the
-//! variants that are removed.
+//! | stored | the program | new value | result | |
+//! |--|--|--|--|--|
+//! | `{"a":"Paid"}` | overwrites `a` | `{"a":"Open"}` | `{"a":"Open"}` | accepted |
+//! | `{"a":"Paid"}` | copies `a` to `b` | `{"a":"Other","b":"Other"}` | `{"a":"Paid","b":"Other"}` | refused by [`find_copied`] |
+//! | `{"a":"Paid","b":"Other"}` | moves `a` to `b` | `{"b":"Other"}` | `{"b":"Other"}` | refused by [`find_moved`] |
+//! | `{"a":"Paid","b":"Held"}` | removes `a` | `{"b":"Other"}` | `{"b":"Held"}` | accepted |
 
 use super::fallback::find_replaced_variant;
 use super::introduced::introduced_tokens;
@@ -30,19 +26,21 @@ pub(super) fn refuse_fallbacks<'v>(
     variant.map_or(Ok(()), |variant| Err(Problem::VARIANT_REPLACED.at(variant)))
 }
 
-/// Returns an unknown variant, anywhere in the `stored` values, whose fallback is in one of the `added` items.
+/// Returns an unknown variant whose fallback is in one of the `added` items. A copy leaves the variant in its place, so all of the
+/// `stored` values are searched.
 fn find_copied<'v>(prober: &'v Prober<'v>, stored: &[Part<'v>], added: &[&'v Item<'v>]) -> Option<Part<'v>> {
     find_replaced_variant(prober, stored, added, &introduced_tokens(stored))
 }
 
-/// Returns an unknown variant in the `removed` parts whose fallback is anywhere in the `new` value.
+/// Returns an unknown variant in the `removed` parts whose fallback is in the `result`. A move can end in a place that seems
+/// unchanged, like `b` in the third row, so all of the `new` value is searched.
 fn find_moved<'v>(prober: &'v Prober<'v>, removed: &[Part<'v>], new: &'v Item<'v>, result: &[u8]) -> Option<Part<'v>> {
     // The hashes of the scalars that the type writes in place of removed ones, such as that of `"Other"`.
     let introduced = introduced_tokens(removed);
     if introduced.is_empty() {
         return None;
     }
-    // In the last row of the table, `new` is `{"b":"Other"}`. That is accepted, because the result has no `"Other"`.
+    // The last two rows of the table have the same new value, and differ only in whether the result has an `"Other"`.
     let in_result = tokens(new.notation(), result).filter(|token| introduced.contains(token)).collect();
     find_replaced_variant(prober, removed, &[new], &in_result)
 }

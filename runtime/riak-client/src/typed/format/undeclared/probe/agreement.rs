@@ -46,30 +46,30 @@ impl Agreement {
             return Self::Equal;
         }
         let Some(actual) = Item::parse(expected.output.notation(), actual) else { return Self::Different };
-        let older_samples = expected.sample_count();
+        let count_before = expected.sample_count();
         expected.sample_until(|samples| {
-            let agreement = Judge { samples, unordered }.worst_agreement(expected.output, &actual)?;
-            // A default may be the present time: `10` in the expected output and in all samples so far, and `11` in `actual`. Only
-            // a sample that is newer than `actual` has an `11` too, and so shows that the value varies.
-            let needs_newer_sample = agreement == Self::Different && samples.count() == older_samples;
-            (!needs_newer_sample).then_some(agreement)
+            let agreement = Explainer { samples, unordered }.worst_agreement(expected.output, &actual)?;
+            // A default may be the present time. If the clock has just ticked, `actual` differs from all earlier samples too. So
+            // `Different` is final only with at least one sample that is newer than `actual`.
+            let has_newer_sample = samples.count() > count_before;
+            (agreement != Self::Different || has_newer_sample).then_some(agreement)
         })
     }
 }
 
-/// Applies the table. Each method returns `None` if it needs more samples.
-struct Judge<'s> {
+/// Applies the table. Each method returns `None` if it needs more samples, but never with `VARIATION_SAMPLES` or more.
+struct Explainer<'s> {
     samples: &'s Samples,
     unordered: Unordered,
 }
 
-impl Judge<'_> {
+impl Explainer<'_> {
     fn worst_agreement<'e, 'a>(&self, expected: &'e Item<'e>, actual: &'a Item<'a>) -> Option<Agreement> {
         let comparison = Comparison {
             // While it is unknown whether an array is a set, it counts as one. `agreement` then returns `None` for its order.
             is_set: &|array| self.is_unordered(array).unwrap_or(true),
             // The samples say nothing about the inside of an item that varies as a whole.
-            is_atomic: &|item| self.samples.value_at(item) != Sampled::Same,
+            is_atomic: &|item| self.samples.value_at(item) != Sampled::AsInBaseline,
         };
         let differences = comparison.differences(expected, actual);
         differences.iter().try_fold(Agreement::Equal, |worst, difference| Some(worst.max(self.agreement(difference)?)))
@@ -84,10 +84,10 @@ impl Judge<'_> {
             // A nonce.
             Sampled::Varying => Some(Agreement::EqualWhereComparable),
             // A field that is always read as `0`.
-            Sampled::Other(hash) if hash == actual.hash => Some(Agreement::Equal),
+            Sampled::AlwaysOther(hash) if hash == actual.hash => Some(Agreement::Equal),
             // In the last two cases, a further sample could still show that the value varies.
-            Sampled::Other(_) => has_enough_samples().then_some(Agreement::Unclear),
-            Sampled::Same => has_enough_samples().then_some(Agreement::Different),
+            Sampled::AlwaysOther(_) => has_enough_samples().then_some(Agreement::Unclear),
+            Sampled::AsInBaseline => has_enough_samples().then_some(Agreement::Different),
         }
     }
 

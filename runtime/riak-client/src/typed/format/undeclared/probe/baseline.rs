@@ -75,7 +75,7 @@ impl<'v> Baseline<'v> {
         // A single byte of a nonce can be equal by chance, so any byte that changes counts for the whole array.
         let bytes = if is_bytes(item) { item.children() } else { &[] };
         self.sample_until(|samples| {
-            let has_changed = |item| samples.value_at(item) != Sampled::Same;
+            let has_changed = |item| samples.value_at(item) != Sampled::AsInBaseline;
             (samples.count() > 0).then(|| has_changed(item) || bytes.iter().any(has_changed))
         })
     }

@@ -14,8 +14,7 @@ pub(super) struct Difference<'e, 'a> {
     pub(super) aspect: Aspect,
     pub(super) expected: &'e Item<'e>,
     pub(super) actual: &'a Item<'a>,
-    /// Only for [`have_exchanged_values`]: a hash of the keys and indexes that lead to these items. The elements of a reordered array
-    /// add no index.
+    /// A hash of the keys and indexes that lead to these items. Only [`have_exchanged_values`] uses it, to recognize a field.
     path: u64,
 }
 
@@ -36,30 +35,41 @@ pub(super) struct Comparison<'c> {
 impl Comparison<'_> {
     /// Returns the innermost items that differ.
     pub(super) fn differences<'e, 'a>(&self, expected: &'e Item<'e>, actual: &'a Item<'a>) -> Vec<Difference<'e, 'a>> {
-        let whole = |aspect| Difference { aspect, expected, actual, path: 0 };
-        let in_children = |(expected, actual)| self.differences(expected, actual);
+        let whole = |aspect| vec![Difference { aspect, expected, actual, path: 0 }];
         match (expected.kind, actual.kind) {
             _ if expected.hash == actual.hash => Vec::new(),
-            _ if (self.is_atomic)(expected) => vec![whole(Aspect::Value)],
-            (Kind::Map, Kind::Map) if expected.keys_hash() == actual.keys_hash() => {
-                let values = expected.common_values(actual);
-                values
-                    .flat_map(|(key, expected, actual)| prepend_step(key.hash, in_children((expected, actual))))
-                    .collect()
-            }
+            _ if (self.is_atomic)(expected) => whole(Aspect::Value),
+            (Kind::Map, Kind::Map) if expected.keys_hash() == actual.keys_hash() => self.by_key(expected, actual),
             _ if self.is_reordered(expected, actual) => {
-                let elements = sorted_elements(expected).into_iter().zip(sorted_elements(actual));
-                [whole(Aspect::Order)].into_iter().chain(elements.flat_map(in_children)).collect()
+                whole(Aspect::Order).into_iter().chain(self.in_sorted_order(expected, actual)).collect()
             }
             (Kind::Array, Kind::Array) if expected.child_count() == actual.child_count() => {
-                let by_element: Vec<_> = expected.children().iter().zip(actual.children()).map(in_children).collect();
-                if have_exchanged_values(&by_element) {
-                    return vec![whole(Aspect::Value)];
-                }
-                by_element.into_iter().zip(0..).flat_map(|(found, index)| prepend_step(index, found)).collect()
+                self.by_index(expected, actual).unwrap_or_else(|| whole(Aspect::Value))
             }
-            _ => vec![whole(Aspect::Value)],
+            _ => whole(Aspect::Value),
         }
+    }
+
+    /// Compares the values of two maps that have the same keys.
+    fn by_key<'e, 'a>(&self, expected: &'e Item<'e>, actual: &'a Item<'a>) -> Vec<Difference<'e, 'a>> {
+        let values = expected.common_values(actual);
+        values.flat_map(|(key, expected, actual)| prepend_step(key.hash, self.differences(expected, actual))).collect()
+    }
+
+    /// Compares the elements of two permutations of an array. They can still differ in the order of their own arrays.
+    fn in_sorted_order<'e, 'a>(&self, expected: &'e Item<'e>, actual: &'a Item<'a>) -> Vec<Difference<'e, 'a>> {
+        let elements = sorted_elements(expected).into_iter().zip(sorted_elements(actual));
+        elements.flat_map(|(expected, actual)| self.differences(expected, actual)).collect()
+    }
+
+    /// Compares the elements of two arrays of the same length. Returns `None` if the elements seem to have moved.
+    fn by_index<'e, 'a>(&self, expected: &'e Item<'e>, actual: &'a Item<'a>) -> Option<Vec<Difference<'e, 'a>>> {
+        let elements = expected.children().iter().zip(actual.children());
+        let by_element: Vec<_> = elements.map(|(expected, actual)| self.differences(expected, actual)).collect();
+        if have_exchanged_values(&by_element) {
+            return None;
+        }
+        Some(by_element.into_iter().zip(0..).flat_map(|(found, index)| prepend_step(index, found)).collect())
     }
 
     /// Reports whether `actual` is the array `expected` in another order.
@@ -85,7 +95,7 @@ fn sorted_elements<'v>(array: &'v Item<'v>) -> Vec<&'v Item<'v>> {
     elements
 }
 
-/// Reports whether the values of some field have only moved between the elements of an array. `by_element` has the differences at each index.
+/// Reports whether the elements of an array have exchanged their values in at least one field. `by_element` has the differences at each index.
 ///
 /// From `[[1,"x"],[2,"y"]]` to `[[2,"p"],[1,"q"]]`, that holds for the numbers. So this may be a `HashSet` in another order, in
 /// which each element has also got another nonce. Comparing it by index would then report the numbers as changed.

@@ -29,28 +29,29 @@ pub(crate) fn accepts_array(value: Part<'_>) -> bool {
 }
 
 /// Reports whether a stored field, which the type does not write, has no effect on what the type writes.
+///
+/// | the field | with another value | without the field | is unused |
+/// |--|--|--|--|
+/// | is undeclared, or is a text with `skip_serializing` | `Ignored` | | yes |
+/// | is a `0` that `skip_serializing_if` leaves out | `Changed` | | no |
+/// | is a `[]` that `skip_serializing_if` leaves out | `Refused` | | no |
+/// | is a list with `skip_serializing` and `default` | `Refused` | `Ignored` | yes |
+/// | is an optional list that `serde(from)` converts | `Refused` | `Changed` | no |
+/// | is a required list with `skip_serializing` | `Refused` | `Refused` | yes |
+/// | is a required list that `serde(from)` converts | `Refused` | `Refused` | no |
+///
+/// A list refuses the other value, because that value is a text.
 pub(crate) fn is_unused_field(field: Part<'_>) -> bool {
     match effect_of(field, Edit::OtherValue) {
-        // An undeclared field, or a text with `skip_serializing`.
         Effect::Ignored => true,
-        // A `0` that `skip_serializing_if` leaves out.
         Effect::Changed => false,
-        // The other value is a text, which a list refuses. This is a `[]` that `skip_serializing_if` leaves out.
         Effect::Refused if field.stored.is_blank() => false,
-        Effect::Refused => is_unused_without_other_value(field),
-    }
-}
-
-/// Decides [`is_unused_field`] for a declared field that accepts no other value, such as a list.
-fn is_unused_without_other_value(field: Part<'_>) -> bool {
-    match effect_of(field, Edit::RemoveField) {
-        // The field has `skip_serializing` and `default`.
-        Effect::Ignored => true,
-        // The field is optional, and the type converts it into another one.
-        Effect::Changed => false,
-        // The field is required. If it has `skip_serializing`, the type cannot read its own output, which lacks the field. If the
-        // type can, it has converted the field into one that it also accepts.
-        Effect::Refused => !field.prober.baseline_of(field.stored).is_output_readable(),
+        Effect::Refused => match effect_of(field, Edit::RemoveField) {
+            Effect::Ignored => true,
+            Effect::Changed => false,
+            // The last two rows. With `skip_serializing`, the type's output lacks a required field, so the type cannot read it.
+            Effect::Refused => !field.prober.baseline_of(field.stored).is_output_readable(),
+        },
     }
 }
 

@@ -20,7 +20,7 @@ pub(super) struct Samples {
     differing_values: ByHash<DifferingValue>,
 }
 
-/// The first value that a sample has had in place of an item.
+/// A value that differs from an item of the baseline. It is from the first sample that has differed there.
 struct DifferingValue {
     hash: u64,
     /// How many samples have had this value.
@@ -30,10 +30,10 @@ struct DifferingValue {
 /// What the samples have in place of an item.
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum Sampled {
-    /// All of them have this item, or there is no sample yet.
-    Same,
-    /// All of them have the item with this hash.
-    Other(u64),
+    /// All of them equal the baseline, or there is no sample yet.
+    AsInBaseline,
+    /// All of them differ from the baseline, and have the item with this hash.
+    AlwaysOther(u64),
     Varying,
 }
 
@@ -64,8 +64,8 @@ impl Samples {
 
     pub(super) fn value_at(&self, item: &Item<'_>) -> Sampled {
         match self.differing_values.get(&id_of(item)) {
-            None => Sampled::Same,
-            Some(other) if other.count == self.count => Sampled::Other(other.hash),
+            None => Sampled::AsInBaseline,
+            Some(other) if other.count == self.count => Sampled::AlwaysOther(other.hash),
             Some(_) => Sampled::Varying,
         }
     }
@@ -75,8 +75,8 @@ impl Samples {
         if self.reordered.contains(&id_of(array)) {
             Some(true)
         } else if self.possibly_reordered.contains(&id_of(array)) {
-            // The baseline has `[[1,2],[2,1]]`. If the inner arrays are the sets, a sample soon has `[[2,1],[2,1]]`, which puts the
-            // first of them into `reordered`. If that never happens, the outer array is the set.
+            // A set of two lists has only the two orders of the example. In a list of two sets, each set changes on its own. Half
+            // of the samples then have `[[1,2],[1,2]]` or `[[2,1],[2,1]]`, in which an inner array is certainly reordered.
             (self.count >= VARIATION_SAMPLES).then(|| !self.has_reordered_descendant(array))
         } else {
             (self.count >= samples_needed_for_order(array)).then_some(false)
@@ -110,8 +110,8 @@ pub(super) fn samples_needed_for_value(expected: &Item<'_>, actual: &Item<'_>) -
 }
 
 /// Returns how many samples show that `array` is no `HashSet`. A set of two elements keeps its order in each sample with a chance
-/// of 1/2, and so in all 40 `VARIATION_SAMPLES` with a chance of 2^-40. For the same chance, three elements need 20 samples, and
-/// `n` elements need 40/(n-1).
+/// of 1/2, and so in all 40 `VARIATION_SAMPLES` with a chance of 2^-40. Each further element at least halves the chance for one
+/// sample, so `n` elements need 40/(n-1) samples.
 fn samples_needed_for_order(array: &Item<'_>) -> usize {
     let distinct: Hashes = array.children().iter().take(VARIATION_SAMPLES).map(|it| it.unordered_hash).collect();
     VARIATION_SAMPLES.div_ceil(distinct.len().max(2) - 1)

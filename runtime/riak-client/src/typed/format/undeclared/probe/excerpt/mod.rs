@@ -54,17 +54,24 @@ impl<'v> Excerpts<'v> {
         let output = parse(row.notation(), &output_bytes).ok()?;
         let excerpt = Baseline::new(recoder, &input, &output);
 
-        let positions_in_row = row.ancestors_of(part.stored).map(|(_, position)| position);
-        let positions = levels.iter().map(Level::reduced_position).chain(positions_in_row);
-        let item = positions.fold(&input, |container, position| &container.children()[position]);
+        let item = locate(part.stored, levels, &input);
         let effect = Effect::observe(&excerpt, &edit.apply(&input, item), edit.unordered());
-
-        // The type loses nothing of what it has written itself, so in that case there is no loss to compare.
-        let holds_for_whole_value = if part.prober.is_in_output(part.stored) {
-            streaming::confirms(recoder, levels, item, effect)
+        // An excerpt of a stored value is checked by the data that the type loses. That cannot work for a value that the type has
+        // written itself, because the type loses none of it.
+        let is_valid = if part.prober.is_in_output(part.stored) {
+            streaming::holds_with_all_rows(effect, item, levels, recoder)
         } else {
-            same_loss::has_same_loss(part, &excerpt, levels, &mut self.output_index.borrow_mut())
+            same_loss::loses_as_much(part, &excerpt, levels, &mut self.output_index.borrow_mut())
         };
-        holds_for_whole_value.then_some(effect)
+        is_valid.then_some(effect)
     }
+}
+
+/// Returns the copy of `item` in the `excerpt` that has been built from these `levels`.
+fn locate<'e>(item: &Item<'_>, levels: &[Level<'_>], excerpt: &'e Item<'e>) -> &'e Item<'e> {
+    let row = levels.last().expect("an excerpt has a row").child();
+    // Above the row, the excerpt lacks children, which changes positions. The row itself is copied as it is.
+    let above_row = levels.iter().map(Level::reduced_position);
+    let inside_row = row.ancestors_of(item).map(|(_, position)| position);
+    above_row.chain(inside_row).fold(excerpt, |container, position| &container.children()[position])
 }

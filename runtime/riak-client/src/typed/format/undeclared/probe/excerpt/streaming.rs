@@ -1,4 +1,4 @@
-//! [`confirms`]: checks that a row of a collection has the same Rust type, whether or not the other rows are present.
+//! [`holds_with_all_rows`]: checks that a row of a collection has the same Rust type, whether or not the other rows are present.
 //!
 //! A decoder cannot go back in its input. To try several variants, as an `untagged` enum does, a type has to read the whole
 //! collection into a buffer first. So the type of a row is fixed if the row is *streamed*: decoded before the next one is read.
@@ -18,9 +18,9 @@ use super::{Effect, Item, JUNK, Level, Recoder, wrap};
 
 /// Reports whether the `effect` of an edit to `item`, which has been observed without the other rows, also holds with them.
 /// `levels` are the containers from the whole value down to the row that has `item`.
-pub(super) fn confirms(recoder: &Recoder, levels: &[Level<'_>], item: &Item<'_>, effect: Effect) -> bool {
-    // The type of the row alone decides what is refused, and whether a container is a struct. But an accepted scalar can still be
-    // overwritten later, as by a conversion that keeps the currency only in the first row.
+pub(super) fn holds_with_all_rows(effect: Effect, item: &Item<'_>, levels: &[Level<'_>], recoder: &Recoder) -> bool {
+    // The type of the row decides what is refused, and whether a container is a struct. It does not decide whether a scalar is
+    // ignored: a `serde(from)` of the whole list may read the first row's currency, and ignore those of the other rows.
     let depends_only_on_type = effect == Effect::Refused || item.is_container();
     depends_only_on_type && is_streamed(recoder, levels)
 }
@@ -34,6 +34,7 @@ fn is_streamed(recoder: &Recoder, levels: &[Level<'_>]) -> bool {
         _element => vec![null, &junk],
     };
     let complete = wrap(outer_levels, &level.container.with_children(children));
+    // No stored value is expected to have the junk text, so this finds the appended one.
     let Some(start_of_junk) = complete.windows(junk.len()).position(|window| window == junk) else { return false };
     let error = recoder.error_of(&complete);
     error.is_some() && error == recoder.error_of(&complete[..start_of_junk])

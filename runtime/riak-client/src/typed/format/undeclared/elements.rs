@@ -22,11 +22,16 @@ struct PairedList<'v> {
 
 impl<'v> PairedList<'v> {
     /// `hash` is the same for equal elements, and `new_hashes` has its result for each new element.
-    fn new(stored: Vec<Part<'v>>, new_hashes: &[u64], hash: impl Fn(&'v Item<'v>) -> u64) -> Result<Self, ValueFault> {
+    fn new(
+        stored: Vec<Part<'v>>,
+        new_hashes: &[u64],
+        hash: impl Fn(&'v Item<'v>) -> u64,
+        is_merged: bool,
+    ) -> Result<Self, ValueFault> {
         let read_hashes: Vec<_> = stored.iter().map(as_read).map(hash).collect();
         let mut pairs = Pairs::new(read_hashes.len(), new_hashes.len());
         pairs.pair_equal(|index| read_hashes[index], |index| new_hashes[index]);
-        equal_elements::refuse_ambiguous(&stored, &read_hashes, new_hashes, &pairs)?;
+        equal_elements::refuse_ambiguous(&stored, &read_hashes, new_hashes, &pairs, is_merged)?;
         Ok(Self { stored, pairs })
     }
 
@@ -53,12 +58,13 @@ pub(super) fn combine<'v>(
 ) -> Result<(impl Iterator<Item = Slot<'v>> + use<'v>, Vec<Part<'v>>), ValueFault> {
     let hash = hasher_for(prober, &mut lists.iter().flatten().map(as_read).chain(new.children()));
     let new_hashes: Vec<_> = new.children().iter().map(&hash).collect();
+    let is_merged = lists.len() > 1;
     let lists: Vec<_> =
-        lists.into_iter().map(|it| PairedList::new(it, &new_hashes, &hash)).collect::<Result<_, _>>()?;
+        lists.into_iter().map(|it| PairedList::new(it, &new_hashes, &hash, is_merged)).collect::<Result<_, _>>()?;
     let removed: Vec<_> = lists.iter().flat_map(PairedList::removed).collect();
     // Suppose that `a1` and `a2` differ only in hidden data. A merge sees the siblings `[a1]` and `[a1, a2]` as `[a]` and
     // `[a, a]`. So if it removes an element, it cannot have known which one.
-    if lists.len() > 1 {
+    if is_merged {
         removed.iter().try_for_each(|&element| hidden::ensure_none(element, Problem::SIBLINGS_DIFFER))?;
     }
     let mut spelling_sources = spelling_sources(removed.clone());

@@ -10,7 +10,7 @@
 //!
 //! Concurrent writes leave several stored structs, the *siblings*. The result gets the unused fields of all of them.
 
-use super::{ByHash, Field, Hashes, Problem, Spelling, StoredMap, ValueFault, hidden, probe};
+use super::{ByHash, Field, Hashes, Problem, Spelling, StoredMap, ValueFault, hidden};
 
 /// What becomes of the omitted fields of one sibling.
 #[derive(Clone, Copy, PartialEq)]
@@ -26,7 +26,7 @@ pub(super) fn select<'v>(
     is_extra: impl Fn(&Field<'v>) -> bool,
     spelling: Spelling,
 ) -> Result<Vec<Field<'v>>, ValueFault> {
-    refuse_conflicts(siblings.iter().flat_map(|sibling| &sibling.fields).filter(|field| is_extra(field)))?;
+    refuse_conflicts(siblings, &is_extra)?;
     let (mut selected, mut seen_names) = (Vec::new(), Hashes::default());
     for (index, sibling) in siblings.iter().enumerate() {
         // An older sibling's `"mail":null` may be an alias of the newest one's `"email":"a"`. With both, `serde` would fail with
@@ -46,24 +46,28 @@ pub(super) fn select<'v>(
 }
 
 /// Applies the table to an extra `field` of `map`.
-fn is_written_again(map: &StoredMap<'_>, field: Field<'_>, omitted: Omitted) -> bool {
+fn is_written_again<'v>(map: &StoredMap<'v>, field: Field<'v>, omitted: Omitted) -> bool {
     // A conversion turns a field with content, such as `"first":"Ada"`, into an entry that is not stored, such as `"name"`.
     let may_be_converted = !field.value.stored.is_blank() && !map.unpaired_entries.is_empty();
     match omitted {
         // Unused and omitted fields are both written again, so the slow probe that tells them apart is skipped.
         Omitted::Keep if !may_be_converted => true,
-        Omitted::Keep | Omitted::Drop => probe::is_unused_field(field.value),
+        Omitted::Keep | Omitted::Drop => hidden::is_lost_entry(map.part, field.value),
     }
 }
 
 /// Fails if two siblings have different values in an unused field, because the program's merge has not seen them. Two spellings of
 /// an omitted field, such as `[]` and `null`, are no conflict.
-fn refuse_conflicts<'m, 'v: 'm>(fields: impl Iterator<Item = &'m Field<'v>>) -> Result<(), ValueFault> {
+fn refuse_conflicts<'v>(siblings: &[StoredMap<'v>], is_extra: impl Fn(&Field<'v>) -> bool) -> Result<(), ValueFault> {
     let mut first_by_name = ByHash::default();
-    for &Field { name_hash, value, .. } in fields {
-        let first = *first_by_name.entry(name_hash).or_insert(value);
-        if first.stored.hash != value.stored.hash && [first, value].into_iter().any(hidden::is_hidden_field) {
-            return Err(Problem::SIBLINGS_DIFFER.at(value));
+    for map in siblings {
+        for &Field { name_hash, value, .. } in map.fields.iter().filter(|field| is_extra(field)) {
+            let (first_map, first) = *first_by_name.entry(name_hash).or_insert((map, value));
+            let is_hidden =
+                || hidden::is_hidden_field(first_map.part, first) || hidden::is_hidden_field(map.part, value);
+            if first.stored.hash != value.stored.hash && is_hidden() {
+                return Err(Problem::SIBLINGS_DIFFER.at(value));
+            }
         }
     }
     Ok(())

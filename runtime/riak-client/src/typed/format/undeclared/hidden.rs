@@ -9,6 +9,7 @@
 //! | `1.50` | `1.5` | none, because the type reads the number |
 //! | `[1,2,3]` | `[1,2]` | the array, because it has an unread element |
 //! | `{"Paid":1}` | `{"Other":1}` | the key, because the type replaces it |
+//! | `{"Other":1,"Paid":2}` | `{"Other":2}` | the entry `Paid`, because the map is a collection that has lost an entry |
 //!
 //! A part has a stored item and a *reencoded* item, which is the one that the type writes. A part is *opaque* if the children
 //! of these two items cannot be paired, as in a `HashSet`. So a part without a reencoded item is either not written, or is inside an
@@ -43,7 +44,7 @@ pub(super) fn find(part: Part<'_>, scope: Scope) -> Option<Part<'_>> {
         return (scope == Scope::All || !is_unknown_variant(part)).then_some(part);
     }
     let stored = part.stored;
-    let find_in_field = |value| if is_hidden_field(value) { Some(value) } else { find(value, scope) };
+    let find_in_field = |value| if is_hidden_field(part, value) { Some(value) } else { find(value, scope) };
     match (part.layout(), stored.kind) {
         (Layout::Fields(map), _) => map.fields.iter().find_map(|field| find_in_field(field.value)),
         (Layout::Elements(elements), _) => elements.into_iter().find_map(|element| find(element, scope)),
@@ -67,9 +68,17 @@ fn is_unknown_variant(lost: Part<'_>) -> bool {
     lost.reencoded.is_some_and(|it| it.kind == Kind::Scalar) && !lost.is_read_as_default()
 }
 
-/// Reports whether the value of a stored field is hidden data as a whole.
-pub(super) fn is_hidden_field(value: Part<'_>) -> bool {
-    value.reencoded.is_none() && value.stored.kind != Kind::Null && probe::is_unused_field(value)
+/// Reports whether `value`, which is the value of an entry of the stored `map`, is hidden data as a whole.
+pub(super) fn is_hidden_field<'v>(map: Part<'v>, value: Part<'v>) -> bool {
+    value.reencoded.is_none() && value.stored.kind != Kind::Null && is_lost_entry(map, value)
+}
+
+/// Reports whether the type loses an entry that it does not write. A struct loses only the fields that it does not use, and may omit
+/// or convert others. A collection does neither.
+pub(super) fn is_lost_entry<'v>(map: Part<'v>, value: Part<'v>) -> bool {
+    // If the type writes no map, it has converted the whole collection, and may have kept each entry.
+    let may_have_data = map.reencoded.is_some_and(|it| it.kind == Kind::Map) && !value.stored.is_blank();
+    probe::is_unused_field(value) || (may_have_data && probe::is_collection(map))
 }
 
 /// A map is opaque if the type loses one of its keys. Returns that key; `None` if the type writes no map for it.

@@ -19,7 +19,7 @@
 //! | `"Paid"` | `"Other"` | no | yes | no |
 //! | `7`, with `skip_deserializing` | `0` | no | yes | yes |
 
-use super::{Item, Kind, Prober, RoundTrip, StoredMap, probe, stored_array, stored_map};
+use super::{Item, Kind, Prober, RoundTrip, Step, StoredMap, probe, stored_array, stored_map};
 
 #[derive(Clone, Copy)]
 pub(super) struct Part<'v> {
@@ -51,7 +51,17 @@ impl<'v> Part<'v> {
     }
 
     pub(super) fn child(self, stored: &'v Item<'v>, reencoded: Option<&'v Item<'v>>) -> Self {
-        Self { stored, reencoded, reencoded_ancestor: self.reencoded.unwrap_or(self.reencoded_ancestor), ..self }
+        Self { stored, reencoded, reencoded_ancestor: self.output(), ..self }
+    }
+
+    /// Returns the reencoded item of this part, or else the reencoded container around it.
+    pub(super) fn output(self) -> &'v Item<'v> {
+        self.reencoded.unwrap_or(self.reencoded_ancestor)
+    }
+
+    /// Returns the path from the whole reencoded value to [`Part::output`].
+    pub(super) fn output_path(self) -> Vec<Step<'v>> {
+        self.prober.root_of(self.output()).path_to(self.output())
     }
 
     pub(super) fn layout(self) -> Layout<'v> {

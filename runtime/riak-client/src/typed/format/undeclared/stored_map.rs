@@ -13,6 +13,7 @@ use super::{ByHash, Entry, Item, Layout, Part, hash, probe};
 
 /// A stored struct, or a stored collection such as a `HashMap`.
 pub(super) struct StoredMap<'v> {
+    pub(super) part: Part<'v>,
     /// In their stored order.
     pub(super) fields: Vec<Field<'v>>,
     /// The reencoded entries that are paired with no stored one, such as defaults, by the hashes of their keys.
@@ -32,7 +33,7 @@ pub(super) struct Field<'v> {
 pub(super) fn pair<'v>(part: Part<'v>, reencoded: &'v Item<'v>) -> Layout<'v> {
     let unpaired_field = |Entry { key, value }| Field { key, name_hash: key.hash, value: part.child(value, None) };
     let fields = part.stored.entries().map(unpaired_field).collect();
-    let mut map = StoredMap { fields, unpaired_entries: reencoded.entries_by_key() };
+    let mut map = StoredMap { part, fields, unpaired_entries: reencoded.entries_by_key() };
     map.pair_fields(|field, _| Some(field.key.hash));
 
     let may_have_changed_keys = map.has_unpaired_fields() && !map.unpaired_entries.is_empty();

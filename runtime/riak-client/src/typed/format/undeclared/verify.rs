@@ -20,13 +20,16 @@
 use super::probe::Agreement;
 use super::{Blob, Item, Patch, Prober, Problem, Slot, Spelling, ValueFault, hidden, removal, variants};
 
+/// In encoded bytes. That admits `"2024-01-31"` and `"Legacy"`, but no time of day, whose spelling should be kept.
+const MAX_VERSION_LEN: usize = 18;
+
 /// Returns the bytes to store. `root` is the whole new value, with the stored siblings as its sources.
 pub(super) fn patch_and_verify<'v>(prober: &'v Prober<'v>, root: &Slot<'v>) -> Result<Blob, ValueFault> {
     for spelling in [Spelling::Stored, Spelling::New] {
         let mut patch = Patch { spelling, removed: Vec::new(), added: Vec::new() };
         let result = Blob::from(patch.apply(root)?.into_owned());
         // These refusals do not depend on the spelling, so they end the write without a second attempt.
-        removal::refuse_moves(prober, root, &patch.removed)?;
+        removal::refuse_moves(prober, root, &patch)?;
         variants::refuse_fallbacks(prober, root, &patch, &result)?;
         if result == *root.new.bytes {
             return Ok(result);
@@ -46,16 +49,21 @@ pub(super) fn patch_and_verify<'v>(prober: &'v Prober<'v>, root: &Slot<'v>) -> R
     Ok(Blob::copy_from_slice(root.new.bytes))
 }
 
-/// Reports whether an attempt copies what may be the number of an earlier version. That is any stored integer that the type
-/// writes as another integer.
+/// Reports whether an attempt copies what may be an earlier version: an integer or a short text that the type writes differently.
 fn copies_possible_version(root: &Slot<'_>, spelling: Spelling) -> bool {
+    let is_short_text = |item: &Item<'_>| item.is_string() && item.bytes.len() <= MAX_VERSION_LEN;
+    let may_be_version = |item: &Item<'_>| item.is_integer() || is_short_text(item);
     let values = root.sources.iter().flat_map(|&sibling| sibling.rewritten_leaves());
-    let mut integers = values.filter(|it| it.stored.is_integer() && it.reencoded.is_some_and(Item::is_integer));
+    let mut versions = values.filter(|it| may_be_version(it.stored) && it.reencoded.is_some_and(may_be_version));
     match spelling {
         // The first attempt copies all that is unchanged.
-        Spelling::Stored => integers.next().is_some(),
-        // The second one copies only hidden data. In `{"version":1,"amount":"<encrypted>"}`, the version counts as hidden data:
-        // another version changes only the amount, which differs in each write anyway.
-        Spelling::New => integers.any(hidden::exists),
+        Spelling::Stored => versions.next().is_some(),
+        // The second one copies only hidden data. In `{"version":1,"amount":"<encrypted>"}`, the version can seem to be hidden data:
+        // another version changes only the amount, which differs in each write anyway. Without a digit, it is an unknown variant.
+        Spelling::New => versions.any(|version| has_digit(version.stored) && hidden::exists(version)),
     }
+}
+
+fn has_digit(scalar: &Item<'_>) -> bool {
+    scalar.text().is_some_and(|text| text.contains(|char: char| char.is_ascii_digit()))
 }

@@ -1,8 +1,7 @@
 //! Questions about how the program's type reads a stored array or map.
 //!
 //! Each question makes an [`Edit`] to the stored item of a [`Part`], lets the type read and write the result, and looks at the
-//! [`Effect`]. Some containers are neither a collection nor a struct: a tuple, an empty container, or a struct whose errors
-//! are caught, as in an `untagged` enum that falls back to a `Value`.
+//! [`Effect`]. Some containers are neither a collection nor a struct, such as a tuple or an empty array.
 
 use super::{Edit, Effect, Item, Kind, Part, effect_of};
 
@@ -19,33 +18,51 @@ pub(crate) fn is_collection(container: Part<'_>) -> bool {
         Kind::Array => {
             effect(Edit::RepeatFirstElement).is_accepted() && effect(Edit::RemoveChildren) == Effect::Changed
         }
-        // A struct that is read from a `Value` accepts repeated keys too, but ignores an unknown key.
-        _ => effect(Edit::RepeatChildren) == Effect::Ignored && effect(Edit::AddUnknownKey) != Effect::Ignored,
+        _ => effect(Edit::RepeatChildren) == Effect::Ignored && !ignores_unknown_key(container),
     }
 }
 
-/// Reports whether a container is a struct in Rust, which refuses `{"a":1,"a":1}`.
+/// Reports whether a container is a struct in Rust. Most structs refuse `{"a":1,"a":1}`. Those that do not declare `a`, or that are
+/// converted from a `Value`, are recognized by ignoring an unknown key.
 pub(crate) fn is_struct(container: Part<'_>) -> bool {
-    container.stored.kind == Kind::Map && effect_of(container, Edit::RepeatChildren) == Effect::Refused
+    container.stored.kind == Kind::Map
+        && (effect_of(container, Edit::RepeatChildren) == Effect::Refused || ignores_unknown_key(container))
+}
+
+/// Tries two values for the key, because a collection can ignore either of them:
+///
+/// | collection | ignores |
+/// |--|--|
+/// | `{"Other":1}`, which reads each unknown key as `Other` | the value `1` of its first entry |
+/// | a map that skips invalid entries | the value `[]` |
+fn ignores_unknown_key(map: Part<'_>) -> bool {
+    let Some(first) = map.stored.entries().next() else { return false };
+    let values = [first.value.bytes, map.stored.notation().empty_array()];
+    values.into_iter().all(|value| effect_of(map, Edit::AddUnknownKey(value)) == Effect::Ignored)
 }
 
 /// Reports whether the type writes the elements of an array in their stored order. `written` has as many elements as the
 /// stored array.
 ///
-/// | type | for `[2,1]` in place of `[1,2]`, it writes | keeps the order |
-/// |--|--|--|
-/// | `Vec`, `IndexSet`, a tuple | `[2,1]`, or it fails | yes |
-/// | `BTreeSet`, a `Vec` that is sorted when it is read | `[1,2]` | no |
-/// | `HashSet` | either order, as it does without the edit | no |
+/// | type | a swap of two elements | a reversal of all | keeps the order |
+/// |--|--|--|--|
+/// | `Vec`, `IndexSet` | is written | is written | yes |
+/// | a tuple | is refused, or is written | any effect | yes |
+/// | `BTreeSet`, `HashSet` | is ignored | | no |
+/// | a `Vec` that is sorted by a key | is written if their keys are equal | is not written | no |
 pub(crate) fn keeps_order<'v>(array: Part<'v>, written: &'v [Item<'v>]) -> bool {
     let stored = array.stored.children();
     let differs_in_stored = |&index: &usize| stored[index].hash != stored[0].hash;
     let differs_in_written =
         |&index: &usize| !array.prober.baseline_of(array.stored).is_same(&written[0], &written[index]);
     let others = || 1..stored.len();
-    match others().filter(differs_in_stored).find(differs_in_written) {
-        Some(index) => effect_of(array, Edit::SwapElements(index)) != Effect::Ignored,
+    let Some(index) = others().filter(differs_in_stored).find(differs_in_written) else {
         // If the elements of either array are all equal, any order pairs them correctly.
-        None => others().find(differs_in_stored).is_none() || others().find(differs_in_written).is_none(),
+        return others().find(differs_in_stored).is_none() || others().find(differs_in_written).is_none();
+    };
+    match effect_of(array, Edit::SwapElements(index)) {
+        Effect::Refused => true,
+        Effect::Ignored => false,
+        Effect::Changed => effect_of(array, Edit::ReverseTwice) != Effect::Changed || !is_collection(array),
     }
 }

@@ -7,6 +7,10 @@ use super::{Entry, Item, JUNK, Unordered, hash};
 pub(super) enum Edit<'v> {
     /// Replaces a number or a boolean by another one, and any other item by *junk*: a text that no value is expected to have.
     OtherValue,
+    /// Replaces the item by junk, even if it is a number.
+    Junk,
+    /// Replaces an integer by the next or the previous one.
+    Neighbor,
     /// Replaces the item by this encoded one.
     Replace(&'v [u8]),
     /// `{"a":1}` to `{"a":1,"a":1}`.
@@ -15,10 +19,12 @@ pub(super) enum Edit<'v> {
     RepeatFirstElement,
     /// `[1,2]` to `[]`.
     RemoveChildren,
-    /// `{"a":1}` to `{"a":1,"junk":1}`. The map must not be empty.
-    AddUnknownKey,
+    /// `{"a":1}` to `{"a":1,"junk":…}`, with this encoded value.
+    AddUnknownKey(&'v [u8]),
     /// Exchanges the first element of an array with the one at this index.
     SwapElements(usize),
+    /// `[1,2,3]` to `[3,2,1]`. The array is reversed again in the output, so a type that keeps any order ignores this edit.
+    ReverseTwice,
     /// `{"a":1,"b":2}` to `{"b":2}`.
     RemoveField,
     /// `{"a":1}` to `{"a":1,"a":1}`.
@@ -34,7 +40,7 @@ impl Edit<'_> {
     pub(super) fn id(self) -> u64 {
         let argument = match self {
             Self::AddBesideField(entry) | Self::ReplaceField(entry) => entry.key.hash,
-            Self::Replace(bytes) => hash(bytes),
+            Self::Replace(bytes) | Self::AddUnknownKey(bytes) => hash(bytes),
             Self::SwapElements(index) => hash(index),
             _ => 0,
         };
@@ -43,7 +49,7 @@ impl Edit<'_> {
 
     /// Returns the arrays in which another order is no effect of this edit.
     pub(super) fn unordered(self) -> Unordered {
-        if let Self::SwapElements(_) = self { Unordered::Sets } else { Unordered::AllArrays }
+        if let Self::SwapElements(_) | Self::ReverseTwice = self { Unordered::Sets } else { Unordered::AllArrays }
     }
 
     /// Returns the bytes of the whole value `root`, with this edit to its descendant `item`.
@@ -51,19 +57,22 @@ impl Edit<'_> {
         let children = || item.parse_children().map(|child| child.bytes);
         let edited_item = match self {
             Self::OtherValue => item.other_value(JUNK),
+            Self::Junk => item.notation().short_text(JUNK),
+            Self::Neighbor => with_last_bit_flipped(item.bytes),
             Self::Replace(bytes) => bytes.to_vec(),
             Self::RepeatChildren => item.with_children(children().chain(children())),
             Self::RepeatFirstElement => item.with_children(children().chain(children().take(1))),
             Self::RemoveChildren => item.with_children(children().take(0)),
-            Self::AddUnknownKey => {
-                let (key, first_value) = (item.notation().short_text(JUNK), item.children()[1].bytes);
-                item.with_children(item.children().iter().map(|child| child.bytes).chain([&key, first_value]))
+            Self::AddUnknownKey(value) => {
+                let key = item.notation().short_text(JUNK);
+                item.with_children(item.children().iter().map(|child| child.bytes).chain([&key, value]))
             }
             Self::SwapElements(index) => {
                 let mut elements: Vec<_> = children().collect();
                 elements.swap(0, index);
                 item.with_children(elements)
             }
+            Self::ReverseTwice => item.with_children(children().collect::<Vec<_>>().iter().rev()),
             Self::RemoveField => return replace_field(root, item, |_| vec![]),
             Self::RepeatField => return replace_field(root, item, |field| vec![field, field]),
             Self::AddBesideField(entry) => return replace_field(root, item, |field| vec![field, entry.bytes()]),
@@ -71,6 +80,12 @@ impl Edit<'_> {
         };
         root.with_replaced(item, &edited_item)
     }
+}
+
+/// In all three notations, the last bit of an integer's encoding is its lowest one. In JSON, `404` becomes `405`.
+fn with_last_bit_flipped(integer: &[u8]) -> Vec<u8> {
+    let (last, others) = integer.split_last().expect("an item has bytes");
+    [others, &[last ^ 1]].concat()
 }
 
 /// The bytes of a key and of its value.

@@ -1,6 +1,6 @@
 //! [`Effect`]: what an edit to an encoded value does to the *output*, which the program's type writes after reading that value.
 
-use super::{Agreement, Baseline, Unordered, has_junk};
+use super::{Agreement, Baseline, Blob, Edit, Item, Kind, Step, has_junk};
 
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum Effect {
@@ -12,11 +12,15 @@ pub(super) enum Effect {
 }
 
 impl Effect {
-    /// Lets the type read and write the `edited` value. The `baseline` has the output without the edit.
-    pub(super) fn observe(baseline: &Baseline<'_>, edited: &[u8], unordered: Unordered) -> Self {
-        let Some(output) = baseline.recoder.recode(edited) else { return Self::Refused };
+    /// Lets the type read and write the value `edited`, to which `edit` has been applied. The `baseline` has the output without the
+    /// edit, in which the edited item is at `output_path`.
+    pub(super) fn observe(baseline: &Baseline<'_>, edited: &[u8], edit: Edit<'_>, output_path: &[Step<'_>]) -> Self {
+        let Some(mut output) = baseline.recoder.recode(edited) else { return Self::Refused };
+        if let Edit::ReverseTwice = edit {
+            output = reverse_again(baseline, &output, output_path).unwrap_or(output);
+        }
         // Most edits insert the text `JUNK`. It shows a change even in a part of the output that varies too much to be compared.
-        if has_junk(&output) || Agreement::between(baseline, &output, unordered) == Agreement::Different {
+        if has_junk(&output) || Agreement::between(baseline, &output, edit.unordered()) == Agreement::Different {
             Self::Changed
         } else {
             Self::Ignored
@@ -26,4 +30,11 @@ impl Effect {
     pub(super) fn is_accepted(self) -> bool {
         self != Self::Refused
     }
+}
+
+/// Returns `output` with the array at `path` reversed; `None` if there is no array.
+fn reverse_again(baseline: &Baseline<'_>, output: &[u8], path: &[Step<'_>]) -> Option<Blob> {
+    let root = Item::parse(baseline.output.notation(), output)?;
+    let array = root.at(path).filter(|item| item.kind == Kind::Array)?;
+    Some(Edit::ReverseTwice.apply(&root, array).into())
 }

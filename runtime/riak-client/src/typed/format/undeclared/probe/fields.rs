@@ -15,7 +15,28 @@ use super::{Edit, Effect, Entry, Item, Kind, Part, effect_of, is_collection};
 /// | `"Ann"`, which it makes lowercase | `"ann"` | writes that value | no |
 /// | `"10:00:00.000"`, a time | `"10:00:00"` | fails | no |
 pub(crate) fn is_ignored(value: Part<'_>) -> bool {
-    effect_of(value, Edit::OtherValue) == Effect::Ignored
+    effect_of(value, Edit::OtherValue) == Effect::Ignored || is_unreadable_number(value)
+}
+
+/// Reports whether the type writes a fallback for this number, although it reads the 113 that [`Edit::OtherValue`] tries.
+///
+/// | stored | the type writes | because it | and writes the same for |
+/// |--|--|--|--|
+/// | `2.5` or `-1` | `null` | is a lenient `Option<u32>` | a text |
+/// | `404` | `0` | is an enum with the codes 1 to 300 | `405` |
+fn is_unreadable_number(value: Part<'_>) -> bool {
+    let is_ignored = |edit| effect_of(value, edit) == Effect::Ignored;
+    let is_rounded_float = value.reencoded.is_some_and(|it| it.is_number() && !it.is_integer() && !it.is_blank());
+    if !value.stored.is_number() || is_rounded_float {
+        return false;
+    }
+    match value.stored.text().and_then(|text| text.parse::<u16>().ok()) {
+        // A version is such a number, and a conversion may read the version `0`, or an invalid one, like the version `1`.
+        Some(..=113) => false,
+        Some(_) if value.reencoded.is_some() => is_ignored(Edit::Junk) || is_ignored(Edit::Neighbor),
+        // A larger integer may be a time, whose neighbor the type rounds to the same second.
+        _ => is_ignored(Edit::Junk),
+    }
 }
 
 /// Reports whether the type writes the same for `other` in place of this value, as it does for `"Paid"` in place of `"Other"`.
@@ -33,6 +54,7 @@ pub(crate) fn accepts_array(value: Part<'_>) -> bool {
 /// | the field | with another value | without the field | is unused |
 /// |--|--|--|--|
 /// | is undeclared, or is a text with `skip_serializing` | `Ignored` | | yes |
+/// | is a `2.5` that a lenient `Option<u32>` reads as `None` | `Changed` | | yes |
 /// | is a `0` that `skip_serializing_if` leaves out | `Changed` | | no |
 /// | is a `[]` that `skip_serializing_if` leaves out | `Refused` | | no |
 /// | is a list with `skip_serializing` and `default` | `Refused` | `Ignored` | yes |
@@ -44,7 +66,7 @@ pub(crate) fn accepts_array(value: Part<'_>) -> bool {
 pub(crate) fn is_unused_field(field: Part<'_>) -> bool {
     match effect_of(field, Edit::OtherValue) {
         Effect::Ignored => true,
-        Effect::Changed => false,
+        Effect::Changed => is_unreadable_number(field),
         Effect::Refused if field.stored.is_blank() => false,
         Effect::Refused => match effect_of(field, Edit::RemoveField) {
             Effect::Ignored => true,

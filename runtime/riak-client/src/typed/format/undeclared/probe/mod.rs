@@ -81,8 +81,10 @@ fn effect_of<'v>(part: Part<'v>, edit: Edit<'v>) -> Effect {
     if prober.recoder.is_exhausted() {
         return Effect::Refused;
     }
-    let probe_whole_value =
-        || Effect::observe(prober.baseline_of(item), &edit.apply(prober.root_of(item), item), edit.unordered());
+    let probe_whole_value = || {
+        let edited = edit.apply(prober.root_of(item), item);
+        Effect::observe(prober.baseline_of(item), &edited, edit, &part.output_path())
+    };
     let probe = || prober.excerpts.probe(part, edit).unwrap_or_else(probe_whole_value);
     // The cache stays borrowed during the probe, which never starts another one.
     *prober.effects.borrow_mut().entry(hash((item.address(), edit.id()))).or_insert_with(probe)

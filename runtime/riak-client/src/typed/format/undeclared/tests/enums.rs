@@ -453,7 +453,7 @@ fn a_field_that_a_conversion_reads_only_in_the_first_row_is_hidden_data_in_the_o
 
     impl From<Vec<(u32, String)>> for Prices {
         fn from(mut rows: Vec<(u32, String)>) -> Self {
-            rows[1..].iter_mut().for_each(|row| row.1 = "same".into());
+            rows.iter_mut().skip(1).for_each(|row| row.1 = "same".into());
             Self(rows)
         }
     }

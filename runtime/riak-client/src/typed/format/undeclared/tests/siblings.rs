@@ -165,3 +165,9 @@ fn a_merge_that_builds_a_new_message_does_not_lose_an_unknown_field_of_all_sibli
         assert!(fault.reason.contains("the number 7"), "{fault}");
     }
 }
+
+#[test]
+fn equal_elements_of_siblings_do_not_share_their_hidden_data() {
+    let siblings = [json!([ulm(), {"city": "Ulm"}]), json!([{"city": "Ulm"}, ulm()])];
+    assert_refused(merge(&siblings, |_: &mut Vec<Address>| ()), "`[0]`", "`zip`");
+}

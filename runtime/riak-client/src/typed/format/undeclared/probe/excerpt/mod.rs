@@ -55,13 +55,14 @@ impl<'v> Excerpts<'v> {
         let excerpt = Baseline::new(recoder, &input, &output);
 
         let item = locate(part.stored, levels, &input);
-        let effect = Effect::observe(&excerpt, &edit.apply(&input, item), edit.unordered());
+        let output_path = output_path_in_excerpt(part, levels);
+        let effect = Effect::observe(&excerpt, &edit.apply(&input, item), edit, &output_path);
         // An excerpt of a stored value is checked by the data that the type loses. That cannot work for a value that the type has
         // written itself, because the type loses none of it.
         let is_valid = if part.prober.is_in_output(part.stored) {
             streaming::holds_with_all_rows(effect, item, levels, recoder)
         } else {
-            same_loss::loses_as_much(part, &excerpt, levels, &mut self.output_index.borrow_mut())
+            same_loss::loses_as_much(part.output(), &excerpt, &output_path, &mut self.output_index.borrow_mut())
         };
         is_valid.then_some(effect)
     }
@@ -74,4 +75,16 @@ fn locate<'e>(item: &Item<'_>, levels: &[Level<'_>], excerpt: &'e Item<'e>) -> &
     let above_row = levels.iter().map(Level::reduced_position);
     let inside_row = row.ancestors_of(item).map(|(_, position)| position);
     above_row.chain(inside_row).fold(excerpt, |container, position| &container.children()[position])
+}
+
+/// Turns the path `rows[57].n` into `rows[0].n`, because the output for the excerpt has only that row.
+fn output_path_in_excerpt<'v>(part: Part<'v>, levels: &[Level<'_>]) -> Vec<Step<'v>> {
+    let mut path = part.output_path();
+    // The `levels` are from the stored value. They fit the path, because a part has no reencoded item if the type moves it.
+    for (step, level) in path.iter_mut().zip(levels) {
+        if let Step::Index(index) = step {
+            *index = level.reduced_position();
+        }
+    }
+    path
 }

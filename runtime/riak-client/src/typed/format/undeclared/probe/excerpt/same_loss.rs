@@ -16,33 +16,16 @@
 //! | the `zip` of `{"id":1,"zip":2}` | `{"id":1}` | `{"id":1,"zip":2}` | no |
 //! | the `"b"` of the set `["b","a"]` | `["A","B"]` | `["B"]` | yes |
 
-use super::{Baseline, Item, Level, OutputIndex, Part, Step};
+use super::{Baseline, Item, OutputIndex, Step};
 
-/// `levels` are the containers that the `excerpt` has reduced, from the outermost one down towards `part`.
+/// `in_whole_output` is the item of the table's second column. The item of the third one is at `path` in the output for the `excerpt`.
 pub(super) fn loses_as_much(
-    part: Part<'_>,
+    in_whole_output: &Item<'_>,
     excerpt: &Baseline<'_>,
-    levels: &[Level<'_>],
+    path: &[Step<'_>],
     index: &mut OutputIndex,
 ) -> bool {
-    let whole_output = part.reencoded.unwrap_or(part.reencoded_ancestor);
-    let path = part.prober.root_of(whole_output).path_to(whole_output);
-    let Some(excerpt_output) = excerpt.output.at(&with_reduced_indexes(path, levels)) else { return false };
-    // A member that is encrypted with a nonce differs in each output, and so cannot be compared.
-    let is_exempt = |item: &Item<'_>| excerpt.varies(item);
-    excerpt_output.unordered_hash == whole_output.unordered_hash
-        || index.includes(whole_output, excerpt_output, &is_exempt)
-}
-
-/// Turns `rows[57].n` into `rows[0].n`, because the excerpt has only that row.
-///
-/// The `path` is from the output, and the `levels` are from the stored value. They have the same depths and indexes, because a part
-/// has no reencoded item if the type moves it.
-fn with_reduced_indexes<'v>(mut path: Vec<Step<'v>>, levels: &[Level<'_>]) -> Vec<Step<'v>> {
-    for (step, level) in path.iter_mut().zip(levels) {
-        if let Step::Index(index) = step {
-            *index = level.reduced_position();
-        }
-    }
-    path
+    let Some(in_excerpt_output) = excerpt.output.at(path) else { return false };
+    in_excerpt_output.unordered_hash == in_whole_output.unordered_hash
+        || index.includes(in_whole_output, in_excerpt_output, excerpt)
 }

@@ -1,0 +1,236 @@
+//! Types with their own code for reading or writing, which sorts, skips or converts what is stored.
+
+use serde::Deserializer;
+
+use super::everyday::{Encrypted, Time};
+use super::wrong_guesses::State;
+use super::*;
+
+#[test]
+fn a_list_that_the_type_sorts_by_a_key_is_not_paired_by_position() {
+    #[derive(Serialize, Deserialize)]
+    struct Task {
+        id: String,
+        rank: u32,
+    }
+
+    #[derive(Serialize, Deserialize)]
+    #[serde(from = "Vec<Task>")]
+    struct ByRank(Vec<Task>);
+
+    impl From<Vec<Task>> for ByRank {
+        fn from(mut tasks: Vec<Task>) -> Self {
+            tasks.sort_by_key(|task| task.rank);
+            Self(tasks)
+        }
+    }
+
+    let task = |id, rank| json!({"id": id, "rank": rank, "owner": id});
+    let tasks = json!([task("a", 2), task("b", 2), task("c", 1)]);
+    assert_refused(update(&tasks, |tasks: &mut ByRank| _ = tasks.0.remove(0)), "`[0]`", "`owner`");
+
+    // As a row of a large map, the list is probed in an excerpt.
+    let lists = (0..100).map(|id: u32| (id.to_string(), tasks.clone())).collect();
+    let remove = |lists: &mut BTreeMap<String, ByRank>| _ = lists.get_mut("7").unwrap().0.remove(0);
+    assert_refused(update(&lists, remove), "`7[0]`", "`owner`");
+}
+
+#[test]
+fn a_tuple_keeps_its_spelling_although_it_is_read_differently_in_reverse() {
+    let written = update(&json!(["1.000Z", 1, "2.000Z"]), |tuple: &mut (Time, u32, String)| tuple.1 = 2);
+    assert_eq!(written, Ok(json!(["1.000Z", 2, "2.000Z"])));
+}
+
+#[test]
+fn an_unknown_key_is_not_lost_beside_a_stored_fallback() {
+    type Counts = BTreeMap<State, u32>;
+    for counts in [json!({"Other": 2, "Paid": 30}), json!({"Other": 1, "Paid": 1})] {
+        let add = |counts: &mut Counts| *counts.get_mut(&State::Other).unwrap() += 5;
+        assert_refused(update(&counts, add), "not stored", "data");
+        assert_refused(update(&counts, Counts::clear), "not stored", "data");
+        assert_refused(
+            update(&json!([[0, counts]]), |rows: &mut Vec<(u32, Counts)>| rows[0].0 = 1),
+            "`[0][1]`",
+            "data",
+        );
+    }
+}
+
+/// Reads anything but a small integer as `None`.
+fn lenient<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<u8>, D::Error> {
+    Ok(u8::deserialize(Value::deserialize(deserializer)?).ok())
+}
+
+#[test]
+fn a_number_that_a_lenient_field_cannot_read_is_hidden_data() {
+    #[derive(Serialize, Deserialize)]
+    struct Line {
+        id: u32,
+        #[serde(default, deserialize_with = "lenient")]
+        count: Option<u8>,
+        #[serde(default, deserialize_with = "lenient", skip_serializing_if = "Option::is_none")]
+        size: Option<u8>,
+    }
+
+    let remove_and_edit = |lines: &mut Vec<Line>| {
+        lines.remove(0);
+        lines[0].id = 3;
+    };
+    for field in ["count", "size"] {
+        for number in [json!(2.5), json!(300), json!(-1)] {
+            let stored = json!([{"id": 1, field: number}, {"id": 2, field: null}]);
+            assert_refused(update(&stored, remove_and_edit), "`[0]`", field);
+        }
+    }
+}
+
+#[test]
+fn an_unknown_number_is_found_among_hundreds_of_declared_ones() {
+    #[derive(Serialize, Deserialize)]
+    #[serde(from = "u16")]
+    struct Status(u16);
+
+    impl From<u16> for Status {
+        fn from(code: u16) -> Self {
+            Self(if code < 300 { code } else { 1 })
+        }
+    }
+
+    let copy = |all: &mut BTreeMap<String, Status>| _ = all.insert("b".into(), Status(all["a"].0));
+    assert_refused(update(&json!({"a": 404}), copy), "not stored", "would store the variant");
+}
+
+#[test]
+fn an_earlier_struct_that_is_written_as_a_scalar_keeps_its_hidden_data() {
+    #[derive(Deserialize)]
+    #[serde(untagged)]
+    enum StoredPrice {
+        Number(u32),
+        Struct { cents: u32 },
+    }
+
+    #[derive(Serialize, Deserialize)]
+    #[serde(from = "StoredPrice")]
+    struct Price(u32);
+
+    impl From<StoredPrice> for Price {
+        fn from((StoredPrice::Number(cents) | StoredPrice::Struct { cents }): StoredPrice) -> Self {
+            Self(cents)
+        }
+    }
+
+    type Prices = BTreeMap<String, Price>;
+    let add = |prices: &mut Prices| prices.values_mut().for_each(|price| price.0 += 1);
+    let rename = |prices: &mut Prices| *prices = [("b".into(), prices.remove("a").unwrap())].into();
+    let stored = json!({"a": {"cents": 5, "currency": "USD"}});
+    assert_refused(update(&stored, add), "`a`", "`currency`");
+    assert_refused(update(&stored, rename), "`a`", "`currency`");
+    assert_eq!(update(&stored, Prices::clear), Ok(json!({})));
+    assert_eq!(update(&json!({"a": {"cents": 5}}), add), Ok(json!({"a": 6})));
+}
+
+#[test]
+fn the_tag_of_an_earlier_version_is_not_kept_beside_an_encrypted_amount() {
+    #[derive(Clone, Serialize, Deserialize)]
+    #[serde(tag = "version")]
+    enum StoredPrice {
+        Euros { amount: Encrypted },
+        Cents { amount: Encrypted },
+    }
+
+    #[derive(Clone, Serialize, Deserialize)]
+    #[serde(from = "StoredPrice", into = "StoredPrice")]
+    struct Cents(u64);
+
+    impl From<StoredPrice> for Cents {
+        fn from(stored: StoredPrice) -> Self {
+            match stored {
+                StoredPrice::Euros { amount } => Self(amount.0 * 100),
+                StoredPrice::Cents { amount } => Self(amount.0),
+            }
+        }
+    }
+
+    impl From<Cents> for StoredPrice {
+        fn from(Cents(cents): Cents) -> Self {
+            Self::Cents { amount: Encrypted(cents) }
+        }
+    }
+
+    let stored = json!({"version": "Euros", "amount": Encrypted(2), "note": "x"}).to_string().into();
+    let written = update_bytes::<Json, _>(&[stored], |cents: &mut Cents| cents.0 += 5).unwrap();
+    let (cents, value): (Cents, Value) = (Json::decode(&written).unwrap(), Json::decode(&written).unwrap());
+    assert_eq!((cents.0, &value["note"]), (205, &json!("x")));
+}
+
+#[test]
+fn a_struct_can_be_changed_if_it_declares_none_of_the_stored_fields() {
+    #[derive(Serialize, Deserialize)]
+    struct Settings {
+        language: Option<String>,
+    }
+
+    let written = update(&json!({"dark": true}), |settings: &mut Settings| settings.language = Some("de".into()));
+    assert_eq!(written, Ok(json!({"dark": true, "language": "de"})));
+}
+
+#[test]
+fn a_struct_can_be_changed_if_it_is_read_through_a_value_or_beside_a_catch_all() {
+    #[derive(Serialize, Deserialize)]
+    struct Contact {
+        name: String,
+        #[serde(alias = "mail")]
+        email: Option<String>,
+    }
+
+    #[derive(Serialize, Deserialize)]
+    #[serde(try_from = "Value")]
+    struct Converted(Contact);
+
+    impl TryFrom<Value> for Converted {
+        type Error = serde_json::Error;
+
+        fn try_from(stored: Value) -> Result<Self, Self::Error> {
+            Contact::deserialize(stored).map(Self)
+        }
+    }
+
+    #[derive(Serialize, Deserialize)]
+    #[serde(untagged)]
+    enum OrRaw {
+        Known(Contact),
+        Raw(Value),
+    }
+
+    let rename = |value: &mut OrRaw| {
+        let OrRaw::Known(contact) = value else { unreachable!() };
+        contact.name = "b".into();
+    };
+    for (stored, expected) in [
+        (json!({"name": "a", "note": 1}), json!({"name": "b", "note": 1})),
+        (json!({"name": "a", "mail": "m"}), json!({"name": "b", "email": "m"})),
+    ] {
+        assert_eq!(update(&stored, |contact: &mut Converted| contact.0.name = "b".into()), Ok(expected.clone()));
+        assert_eq!(update(&stored, rename), Ok(expected));
+    }
+}
+
+#[test]
+fn a_version_is_no_hidden_data_if_a_conversion_reads_others_in_the_same_way() {
+    #[derive(Serialize, Deserialize)]
+    #[serde(from = "Value")]
+    struct Price {
+        version: u64,
+        amount: u64,
+    }
+
+    impl From<Value> for Price {
+        fn from(stored: Value) -> Self {
+            let factor = if stored["version"].as_u64().unwrap_or(1) < 2 { 100 } else { 1 };
+            Self { version: 2, amount: stored["amount"].as_u64().unwrap_or(0) * factor }
+        }
+    }
+
+    let written = update(&json!([{"version": 1, "amount": 200}]), |prices: &mut Vec<Price>| prices[0].amount += 5);
+    assert_eq!(written, Ok(json!([{"version": 2, "amount": 20_005}])));
+}

@@ -12,7 +12,7 @@
 //! `x` never gets any *hidden data* of `b`: stored data that the type loses, such as an undeclared field.
 
 use super::element_hash::hasher_for;
-use super::{Item, Pairs, Part, Prober, Problem, Slot, ValueFault, equal_elements, hidden};
+use super::{Item, Pairs, Part, Problem, Slot, ValueFault, equal_elements, hidden};
 
 /// The elements that one sibling stores, paired with the equal elements of the new list.
 struct PairedList<'v> {
@@ -26,12 +26,12 @@ impl<'v> PairedList<'v> {
         stored: Vec<Part<'v>>,
         new_hashes: &[u64],
         hash: impl Fn(&'v Item<'v>) -> u64,
-        is_merged: bool,
+        siblings_differ: bool,
     ) -> Result<Self, ValueFault> {
         let read_hashes: Vec<_> = stored.iter().map(as_read).map(hash).collect();
         let mut pairs = Pairs::new(read_hashes.len(), new_hashes.len());
         pairs.pair_equal(|index| read_hashes[index], |index| new_hashes[index]);
-        equal_elements::refuse_ambiguous(&stored, &read_hashes, new_hashes, &pairs, is_merged)?;
+        equal_elements::refuse_ambiguous(&stored, &read_hashes, new_hashes, &pairs, siblings_differ)?;
         Ok(Self { stored, pairs })
     }
 
@@ -49,23 +49,27 @@ fn as_read<'v>(element: &Part<'v>) -> &'v Item<'v> {
     element.reencoded.unwrap_or(element.stored)
 }
 
-/// Returns each element of `new` with its sources, and the stored elements that `new` lacks. Each of `lists` has the elements
+/// Returns each element of the new list with its sources, and the stored elements that it lacks. Each of `lists` has the elements
 /// that one sibling stores, from the newest sibling to the oldest.
 pub(super) fn combine<'v>(
-    prober: &'v Prober<'v>,
-    new: &'v Item<'v>,
+    slot: &Slot<'v>,
     lists: Vec<Vec<Part<'v>>>,
 ) -> Result<(impl Iterator<Item = Slot<'v>> + use<'v>, Vec<Part<'v>>), ValueFault> {
+    let (prober, new) = (slot.sources[0].prober, slot.new);
     let hash = hasher_for(prober, &mut lists.iter().flatten().map(as_read).chain(new.children()));
     let new_hashes: Vec<_> = new.children().iter().map(&hash).collect();
-    let is_merged = lists.len() > 1;
-    let lists: Vec<_> =
-        lists.into_iter().map(|it| PairedList::new(it, &new_hashes, &hash, is_merged)).collect::<Result<_, _>>()?;
+    let lists: Vec<_> = lists
+        .into_iter()
+        .map(|it| PairedList::new(it, &new_hashes, &hash, slot.siblings_differ()))
+        .collect::<Result<_, _>>()?;
     let removed: Vec<_> = lists.iter().flat_map(PairedList::removed).collect();
     // Suppose that `a1` and `a2` differ only in hidden data. A merge sees the siblings `[a1]` and `[a1, a2]` as `[a]` and
     // `[a, a]`. So if it removes an element, it cannot have known which one.
-    if is_merged {
+    if lists.len() > 1 {
         removed.iter().try_for_each(|&element| hidden::ensure_none(element, Problem::SIBLINGS_DIFFER))?;
+    }
+    if (0..new.child_count()).any(|index| lists.iter().all(|list| list.source_of(index).is_none())) {
+        refuse_distinct_tags(&lists, &removed)?;
     }
     let mut spelling_sources = spelling_sources(removed.clone());
     let slots = new.children().iter().enumerate().map(move |(index, new)| {
@@ -83,4 +87,16 @@ pub(super) fn combine<'v>(
 fn spelling_sources(removed: Vec<Part<'_>>) -> impl Iterator<Item = Part<'_>> {
     // Skipping an element with hidden data would shift all later sources by one position, so the sources end there.
     removed.into_iter().take_while(|&element| !hidden::exists(element))
+}
+
+/// An element gets the CBOR tags of its source. If the stored elements differ in them, a guessed source may have the wrong ones.
+fn refuse_distinct_tags<'v>(lists: &[PairedList<'v>], removed: &[Part<'v>]) -> Result<(), ValueFault> {
+    let has_ignored_tags = |it: &&Part<'v>| it.stored.is_container() && it.stored.tags() != as_read(it).tags();
+    let Some(&tagged) = removed.iter().find(has_ignored_tags) else { return Ok(()) };
+    let mut all = lists.iter().flat_map(|list| &list.stored);
+    if all.all(|other| other.stored.tags() == tagged.stored.tags()) {
+        Ok(())
+    } else {
+        Err(Problem::MAYBE_MOVED.at(tagged))
+    }
 }

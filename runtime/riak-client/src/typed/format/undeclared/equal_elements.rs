@@ -6,14 +6,14 @@
 use super::{Counts, Pairs, Part, Problem, ValueFault, hidden};
 
 /// `read` has the hash of each element of the stored `list` as the type sees it, and `written` the hash of each new element.
-/// `pairs` has paired the equal hashes of the two, in their order. `is_merged` says whether the new list also comes from other lists,
-/// which concurrent writes have stored.
+/// `pairs` has paired the equal hashes of the two, in their order. `siblings_differ` says whether the new list is a merge of
+/// different lists, which concurrent writes have stored.
 pub(super) fn refuse_ambiguous(
     list: &[Part<'_>],
     read: &[u64],
     written: &[u64],
     pairs: &Pairs,
-    is_merged: bool,
+    siblings_differ: bool,
 ) -> Result<(), ValueFault> {
     let [read_counts, written_counts] = [read, written].map(|hashes| Counts::of(hashes.iter().copied()));
     let stored_counts = Counts::of(list.iter().map(|element| element.stored.hash));
@@ -28,8 +28,8 @@ pub(super) fn refuse_ambiguous(
             count if count > read_counts.count(hash) => true,
             // `[a1, a2]` to `[a]`: either may be the removed one.
             count if count < read_counts.count(hash) => has_twin,
-            // `[a1, a2, b]` to `[b, a, a]`: the twins may have changed places too. So they may in another merged list.
-            _ => has_twin && (is_reordered || is_merged),
+            // `[a1, a2, b]` to `[b, a, a]`: the twins may have changed places too. The same holds for a merge.
+            _ => has_twin && (is_reordered || siblings_differ),
         };
         if is_ambiguous {
             hidden::ensure_none(element, Problem::EQUAL_ELEMENTS)?;

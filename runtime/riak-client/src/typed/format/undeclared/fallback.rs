@@ -46,8 +46,8 @@ pub(super) fn find_replaced_variant<'v>(
     }
     let mut candidates = candidates(prober, new, introduced);
     if candidates.len() <= MAX_EARLY_PROBES {
-        // An enum writes `"Other"` for a random text too, and a `String` does not. A random number may be a declared variant.
-        candidates.retain(|Candidate { part, .. }| part.stored.is_number() || probe::is_ignored(*part));
+        // An enum writes `"Other"` for a random text too, and a `String` does not. A random integer may be a declared variant.
+        candidates.retain(|Candidate { part, .. }| part.stored.is_integer() || probe::is_ignored(*part));
     }
     if candidates.is_empty() {
         return None;

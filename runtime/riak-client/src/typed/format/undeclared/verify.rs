@@ -13,15 +13,9 @@
 //!
 //! Both attempts keep the *hidden data*, which is stored data that the type loses, such as the undeclared `note`. If
 //! both are rejected, the new value is stored as it is, provided that there is no hidden data.
-//!
-//! If the amount is encrypted with a nonce, its bytes differ in each write, so no comparison shows that 205 cents are read as
-//! 20,500. An attempt is then rejected if it copies anything that looks like `"version":1`.
 
 use super::probe::Agreement;
-use super::{Blob, Item, Patch, Prober, Problem, Slot, Spelling, ValueFault, hidden, removal, variants};
-
-/// In encoded bytes. That admits `"2024-01-31"` and `"Legacy"`, but no time of day, whose spelling should be kept.
-const MAX_VERSION_LEN: usize = 18;
+use super::{Blob, Patch, Prober, Problem, Slot, Spelling, ValueFault, hidden, removal, variants, version};
 
 /// Returns the bytes to store. `root` is the whole new value, with the stored siblings as its sources.
 pub(super) fn patch_and_verify<'v>(prober: &'v Prober<'v>, root: &Slot<'v>) -> Result<Blob, ValueFault> {
@@ -37,7 +31,7 @@ pub(super) fn patch_and_verify<'v>(prober: &'v Prober<'v>, root: &Slot<'v>) -> R
         let is_read_as_new = match Agreement::after_reading(prober.baseline_of(root.new), &result) {
             Agreement::Equal => true,
             // An encrypted amount cannot be compared, so it may have been misread.
-            Agreement::EqualWhereComparable => !copies_possible_version(root, spelling),
+            Agreement::EqualWhereComparable => !version::may_be_copied(&root.sources, spelling),
             Agreement::Unclear | Agreement::Different => false,
         };
         if is_read_as_new {
@@ -47,23 +41,4 @@ pub(super) fn patch_and_verify<'v>(prober: &'v Prober<'v>, root: &Slot<'v>) -> R
     // The new value is stored without a patch, unless that loses data.
     root.sources.iter().try_for_each(|&sibling| hidden::ensure_none(sibling, Problem::READ_DIFFERENTLY))?;
     Ok(Blob::copy_from_slice(root.new.bytes))
-}
-
-/// Reports whether an attempt copies what may be an earlier version: an integer or a short text that the type writes differently.
-fn copies_possible_version(root: &Slot<'_>, spelling: Spelling) -> bool {
-    let is_short_text = |item: &Item<'_>| item.is_string() && item.bytes.len() <= MAX_VERSION_LEN;
-    let may_be_version = |item: &Item<'_>| item.is_integer() || is_short_text(item);
-    let values = root.sources.iter().flat_map(|&sibling| sibling.rewritten_leaves());
-    let mut versions = values.filter(|it| may_be_version(it.stored) && it.reencoded.is_some_and(may_be_version));
-    match spelling {
-        // The first attempt copies all that is unchanged.
-        Spelling::Stored => versions.next().is_some(),
-        // The second one copies only hidden data. In `{"version":1,"amount":"<encrypted>"}`, the version can seem to be hidden data:
-        // another version changes only the amount, which differs in each write anyway. Without a digit, it is an unknown variant.
-        Spelling::New => versions.any(|version| has_digit(version.stored) && hidden::exists(version)),
-    }
-}
-
-fn has_digit(scalar: &Item<'_>) -> bool {
-    scalar.text().is_some_and(|text| text.contains(|char: char| char.is_ascii_digit()))
 }

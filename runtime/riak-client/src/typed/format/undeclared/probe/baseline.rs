@@ -66,21 +66,14 @@ impl<'v> Baseline<'v> {
 
     /// Reports whether a scalar or an array of bytes changes in each write, as it does if it is encrypted with a nonce.
     pub(crate) fn has_nonce(&self, item: &Item<'_>) -> bool {
-        (!item.is_container() || is_bytes(item)) && self.varies(item)
-    }
-
-    /// Reports whether the samples have another value in place of `item`. For a struct whose member changes, that holds only for
-    /// the member.
-    pub(super) fn varies(&self, item: &Item<'_>) -> bool {
+        let is_bytes = || item.kind == Kind::Array && item.parse_children().all(|byte| byte.is_integer());
         // A single byte of a nonce can be equal by chance, so any byte that changes counts for the whole array.
-        let bytes = if is_bytes(item) { item.children() } else { &[] };
-        self.sample_until(|samples| {
-            let has_changed = |item| samples.value_at(item) != Sampled::AsInBaseline;
-            (samples.count() > 0).then(|| has_changed(item) || bytes.iter().any(has_changed))
-        })
+        (!item.is_container() || is_bytes()) && (self.varies(item) || item.children().iter().any(|it| self.varies(it)))
     }
-}
 
-fn is_bytes(item: &Item<'_>) -> bool {
-    item.kind == Kind::Array && item.parse_children().all(|byte| byte.is_integer())
+    /// Reports whether the samples have another value in place of `item`. If only a member of a struct changes, that holds for the
+    /// member, and not for the struct.
+    pub(super) fn varies(&self, item: &Item<'_>) -> bool {
+        self.sample_until(|samples| (samples.count() > 0).then(|| samples.value_at(item) != Sampled::AsInBaseline))
+    }
 }

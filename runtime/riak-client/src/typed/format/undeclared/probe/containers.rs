@@ -34,10 +34,10 @@ pub(crate) fn is_struct(container: Part<'_>) -> bool {
 /// | collection | ignores |
 /// |--|--|
 /// | `{"Other":1}`, which reads each unknown key as `Other` | the value `1` of its first entry |
-/// | a map that skips invalid entries | the value `[]` |
+/// | a map that skips invalid entries | a junk text |
 fn ignores_unknown_key(map: Part<'_>) -> bool {
     let Some(first) = map.stored.entries().next() else { return false };
-    let values = [first.value.bytes, map.stored.notation().empty_array()];
+    let values = [Some(first.value.bytes), None];
     values.into_iter().all(|value| effect_of(map, Edit::AddUnknownKey(value)) == Effect::Ignored)
 }
 
@@ -63,6 +63,8 @@ pub(crate) fn keeps_order<'v>(array: Part<'v>, written: &'v [Item<'v>]) -> bool 
     match effect_of(array, Edit::SwapElements(index)) {
         Effect::Refused => true,
         Effect::Ignored => false,
+        // The swap has reversed all elements already.
+        Effect::Changed if stored.len() == 2 => true,
         Effect::Changed => effect_of(array, Edit::ReverseTwice) != Effect::Changed || !is_collection(array),
     }
 }

@@ -19,8 +19,8 @@ pub(super) enum Edit<'v> {
     RepeatFirstElement,
     /// `[1,2]` to `[]`.
     RemoveChildren,
-    /// `{"a":1}` to `{"a":1,"junk":…}`, with this encoded value.
-    AddUnknownKey(&'v [u8]),
+    /// `{"a":1}` to `{"a":1,"junk":…}`, with this encoded value, or else with junk.
+    AddUnknownKey(Option<&'v [u8]>),
     /// Exchanges the first element of an array with the one at this index.
     SwapElements(usize),
     /// `[1,2,3]` to `[3,2,1]`. The array is reversed again in the output, so a type that keeps any order ignores this edit.
@@ -40,7 +40,7 @@ impl Edit<'_> {
     pub(super) fn id(self) -> u64 {
         let argument = match self {
             Self::AddBesideField(entry) | Self::ReplaceField(entry) => entry.key.hash,
-            Self::Replace(bytes) | Self::AddUnknownKey(bytes) => hash(bytes),
+            Self::Replace(bytes) | Self::AddUnknownKey(Some(bytes)) => hash(bytes),
             Self::SwapElements(index) => hash(index),
             _ => 0,
         };
@@ -64,8 +64,10 @@ impl Edit<'_> {
             Self::RepeatFirstElement => item.with_children(children().chain(children().take(1))),
             Self::RemoveChildren => item.with_children(children().take(0)),
             Self::AddUnknownKey(value) => {
-                let key = item.notation().short_text(JUNK);
-                item.with_children(item.children().iter().map(|child| child.bytes).chain([&key, value]))
+                let junk = item.notation().short_text(JUNK);
+                item.with_children(
+                    item.children().iter().map(|child| child.bytes).chain([&junk, value.unwrap_or(&junk)]),
+                )
             }
             Self::SwapElements(index) => {
                 let mut elements: Vec<_> = children().collect();

@@ -17,7 +17,7 @@ impl Effect {
     pub(super) fn observe(baseline: &Baseline<'_>, edited: &[u8], edit: Edit<'_>, output_path: &[Step<'_>]) -> Self {
         let Some(mut output) = baseline.recoder.recode(edited) else { return Self::Refused };
         if let Edit::ReverseTwice = edit {
-            output = reverse_again(baseline, &output, output_path).unwrap_or(output);
+            output = with_array_reversed_again(baseline, &output, output_path).unwrap_or(output);
         }
         // Most edits insert the text `JUNK`. It shows a change even in a part of the output that varies too much to be compared.
         if has_junk(&output) || Agreement::between(baseline, &output, edit.unordered()) == Agreement::Different {
@@ -32,9 +32,11 @@ impl Effect {
     }
 }
 
-/// Returns `output` with the array at `path` reversed; `None` if there is no array.
-fn reverse_again(baseline: &Baseline<'_>, output: &[u8], path: &[Step<'_>]) -> Option<Blob> {
+/// Takes the array at `path` from `output`, reverses it, and returns the baseline's output with that array. So other members do not
+/// count, which may depend on the order, as a `latest` does. Returns `None` if there is no such array.
+fn with_array_reversed_again(baseline: &Baseline<'_>, output: &[u8], path: &[Step<'_>]) -> Option<Blob> {
     let root = Item::parse(baseline.output.notation(), output)?;
     let array = root.at(path).filter(|item| item.kind == Kind::Array)?;
-    Some(Edit::ReverseTwice.apply(&root, array).into())
+    let reversed = array.with_children(array.children().iter().rev().map(|element| element.bytes));
+    Some(baseline.output.with_replaced(baseline.output.at(path)?, &reversed).into())
 }

@@ -30,13 +30,11 @@ fn is_unreadable_number(value: Part<'_>) -> bool {
     if !value.stored.is_number() || is_rounded_float {
         return false;
     }
-    match value.stored.text().and_then(|text| text.parse::<u16>().ok()) {
-        // A version is such a number, and a conversion may read the version `0`, or an invalid one, like the version `1`.
-        Some(..=113) => false,
-        Some(_) if value.reencoded.is_some() => is_ignored(Edit::Junk) || is_ignored(Edit::Neighbor),
-        // A larger integer may be a time, whose neighbor the type rounds to the same second.
-        _ => is_ignored(Edit::Junk),
-    }
+    // A version is a small number, and a conversion may read an invalid version like the first one.
+    let may_be_version = value.stored.text().is_some_and(|text| text.parse().is_ok_and(|number: u8| number <= 113));
+    // If the type writes another number than `0`, it may have rounded or limited this one, and would do the same to its neighbor.
+    let may_be_code = value.stored.is_integer() && value.reencoded.is_some_and(Item::is_blank);
+    !may_be_version && (is_ignored(Edit::Junk) || (may_be_code && is_ignored(Edit::Neighbor)))
 }
 
 /// Reports whether the type writes the same for `other` in place of this value, as it does for `"Paid"` in place of `"Other"`.

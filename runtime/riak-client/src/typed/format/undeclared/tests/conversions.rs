@@ -2,6 +2,7 @@
 
 use serde::Deserializer;
 
+use super::enums::Priority;
 use super::everyday::{Encrypted, Time};
 use super::wrong_guesses::State;
 use super::*;
@@ -92,7 +93,7 @@ fn an_unknown_number_is_found_among_hundreds_of_declared_ones() {
 
     impl From<u16> for Status {
         fn from(code: u16) -> Self {
-            Self(if code < 300 { code } else { 1 })
+            Self(if code < 300 { code } else { 0 })
         }
     }
 
@@ -233,4 +234,98 @@ fn a_version_is_no_hidden_data_if_a_conversion_reads_others_in_the_same_way() {
 
     let written = update(&json!([{"version": 1, "amount": 200}]), |prices: &mut Vec<Price>| prices[0].amount += 5);
     assert_eq!(written, Ok(json!([{"version": 2, "amount": 20_005}])));
+}
+
+#[test]
+fn unknown_variants_and_other_spellings_stay_beside_an_encrypted_member() {
+    #[derive(Serialize, Deserialize)]
+    struct Account {
+        pin: Encrypted,
+        state: State,
+        priority: Priority,
+        at: Time,
+        logins: u32,
+    }
+
+    let mut stored = json!({"pin": Encrypted(7), "state": "B2B", "priority": "normal", "at": "1.000Z", "logins": 1});
+    let written = update_bytes::<Json, _>(&[stored.to_string().into()], |account: &mut Account| account.logins += 1);
+    let written: Value = Json::decode(&written.unwrap()).unwrap();
+    (stored["pin"], stored["logins"]) = (written["pin"].clone(), json!(2));
+    assert_eq!(written, stored);
+}
+
+#[test]
+fn a_list_keeps_its_hidden_data_if_another_member_depends_on_its_order() {
+    #[derive(Deserialize)]
+    struct StoredLog {
+        rows: Vec<Row>,
+    }
+
+    #[derive(Serialize, Deserialize)]
+    struct Row {
+        id: u32,
+        note: Option<String>,
+    }
+
+    #[derive(Serialize, Deserialize)]
+    #[serde(from = "StoredLog")]
+    struct Log {
+        rows: Vec<Row>,
+        latest: Option<u32>,
+    }
+
+    impl From<StoredLog> for Log {
+        fn from(StoredLog { rows }: StoredLog) -> Self {
+            Self { latest: rows.last().map(|row| row.id), rows }
+        }
+    }
+
+    let stored = json!({"rows": [{"id": 1, "zip": 1}, {"id": 2}, {"id": 3}], "latest": 3});
+    let written = update(&stored, |log: &mut Log| _ = log.rows.remove(1));
+    assert_eq!(written, Ok(json!({"rows": [{"id": 1, "zip": 1}, {"id": 3}], "latest": 3})));
+}
+
+#[test]
+fn a_map_that_collects_unknown_keys_is_no_struct() {
+    #[derive(Serialize, Deserialize)]
+    #[serde(from = "BTreeMap<String, Vec<u8>>")]
+    struct Groups(BTreeMap<String, Vec<u8>>);
+
+    impl From<BTreeMap<String, Vec<u8>>> for Groups {
+        fn from(mut stored: BTreeMap<String, Vec<u8>>) -> Self {
+            let food = stored.remove("Food").unwrap_or_default();
+            Self([("Food".into(), food), ("Other".into(), stored.into_values().flatten().collect())].into())
+        }
+    }
+
+    let add = |groups: &mut Groups| groups.0.get_mut("Food").unwrap().push(2);
+    assert_refused(update(&json!({"Food": [], "Gym": [1]}), add), "not stored", "`Gym`");
+}
+
+#[test]
+fn a_number_that_the_type_limits_stays_as_it_is_stored() {
+    #[derive(Serialize, Deserialize)]
+    #[serde(from = "u32")]
+    struct Quota(u32);
+
+    impl From<u32> for Quota {
+        fn from(quota: u32) -> Self {
+            Self(quota.min(1000))
+        }
+    }
+
+    assert_eq!(update(&json!([[5000, 1]]), |rows: &mut Vec<(Quota, u32)>| rows[0].1 = 2), Ok(json!([[5000, 2]])));
+}
+
+#[test]
+fn a_cbor_tag_that_tells_elements_apart_does_not_move() {
+    let tagged = |tag, city| ciborium::Value::Tag(tag, ciborium::Value::serialized(&address(city)).unwrap().into());
+    let replace_first = |tags: [u64; 2]| {
+        let mut stored = Vec::new();
+        ciborium::into_writer(&[tagged(tags[0], "Ulm"), tagged(tags[1], "Bonn")], &mut stored).unwrap();
+        update_bytes::<Cbor, _>(&[stored.into()], |all: &mut Vec<Address>| all[0] = address("Rom"))
+    };
+    assert_eq!(replace_first([99, 98]).unwrap_err().field.as_deref(), Some("[0]"));
+    let written: Vec<ciborium::Value> = ciborium::from_reader(replace_first([99, 99]).unwrap().as_slice()).unwrap();
+    assert_eq!(written, [tagged(99, "Rom"), tagged(99, "Bonn")]);
 }

@@ -170,4 +170,8 @@ fn a_merge_that_builds_a_new_message_does_not_lose_an_unknown_field_of_all_sibli
 fn equal_elements_of_siblings_do_not_share_their_hidden_data() {
     let siblings = [json!([ulm(), {"city": "Ulm"}]), json!([{"city": "Ulm"}, ulm()])];
     assert_refused(merge(&siblings, |_: &mut Vec<Address>| ()), "`[0]`", "`zip`");
+
+    let identical = [siblings[0].clone(), siblings[0].clone()];
+    let written = merge(&identical, |all: &mut Vec<Address>| all.push(address("Rom")));
+    assert_eq!(written, Ok(json!([ulm(), {"city": "Ulm"}, {"city": "Rom"}])));
 }

@@ -71,7 +71,7 @@ impl OutputIndex {
             Kind::Map => item.entries().all(|entry| self.contains_entry(place, entry, excerpt)),
             Kind::Array => item.children().iter().all(|it| self.contains_element(place.of_elements(), it, excerpt)),
         };
-        self.items.contains(&place.with(item)) || contains_children() || excerpt.varies(item)
+        self.items.contains(&place.with(item)) || contains_children() || excerpt.varies(item) || excerpt.has_nonce(item)
     }
 
     fn contains_entry<'s>(&self, map: Place, Entry { key, value }: Entry<'s>, excerpt: &Baseline<'_>) -> bool {

@@ -1,0 +1,51 @@
+//! [`may_be_copied`]: finds stored scalars that may name an earlier version of the program's type.
+//!
+//! Suppose that version 1 stores euros, and version 2 cents. A write that keeps a stored `"version":1` beside new cents is wrong.
+//! Reading the result back shows that, unless the amount is encrypted with a nonce, and so differs in each write anyway. In that case,
+//! a write must not copy anything that looks like a version:
+//!
+//! | stored | the type writes | may be a version |
+//! |--|--|--|
+//! | `1` or `"v1"` | `2` or `"v2"` | yes, because only a number has changed |
+//! | `"Euros"` | `"Cents"` | yes, because it is another declared name |
+//! | `"Paid"`, an unknown variant | `"Other"` | no |
+//! | `"in_stock"` | `"InStock"` | no |
+//! | `"12:00+02:00"` | `"10:00Z"` | no |
+
+use super::{Item, Part, Spelling, hidden};
+
+/// A longer text, such as a time with its date, is no version.
+const MAX_TEXT_LEN: usize = 16;
+
+/// Reports whether a write with this `spelling` copies a possible version from the stored `siblings`.
+pub(super) fn may_be_copied(siblings: &[Part<'_>], spelling: Spelling) -> bool {
+    let mut rewritten = siblings.iter().flat_map(|&sibling| sibling.rewritten_leaves());
+    match spelling {
+        // This write copies all that is unchanged.
+        Spelling::Stored => {
+            rewritten.any(|part| has_other_number(part) || (has_other_name(part) && !hidden::exists(part)))
+        }
+        // This write copies only hidden data. The version `1` seems to be such data, because the only effect of another version is
+        // on the encrypted amount.
+        Spelling::New => rewritten.any(|part| has_other_number(part) && hidden::exists(part)),
+    }
+}
+
+fn has_other_number(part: Part<'_>) -> bool {
+    let are_integers = part.stored.is_integer() && part.reencoded.is_some_and(Item::is_integer);
+    let mask_digits = |text: &str| text.replace(|char: char| char.is_ascii_digit(), "0");
+    are_integers || short_texts(part).is_some_and(|[stored, written]| mask_digits(&stored) == mask_digits(&written))
+}
+
+fn has_other_name(part: Part<'_>) -> bool {
+    let Some(texts) = short_texts(part) else { return false };
+    let are_names = texts.iter().all(|text| text.starts_with(char::is_alphabetic));
+    let [stored, written] = texts.map(|text| text.replace(|char: char| !char.is_alphanumeric(), "").to_lowercase());
+    are_names && stored != written
+}
+
+/// Returns the stored and the reencoded text of a part; `None` unless both are short texts.
+fn short_texts(part: Part<'_>) -> Option<[String; 2]> {
+    let short_text = |item: &Item<'_>| item.text().filter(|text| item.is_string() && text.len() <= MAX_TEXT_LEN);
+    Some([short_text(part.stored)?, short_text(part.reencoded?)?])
+}

@@ -1,7 +1,8 @@
 //! [`check_copy`]: refuses to copy a value by decoding its encoding, if the copy would lack a part of the value.
 //!
-//! Some writes have to change the program's value, but get only a reference, and its type need not be `Clone`. So they change
-//! a decoded copy. That copy has the default in each field with `skip_deserializing`, and the write would store this default.
+//! Some writes have to change the program's value, but get only a reference, and its type need not be `Clone`. So they
+//! change a decoded copy. That copy has the default in each field with `skip_deserializing`, and the write would store
+//! this default.
 
 use super::{Blob, Codec, Format, Notation, RoundTrip, Scope, ValueFault, hidden, probe, refusal};
 
@@ -15,7 +16,8 @@ pub(in crate::typed) fn check_copy<F: Format<T>, T>(encoded: &Blob, dropped: &[&
     if round_trip.is_exact() {
         return Ok(());
     }
-    // The program's value takes the role of a stored one, and the copy that of the new one. What the copy lacks is then hidden data.
+    // The program's value takes the role of a stored one, and the copy that of the new one. What the copy lacks is then
+    // hidden data.
     let copy = round_trip.reencoded.clone();
     probe::with_prober(codec, &[round_trip], &copy, notation, |_prober, originals, _copy| {
         let hidden_data = originals.into_iter().find_map(|original| hidden::find(original, Scope::All));

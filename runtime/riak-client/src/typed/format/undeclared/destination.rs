@@ -10,8 +10,8 @@
 //! | the outermost struct `{"age":1}` | `{"age":2}` | no, because no nested struct can take its place |
 //! | the `HashMap` `{"ada":1}` | `{"ada":2}` | no, because it is no struct, and neither is its value |
 //!
-//! The type has written all items in this file. `old` has the versions of the item `new` before the change: usually one, several
-//! if the program has merged concurrent writes, and none if the item is new.
+//! The type has written all items in this file. `old` has the versions of the item `new` before the change: usually
+//! one, several if the program has merged concurrent writes, and none if the item is new.
 
 use super::element_hash::hasher_for;
 use super::{Counts, Item, Kind, Part, Prober, probe};
@@ -22,7 +22,8 @@ pub(super) fn has_destination<'v>(prober: &'v Prober<'v>, new: &'v Item<'v>, old
     match new.kind {
         Kind::Null | Kind::Scalar => false,
         _ if is_unchanged() => false,
-        // The bytes of a member that is encrypted with a nonce are an array too, which has other elements in each write.
+        // The bytes of a member that is encrypted with a nonce are an array too, which has other elements in each
+        // write.
         Kind::Array => has_added_element(prober, new, old) && !prober.baseline_of(new).has_nonce(new),
         Kind::Map => is_nested_struct(prober, new, old) || has_destination_in_entries(prober, new, old),
     }
@@ -32,7 +33,8 @@ fn is_nested_struct<'v>(prober: &'v Prober<'v>, new: &'v Item<'v>, old: &[&'v It
     if prober.is_outermost(new) {
         return false;
     }
-    // A probe needs entries to tell a struct from a `HashMap`. So for `{}`, the map is probed as it was before the change.
+    // A probe needs entries to tell a struct from a `HashMap`. So for `{}`, the map is probed as it was before the
+    // change.
     let versions = if new.is_blank() { old } else { &[new] };
     let is_collection = versions.iter().any(|map| probe::is_collection(Part::from_output(prober, map)));
     !is_collection

@@ -1,7 +1,8 @@
 //! [`write()`] for JSON, CBOR and `MessagePack`: parses the stored siblings, so that the new value can be patched.
 //!
-//! *Siblings* are the stored values that concurrent writes have left; usually there is one. Each is decoded as the program's
-//! type, and encoded again. The data that is missing after this [`RoundTrip`] is *hidden data*, which the write has to keep.
+//! *Siblings* are the stored values that concurrent writes have left; usually there is one. Each is decoded as the
+//! program's type, and encoded again. The data that is missing after this [`RoundTrip`] is *hidden data*, which the
+//! write has to keep.
 
 use super::{
     Blob, Codec, Item, Notation, Part, Prober, Problem, RoundTrip, Slot, ValueFault, hidden, probe, refusal, verify,

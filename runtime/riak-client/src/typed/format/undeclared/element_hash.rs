@@ -1,7 +1,7 @@
 //! [`hasher_for`]: gives the equal elements of lists the same hash, even if they contain `HashSet`s.
 //!
-//! Two equal `HashSet`s can have different orders. So `[1,2]` equals `[2,1]` if the program's type reads the array as a set, but
-//! not if it is a list or a tuple.
+//! Two equal `HashSet`s can have different orders. So `[1,2]` equals `[2,1]` if the program's type reads the array as a
+//! set, but not if it is a list or a tuple.
 //!
 //! | hash | ignores the order of | speed |
 //! |--|--|--|
@@ -11,8 +11,8 @@
 
 use super::{ByHash, Item, Kind, Prober, hash};
 
-/// Returns a function that hashes any of the `items`. Two of them get the same hash if they differ at most in the order of maps and
-/// sets. The items must be from the type's own encodings, because only those show which arrays are sets.
+/// Returns a function that hashes any of the `items`. Two of them get the same hash if they differ at most in the order
+/// of maps and sets. The items must be from the type's own encodings, because only those show which arrays are sets.
 pub(super) fn hasher_for<'v>(
     prober: &'v Prober<'v>,
     items: &mut dyn Iterator<Item = &'v Item<'v>>,
@@ -22,7 +22,8 @@ pub(super) fn hasher_for<'v>(
     for item in items.filter(|item| item.has_arrays) {
         first_of_group.entry(item.unordered_hash).or_insert(item);
     }
-    // Two equal items always take the same arm, so the three kinds of hash need not agree with each other.
+    // If two items are equal, either both or neither equal the first of their group. So they get their hashes from the
+    // same arm.
     move |item| match first_of_group.get(&item.unordered_hash) {
         // The item has no array, and so no set.
         None => item.hash,

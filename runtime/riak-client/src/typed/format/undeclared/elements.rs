@@ -1,7 +1,7 @@
 //! [`combine`]: finds the stored element that each element of a new list comes from, which is called its *source*.
 //!
-//! An element is recognized only by being unchanged, wherever it has moved. If the type has read `[a, b, c]`, and now writes
-//! `[c, a, x]`:
+//! An element is recognized only by being unchanged, wherever it has moved. If the type has read `[a, b, c]`, and now
+//! writes `[c, a, x]`:
 //!
 //! | element | result |
 //! |--|--|
@@ -49,8 +49,8 @@ fn as_read<'v>(element: &Part<'v>) -> &'v Item<'v> {
     element.reencoded.unwrap_or(element.stored)
 }
 
-/// Returns each element of the new list with its sources, and the stored elements that it lacks. Each of `lists` has the elements
-/// that one sibling stores, from the newest sibling to the oldest.
+/// Returns each element of the new list with its sources, and the stored elements that it lacks. Each of `lists` has
+/// the elements that one sibling stores, from the newest sibling to the oldest.
 pub(super) fn combine<'v>(
     slot: &Slot<'v>,
     lists: Vec<Vec<Part<'v>>>,
@@ -63,12 +63,11 @@ pub(super) fn combine<'v>(
         .map(|it| PairedList::new(it, &new_hashes, &hash, slot.siblings_differ()))
         .collect::<Result<_, _>>()?;
     let removed: Vec<_> = lists.iter().flat_map(PairedList::removed).collect();
-    // Suppose that `a1` and `a2` differ only in hidden data. A merge sees the siblings `[a1]` and `[a1, a2]` as `[a]` and
-    // `[a, a]`. So if it removes an element, it cannot have known which one.
     if lists.len() > 1 {
-        removed.iter().try_for_each(|&element| hidden::ensure_none(element, Problem::SIBLINGS_DIFFER))?;
+        refuse_removal_in_merge(&removed)?;
     }
-    if (0..new.child_count()).any(|index| lists.iter().all(|list| list.source_of(index).is_none())) {
+    let has_source = |index| lists.iter().any(|list| list.source_of(index).is_some());
+    if !(0..new.child_count()).all(has_source) {
         refuse_distinct_tags(&lists, &removed)?;
     }
     let mut spelling_sources = spelling_sources(removed.clone());
@@ -82,14 +81,22 @@ pub(super) fn combine<'v>(
     Ok((slots, removed))
 }
 
-/// Yields a source for each new element that equals no stored one, as `b` is for `x`. The first such element is taken for an edit
-/// of the first `removed` one, and so on. A wrong guess can only write `1.50` for `1.5`, because these sources have no hidden data.
+/// Suppose that `a1` and `a2` differ only in hidden data, and that the siblings are `[a1]` and `[a1, a2]`. The
+/// program's merge sees only `[a]` and `[a, a]`. If it removes an `a`, it cannot mean a particular one.
+fn refuse_removal_in_merge(removed: &[Part<'_>]) -> Result<(), ValueFault> {
+    removed.iter().try_for_each(|&element| hidden::ensure_none(element, Problem::SIBLINGS_DIFFER))
+}
+
+/// Yields a source for each new element that equals no stored one, as `b` is for `x`. The first such element is taken
+/// for an edit of the first `removed` one, and so on. A wrong guess can only write `1.50` for `1.5`, because these
+/// sources have no hidden data.
 fn spelling_sources(removed: Vec<Part<'_>>) -> impl Iterator<Item = Part<'_>> {
     // Skipping an element with hidden data would shift all later sources by one position, so the sources end there.
     removed.into_iter().take_while(|&element| !hidden::exists(element))
 }
 
-/// An element gets the CBOR tags of its source. If the stored elements differ in them, a guessed source may have the wrong ones.
+/// An element gets the CBOR tags of its source. If the stored elements differ in them, a guessed source may have the
+/// wrong ones.
 fn refuse_distinct_tags<'v>(lists: &[PairedList<'v>], removed: &[Part<'v>]) -> Result<(), ValueFault> {
     let has_ignored_tags = |it: &&Part<'v>| it.stored.is_container() && it.stored.tags() != as_read(it).tags();
     let Some(&tagged) = removed.iter().find(has_ignored_tags) else { return Ok(()) };

@@ -1,13 +1,13 @@
 //! [`refuse_ambiguous`]: refuses the change of a list if it is unknown which of several equal elements has hidden data.
 //!
-//! *Hidden data* is stored data that the program's type loses, such as an undeclared field. In the examples, `a1` and `a2`
-//! are *twins*: they are stored with different hidden data, and the type writes `a` for both.
+//! *Hidden data* is stored data that the program's type loses, such as an undeclared field. In the examples, `a1` and
+//! `a2` are *twins*: they are stored with different hidden data, and the type writes `a` for both.
 
 use super::{Counts, Pairs, Part, Problem, ValueFault, hidden};
 
-/// `read` has the hash of each element of the stored `list` as the type sees it, and `written` the hash of each new element.
-/// `pairs` has paired the equal hashes of the two, in their order. `siblings_differ` says whether the new list is a merge of
-/// different lists, which concurrent writes have stored.
+/// `read` has the hash of each element of the stored `list` as the type sees it, and `written` the hash of each new
+/// element. `pairs` has paired the equal hashes of the two, in their order. `siblings_differ` says whether the new list
+/// is a merge of different lists, which concurrent writes have stored.
 pub(super) fn refuse_ambiguous(
     list: &[Part<'_>],
     read: &[u64],

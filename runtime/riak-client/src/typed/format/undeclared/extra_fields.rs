@@ -1,6 +1,6 @@
 //! [`select`]: decides which extra fields of a stored struct are written again.
 //!
-//! A stored field is *extra* if the program's type does not write it, either before or after the change:
+//! A stored field is *extra* if the program's type never writes it:
 //!
 //! | extra field | example | is written again |
 //! |--|--|--|
@@ -19,8 +19,8 @@ enum Omitted {
     Drop,
 }
 
-/// Returns the fields to write, with each name once. `siblings` are ordered from the newest to the oldest. `is_extra` tells their
-/// extra fields from the others.
+/// Returns the fields to write, with each name once. `siblings` are ordered from the newest to the oldest. `is_extra`
+/// tells their extra fields from the others.
 pub(super) fn select<'v>(
     siblings: &[StoredMap<'v>],
     is_extra: impl Fn(&Field<'v>) -> bool,
@@ -29,8 +29,8 @@ pub(super) fn select<'v>(
     refuse_conflicts(siblings, &is_extra)?;
     let (mut selected, mut seen_names) = (Vec::new(), Hashes::default());
     for (index, sibling) in siblings.iter().enumerate() {
-        // An older sibling's `"mail":null` may be an alias of the newest one's `"email":"a"`. With both, `serde` would fail with
-        // "duplicate field".
+        // An older sibling's `"mail":null` may be an alias of the newest one's `"email":"a"`. With both, `serde` would
+        // fail with "duplicate field".
         let omitted = if spelling == Spelling::Stored && index == 0 { Omitted::Keep } else { Omitted::Drop };
         for &field in sibling.fields.iter().filter(|field| is_extra(field)) {
             let is_new_name = seen_names.insert(field.name_hash);
@@ -45,19 +45,20 @@ pub(super) fn select<'v>(
     Ok(selected)
 }
 
-/// Applies the table to an extra `field` of `map`.
+/// An unused field is always written again, a converted one never, and an omitted one as `omitted` says.
 fn is_written_again<'v>(map: &StoredMap<'v>, field: Field<'v>, omitted: Omitted) -> bool {
-    // A conversion turns a field with content, such as `"first":"Ada"`, into an entry that is not stored, such as `"name"`.
+    // A conversion turns a field with content, such as `"first":"Ada"`, into an entry that is not stored, such as
+    // `"name"`.
     let may_be_converted = !field.value.stored.is_blank() && !map.unpaired_entries.is_empty();
     match omitted {
         // Unused and omitted fields are both written again, so the slow probe that tells them apart is skipped.
         Omitted::Keep if !may_be_converted => true,
-        Omitted::Keep | Omitted::Drop => hidden::is_lost_entry(map.part, field.value),
+        Omitted::Keep | Omitted::Drop => hidden::is_unknown_to_type(map.part, field.value),
     }
 }
 
-/// Fails if two siblings have different values in an unused field, because the program's merge has not seen them. Two spellings of
-/// an omitted field, such as `[]` and `null`, are no conflict.
+/// Fails if two siblings have different values in an unused field, because the program's merge has not seen them. Two
+/// spellings of an omitted field, such as `[]` and `null`, are no conflict.
 fn refuse_conflicts<'v>(siblings: &[StoredMap<'v>], is_extra: impl Fn(&Field<'v>) -> bool) -> Result<(), ValueFault> {
     let mut first_by_name = ByHash::default();
     for map in siblings {

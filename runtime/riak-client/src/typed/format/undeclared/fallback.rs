@@ -1,11 +1,12 @@
-//! [`find_replaced_variant`]: finds a stored variant that the program's type does not declare, and that a new item may stand for.
+//! [`find_replaced_variant`]: finds an undeclared stored variant for which a new value has only the placeholder `Other`.
 //!
-//! A type with `#[serde(other)]` reads the *unknown variant* `"Paid"`, and writes its *fallback*, `"Other"`. Recognizing either
-//! takes a slow *probe*, in which the type reads the value with another text in that place. So the search narrows down by
-//! *tokens*, which are the hashes of scalars.
+//! A type with `#[serde(other)]` reads the *unknown variant* `"Paid"`, and writes its *fallback*, `"Other"`.
+//! Recognizing either takes a slow *probe*, in which the type reads the value with another text in that place. So the
+//! search narrows down by *tokens*, which are the hashes of scalars.
 //!
-//! Suppose that `{"a":"Paid","b":"open"}` is stored, that the type writes `{"a":"Other","b":"Open"}` for it, and that the program
-//! adds `"c":"Other"`. The *introduced* tokens are those of `"Other"` and `"Open"`, which are written but not stored:
+//! Suppose that `{"a":"Paid","b":"open"}` is stored, that the type writes `{"a":"Other","b":"Open"}` for it, and that
+//! the program adds `"c":"Other"`. The *introduced* tokens are those of `"Other"` and `"Open"`, which are written but
+//! not stored:
 //!
 //! | step | finds | result |
 //! |--|--|--|
@@ -16,7 +17,8 @@
 use super::introduced::introduced_tokens;
 use super::{Hashes, Item, Part, Prober, Scope, hash, hidden, probe};
 
-/// Only affects speed. Up to this many candidates are probed before the stored value is searched, which is then often unnecessary.
+/// Only affects speed. Up to this many candidates are probed before the stored value is searched, which is then often
+/// unnecessary.
 const MAX_EARLY_PROBES: usize = 8;
 
 /// A scalar or a key of the new value that may be a fallback.
@@ -26,15 +28,17 @@ struct Candidate<'v> {
 }
 
 struct UnknownVariant<'v> {
-    /// The stored `"Paid"`. For a variant in a set, the whole set, because it is unknown which element has become which.
+    /// The stored `"Paid"`. For a variant in a set, the whole set, because it is unknown which element has become
+    /// which.
     part: Part<'v>,
     /// The tokens that the type writes in place of `part`, such as that of `"Other"`.
-    introduced: Hashes,
+    fallback_tokens: Hashes,
     /// What a refusal names: `part` itself, or the first hidden data in the set.
     hidden_data: Part<'v>,
 }
 
-/// Returns an unknown variant in the `stored` parts whose fallback is in the `new` items, and has one of the `introduced` tokens.
+/// Returns an unknown variant in the `stored` parts whose fallback is in the `new` items, and has one of the
+/// `introduced` tokens.
 pub(super) fn find_replaced_variant<'v>(
     prober: &'v Prober<'v>,
     stored: &[Part<'v>],
@@ -46,8 +50,7 @@ pub(super) fn find_replaced_variant<'v>(
     }
     let mut candidates = candidates(prober, new, introduced);
     if candidates.len() <= MAX_EARLY_PROBES {
-        // An enum writes `"Other"` for a random text too, and a `String` does not. A random integer may be a declared variant.
-        candidates.retain(|Candidate { part, .. }| part.stored.is_integer() || probe::is_ignored(*part));
+        candidates.retain(|candidate| may_be_fallback(candidate.part));
     }
     if candidates.is_empty() {
         return None;
@@ -70,20 +73,26 @@ fn candidates<'v>(prober: &'v Prober<'v>, new: &[&'v Item<'v>], introduced: &Has
     candidates
 }
 
-/// Returns the unknown variants in `parts` for which the type writes one of the `tokens`. Equal variants are returned once,
-/// because a list can have thousands of them.
+/// Rules out the `"Other"` of a `String`, for which the type does not write `"Other"` if it has read another text.
+fn may_be_fallback(scalar: Part<'_>) -> bool {
+    // That test does not work for an enum of numbers, because the other number could be one of its declared variants.
+    scalar.stored.is_integer() || probe::is_ignored(scalar)
+}
+
+/// Returns the unknown variants in `parts` for which the type writes one of the `tokens`. Equal variants are returned
+/// once, because a list can have thousands of them.
 fn unknown_variants<'v>(parts: &[Part<'v>], tokens: &Hashes) -> Vec<UnknownVariant<'v>> {
     let (mut variants, mut seen) = (Vec::new(), Hashes::default());
     for part in parts.iter().flat_map(|part| part.rewritten_leaves()) {
-        let introduced = introduced_tokens(&[part]);
+        let fallback_tokens = introduced_tokens(&[part]);
         // The program never sees the stored value of a field with `skip_deserializing`, and so cannot copy it.
-        if introduced.is_disjoint(tokens) || part.is_read_as_default() {
+        if fallback_tokens.is_disjoint(tokens) || part.is_read_as_default() {
             continue;
         }
         // This finds nothing for the alias `"open"`, which is only another spelling of `"Open"`.
         let Some(hidden_data) = hidden::find(part, Scope::All) else { continue };
         if seen.insert(hash((part.stored.hash, part.reencoded.map(|it| it.hash)))) {
-            variants.push(UnknownVariant { part, introduced, hidden_data });
+            variants.push(UnknownVariant { part, fallback_tokens, hidden_data });
         }
     }
     variants
@@ -92,8 +101,9 @@ fn unknown_variants<'v>(parts: &[Part<'v>], tokens: &Hashes) -> Vec<UnknownVaria
 /// Reports whether the type would read the `variant` in the place of the `candidate`, and write the candidate for it.
 fn may_stand_for<'v>(candidate: &Candidate<'v>, variant: &UnknownVariant<'v>) -> bool {
     match variant.part.stored {
-        _ if !variant.introduced.contains(&candidate.token) => false,
-        // A whole set cannot be tried in place of the candidate. To be safe, the fallback of any enum is taken for a match.
+        _ if !variant.fallback_tokens.contains(&candidate.token) => false,
+        // A whole set cannot be tried in place of the candidate. To be safe, the fallback of any enum is taken for a
+        // match.
         container if container.is_container() => probe::is_ignored(candidate.part),
         scalar => probe::is_read_like(candidate.part, scalar),
     }

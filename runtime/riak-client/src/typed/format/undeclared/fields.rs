@@ -1,7 +1,8 @@
 //! [`combine`]: decides which entries a struct or a map gets, from its new value and from its stored ones.
 //!
-//! There are several stored maps if concurrent writes have left *siblings*. In these examples, the program's type declares `email`
-//! with the alias `mail`, and `work` and `fax` as `Option`s. It does not declare `note`, which is therefore *hidden data*:
+//! There are several stored maps if concurrent writes have left *siblings*. In these examples, the program's type
+//! declares `email` with the alias `mail`, and `work` and `fax` as `Option`s. It does not declare `note`, which is
+//! therefore *hidden data*:
 //!
 //! | stored | new | [`Status`] of the stored field | result |
 //! |--|--|--|--|
@@ -37,8 +38,8 @@ impl Status {
     }
 }
 
-/// Returns the children to write for `new`, which are keys and values in turn, and the stored values that the program has removed.
-/// `siblings` is not empty, and begins with the newest one.
+/// Returns the children to write for `new`, which are keys and values in turn, and the stored values that the program
+/// has removed. `siblings` is not empty, and begins with the newest one.
 pub(super) fn combine<'v, 'm>(
     new: &'v Item<'v>,
     siblings: &'m [StoredMap<'v>],
@@ -72,16 +73,17 @@ fn removed_values<'v>(siblings: &[StoredMap<'v>], sources: &Sources<'v>) -> Resu
         if !value.may_lose_data() || probe::can_be_removed(value) {
             removed.push(value);
         } else {
-            // The field is not optional, like `home: Address`. It is absent only because the program has emptied the struct, and
-            // `skip_serializing_if` leaves it out. That is a change of a nested struct, which must not have hidden data.
+            // The field is not optional, like `home: Address`. It is absent only because the program has emptied the
+            // struct, and `skip_serializing_if` leaves it out. That is a change of a nested struct, which must not have
+            // hidden data.
             hidden::ensure_none(value, Problem::CHANGED)?;
         }
     }
     Ok(removed)
 }
 
-/// Splits the `extra` fields into those with which the `newest` map begins, and the others. The former stay at the start,
-/// because some programs need their `$type` first.
+/// Splits the `extra` fields into those with which the `newest` map begins, and the others. The former stay at the
+/// start, because some programs need their `$type` first.
 fn split_leading<'v>(mut extra: Vec<Field<'v>>, newest: &StoredMap<'v>) -> (Vec<Field<'v>>, Vec<Field<'v>>) {
     let leading = extra.iter().zip(&newest.fields).take_while(|(one, other)| std::ptr::eq(one.key, other.key));
     let trailing = extra.split_off(leading.count());
@@ -92,8 +94,9 @@ fn split_leading<'v>(mut extra: Vec<Field<'v>>, newest: &StoredMap<'v>) -> (Vec<
 fn present_entry<'v>(new: Entry<'v>, sources: &[Field<'v>], newest: &StoredMap<'v>) -> Option<[Child<'v>; 2]> {
     let key = match sources.first() {
         Some(stored) => Child::Stored(stored.key),
-        // Suppose that a later version of the type has renamed `fax` to `phone`, with an alias, and has stored a `phone`. If this
-        // version added `"fax":null`, the later one would find the field twice, and could not read the value.
+        // Suppose that a later version of the type has renamed `fax` to `phone`, with an alias, and has stored a
+        // `phone`. If this version added `"fax":null`, the later one would find the field twice, and could not read the
+        // value.
         None if is_still_null(new, newest) => return None,
         None => Child::New(Slot { new: new.key, sources: Vec::new() }),
     };

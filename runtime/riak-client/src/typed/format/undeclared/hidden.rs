@@ -11,9 +11,9 @@
 //! | `{"Paid":1}` | `{"Other":1}` | the key, because the type replaces it |
 //! | `{"Other":1,"Paid":2}` | `{"Other":2}` | the entry `Paid`, because the map is a collection that has lost an entry |
 //!
-//! A part has a stored item and a *reencoded* item, which is the one that the type writes. A part is *opaque* if the children
-//! of these two items cannot be paired, as in a `HashSet`. So a part without a reencoded item is either not written, or is inside an
-//! opaque part. The search need not know which: in both cases it asks the type, with a probe.
+//! A part has a stored item and a *reencoded* item, which is the one that the type writes. A part is *opaque* if the
+//! children of these two items cannot be paired, as in a `HashSet`. So a part without a reencoded item is either not
+//! written, or is inside an opaque part. The search need not know which: in both cases it asks the type, with a probe.
 
 use super::{Hashes, Item, Kind, Layout, Part, Problem, ValueFault, probe};
 
@@ -58,27 +58,36 @@ pub(super) fn find(part: Part<'_>, scope: Scope) -> Option<Part<'_>> {
 
 /// Reports whether the type writes the same for this part, whatever is stored.
 fn is_lost_as_a_whole(part: Part<'_>) -> bool {
-    // A container is judged by its children, unless it becomes a scalar, as the unknown `{"Card":{…}}` becomes `"Other"`.
+    // A container is judged by its children, unless it becomes a scalar, as the unknown `{"Card":{…}}` becomes
+    // `"Other"`.
     let stays_container = part.stored.is_container() && part.reencoded.is_none_or(Item::is_container);
     !stays_container && probe::is_ignored(part)
 }
 
-/// Tells `"Paid"`, for which the type writes `"Other"`, from a field with `skip_deserializing`, for which it writes `0` or `""`.
+/// Tells `"Paid"`, for which the type writes `"Other"`, from a field with `skip_deserializing`, for which it writes `0`
+/// or `""`.
 fn is_unknown_variant(lost: Part<'_>) -> bool {
     lost.reencoded.is_some_and(|it| it.kind == Kind::Scalar) && !lost.is_read_as_default()
 }
 
-/// Reports whether `value`, which is the value of an entry of the stored `map`, is hidden data as a whole.
+/// Reports whether `value`, which is the value of an entry of the stored `map`, is hidden data as a whole. A `null` is
+/// no data.
 pub(super) fn is_hidden_field<'v>(map: Part<'v>, value: Part<'v>) -> bool {
-    value.reencoded.is_none() && value.stored.kind != Kind::Null && is_lost_entry(map, value)
+    value.reencoded.is_none() && value.stored.kind != Kind::Null && is_unknown_to_type(map, value)
 }
 
-/// Reports whether the type loses an entry that it does not write. A struct loses only the fields that it does not use, and may omit
-/// or convert others. A collection does neither.
-pub(super) fn is_lost_entry<'v>(map: Part<'v>, value: Part<'v>) -> bool {
-    // If the type writes no map, it has converted the whole collection, and may have kept each entry.
-    let may_have_data = map.reencoded.is_some_and(|it| it.kind == Kind::Map) && !value.stored.is_blank();
-    probe::is_unused_field(value) || (may_have_data && probe::is_collection(map))
+/// The type does not write the entry of `map` that has this `value`. Reports whether that is because the type does not
+/// keep it:
+///
+/// | map | entry | is unknown to the type |
+/// |--|--|--|
+/// | a struct | an undeclared `"zip":1` | yes |
+/// | a struct | a default that it omits, or a field that it converts | no |
+/// | a collection | `"Paid":2`, which it merges into the entry `Other` | yes |
+pub(super) fn is_unknown_to_type<'v>(map: Part<'v>, value: Part<'v>) -> bool {
+    let is_written_as_map = map.reencoded.is_some_and(|it| it.kind == Kind::Map);
+    let is_dropped_from_collection = || is_written_as_map && !value.stored.is_blank() && probe::is_collection(map);
+    probe::is_unused_field(value) || is_dropped_from_collection()
 }
 
 /// A map is opaque if the type loses one of its keys. Returns that key; `None` if the type writes no map for it.

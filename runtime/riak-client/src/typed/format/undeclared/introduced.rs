@@ -1,7 +1,8 @@
 //! [`introduced_tokens`]: finds the scalars that the program's type may have written in place of other stored ones.
 //!
-//! A type with `#[serde(other)]` writes `"Other"` for an unknown variant. Proving that takes slow probes, so the caller probes
-//! only the scalars that this search finds. The search just compares two encodings, and finds too much rather than too little:
+//! A type with `#[serde(other)]` writes `"Other"` for an unknown variant. Proving that takes slow probes, so the caller
+//! probes only the scalars that this search finds. The search just compares two encodings, and finds too much rather
+//! than too little:
 //!
 //! | stored | the type writes | introduced |
 //! |--|--|--|
@@ -26,8 +27,9 @@ pub(super) fn introduced_tokens(parts: &[Part<'_>]) -> Hashes {
     tokens
 }
 
-/// Adds to `tokens` all of `reencoded` that `stored` does not have in the same place. Children are parsed one at a time, so that a
-/// long array needs no memory.
+/// Adds the tokens of each item in `reencoded` that differs from the stored item in its place.
+///
+/// Children are parsed one at a time, so that a long array needs no memory.
 fn collect(prober: &Prober<'_>, stored: &Item<'_>, reencoded: &Item<'_>, tokens: &mut Hashes) {
     match (stored.kind, reencoded.kind) {
         _ if stored.unordered_hash == reencoded.unordered_hash => {}

@@ -1,11 +1,12 @@
 //! [`write()`] for protobuf: keeps the unknown fields of stored messages, or refuses the write.
 //!
-//! A message *keeps* the fields that its type does not declare if it has a member with `#[riak(unknown)]`, and otherwise
-//! *discards* them. This crate's protobuf decoder reports both cases. If a format uses another decoder, nothing is reported, and
-//! the new value is stored as it is.
+//! A message *keeps* the fields that its type does not declare if it has a member with `#[riak(unknown)]`, and
+//! otherwise *discards* them. This crate's protobuf decoder reports both cases. If a format uses another decoder,
+//! nothing is reported, and the new value is stored as it is.
 //!
-//! Concurrent writes leave several stored messages, the *siblings*. If the program's merge chooses the newest one, it lacks the
-//! unknown fields of the older one. Suppose that the type does not declare the field 7, and declares the field 1 as a message:
+//! Concurrent writes leave several stored messages, the *siblings*. If the program's merge chooses the newest one, it
+//! lacks the unknown fields of the older one. Suppose that the type does not declare the field 7, and declares the
+//! field 1 as a message:
 //!
 //! | newest | older | result |
 //! |--|--|--|
@@ -25,7 +26,8 @@ pub(super) fn write(codec: Codec, siblings: &[Blob], new: Blob, content_type: &s
         // The program has changed nothing, so the stored bytes can stay.
         [stored] if has_discarded_fields && (codec.recode)(stored).is_some_and(|it| it == new) => Ok(stored.clone()),
         _ if has_discarded_fields => Err(refusal::fields_discarded()),
-        // After a merge, the new message can lack unknown fields. A value in another format cannot be split into fields.
+        // After a merge, the new message can lack unknown fields. A value in another format cannot be split into
+        // fields.
         [_, _, ..] if content_type.to_ascii_lowercase().contains("protobuf") => restore_all(codec, siblings, new),
         _ => Ok(new),
     }
@@ -41,7 +43,8 @@ fn discards_fields(codec: Codec, stored: &Blob) -> bool {
 
 /// Returns `merged` with the unknown fields that it has lost from any of the `siblings`.
 fn restore_all(codec: Codec, siblings: &[Blob], merged: Blob) -> Result<Blob, ValueFault> {
-    // Another program may have encoded the declared fields differently, so the siblings are encoded again, as `merged` is.
+    // Another program may have encoded the declared fields differently, so the siblings are encoded again, as `merged`
+    // is.
     let all: Vec<_> = siblings.iter().filter_map(|it| Some(UnknownData::of(codec, &(codec.recode)(it)?))).collect();
     all.iter().try_fold(merged, |merged, sibling| restore(codec, &merged, sibling, &all))
 }
@@ -63,7 +66,8 @@ fn restore(codec: Codec, merged: &[u8], sibling: &UnknownData, all: &[UnknownDat
             Loss::Absent(bytes) if !is_in_all_siblings => restored.extend(bytes),
             // The siblings agree, so the program has changed the field or the nested message on purpose.
             Loss::Replaced | Loss::InNestedMessage if is_in_all_siblings => {}
-            // Either the siblings conflict, or the merge has built a new message and forgotten a field that all of them have.
+            // Either the siblings conflict, or the merge has built a new message and forgotten a field that all of them
+            // have.
             _ => return Err(refusal::field_lost_in_merge(field.unknown_number)),
         }
     }

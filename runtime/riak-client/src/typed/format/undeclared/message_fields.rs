@@ -2,8 +2,9 @@
 //!
 //! An encoded field is a tag and a value, and a message is a sequence of fields. So a single field is a message too.
 //!
-//! `UnknownFields::kept_in` runs a closure, and returns each field that the protobuf decoder of this thread has meanwhile put
-//! into an `UnknownFields`, at any depth. That also works if the decoder is called by a format of the program's own.
+//! `UnknownFields::kept_in` runs a closure, and returns each field that the protobuf decoder of this thread has
+//! meanwhile put into an `UnknownFields`, at any depth. That also works if the decoder is called by a format of the
+//! program's own.
 
 use riak_runtime::Decode;
 use riak_runtime::wire::{UnknownFields, varint};
@@ -19,8 +20,8 @@ pub(super) struct UnknownData {
     counts: Counts,
 }
 
-/// A field of the outermost message that has unknown data. If the type does not declare the number 7, that is the unknown field
-/// `7:"a"` itself, or the nested message `1:{7:"a"}`.
+/// A field of the outermost message that has unknown data. If the type does not declare the number 7, that is the
+/// unknown field `7:"a"` itself, or the nested message `1:{7:"a"}`.
 pub(super) struct Field {
     /// The hash of the whole field, including its declared parts.
     hash: u64,
@@ -67,8 +68,8 @@ fn number(field: &[u8]) -> Option<u64> {
     varint::decode(field).map(|(tag, _)| tag >> 3)
 }
 
-/// Returns a hash of a field that ignores the order of the fields in it, because a `HashMap` writes its entries in another
-/// order each time.
+/// Returns a hash of a field that ignores the order of the fields in it, because a `HashMap` writes its entries in
+/// another order each time.
 fn unordered_hash(field: &[u8], levels_left: usize) -> u64 {
     let Some(children) = nested_fields(field).filter(|_| levels_left > 0) else { return hash(field) };
     hash((

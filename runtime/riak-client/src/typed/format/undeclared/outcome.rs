@@ -1,7 +1,8 @@
 //! [`decide`]: what becomes of a stored part, the *source*, when the program writes a new item in its place.
 //!
-//! *Hidden data* is stored data that the program's type loses. In these examples, the type does not declare `zip`, reads
-//! the unknown variant `"Paid"` as `"Other"`, and reads each stored total as `0`, because of `skip_deserializing`:
+//! *Hidden data* is stored data that the program's type loses. In these examples, the type does not declare `zip`,
+//! reads the unknown variant `"Paid"` as `"Other"`, and reads each stored total as `0`, because of
+//! `skip_deserializing`:
 //!
 //! | source | new item | outcome |
 //! |--|--|--|
@@ -12,8 +13,8 @@
 //! | `"Paid"` | `"Open"` | [`Outcome::RemoveSource`] |
 //! | the total `7` | `12` | [`Outcome::WriteNew`] |
 //!
-//! Invariant: a nested struct that has changed never gets the hidden data of its source. Encodings do not show whether the
-//! program has edited the address, or has assigned another one, to which the `zip` does not belong.
+//! Invariant: a nested struct that has changed never gets the hidden data of its source. Encodings do not show whether
+//! the program has edited the address, or has assigned another one, to which the `zip` does not belong.
 
 use super::{Item, Kind, Layout, Part, Problem, Scope, Slot, StoredMap, ValueFault, hidden, probe};
 
@@ -26,7 +27,8 @@ pub(super) enum Outcome<'v> {
     WriteNew,
     /// The source is unchanged, and is copied with its hidden data.
     KeepStored,
-    /// The new item is written, and the hidden data of the source is dropped. The caller checks that the source has not moved.
+    /// The new item is written, and the hidden data of the source is dropped. The caller checks that the source has not
+    /// moved.
     RemoveSource,
 }
 
@@ -75,41 +77,40 @@ fn decide_for_whole<'v>(slot: &Slot<'v>, source: Part<'v>) -> Result<Outcome<'v>
     if source.is_unchanged(slot.new) {
         return Ok(Outcome::KeepStored);
     }
-    // Unknown variants do not prevent an edit, because the program sees them as `Other`, and overwrites them on purpose.
+    // Unknown variants do not prevent an edit, because the program sees them as `Other`, and overwrites them on
+    // purpose.
     match hidden::find(source, Scope::ExceptVariants) {
         Some(hidden_data) if may_be_edited(source, slot.new) => Err(Problem::CHANGED.at(hidden_data)),
         _ => Ok(Outcome::RemoveSource),
     }
 }
 
-/// Reports whether the program has assigned a scalar with `skip_deserializing`, such as the total `12`. That overwrites the stored
-/// `7` on purpose. It needs no check for a move, because the program has read `0`, and has never had the `7`.
+/// Reports whether the program has assigned a scalar with `skip_deserializing`, such as the total `12`. It then
+/// overwrites the stored `7` on purpose. The `7` cannot have been moved, because the type has read it as `0`.
 fn is_unread_and_assigned<'v>(slot: &Slot<'v>, source: Part<'v>) -> bool {
     let is_assigned = !slot.sources.iter().any(|source| source.is_unchanged(slot.new));
     is_assigned && !source.stored.is_container() && source.is_read_as_default()
 }
 
-/// Reports whether siblings differ in `source`, which has hidden data, so that some of that data would be lost. *Siblings* are stored
-/// values from concurrent writes, which the program has merged into one without seeing their hidden data.
-///
-/// Any difference is a conflict, except if the result is the unchanged container `source`, and no other sibling has other hidden data:
+/// Reports whether a merge of siblings would lose hidden data, which `source` has. *Siblings* are stored values from
+/// concurrent writes, and the program has merged them without seeing their hidden data.
 ///
 /// | `source` | another sibling | new item | is a conflict |
 /// |--|--|--|--|
-/// | `"Paid"` | `"Paid"` | any | no |
+/// | `"Paid"` | `"Paid"` | any | no, because the siblings agree |
 /// | `"Paid"` | `"Held"` or `"Open"` | any | yes |
-/// | the set `["Paid","Open"]` | `["Open"]` | the unchanged source | no |
+/// | the set `["Paid","Open"]` | `["Open"]` | the unchanged source | no, because all hidden data is in `source`, which stays |
 /// | the set `["Paid","Open"]` | `["Held"]` | any | yes |
 fn is_sibling_conflict<'v>(slot: &Slot<'v>, source: Part<'v>) -> bool {
-    if !slot.siblings_differ() {
-        return false;
-    }
-    let has_other_hidden_data = |other: &Part<'v>| other.stored.hash != source.stored.hash && !other.is_written_back();
-    let is_unchanged_container = slot.new.is_container() && source.is_unchanged(slot.new);
-    !is_unchanged_container || slot.sources.iter().any(has_other_hidden_data)
+    let is_copy_or_lossless = |other: &Part<'v>| other.stored.hash == source.stored.hash || other.is_written_back();
+    let has_all_hidden_data = || slot.sources.iter().all(is_copy_or_lossless);
+    let is_kept_container = || slot.new.is_container() && source.is_unchanged(slot.new);
+    let is_harmless = !slot.siblings_differ() || (is_kept_container() && has_all_hidden_data());
+    !is_harmless
 }
 
-/// Reports whether `new` may be the container `source` after an edit. The program would then expect the hidden data to stay.
+/// Reports whether `new` may be the container `source` after an edit. The program would then expect the hidden data to
+/// stay.
 fn may_be_edited(source: Part<'_>, new: &Item<'_>) -> bool {
     let is_cleared_collection = || new.is_blank() && !probe::is_struct(source);
     source.stored.is_container() && new.is_container() && !is_cleared_collection()

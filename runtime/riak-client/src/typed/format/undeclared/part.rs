@@ -1,6 +1,7 @@
 //! [`Part`]: a stored item together with its *reencoded* item, which is what the program's type writes after reading it.
 //!
-//! The [`Layout`] of a part pairs the children of these two items. Invariant: children are paired only if that is certain.
+//! The [`Layout`] of a part pairs the children of these two items. Invariant: children are paired only if that is
+//! certain.
 //!
 //! | stored | reencoded | layout |
 //! |--|--|--|
@@ -26,10 +27,11 @@ pub(super) struct Part<'v> {
     /// Answers questions about the type.
     pub(super) prober: &'v Prober<'v>,
     pub(super) stored: &'v Item<'v>,
-    /// `None` if no reencoded item is paired with the stored one. The part then does not count as written or as unchanged.
+    /// `None` if no reencoded item is paired with the stored one. The part then does not count as written or as
+    /// unchanged.
     pub(super) reencoded: Option<&'v Item<'v>>,
-    /// The reencoded container around this part. For the `zip` of the first table, that is `{"a":1}`. If the container has no
-    /// reencoded item either, this is the next one further out.
+    /// The reencoded container around this part. For the `zip` of the first table, that is `{"a":1}`. If the container
+    /// has no reencoded item either, this is the next one further out.
     pub(super) reencoded_ancestor: &'v Item<'v>,
 }
 
@@ -45,7 +47,8 @@ impl<'v> Part<'v> {
         Self { prober, stored: &value.stored, reencoded: Some(&value.reencoded), reencoded_ancestor: &value.reencoded }
     }
 
-    /// Returns a part for an item that the type has written. The item is both `stored` and `reencoded`, so that it can be probed.
+    /// Returns a part for an item that the type has written. The item is both `stored` and `reencoded`, so that it can
+    /// be probed.
     pub(super) fn from_output(prober: &'v Prober<'v>, item: &'v Item<'v>) -> Self {
         Self { prober, stored: item, reencoded: Some(item), reencoded_ancestor: item }
     }
@@ -72,8 +75,8 @@ impl<'v> Part<'v> {
         }
     }
 
-    /// Reports whether the program has left this part as it has read it. So `new`, which it writes in this place, has to equal the
-    /// reencoded item, apart from the order of maps and sets.
+    /// Reports whether the program has left this part as it has read it. So `new`, which it writes in this place, has
+    /// to equal the reencoded item, apart from the order of maps and sets.
     pub(super) fn is_unchanged(self, new: &'v Item<'v>) -> bool {
         self.reencoded.is_some_and(|reencoded| self.prober.baseline_of(reencoded).is_same(reencoded, new))
     }
@@ -96,7 +99,8 @@ impl<'v> Part<'v> {
 
     /// Reports whether the program gets a default for this part, such as `0` or `None`, whatever is stored.
     pub(super) fn is_read_as_default(self) -> bool {
-        // An enum may write `0` for an unknown number too. A skipped field accepts even `[]` in its place, and an enum does not.
+        // An enum may write `0` for an unknown number too. A skipped field accepts even `[]` in its place, and an enum
+        // does not.
         self.reencoded.is_none_or(|reencoded| reencoded.is_blank() && probe::accepts_array(self))
     }
 

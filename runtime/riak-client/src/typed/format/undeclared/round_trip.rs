@@ -30,7 +30,8 @@ impl RoundTrip<Blob> {
     }
 }
 
-/// Tries `notation` first, and then the others, because a format of the program's own can read another one than it writes.
+/// Tries `notation` first, and then the others, because a format of the program's own can read another one than it
+/// writes.
 pub(super) fn parse(notation: Notation, bytes: &[u8]) -> Result<Item<'_>, ValueFault> {
     let mut notations = [&notation].into_iter().chain(Notation::ALL);
     notations.find_map(|&notation| Item::parse(notation, bytes)).ok_or_else(refusal::not_comparable)

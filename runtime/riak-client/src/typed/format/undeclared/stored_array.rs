@@ -1,7 +1,7 @@
 //! [`pair`]: finds, for each element of a stored array, the element that the program's type writes for it.
 //!
-//! The *reencoded* array is what the type writes after reading the stored one. Elements are paired by their positions, or not
-//! at all:
+//! The *reencoded* array is what the type writes after reading the stored one. Elements are paired by their positions,
+//! or not at all:
 //!
 //! | stored | reencoded | the type is | result |
 //! |--|--|--|--|
@@ -38,8 +38,8 @@ fn is_in_order<'v>(array: Part<'v>, reencoded: &'v Item<'v>) -> bool {
     }
 }
 
-/// Reports whether `stored` equals `reencoded`, except that its structs may have more fields. The common fields have to be in
-/// the same order. Children are parsed one at a time, so that a long array needs no memory.
+/// Reports whether `stored` equals `reencoded`, except that its structs may have more fields. The common fields have to
+/// be in the same order. Children are parsed one at a time, so that a long array needs no memory.
 pub(super) fn is_equal_except_for_extra_fields(stored: &Item<'_>, reencoded: &Item<'_>) -> bool {
     match (stored.kind, reencoded.kind) {
         _ if stored.hash == reencoded.hash => true,

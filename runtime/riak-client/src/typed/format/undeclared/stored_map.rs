@@ -1,7 +1,7 @@
 //! [`pair`]: finds, for each entry of a stored map, the entry that the program's type writes for it.
 //!
-//! The *reencoded* map is what the type writes after reading the stored one. Entries with the same key are paired first. If
-//! both maps have other entries, the type may have changed their keys:
+//! The *reencoded* map is what the type writes after reading the stored one. Entries with the same key are paired
+//! first. If both maps have other entries, the type may have changed their keys:
 //!
 //! | the map is | stored key | reencoded key | result |
 //! |--|--|--|--|
@@ -24,7 +24,8 @@ pub(super) struct StoredMap<'v> {
 #[derive(Clone, Copy)]
 pub(super) struct Field<'v> {
     pub(super) key: &'v Item<'v>,
-    /// The hash of the field's name in the type: that of `email` if `key` is its alias `mail`, and otherwise that of `key`.
+    /// The hash of the field's name in the type: that of `email` if `key` is its alias `mail`, and otherwise that of
+    /// `key`.
     pub(super) name_hash: u64,
     pub(super) value: Part<'v>,
 }
@@ -58,8 +59,8 @@ impl<'v> StoredMap<'v> {
         self.fields.iter().any(|field| field.value.reencoded.is_none())
     }
 
-    /// Calls `find_key` for each unpaired field. If it returns the hash of a key in `unpaired_entries`, that entry is removed
-    /// from there, and paired with the field.
+    /// Calls `find_key` for each unpaired field. If it returns the hash of a key in `unpaired_entries`, that entry is
+    /// removed from there, and paired with the field.
     fn pair_fields(&mut self, find_key: impl Fn(Field<'v>, &ByHash<Entry<'v>>) -> Option<u64>) {
         for field in self.fields.iter_mut().filter(|field| field.value.reencoded.is_none()) {
             let key_hash = find_key(*field, &self.unpaired_entries);

@@ -1,8 +1,8 @@
 //! [`patch_and_verify`]: accepts a patched value only if the program's type reads it as the new value.
 //!
-//! A patch writes the fields that the program has changed, and copies the others from the stored value. This mixture can
-//! mislead a type that converts earlier versions. Suppose that version 1 stores euros, that version 2 stores cents, and
-//! that the program adds 5 cents:
+//! A patch writes the fields that the program has changed, and copies the others from the stored value. This mixture
+//! can mislead a type that converts earlier versions. Suppose that version 1 stores euros, that version 2 stores cents,
+//! and that the program adds 5 cents:
 //!
 //! | | value | is read as |
 //! |--|--|--|

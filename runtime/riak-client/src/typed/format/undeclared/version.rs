@@ -1,8 +1,8 @@
 //! [`may_be_copied`]: finds stored scalars that may name an earlier version of the program's type.
 //!
-//! Suppose that version 1 stores euros, and version 2 cents. A write that keeps a stored `"version":1` beside new cents is wrong.
-//! Reading the result back shows that, unless the amount is encrypted with a nonce, and so differs in each write anyway. In that case,
-//! a write must not copy anything that looks like a version:
+//! Suppose that version 1 stores euros, and version 2 cents. A write that keeps a stored `"version":1` beside new cents
+//! is wrong. Reading the result back shows that, unless the amount is encrypted with a nonce, and so differs in each
+//! write anyway. In that case, a write must not copy anything that looks like a version:
 //!
 //! | stored | the type writes | may be a version |
 //! |--|--|--|
@@ -25,8 +25,8 @@ pub(super) fn may_be_copied(siblings: &[Part<'_>], spelling: Spelling) -> bool {
         Spelling::Stored => {
             rewritten.any(|part| has_other_number(part) || (has_other_name(part) && !hidden::exists(part)))
         }
-        // This write copies only hidden data. The version `1` seems to be such data, because the only effect of another version is
-        // on the encrypted amount.
+        // This write copies only hidden data. The version `1` seems to be such data, because the only effect of another
+        // version is on the encrypted amount.
         Spelling::New => rewritten.any(|part| has_other_number(part) && hidden::exists(part)),
     }
 }

@@ -1,8 +1,8 @@
 //! [`Agreement::between`]: decides whether two outputs of the program's type stand for the same value.
 //!
-//! An *output* is what the type writes after reading an input. The *expected* output is that of a [`Baseline`], and the *actual*
-//! one is that for another input. They can also differ through chance or time. So a difference counts only if it is not
-//! explained by the *samples*, which are further outputs for the input of the baseline:
+//! An *output* is what the type writes after reading an input. The *expected* output is that of a [`Baseline`], and the
+//! *actual* one is that for another input. They can also differ through chance or time. So a difference counts only if
+//! it is not explained by the *samples*, which are further outputs for the input of the baseline:
 //!
 //! | expected | actual | samples | because of | agreement |
 //! |--|--|--|--|--|
@@ -49,15 +49,15 @@ impl Agreement {
         let count_before = expected.sample_count();
         expected.sample_until(|samples| {
             let agreement = Explainer { samples, unordered }.worst_agreement(expected.output, &actual)?;
-            // A default may be the present time. If the clock has just ticked, `actual` differs from all earlier samples too. So
-            // `Different` is final only with at least one sample that is newer than `actual`.
+            // A default may be the present time. If the clock has just ticked, `actual` differs from all earlier
+            // samples too. So `Different` is final only with at least one sample that is newer than `actual`.
             let has_newer_sample = samples.count() > count_before;
             (agreement != Self::Different || has_newer_sample).then_some(agreement)
         })
     }
 }
 
-/// Applies the table. Each method returns `None` if it needs more samples, but never with `VARIATION_SAMPLES` or more.
+/// Applies the table. Each method returns `None` if it needs more samples. None needs more than `VARIATION_SAMPLES`.
 struct Explainer<'s> {
     samples: &'s Samples,
     unordered: Unordered,
@@ -66,7 +66,8 @@ struct Explainer<'s> {
 impl Explainer<'_> {
     fn worst_agreement<'e, 'a>(&self, expected: &'e Item<'e>, actual: &'a Item<'a>) -> Option<Agreement> {
         let comparison = Comparison {
-            // While it is unknown whether an array is a set, it counts as one. `agreement` then returns `None` for its order.
+            // While it is unknown whether an array is a set, it counts as one. `agreement` then returns `None` for its
+            // order.
             is_set: &|array| self.is_unordered(array).unwrap_or(true),
             // The samples say nothing about the inside of an item that varies as a whole.
             is_atomic: &|item| self.samples.value_at(item) != Sampled::AsInBaseline,

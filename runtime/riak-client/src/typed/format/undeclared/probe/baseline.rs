@@ -1,10 +1,10 @@
 //! [`Baseline`]: an input, what the program's type writes after reading it, and how that output varies.
 //!
-//! A type need not write the same bytes twice: a `HashSet` changes its order, and an encrypted member its nonce. To find such
-//! items, a baseline lets the type read and write its input again. Each result is a *sample*.
+//! A type need not write the same bytes twice: a `HashSet` changes its order, and an encrypted member its nonce. To
+//! find such items, a baseline lets the type read and write its input again. Each result is a *sample*.
 //!
-//! Samples are slow, so only [`Baseline::sample_until`] takes them, and only until a question can be answered. They are kept for
-//! later questions. Each question in this file is about an item of the baseline's `output`.
+//! Samples are slow, so only [`Baseline::sample_until`] takes them, and only until a question can be answered. They are
+//! kept for later questions. Each question in this file is about an item of the baseline's `output`.
 
 use std::cell::{OnceCell, RefCell};
 
@@ -36,8 +36,8 @@ impl<'v> Baseline<'v> {
 
     /// Takes one sample after another while `answer` returns `None`.
     ///
-    /// The loop has no limit, so `answer` has to return `Some` from a certain count on. It must not call this baseline, whose samples
-    /// are borrowed meanwhile.
+    /// The loop has no limit, so `answer` has to return `Some` from a certain count on. It must not call this baseline,
+    /// whose samples are borrowed meanwhile.
     pub(super) fn sample_until<T>(&self, answer: impl Fn(&Samples) -> Option<T>) -> T {
         let mut samples = self.samples.borrow_mut();
         loop {
@@ -56,7 +56,8 @@ impl<'v> Baseline<'v> {
         self.sample_until(|samples| samples.is_set(array))
     }
 
-    /// Reports whether `other`, which can be from any encoding, differs from `item` at most in the order of maps and sets.
+    /// Reports whether `other`, which can be from any encoding, differs from `item` at most in the order of maps and
+    /// sets.
     pub(crate) fn is_same<'o>(&self, item: &'v Item<'v>, other: &'o Item<'o>) -> bool {
         let is_set = |array: &Item<'_>| self.is_set(array);
         let differences = || Comparison { is_set: &is_set, is_atomic: &|_| false }.differences(item, other);
@@ -71,8 +72,8 @@ impl<'v> Baseline<'v> {
         (!item.is_container() || is_bytes()) && (self.varies(item) || item.children().iter().any(|it| self.varies(it)))
     }
 
-    /// Reports whether the samples have another value in place of `item`. If only a member of a struct changes, that holds for the
-    /// member, and not for the struct.
+    /// Reports whether the samples have another value in place of `item`. If only a member of a struct changes, that
+    /// holds for the member, and not for the struct.
     pub(super) fn varies(&self, item: &Item<'_>) -> bool {
         self.sample_until(|samples| (samples.count() > 0).then(|| samples.value_at(item) != Sampled::AsInBaseline))
     }

@@ -1,7 +1,7 @@
 //! Questions about how the program's type reads a stored array or map.
 //!
-//! Each question makes an [`Edit`] to the stored item of a [`Part`], lets the type read and write the result, and looks at the
-//! [`Effect`]. Some containers are neither a collection nor a struct, such as a tuple or an empty array.
+//! Each question makes an [`Edit`] to the stored item of a [`Part`], lets the type read and write the result, and looks
+//! at the [`Effect`]. Some containers are neither a collection nor a struct, such as a tuple or an empty array.
 
 use super::{Edit, Effect, Item, Kind, Part, effect_of};
 
@@ -22,8 +22,8 @@ pub(crate) fn is_collection(container: Part<'_>) -> bool {
     }
 }
 
-/// Reports whether a container is a struct in Rust. Most structs refuse `{"a":1,"a":1}`. Those that do not declare `a`, or that are
-/// converted from a `Value`, are recognized by ignoring an unknown key.
+/// Reports whether a container is a struct in Rust. A struct refuses `{"a":1,"a":1}`, unless it does not declare `a`,
+/// or is converted from a `Value`. In these two cases, it differs from a map in that it ignores an unknown key.
 pub(crate) fn is_struct(container: Part<'_>) -> bool {
     container.stored.kind == Kind::Map
         && (effect_of(container, Edit::RepeatChildren) == Effect::Refused || ignores_unknown_key(container))
@@ -41,8 +41,8 @@ fn ignores_unknown_key(map: Part<'_>) -> bool {
     values.into_iter().all(|value| effect_of(map, Edit::AddUnknownKey(value)) == Effect::Ignored)
 }
 
-/// Reports whether the type writes the elements of an array in their stored order. `written` has as many elements as the
-/// stored array.
+/// Reports whether the type writes the elements of an array in their stored order. `written` has as many elements as
+/// the stored array.
 ///
 /// | type | a swap of two elements | a reversal of all | keeps the order |
 /// |--|--|--|--|
@@ -65,6 +65,12 @@ pub(crate) fn keeps_order<'v>(array: Part<'v>, written: &'v [Item<'v>]) -> bool 
         Effect::Ignored => false,
         // The swap has reversed all elements already.
         Effect::Changed if stored.len() == 2 => true,
-        Effect::Changed => effect_of(array, Edit::ReverseTwice) != Effect::Changed || !is_collection(array),
+        Effect::Changed => !is_sorted_by_key(array),
     }
+}
+
+/// A list that keeps any order ignores [`Edit::ReverseTwice`]. A tuple need not, because its elements have different
+/// types.
+fn is_sorted_by_key(array: Part<'_>) -> bool {
+    effect_of(array, Edit::ReverseTwice) == Effect::Changed && is_collection(array)
 }

@@ -14,7 +14,8 @@ pub(super) struct Difference<'e, 'a> {
     pub(super) aspect: Aspect,
     pub(super) expected: &'e Item<'e>,
     pub(super) actual: &'a Item<'a>,
-    /// A hash of the keys and indexes that lead to these items. Only [`have_exchanged_values`] uses it, to recognize a field.
+    /// A hash of the keys and indexes that lead to these items. Only [`have_exchanged_values`] uses it, to recognize a
+    /// field.
     path: u64,
 }
 
@@ -95,13 +96,15 @@ fn sorted_elements<'v>(array: &'v Item<'v>) -> Vec<&'v Item<'v>> {
     elements
 }
 
-/// Reports whether the elements of an array have exchanged their values in at least one field. `by_element` has the differences at each index.
+/// Reports whether the elements of an array have exchanged their values in at least one field. `by_element` has the
+/// differences at each index.
 ///
-/// From `[[1,"x"],[2,"y"]]` to `[[2,"p"],[1,"q"]]`, that holds for the numbers. So this may be a `HashSet` in another order, in
-/// which each element has also got another nonce. Comparing it by index would then report the numbers as changed.
+/// From `[[1,"x"],[2,"y"]]` to `[[2,"p"],[1,"q"]]`, that holds for the numbers. So this may be a `HashSet` in another
+/// order, in which each element has also got another nonce. Comparing it by index would then report the numbers as
+/// changed.
 fn have_exchanged_values(by_element: &[Vec<Difference<'_, '_>>]) -> bool {
-    // For each field, the hashes of the actual values are added, and those of the expected ones subtracted. If the values are the
-    // same in any order, they cancel out, as in (2 - 1) + (1 - 2) = 0.
+    // For each field, the hashes of the actual values are added, and those of the expected ones subtracted. If the
+    // values are the same in any order, they cancel out, as in (2 - 1) + (1 - 2) = 0.
     let mut balances = ByHash::<u64>::default();
     for difference in by_element.iter().flatten().filter(|it| it.aspect == Aspect::Value) {
         let balance = balances.entry(difference.path).or_default();

@@ -5,7 +5,8 @@ use super::{Entry, Item, JUNK, Unordered, hash};
 /// The last four edits change a field. They have to be applied to its value, which is the `1` in their examples.
 #[derive(Clone, Copy)]
 pub(super) enum Edit<'v> {
-    /// Replaces a number or a boolean by another one, and any other item by *junk*: a text that no value is expected to have.
+    /// Replaces a number or a boolean by another one, and any other item by *junk*: a text that no value is expected to
+    /// have.
     OtherValue,
     /// Replaces the item by junk, even if it is a number.
     Junk,
@@ -23,7 +24,8 @@ pub(super) enum Edit<'v> {
     AddUnknownKey(Option<&'v [u8]>),
     /// Exchanges the first element of an array with the one at this index.
     SwapElements(usize),
-    /// `[1,2,3]` to `[3,2,1]`. The array is reversed again in the output, so a type that keeps any order ignores this edit.
+    /// `[1,2,3]` to `[3,2,1]`. The array is reversed again in the output, so a type that keeps any order ignores this
+    /// edit.
     ReverseTwice,
     /// `{"a":1,"b":2}` to `{"b":2}`.
     RemoveField,
@@ -93,7 +95,8 @@ fn with_last_bit_flipped(integer: &[u8]) -> Vec<u8> {
 /// The bytes of a key and of its value.
 type EntryBytes<'b> = [&'b [u8]; 2];
 
-/// Returns the bytes of `root`, in which the field with this `value` is replaced by the entries that `replace` returns for it.
+/// Returns the bytes of `root`, in which the field with this `value` is replaced by the entries that `replace` returns
+/// for it.
 fn replace_field<'b, 'r: 'b>(
     root: &'r Item<'r>,
     value: &'r Item<'r>,

@@ -12,14 +12,15 @@ pub(super) enum Effect {
 }
 
 impl Effect {
-    /// Lets the type read and write the value `edited`, to which `edit` has been applied. The `baseline` has the output without the
-    /// edit, in which the edited item is at `output_path`.
+    /// Lets the type read and write the value `edited`, to which `edit` has been applied. The `baseline` has the output
+    /// without the edit, in which the edited item is at `output_path`.
     pub(super) fn observe(baseline: &Baseline<'_>, edited: &[u8], edit: Edit<'_>, output_path: &[Step<'_>]) -> Self {
         let Some(mut output) = baseline.recoder.recode(edited) else { return Self::Refused };
         if let Edit::ReverseTwice = edit {
             output = with_array_reversed_again(baseline, &output, output_path).unwrap_or(output);
         }
-        // Most edits insert the text `JUNK`. It shows a change even in a part of the output that varies too much to be compared.
+        // Most edits insert the text `JUNK`. It shows a change even in a part of the output that varies too much to be
+        // compared.
         if has_junk(&output) || Agreement::between(baseline, &output, edit.unordered()) == Agreement::Different {
             Self::Changed
         } else {
@@ -32,8 +33,8 @@ impl Effect {
     }
 }
 
-/// Takes the array at `path` from `output`, reverses it, and returns the baseline's output with that array. So other members do not
-/// count, which may depend on the order, as a `latest` does. Returns `None` if there is no such array.
+/// Takes the array at `path` from `output`, reverses it, and returns the baseline's output with that array. So other
+/// members do not count, which may depend on the order, as a `latest` does. Returns `None` if there is no such array.
 fn with_array_reversed_again(baseline: &Baseline<'_>, output: &[u8], path: &[Step<'_>]) -> Option<Blob> {
     let root = Item::parse(baseline.output.notation(), output)?;
     let array = root.at(path).filter(|item| item.kind == Kind::Array)?;

@@ -1,11 +1,15 @@
 //! Questions about how the program's type reads a stored field or scalar.
 //!
-//! Each question makes an [`Edit`] to the stored item of a [`Part`], lets the type read and write the result, and looks at the
-//! [`Effect`]. For a field, that item is its value.
+//! Each question makes an [`Edit`] to the stored item of a [`Part`], lets the type read and write the result, and looks
+//! at the [`Effect`]. For a field, that item is its value.
 
 use super::{Edit, Effect, Entry, Item, Kind, Part, effect_of, is_collection};
 
-/// Reports whether the type writes the same for another value in place of this one. It has then not really read the value.
+/// No stored `version` is expected to be higher.
+const MAX_VERSION: u8 = 100;
+
+/// Reports whether the type writes the same for another value in place of this one. It has then not really read the
+/// value.
 ///
 /// | stored | the type writes | for another value, it | is ignored |
 /// |--|--|--|--|
@@ -18,31 +22,36 @@ pub(crate) fn is_ignored(value: Part<'_>) -> bool {
     effect_of(value, Edit::OtherValue) == Effect::Ignored || is_unreadable_number(value)
 }
 
-/// Reports whether the type writes a fallback for this number, although it reads the 113 that [`Edit::OtherValue`] tries.
+/// Reports whether the type reads some numbers, but writes a default for this one. [`Edit::OtherValue`] misses that,
+/// because it tries a small integer that the type reads.
 ///
 /// | stored | the type writes | because it | and writes the same for |
 /// |--|--|--|--|
 /// | `2.5` or `-1` | `null` | is a lenient `Option<u32>` | a text |
 /// | `404` | `0` | is an enum with the codes 1 to 300 | `405` |
 fn is_unreadable_number(value: Part<'_>) -> bool {
-    let is_ignored = |edit| effect_of(value, edit) == Effect::Ignored;
-    let is_rounded_float = value.reencoded.is_some_and(|it| it.is_number() && !it.is_integer() && !it.is_blank());
-    if !value.stored.is_number() || is_rounded_float {
+    let Part { stored, reencoded, .. } = value;
+    let is_rounded_float = reencoded.is_some_and(|it| it.is_number() && !it.is_integer() && !it.is_blank());
+    // A conversion may read a text like the version `1`, which would make that version seem unreadable.
+    let may_be_version = || stored.text().is_some_and(|text| text.parse().is_ok_and(|it: u8| it <= MAX_VERSION));
+    if !stored.is_number() || is_rounded_float || may_be_version() {
         return false;
     }
-    // A version is a small number, and a conversion may read an invalid version like the first one.
-    let may_be_version = value.stored.text().is_some_and(|text| text.parse().is_ok_and(|number: u8| number <= 113));
-    // If the type writes another number than `0`, it may have rounded or limited this one, and would do the same to its neighbor.
-    let may_be_code = value.stored.is_integer() && value.reencoded.is_some_and(Item::is_blank);
-    !may_be_version && (is_ignored(Edit::Junk) || (may_be_code && is_ignored(Edit::Neighbor)))
+    // A type that rounds `3601` to `3600`, or limits it to `1000`, writes the same for its neighbor too. So only `0`
+    // and `null` count.
+    let may_be_unknown_code = stored.is_integer() && reencoded.is_some_and(Item::is_blank);
+    let is_ignored = |edit| effect_of(value, edit) == Effect::Ignored;
+    is_ignored(Edit::Junk) || (may_be_unknown_code && is_ignored(Edit::Neighbor))
 }
 
-/// Reports whether the type writes the same for `other` in place of this value, as it does for `"Paid"` in place of `"Other"`.
+/// Reports whether the type writes the same for `other` in place of this value, as it does for `"Paid"` in place of
+/// `"Other"`.
 pub(crate) fn is_read_like<'v>(value: Part<'v>, other: &Item<'v>) -> bool {
     effect_of(value, Edit::Replace(other.bytes)) == Effect::Ignored
 }
 
-/// Reports whether the type accepts an array in place of a scalar. A field with `skip_deserializing` does, and an enum does not.
+/// Reports whether the type accepts an array in place of a scalar. A field with `skip_deserializing` does, and an enum
+/// does not.
 pub(crate) fn accepts_array(value: Part<'_>) -> bool {
     effect_of(value, Edit::Replace(value.stored.notation().empty_array())).is_accepted()
 }
@@ -69,26 +78,29 @@ pub(crate) fn is_unused_field(field: Part<'_>) -> bool {
         Effect::Refused => match effect_of(field, Edit::RemoveField) {
             Effect::Ignored => true,
             Effect::Changed => false,
-            // The last two rows. With `skip_serializing`, the type's output lacks a required field, so the type cannot read it.
+            // The last two rows. With `skip_serializing`, the type's output lacks a required field, so the type cannot
+            // read it.
             Effect::Refused => !field.prober.baseline_of(field.stored).is_output_readable(),
         },
     }
 }
 
-/// Reports whether a struct declares a stored field, under this name or as an alias. It then refuses to read the field twice.
+/// Reports whether a struct declares a stored field, under this name or as an alias. It then refuses to read the field
+/// twice.
 pub(crate) fn is_declared(field: Part<'_>) -> bool {
     effect_of(field, Edit::RepeatField) == Effect::Refused
 }
 
-/// Reports whether the key of a stored field is an alias of the key of the `written` entry. The type then accepts either
-/// of the two entries, but refuses both together as a duplicate.
+/// Reports whether the key of a stored field is an alias of the key of the `written` entry. The type then accepts
+/// either of the two entries, but refuses both together as a duplicate.
 pub(crate) fn is_alias<'v>(field: Part<'v>, written: Entry<'v>) -> bool {
     let accepts = |edit| effect_of(field, edit).is_accepted();
     !accepts(Edit::AddBesideField(written)) && accepts(Edit::ReplaceField(written))
 }
 
 /// Reports whether a program can remove a stored field. It cannot remove `home: Address`, and can remove
-/// `work: Option<Address>` or an entry of a `HashMap`. A scalar or a collection that is left out when empty counts as removed.
+/// `work: Option<Address>` or an entry of a `HashMap`. A scalar or a collection that is left out when empty counts as
+/// removed.
 pub(crate) fn can_be_removed(field: Part<'_>) -> bool {
     let accepts = |edit| effect_of(field, edit).is_accepted();
     let is_written_as_map = field.reencoded.is_some_and(|it| it.kind == Kind::Map);

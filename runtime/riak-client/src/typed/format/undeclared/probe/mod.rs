@@ -1,11 +1,13 @@
 //! [`Prober`]: finds out how the program's type reads one item of an encoded value, by trying it.
 //!
-//! `serde` does not tell which fields a type declares. So a *probe* makes an [`Edit`] to one item, decodes the result as the
-//! type, and encodes it again. It compares this *output* with the output without the edit, which a [`Baseline`] keeps. For
-//! example, if `{"a":1,"zip":"x"}` and `{"a":1,"zip":"junk"}` both have the output `{"a":1}`, the type ignores `zip`.
+//! `serde` does not tell which fields a type declares. So a *probe* makes an [`Edit`] to one item, decodes the result
+//! as the type, and encodes it again. It compares this *output* with the output without the edit, which a [`Baseline`]
+//! keeps. For example, if `{"a":1,"zip":"x"}` and `{"a":1,"zip":"junk"}` both have the output `{"a":1}`, the type
+//! ignores `zip`.
 //!
-//! Each item gets its own probes, because two rows of a list can look alike and still have different types, as the variants of an
-//! enum do. To keep that fast, an item in a large collection is probed in an *excerpt*, which lacks the other rows.
+//! Each item gets its own probes, because two rows of a list can look alike and still have different types, as the
+//! variants of an enum do. To keep that fast, an item in a large collection is probed in an *excerpt*, which lacks the
+//! other rows.
 //!
 //! | files | job |
 //! |--|--|
@@ -54,7 +56,8 @@ pub(super) struct Prober<'v> {
     excerpts: Excerpts<'v>,
 }
 
-/// Parses the values, and calls `search` with a prober, the outermost part of each sibling, and the outermost item of `new`.
+/// Parses the values, and calls `search` with a prober, the outermost part of each sibling, and the outermost item of
+/// `new`.
 ///
 /// Returns the result of `search`, unless the probes have used up their budget. From then on each probe reports
 /// [`Effect::Refused`] without a test, so that result may be wrong, and is replaced by a refusal.

@@ -24,7 +24,8 @@ impl Recoder {
         Self { codec, budget: Cell::new(MIN_BUDGET.saturating_add(size.saturating_mul(BUDGET_PER_BYTE))) }
     }
 
-    /// Decodes `bytes` as the type, and encodes the result. Returns `None` if either fails, or if the budget is used up.
+    /// Decodes `bytes` as the type, and encodes the result. Returns `None` if either fails, or if the budget is used
+    /// up.
     pub(super) fn recode(&self, bytes: &[u8]) -> Option<Blob> {
         (self.spend(bytes)?.recode)(bytes)
     }

@@ -1,7 +1,7 @@
 //! [`Samples`]: the items of an encoded value that the program's type writes differently each time.
 //!
-//! The type reads and writes the same input several times. The first result is the *baseline*, and each further one is a
-//! *sample*. Each item that is passed to a method in this file has to be a part of the baseline.
+//! The type reads and writes the same input several times. The first result is the *baseline*, and each further one is
+//! a *sample*. Each item that is passed to a method in this file has to be a part of the baseline.
 
 use super::differences::{Aspect, Comparison, Difference};
 use super::{ByHash, Hashes, Item, Kind, Movement, VARIATION_SAMPLES, hash};
@@ -15,7 +15,8 @@ pub(super) struct Samples {
     count: usize,
     /// The arrays whose elements have certainly moved, as from `[1,2]` to `[2,1]`.
     reordered: Hashes,
-    /// The arrays that have changed as from `[[1,2],[2,1]]` to `[[2,1],[1,2]]`. Either the outer array is a set, or both inner ones are.
+    /// The arrays that have changed as from `[[1,2],[2,1]]` to `[[2,1],[1,2]]`. Either the outer array is a set, or
+    /// both inner ones are.
     possibly_reordered: Hashes,
     differing_values: ByHash<DifferingValue>,
 }
@@ -34,6 +35,7 @@ pub(super) enum Sampled {
     AsInBaseline,
     /// All of them differ from the baseline, and have the item with this hash.
     AlwaysOther(u64),
+    /// The samples differ from each other.
     Varying,
 }
 
@@ -70,13 +72,15 @@ impl Samples {
         }
     }
 
-    /// Reports whether the type changes the order of an array by itself. Returns `None` if that takes more samples to tell.
+    /// Reports whether the type changes the order of an array by itself. Returns `None` if that takes more samples to
+    /// tell.
     pub(super) fn is_set(&self, array: &Item<'_>) -> Option<bool> {
         if self.reordered.contains(&id_of(array)) {
             Some(true)
         } else if self.possibly_reordered.contains(&id_of(array)) {
-            // A set of two lists has only the two orders of the example. In a list of two sets, each set changes on its own. Half
-            // of the samples then have `[[1,2],[1,2]]` or `[[2,1],[2,1]]`, in which an inner array is certainly reordered.
+            // `[[1,2],[2,1]]` has become `[[2,1],[1,2]]`. If the inner arrays are the sets, each changes on its own, so
+            // some sample has `[[1,2],[1,2]]`. If no inner array has changed on its own in many samples, the outer
+            // array is the set.
             (self.count >= VARIATION_SAMPLES).then(|| !self.has_reordered_descendant(array))
         } else {
             (self.count >= samples_needed_for_order(array)).then_some(false)
@@ -95,7 +99,8 @@ fn id_of(item: &Item<'_>) -> u64 {
     hash(item.address())
 }
 
-/// Returns how many samples are needed to rule out that `actual` differs from the `expected` item of the baseline only by chance.
+/// Returns how many samples are needed to rule out that `actual` differs from the `expected` item of the baseline only
+/// by chance.
 pub(super) fn samples_needed_for_value(expected: &Item<'_>, actual: &Item<'_>) -> usize {
     let unordered_bytes = |item: &Item<'_>| item.bytes.iter().map(hash).fold(0, u64::wrapping_add);
     if expected.kind == Kind::Array && expected.child_count() == actual.child_count() {
@@ -109,9 +114,9 @@ pub(super) fn samples_needed_for_value(expected: &Item<'_>, actual: &Item<'_>) -
     }
 }
 
-/// Returns how many samples show that `array` is no `HashSet`. A set of two elements keeps its order in each sample with a chance
-/// of 1/2, and so in all 40 `VARIATION_SAMPLES` with a chance of 2^-40. Each further element at least halves the chance for one
-/// sample, so `n` elements need 40/(n-1) samples.
+/// Returns how many samples show that `array` is no `HashSet`. A set of two elements keeps its order in each sample
+/// with a chance of 1/2, and so in all 40 `VARIATION_SAMPLES` with a chance of 2^-40. Each further element at least
+/// halves the chance for one sample, so `n` elements need 40/(n-1) samples.
 fn samples_needed_for_order(array: &Item<'_>) -> usize {
     let distinct: Hashes = array.children().iter().take(VARIATION_SAMPLES).map(|it| it.unordered_hash).collect();
     VARIATION_SAMPLES.div_ceil(distinct.len().max(2) - 1)

@@ -121,7 +121,8 @@ enum Event {
     Fee {},
 }
 
-/// Checks a type that has a field `id` and an [`Event`], whose tag a write does not find. `store` returns its stored form.
+/// Checks a type that has a field `id` and an [`Event`], whose tag a write does not find. `store` returns its stored
+/// form.
 fn check_unrecognized_variants<T: Serialize + DeserializeOwned>(store: fn(u32, Value) -> Value) {
     let task = json!({"type": "Task", "status": "normal"});
     let item = json!({"type": "Item", "count": 1});
@@ -261,7 +262,8 @@ fn a_row_is_probed_as_the_variant_that_the_whole_value_has() {
     assert_refused(update(&stored, renumber), "`[0]`", "(`zip`)");
 }
 
-/// Checks rows of each size, because a large one is reduced for its probes. `Unknown` is the type of the catch-all variant.
+/// Checks rows of each size, because a large one is reduced for its probes. `Unknown` is the type of the catch-all
+/// variant.
 fn check_catch_all<Unknown: Serialize + DeserializeOwned>() {
     #[derive(Serialize, Deserialize)]
     #[serde(tag = "type")]

@@ -190,8 +190,8 @@ fn visible(value: &Value) -> Value {
     }
 }
 
-/// Reports whether a part of `before` has been exchanged for one that differs from it only in hidden data. No comparison of
-/// what the type writes can see that. Adding or removing one of several such elements is not excused.
+/// Reports whether a part of `before` has been exchanged for one that differs from it only in hidden data. No
+/// comparison of what the type writes can see that. Adding or removing one of several such elements is not excused.
 fn is_exchanged_invisibly(before: &Value, after: &Value) -> bool {
     let in_field = |place| {
         let parts = before.pointer(place).zip(after.pointer(place));

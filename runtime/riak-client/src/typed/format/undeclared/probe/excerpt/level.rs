@@ -21,7 +21,7 @@ pub(super) struct Level<'v> {
     reduction: Rc<Reduction<'v>>,
 }
 
-/// What the child at a level is.
+/// The role of the child that has the item, in its container.
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum Role {
     /// A child of a struct or a tuple.
@@ -42,13 +42,13 @@ impl<'v> Level<'v> {
         if required.iter().any(|it| it.address() == self.child().address()) { Role::Required } else { Role::Row }
     }
 
-    /// Returns the child of an array, or the key and the value of which one is the child of a map.
+    /// Returns the element or the entry that has the child. An entry is a key and a value.
     pub(super) fn row(&self) -> &'v [Item<'v>] {
         let len = children_per_row(self.container);
         &self.container.children()[self.position - self.position % len..][..len]
     }
 
-    /// Returns the index of the child in the reduced container.
+    /// Returns the index of the child in the reduced container. In a collection, its element or entry comes first.
     pub(super) fn reduced_position(&self) -> usize {
         match *self.reduction {
             Reduction::Struct { .. } => self.position,
@@ -57,7 +57,7 @@ impl<'v> Level<'v> {
     }
 
     /// Encodes the reduced container, with these bytes as the child.
-    fn reduce(&self, child: &[u8]) -> Vec<u8> {
+    fn encode_with(&self, child: &[u8]) -> Vec<u8> {
         let mut children: Vec<&[u8]> = match &*self.reduction {
             Reduction::Struct { children } => children.iter().map(AsRef::as_ref).collect(),
             Reduction::Collection { required } => {
@@ -71,12 +71,13 @@ impl<'v> Level<'v> {
 
 /// Finds the levels above items. It keeps the reduction of each container, because finding one takes several decodes.
 #[derive(Default)]
-pub(super) struct Levels<'v> {
+pub(super) struct LevelFinder<'v> {
     reductions: ByHash<Rc<Reduction<'v>>>,
 }
 
-impl<'v> Levels<'v> {
-    /// Returns the levels from the whole value `root` down towards `item`. They end at the first container that is small.
+impl<'v> LevelFinder<'v> {
+    /// Returns the levels from the whole value `root` down towards `item`. They end at the first container that is
+    /// small.
     pub(super) fn down_to(&mut self, recoder: &Recoder, root: &'v Item<'v>, item: &Item<'_>) -> Vec<Level<'v>> {
         let mut levels = Vec::new();
         for (container, position) in root.ancestors_of(item).take_while(|(container, _)| is_large(container)) {
@@ -96,5 +97,5 @@ impl<'v> Levels<'v> {
 
 /// Encodes a whole value that has the item with these `bytes` inside the `levels`. The outermost level comes first.
 pub(super) fn wrap(levels: &[Level<'_>], bytes: &[u8]) -> Vec<u8> {
-    levels.iter().rev().fold(bytes.to_vec(), |child, level| level.reduce(&child))
+    levels.iter().rev().fold(bytes.to_vec(), |child, level| level.encode_with(&child))
 }

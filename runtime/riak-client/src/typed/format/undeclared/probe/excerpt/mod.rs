@@ -1,11 +1,12 @@
 //! [`Excerpts::probe`]: probes an item of a large value in an *excerpt*, which is a small copy of that value.
 //!
-//! A *probe* edits one item, and lets the program's type decode the value. With the whole value, a probe in each of 10,000 rows
-//! would take quadratic time. A *row* is a child of a large collection, and an excerpt has only the row with the item. For the
-//! `7` in `{"title":"Log","rows":[{"n":6},{"n":7},…]}`, the excerpt is `{"title":"Log","rows":[{"n":7}]}`.
+//! A *probe* edits one item, and lets the program's type decode the value. With the whole value, a probe in each of
+//! 10,000 rows would take quadratic time. A *row* is a child of a large collection, and an excerpt has only the row
+//! with the item. For the `7` in `{"title":"Log","rows":[{"n":6},{"n":7},…]}`, the excerpt is
+//! `{"title":"Log","rows":[{"n":7}]}`.
 //!
-//! The type may read an excerpt differently from the whole value, for example as another variant of an `untagged` enum. So each
-//! excerpt is checked, and if it fails the check, the caller probes the whole value.
+//! The type may read an excerpt differently from the whole value, for example as another variant of an `untagged` enum.
+//! So each excerpt is checked, and if it fails the check, the caller probes the whole value.
 //!
 //! | files | job |
 //! |--|--|
@@ -23,7 +24,7 @@ mod streaming;
 
 use std::cell::RefCell;
 
-use self::level::{Level, Levels, Role, wrap};
+use self::level::{Level, LevelFinder, Role, wrap};
 use self::output_index::OutputIndex;
 use self::reduction::Reduction;
 use super::{Baseline, ByHash, Edit, Effect, Entry, Hashes, Item, JUNK, Kind, Part, Recoder, Step, hash, parse};
@@ -31,7 +32,7 @@ use super::{Baseline, ByHash, Edit, Effect, Entry, Hashes, Item, JUNK, Kind, Par
 /// Both fields are caches.
 #[derive(Default)]
 pub(super) struct Excerpts<'v> {
-    levels: RefCell<Levels<'v>>,
+    level_finder: RefCell<LevelFinder<'v>>,
     output_index: RefCell<OutputIndex>,
 }
 
@@ -39,7 +40,7 @@ impl<'v> Excerpts<'v> {
     /// Returns the effect of an edit to the stored item of `part`; `None` if the whole value has to be probed.
     pub(super) fn probe(&self, part: Part<'v>, edit: Edit<'v>) -> Option<Effect> {
         let root = part.prober.root_of(part.stored);
-        let levels = self.levels.borrow_mut().down_to(part.prober.recoder, root, part.stored);
+        let levels = self.level_finder.borrow_mut().down_to(part.prober.recoder, root, part.stored);
         // A row can have rows of its own. The innermost one gives the smallest excerpt, and is tried first.
         let mut rows = (0..levels.len()).rev().filter(|&depth| levels[depth].role() == Role::Row);
         rows.find_map(|depth| self.probe_in_row(&levels[..=depth], part, edit))
@@ -57,8 +58,7 @@ impl<'v> Excerpts<'v> {
         let item = locate(part.stored, levels, &input);
         let output_path = output_path_in_excerpt(part, levels);
         let effect = Effect::observe(&excerpt, &edit.apply(&input, item), edit, &output_path);
-        // An excerpt of a stored value is checked by the data that the type loses. That cannot work for a value that the type has
-        // written itself, because the type loses none of it.
+        // If the type has written the value itself, it loses none of it, so there is no loss to compare.
         let is_valid = if part.prober.is_in_output(part.stored) {
             streaming::holds_with_all_rows(effect, item, levels, recoder)
         } else {
@@ -80,7 +80,8 @@ fn locate<'e>(item: &Item<'_>, levels: &[Level<'_>], excerpt: &'e Item<'e>) -> &
 /// Turns the path `rows[57].n` into `rows[0].n`, because the output for the excerpt has only that row.
 fn output_path_in_excerpt<'v>(part: Part<'v>, levels: &[Level<'_>]) -> Vec<Step<'v>> {
     let mut path = part.output_path();
-    // The `levels` are from the stored value. They fit the path, because a part has no reencoded item if the type moves it.
+    // The `levels` are from the stored value, and the path is from the output. The two have the same depths and
+    // indexes, because an item is paired only with a reencoded one in the same position.
     for (step, level) in path.iter_mut().zip(levels) {
         if let Step::Index(index) = step {
             *index = level.reduced_position();

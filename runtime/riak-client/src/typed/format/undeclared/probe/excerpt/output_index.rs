@@ -1,7 +1,7 @@
 //! [`OutputIndex`]: answers whether a large encoded item includes a small one, without reading the large one each time.
 //!
-//! The small item is a copy of the large one that lacks most list elements and map entries. So indexes do not count, only keys.
-//! For the large item `{"text":"Hi","rows":[[6,"a"],[7,"b"]]}`:
+//! The small item is a copy of the large one that lacks most list elements and map entries. So indexes do not count,
+//! only keys. For the large item `{"text":"Hi","rows":[[6,"a"],[7,"b"]]}`:
 //!
 //! | small item | is included |
 //! |--|--|
@@ -20,12 +20,12 @@ pub(super) struct OutputIndex {
     places: Hashes,
     /// The places with an item that is so large that a copy may have been shortened.
     places_of_large_items: Hashes,
-    /// The result of [`Place::with`] for each item.
+    /// The result of [`Place::key_of`] for each item.
     items: Hashes,
 }
 
-/// A hash of the address of a large item, and of the way from there down to a descendant. All elements of an array have the same
-/// place.
+/// A hash of the address of a large item, and of the way from there down to a descendant. All elements of an array have
+/// the same place.
 #[derive(Clone, Copy)]
 struct Place(u64);
 
@@ -38,26 +38,28 @@ impl Place {
         Self(hash(self.0))
     }
 
-    fn with(self, item: &Item<'_>) -> u64 {
+    /// Returns the key under which the index records that `item` is at this place.
+    fn key_of(self, item: &Item<'_>) -> u64 {
         hash((self.0, item.unordered_hash))
     }
 }
 
 impl OutputIndex {
-    /// `small` is a part of the output of the `excerpt`, which tells the members with a nonce. They count as included.
+    /// Applies the table. `small` is a part of the output of the `excerpt`. A member that is encrypted with a nonce
+    /// differs in each output, and so always counts as included.
     pub(super) fn includes<'s>(&mut self, large: &Item<'_>, small: &'s Item<'s>, excerpt: &Baseline<'_>) -> bool {
         let root = Place(hash(large.address()));
         if !self.places.contains(&root.0) {
             self.insert(root, large);
         }
-        small.kind == large.kind && self.contains(root, small, excerpt)
+        small.kind == large.kind && self.includes_item(root, small, excerpt)
     }
 
     /// Parses the children one at a time, so that they need no memory.
     fn insert(&mut self, place: Place, item: &Item<'_>) {
         self.places.insert(place.0);
         self.places_of_large_items.extend(is_large(item).then_some(place.0));
-        self.items.insert(place.with(item));
+        self.items.insert(place.key_of(item));
         match item.kind {
             Kind::Null | Kind::Scalar => {}
             Kind::Map => item.parse_entries().for_each(|(key, value)| self.insert(place.of_value(&key), &value)),
@@ -65,25 +67,30 @@ impl OutputIndex {
         }
     }
 
-    fn contains<'s>(&self, place: Place, item: &'s Item<'s>, excerpt: &Baseline<'_>) -> bool {
-        let contains_children = || match item.kind {
+    /// An item is included if an equal one is at its place, or else if each of its children is included.
+    fn includes_item<'s>(&self, place: Place, item: &'s Item<'s>, excerpt: &Baseline<'_>) -> bool {
+        let includes_children = || match item.kind {
             Kind::Null | Kind::Scalar => false,
-            Kind::Map => item.entries().all(|entry| self.contains_entry(place, entry, excerpt)),
-            Kind::Array => item.children().iter().all(|it| self.contains_element(place.of_elements(), it, excerpt)),
+            Kind::Map => item.entries().all(|entry| self.includes_entry(place, entry, excerpt)),
+            Kind::Array => item.children().iter().all(|it| self.includes_element(place.of_elements(), it, excerpt)),
         };
-        self.items.contains(&place.with(item)) || contains_children() || excerpt.varies(item) || excerpt.has_nonce(item)
+        self.items.contains(&place.key_of(item))
+            || includes_children()
+            || excerpt.varies(item)
+            || excerpt.has_nonce(item)
     }
 
-    fn contains_entry<'s>(&self, map: Place, Entry { key, value }: Entry<'s>, excerpt: &Baseline<'_>) -> bool {
+    /// An entry needs its key in the large item. It also needs its value there, unless that is blank.
+    fn includes_entry<'s>(&self, map: Place, Entry { key, value }: Entry<'s>, excerpt: &Baseline<'_>) -> bool {
         let place = map.of_value(key);
-        if value.is_blank() { self.places.contains(&place.0) } else { self.contains(place, value, excerpt) }
+        if value.is_blank() { self.places.contains(&place.0) } else { self.includes_item(place, value, excerpt) }
     }
 
-    /// An element has to match as a whole, because its children could otherwise match those of different elements. That is
-    /// impossible if the element may have been shortened, or has a nonce.
-    fn contains_element<'s>(&self, place: Place, element: &'s Item<'s>, excerpt: &Baseline<'_>) -> bool {
+    /// An element needs an equal element, because the children of `[7,"a"]` would match those of two different ones.
+    /// Only an element that cannot be equal, because it has been shortened or has a nonce, is compared by its children.
+    fn includes_element<'s>(&self, place: Place, element: &'s Item<'s>, excerpt: &Baseline<'_>) -> bool {
         let may_differ = || self.places_of_large_items.contains(&place.0) || has_varying_part(element, excerpt);
-        self.items.contains(&place.with(element)) || (may_differ() && self.contains(place, element, excerpt))
+        self.items.contains(&place.key_of(element)) || (may_differ() && self.includes_item(place, element, excerpt))
     }
 }
 

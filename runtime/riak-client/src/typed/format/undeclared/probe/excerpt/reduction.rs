@@ -53,8 +53,8 @@ fn is_collection<'v>(container: &'v Item<'v>, is_readable: IsReadable<'_>) -> bo
     }
 }
 
-/// Returns the keys and values of the entries that look different from the middle one. The values of a flattened map look alike,
-/// so these entries are probably the fields of the struct around it.
+/// Returns the keys and values of the entries that look different from the middle one. The values of a flattened map
+/// look alike, so these entries are probably the fields of the struct around it.
 fn unusual_entries<'v>(map: &'v Item<'v>) -> Vec<&'v Item<'v>> {
     let Some(usual) = middle_row(map).last() else { return Vec::new() };
     let first_key = |value: &'v Item<'v>| value.entries().next().map(|entry| entry.key.hash);

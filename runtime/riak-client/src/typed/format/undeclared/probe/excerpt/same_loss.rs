@@ -1,7 +1,7 @@
 //! [`loses_as_much`]: checks that the data which the program's type loses in the whole value is also lost in an excerpt.
 //!
-//! An *excerpt* is a copy of a large stored value that lacks most list elements. The *output* for either of the two is what the
-//! type writes after reading it. The outputs are compared at the stored part that is to be probed:
+//! An *excerpt* is a copy of a large stored value that lacks most list elements. The *output* for either of the two is
+//! what the type writes after reading it. The outputs are compared at the stored part that is to be probed:
 //!
 //! | stored part | output for the whole value | output for the excerpt | loses as much |
 //! |--|--|--|--|
@@ -18,7 +18,9 @@
 
 use super::{Baseline, Item, OutputIndex, Step};
 
-/// `in_whole_output` is the item of the table's second column. The item of the third one is at `path` in the output for the `excerpt`.
+/// `in_whole_output` is what the type writes for the part, or for the container around it, after reading the whole
+/// value. The same part or container is at `path` in the output for the `excerpt`. If the former includes the latter,
+/// the excerpt keeps no more data.
 pub(super) fn loses_as_much(
     in_whole_output: &Item<'_>,
     excerpt: &Baseline<'_>,

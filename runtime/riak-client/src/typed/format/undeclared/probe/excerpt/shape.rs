@@ -1,6 +1,7 @@
 //! [`Shape`]: guesses from its encoding whether a container is a collection, such as a `Vec` or a `HashMap`, or a struct.
 //!
-//! The guess decides which children an excerpt leaves out. A wrong guess only costs time, because each excerpt is checked.
+//! The guess decides which children an excerpt leaves out. A wrong guess only costs time, because each excerpt is
+//! checked.
 
 use super::{Item, Kind};
 
@@ -42,7 +43,8 @@ pub(super) fn children_per_row(collection: &Item<'_>) -> usize {
     if collection.kind == Kind::Map { 2 } else { 1 }
 }
 
-/// Returns a typical row. It is taken from the middle, because a struct with a flattened map has its own fields first or last.
+/// Returns a typical row. It is taken from the middle, because a struct with a flattened map has its own fields first
+/// or last.
 pub(super) fn middle_row<'v>(collection: &'v Item<'v>) -> &'v [Item<'v>] {
     let mut rows = collection.children().chunks(children_per_row(collection));
     rows.nth(rows.len() / 2).unwrap_or_default()

@@ -1,10 +1,11 @@
 //! [`holds_with_all_rows`]: checks that a row of a collection has the same Rust type, whether or not the other rows are present.
 //!
-//! A decoder cannot go back in its input. To try several variants, as an `untagged` enum does, a type has to read the whole
-//! collection into a buffer first. So the type of a row is fixed if the row is *streamed*: decoded before the next one is read.
+//! A decoder cannot go back in its input. To try several variants, as an `untagged` enum does, a type has to read the
+//! whole collection into a buffer first. So the type of a row is fixed if the row is *streamed*: decoded before the
+//! next one is read.
 //!
-//! The test replaces the row by `null`, and appends a junk row. If the error is the same when the input ends before that junk, the
-//! type has refused the `null` without reading on:
+//! The test replaces the row by `null`, and appends a junk row. If the error is the same when the input ends before
+//! that junk, the type has refused the `null` without reading on:
 //!
 //! | type | error for `[null,"junk"]` | error for `[null,` | is streamed |
 //! |--|--|--|--|
@@ -16,11 +17,13 @@
 
 use super::{Effect, Item, JUNK, Level, Recoder, wrap};
 
-/// Reports whether the `effect` of an edit to `item`, which has been observed without the other rows, also holds with them.
-/// `levels` are the containers from the whole value down to the row that has `item`.
+/// The caller has edited `item` in a copy of the value that has only one row, and has observed `effect`. Reports
+/// whether the edit has the same effect with all rows. `levels` are the containers from the whole value down to that
+/// row.
 pub(super) fn holds_with_all_rows(effect: Effect, item: &Item<'_>, levels: &[Level<'_>], recoder: &Recoder) -> bool {
-    // The type of the row decides what is refused, and whether a container is a struct. It does not decide whether a scalar is
-    // ignored: a `serde(from)` of the whole list may read the first row's currency, and ignore those of the other rows.
+    // The Rust type of the row alone decides whether an edit is refused, and whether a container is a struct. But
+    // whether a scalar is ignored can depend on the other rows, as in a conversion that reads only the currency of the
+    // first row.
     let depends_only_on_type = effect == Effect::Refused || item.is_container();
     depends_only_on_type && is_streamed(recoder, levels)
 }

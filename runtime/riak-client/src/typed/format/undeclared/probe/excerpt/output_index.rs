@@ -81,7 +81,7 @@ impl OutputIndex {
     }
 
     /// An entry needs its key in the large item. It also needs its value there, unless that is blank.
-    fn includes_entry<'s>(&self, map: Place, Entry { key, value }: Entry<'s>, excerpt: &Baseline<'_>) -> bool {
+    fn includes_entry(&self, map: Place, Entry { key, value }: Entry<'_>, excerpt: &Baseline<'_>) -> bool {
         let place = map.of_value(key);
         if value.is_blank() { self.places.contains(&place.0) } else { self.includes_item(place, value, excerpt) }
     }

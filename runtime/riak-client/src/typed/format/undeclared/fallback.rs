@@ -76,7 +76,7 @@ fn candidates<'v>(prober: &'v Prober<'v>, new: &[&'v Item<'v>], introduced: &Has
 /// Rules out the `"Other"` of a `String`, for which the type does not write `"Other"` if it has read another text.
 fn may_be_fallback(scalar: Part<'_>) -> bool {
     // That test does not work for an enum of numbers, because the other number could be one of its declared variants.
-    scalar.stored.is_integer() || probe::is_ignored(scalar)
+    scalar.stored.is_number() || probe::is_ignored(scalar)
 }
 
 /// Returns the unknown variants in `parts` for which the type writes one of the `tokens`. Equal variants are returned

@@ -6,11 +6,13 @@
 //!
 //! | stored | the type writes | may be a version |
 //! |--|--|--|
-//! | `1` or `"v1"` | `2` or `"v2"` | yes, because only a number has changed |
+//! | `1` or `"v1.9"` | `2` or `"v1.10"` | yes, because it has another number |
 //! | `"Euros"` | `"Cents"` | yes, because it is another declared name |
 //! | `"Paid"`, an unknown variant | `"Other"` | no |
 //! | `"in_stock"` | `"InStock"` | no |
-//! | `"12:00+02:00"` | `"10:00Z"` | no |
+//! | `"2024-1-5"` | `"2024-01-05"` | no |
+//! | `0.100000001` | `0.1` | no, because it is only rounded |
+//! | `"12:00+02:00"` | `"10:00Z"` | no, because it is a time |
 
 use super::{Item, Part, Spelling, hidden};
 
@@ -32,9 +34,21 @@ pub(super) fn may_be_copied(siblings: &[Part<'_>], spelling: Spelling) -> bool {
 }
 
 fn has_other_number(part: Part<'_>) -> bool {
-    let are_integers = part.stored.is_integer() && part.reencoded.is_some_and(Item::is_integer);
-    let mask_digits = |text: &str| text.replace(|char: char| char.is_ascii_digit(), "0");
-    are_integers || short_texts(part).is_some_and(|[stored, written]| mask_digits(&stored) == mask_digits(&written))
+    let Some([stored, written]) = short_texts(part) else { return false };
+    let is_rounded = match (stored.parse::<f64>(), written.parse::<f64>()) {
+        (Ok(stored), Ok(written)) if !part.stored.is_integer() => {
+            (stored - written).abs() <= stored.abs() * f64::from(f32::EPSILON)
+        }
+        _ => false,
+    };
+    let both_have_digits = [&stored, &written].iter().all(|text| text.contains(|char: char| char.is_ascii_digit()));
+    both_have_digits && numbers_in(&stored) != numbers_in(&written) && !is_rounded && !stored.contains(':')
+}
+
+/// Returns 1 and 9 for `v1.9`. Zeros are left out, because `1.000` and `1` are two spellings of one number.
+fn numbers_in(text: &str) -> Vec<u64> {
+    let numbers = text.split(|char: char| !char.is_ascii_digit()).filter_map(|digits| digits.parse().ok());
+    numbers.filter(|&number| number != 0).collect()
 }
 
 fn has_other_name(part: Part<'_>) -> bool {
@@ -44,8 +58,8 @@ fn has_other_name(part: Part<'_>) -> bool {
     are_names && stored != written
 }
 
-/// Returns the stored and the reencoded text of a part; `None` unless both are short texts.
+/// Returns the stored and the reencoded item as texts; `None` unless both are short texts or numbers.
 fn short_texts(part: Part<'_>) -> Option<[String; 2]> {
-    let short_text = |item: &Item<'_>| item.text().filter(|text| item.is_string() && text.len() <= MAX_TEXT_LEN);
+    let short_text = |item: &Item<'_>| item.text().filter(|text| text.len() <= MAX_TEXT_LEN);
     Some([short_text(part.stored)?, short_text(part.reencoded?)?])
 }

@@ -49,9 +49,13 @@ impl Edit<'_> {
         hash((std::mem::discriminant(&self), argument))
     }
 
+    pub(super) fn changes_order(self) -> bool {
+        matches!(self, Self::SwapElements(_) | Self::ReverseTwice)
+    }
+
     /// Returns the arrays in which another order is no effect of this edit.
     pub(super) fn unordered(self) -> Unordered {
-        if let Self::SwapElements(_) | Self::ReverseTwice = self { Unordered::Sets } else { Unordered::AllArrays }
+        if self.changes_order() { Unordered::Sets } else { Unordered::AllArrays }
     }
 
     /// Returns the bytes of the whole value `root`, with this edit to its descendant `item`.

@@ -16,8 +16,8 @@ impl Effect {
     /// without the edit, in which the edited item is at `output_path`.
     pub(super) fn observe(baseline: &Baseline<'_>, edited: &[u8], edit: Edit<'_>, output_path: &[Step<'_>]) -> Self {
         let Some(mut output) = baseline.recoder.recode(edited) else { return Self::Refused };
-        if let Edit::ReverseTwice = edit {
-            output = with_array_reversed_again(baseline, &output, output_path).unwrap_or(output);
+        if edit.changes_order() {
+            output = with_only_the_array(baseline, &output, output_path, edit).unwrap_or(output);
         }
         // Most edits insert the text `JUNK`. It shows a change even in a part of the output that varies too much to be
         // compared.
@@ -33,11 +33,11 @@ impl Effect {
     }
 }
 
-/// Takes the array at `path` from `output`, reverses it, and returns the baseline's output with that array. So other
-/// members do not count, which may depend on the order, as a `latest` does. Returns `None` if there is no such array.
-fn with_array_reversed_again(baseline: &Baseline<'_>, output: &[u8], path: &[Step<'_>]) -> Option<Blob> {
+/// Returns the baseline's output, in which the array at `path` is replaced by that of `output`. So other members do not
+/// count, which may depend on the order, as a `latest` does. Returns `None` if there is no such array.
+fn with_only_the_array(baseline: &Baseline<'_>, output: &[u8], path: &[Step<'_>], edit: Edit<'_>) -> Option<Blob> {
     let root = Item::parse(baseline.output.notation(), output)?;
     let array = root.at(path).filter(|item| item.kind == Kind::Array)?;
-    let reversed = array.with_children(array.children().iter().rev().map(|element| element.bytes));
-    Some(baseline.output.with_replaced(baseline.output.at(path)?, &reversed).into())
+    let bytes = if let Edit::ReverseTwice = edit { edit.apply(array, array) } else { array.bytes.to_vec() };
+    Some(baseline.output.with_replaced(baseline.output.at(path)?, &bytes).into())
 }

@@ -6,7 +6,7 @@
 use super::{Edit, Effect, Entry, Item, Kind, Part, effect_of, is_collection};
 
 /// No stored `version` is expected to be higher.
-const MAX_VERSION: u8 = 100;
+const MAX_VERSION: u64 = 100;
 
 /// Reports whether the type writes the same for another value in place of this one. It has then not really read the
 /// value.
@@ -32,16 +32,17 @@ pub(crate) fn is_ignored(value: Part<'_>) -> bool {
 fn is_unreadable_number(value: Part<'_>) -> bool {
     let Part { stored, reencoded, .. } = value;
     let is_rounded_float = reencoded.is_some_and(|it| it.is_number() && !it.is_integer() && !it.is_blank());
-    // A conversion may read a text like the version `1`, which would make that version seem unreadable.
-    let may_be_version = || stored.text().is_some_and(|text| text.parse().is_ok_and(|it: u8| it <= MAX_VERSION));
-    if !stored.is_number() || is_rounded_float || may_be_version() {
+    if !stored.is_number() || stored.is_blank() || is_rounded_float {
         return false;
     }
-    // A type that rounds `3601` to `3600`, or limits it to `1000`, writes the same for its neighbor too. So only `0`
-    // and `null` count.
-    let may_be_unknown_code = stored.is_integer() && reencoded.is_some_and(Item::is_blank);
+    let natural_number = stored.text().and_then(|text| text.parse::<u64>().ok());
+    // A conversion may read a text like the version `1`, which would make that version seem unreadable.
+    let may_be_version = natural_number.is_some_and(|number| number <= MAX_VERSION);
+    // A type that rounds `3601` to `3600`, or raises `-3` to `0`, writes the same for the neighbor too. These are no
+    // unknown codes.
+    let may_be_code = natural_number.is_some() && reencoded.is_some_and(Item::is_blank);
     let is_ignored = |edit| effect_of(value, edit) == Effect::Ignored;
-    is_ignored(Edit::Junk) || (may_be_unknown_code && is_ignored(Edit::Neighbor))
+    (!may_be_version && is_ignored(Edit::Junk)) || (may_be_code && is_ignored(Edit::Neighbor))
 }
 
 /// Reports whether the type writes the same for `other` in place of this value, as it does for `"Paid"` in place of

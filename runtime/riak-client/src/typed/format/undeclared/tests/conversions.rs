@@ -93,12 +93,14 @@ fn an_unknown_number_is_found_among_hundreds_of_declared_ones() {
 
     impl From<u16> for Status {
         fn from(code: u16) -> Self {
-            Self(if code < 300 { code } else { 0 })
+            Self(if (100..300).contains(&code) { code } else { 0 })
         }
     }
 
     let copy = |all: &mut BTreeMap<String, Status>| _ = all.insert("b".into(), Status(all["a"].0));
-    assert_refused(update(&json!({"a": 404}), copy), "not stored", "would store the variant");
+    for code in [42, 404] {
+        assert_refused(update(&json!({"a": code}), copy), "not stored", "would store the variant");
+    }
 }
 
 #[test]
@@ -305,16 +307,18 @@ fn a_map_that_collects_unknown_keys_is_no_struct() {
 #[test]
 fn a_number_that_the_type_limits_stays_as_it_is_stored() {
     #[derive(Serialize, Deserialize)]
-    #[serde(from = "u32")]
-    struct Quota(u32);
+    #[serde(from = "i32")]
+    struct Quota(i32);
 
-    impl From<u32> for Quota {
-        fn from(quota: u32) -> Self {
-            Self(quota.min(1000))
+    impl From<i32> for Quota {
+        fn from(quota: i32) -> Self {
+            Self(quota.clamp(0, 1000))
         }
     }
 
-    assert_eq!(update(&json!([[5000, 1]]), |rows: &mut Vec<(Quota, u32)>| rows[0].1 = 2), Ok(json!([[5000, 2]])));
+    for quota in [5000, -50] {
+        assert_eq!(update(&json!([[quota, 1]]), |rows: &mut Vec<(Quota, u32)>| rows[0].1 = 2), Ok(json!([[quota, 2]])));
+    }
 }
 
 #[test]
@@ -328,4 +332,49 @@ fn a_cbor_tag_that_tells_elements_apart_does_not_move() {
     assert_eq!(replace_first([99, 98]).unwrap_err().field.as_deref(), Some("[0]"));
     let written: Vec<ciborium::Value> = ciborium::from_reader(replace_first([99, 99]).unwrap().as_slice()).unwrap();
     assert_eq!(written, [tagged(99, "Rom"), tagged(99, "Bonn")]);
+}
+
+#[test]
+fn a_sorted_list_of_two_is_recognized_although_another_member_depends_on_its_stored_order() {
+    #[derive(Deserialize)]
+    struct StoredLog {
+        rows: Vec<Address>,
+    }
+
+    #[derive(Serialize, Deserialize)]
+    #[serde(from = "StoredLog")]
+    struct Log {
+        rows: Vec<Address>,
+        latest: Option<String>,
+    }
+
+    impl From<StoredLog> for Log {
+        fn from(StoredLog { mut rows }: StoredLog) -> Self {
+            let latest = rows.last().map(|row| row.city.clone());
+            rows.sort();
+            Self { rows, latest }
+        }
+    }
+
+    let stored = json!({"rows": [ulm(), {"city": "Bonn"}]});
+    assert_refused(update(&stored, |log: &mut Log| _ = log.rows.pop()), "`rows[0]`", "`zip`");
+}
+
+#[test]
+fn no_form_of_an_earlier_version_is_kept_beside_an_encrypted_amount() {
+    #[derive(Serialize, Deserialize)]
+    #[serde(from = "(Value, Encrypted)")]
+    struct Price(String, Encrypted);
+
+    impl From<(Value, Encrypted)> for Price {
+        fn from((version, amount): (Value, Encrypted)) -> Self {
+            Self("1.10".into(), Encrypted(if version == "1.10" { amount.0 } else { amount.0 * 100 }))
+        }
+    }
+
+    for version in [json!("1.9"), json!("v9"), json!(1), json!(1.5)] {
+        let stored = json!([version, Encrypted(2)]).to_string().into();
+        let fault = update_bytes::<Json, _>(&[stored], |price: &mut Price| price.1.0 += 5).unwrap_err();
+        assert!(fault.reason.contains("might not read what it has written"), "{fault}");
+    }
 }

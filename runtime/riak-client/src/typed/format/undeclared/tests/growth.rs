@@ -150,6 +150,32 @@ fn rows_of_a_list_that_a_conversion_renames() {
 }
 
 #[test]
+fn rows_of_a_list_that_a_conversion_sums_up() {
+    #[derive(Deserialize)]
+    #[serde(untagged)]
+    enum StoredOrder {
+        List(Vec<Row>),
+        Struct { rows: Vec<Row> },
+    }
+
+    #[derive(Serialize, Deserialize)]
+    #[serde(from = "StoredOrder")]
+    struct Order {
+        rows: Vec<Row>,
+        count: usize,
+    }
+
+    impl From<StoredOrder> for Order {
+        fn from((StoredOrder::List(rows) | StoredOrder::Struct { rows }): StoredOrder) -> Self {
+            Self { count: rows.len(), rows }
+        }
+    }
+
+    let written = assert_linear(rows, |order: &mut Order| order.rows[0].id = 5000);
+    assert_eq!((&written["rows"][0]["id"], &written["count"]), (&json!(5000), &json!(1000)));
+}
+
+#[test]
 fn rows_beside_many_other_fields() {
     #[derive(Serialize, Deserialize)]
     struct Log {

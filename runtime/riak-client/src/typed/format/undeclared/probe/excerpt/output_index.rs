@@ -11,7 +11,7 @@
 //! | `{"text":""}` | yes, because a blank value such as `""`, `0` or `null` has no data |
 
 use super::shape::is_large;
-use super::{Baseline, Entry, Hashes, Item, Kind, hash};
+use super::{Baseline, Hashes, Item, Kind, hash};
 
 /// Has each large item that [`OutputIndex::includes`] has been called with.
 #[derive(Default)]
@@ -71,7 +71,7 @@ impl OutputIndex {
     fn includes_item<'s>(&self, place: Place, item: &'s Item<'s>, excerpt: &Baseline<'_>) -> bool {
         let includes_children = || match item.kind {
             Kind::Null | Kind::Scalar => false,
-            Kind::Map => item.entries().all(|entry| self.includes_entry(place, entry, excerpt)),
+            Kind::Map => self.includes_entries(place, item, excerpt),
             Kind::Array => item.children().iter().all(|it| self.includes_element(place.of_elements(), it, excerpt)),
         };
         self.items.contains(&place.key_of(item))
@@ -80,10 +80,15 @@ impl OutputIndex {
             || excerpt.has_nonce(item)
     }
 
-    /// An entry needs its key in the large item. It also needs its value there, unless that is blank.
-    fn includes_entry(&self, map: Place, Entry { key, value }: Entry<'_>, excerpt: &Baseline<'_>) -> bool {
-        let place = map.of_value(key);
-        if value.is_blank() { self.places.contains(&place.0) } else { self.includes_item(place, value, excerpt) }
+    /// Each entry needs its key in the large item. It also needs its value there, unless that value can be a result of
+    /// the missing elements and entries: a default, or a scalar beside a large collection, such as its `total`.
+    fn includes_entries<'s>(&self, place: Place, map: &'s Item<'s>, excerpt: &Baseline<'_>) -> bool {
+        let mut values = map.entries().map(|entry| (place.of_value(entry.key), entry.value));
+        let has_large_value = values.clone().any(|(place, _)| self.places_of_large_items.contains(&place.0));
+        values.all(|(place, value)| {
+            let may_differ = value.is_blank() || (has_large_value && !value.is_container());
+            if may_differ { self.places.contains(&place.0) } else { self.includes_item(place, value, excerpt) }
+        })
     }
 
     /// An element needs an equal element, because the children of `[7,"a"]` would match those of two different ones.

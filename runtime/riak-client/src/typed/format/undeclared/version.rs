@@ -6,7 +6,7 @@
 //!
 //! | stored | the type writes | may be a version |
 //! |--|--|--|
-//! | `1` or `"v1.9"` | `2` or `"v1.10"` | yes, because it has another number |
+//! | `1`, `"v1.9"` or `"legacy"` | `2` or `"v1.10"` | yes, because it has another number |
 //! | `"Euros"` | `"Cents"` | yes, because it is another declared name |
 //! | `"Paid"`, an unknown variant | `"Other"` | no |
 //! | `"in_stock"` | `"InStock"` | no |
@@ -41,8 +41,8 @@ fn has_other_number(part: Part<'_>) -> bool {
         }
         _ => false,
     };
-    let both_have_digits = [&stored, &written].iter().all(|text| text.contains(|char: char| char.is_ascii_digit()));
-    both_have_digits && numbers_in(&stored) != numbers_in(&written) && !is_rounded && !stored.contains(':')
+    let writes_digit = written.contains(|char: char| char.is_ascii_digit());
+    writes_digit && numbers_in(&stored) != numbers_in(&written) && !is_rounded && !stored.contains(':')
 }
 
 /// Returns 1 and 9 for `v1.9`. Zeros are left out, because `1.000` and `1` are two spellings of one number.

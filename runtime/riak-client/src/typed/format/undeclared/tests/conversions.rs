@@ -372,7 +372,7 @@ fn no_form_of_an_earlier_version_is_kept_beside_an_encrypted_amount() {
         }
     }
 
-    for version in [json!("1.9"), json!("v9"), json!(1), json!(1.5)] {
+    for version in [json!("1.9"), json!("v9"), json!("legacy"), json!(1), json!(1.5)] {
         let stored = json!([version, Encrypted(2)]).to_string().into();
         let fault = update_bytes::<Json, _>(&[stored], |price: &mut Price| price.1.0 += 5).unwrap_err();
         assert!(fault.reason.contains("might not read what it has written"), "{fault}");

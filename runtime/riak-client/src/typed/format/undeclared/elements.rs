@@ -87,7 +87,7 @@ fn refuse_removal_in_merge(removed: &[Part<'_>]) -> Result<(), ValueFault> {
     removed.iter().try_for_each(|&element| hidden::ensure_none(element, Problem::SIBLINGS_DIFFER))
 }
 
-/// Yields a source for each new element that equals no stored one, as `b` is for `x`. The first such element is taken
+/// Yields the spelling sources for the new elements that equal no stored one. The first such element is taken
 /// for an edit of the first `removed` one, and so on. A wrong guess can only write `1.50` for `1.5`, because these
 /// sources have no hidden data.
 fn spelling_sources(removed: Vec<Part<'_>>) -> impl Iterator<Item = Part<'_>> {
@@ -95,8 +95,8 @@ fn spelling_sources(removed: Vec<Part<'_>>) -> impl Iterator<Item = Part<'_>> {
     removed.into_iter().take_while(|&element| !hidden::exists(element))
 }
 
-/// An element gets the CBOR tags of its source. If the stored elements differ in them, a guessed source may have the
-/// wrong ones.
+/// A new element gets the CBOR tags of its spelling source, which is only a guess. That is safe if all stored elements
+/// have the same tags, and is otherwise refused.
 fn refuse_distinct_tags<'v>(lists: &[PairedList<'v>], removed: &[Part<'v>]) -> Result<(), ValueFault> {
     let has_ignored_tags = |it: &&Part<'v>| it.stored.is_container() && it.stored.tags() != as_read(it).tags();
     let Some(&tagged) = removed.iter().find(has_ignored_tags) else { return Ok(()) };

@@ -37,8 +37,8 @@ struct UnknownVariant<'v> {
     hidden_data: Part<'v>,
 }
 
-/// Returns an unknown variant in the `stored` parts whose fallback is in the `new` items, and has one of the
-/// `introduced` tokens.
+/// Searches the `stored` parts for an unknown variant whose fallback is in the `new` items. Only the `introduced`
+/// tokens can be fallbacks.
 pub(super) fn find_replaced_variant<'v>(
     prober: &'v Prober<'v>,
     stored: &[Part<'v>],
@@ -73,9 +73,10 @@ fn candidates<'v>(prober: &'v Prober<'v>, new: &[&'v Item<'v>], introduced: &Has
     candidates
 }
 
-/// Rules out the `"Other"` of a `String`, for which the type does not write `"Other"` if it has read another text.
+/// An enum writes its fallback for any unknown text, so it ignores a change of that text. A `String` does not.
+/// [`may_stand_for`] would rule out the same candidates later.
 fn may_be_fallback(scalar: Part<'_>) -> bool {
-    // That test does not work for an enum of numbers, because the other number could be one of its declared variants.
+    // A number is not tested, because the number that the probe tries could be a declared variant.
     scalar.stored.is_number() || probe::is_ignored(scalar)
 }
 

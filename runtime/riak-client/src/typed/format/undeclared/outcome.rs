@@ -34,6 +34,7 @@ pub(super) enum Outcome<'v> {
 
 /// Returns the outcome for one of the sources of `slot`, which has a source from each stored sibling.
 pub(super) fn decide<'v>(slot: &Slot<'v>, source: Part<'v>) -> Result<Outcome<'v>, ValueFault> {
+    // A changed struct with hidden data is not combined. It reaches `decide_for_whole`, which refuses the edit.
     let can_combine = || source.stored.kind == slot.new.kind && !is_changed_struct_with_hidden_data(source, slot.new);
     match source.layout() {
         Layout::Fields(map) if can_combine() => Ok(Outcome::CombineFields(map)),

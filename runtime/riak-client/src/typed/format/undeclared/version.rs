@@ -23,12 +23,12 @@ const MAX_TEXT_LEN: usize = 16;
 pub(super) fn may_be_copied(siblings: &[Part<'_>], spelling: Spelling) -> bool {
     let mut rewritten = siblings.iter().flat_map(|&sibling| sibling.rewritten_leaves());
     match spelling {
-        // This write copies all that is unchanged.
+        // This write copies all that is unchanged. A name that is hidden data is an unknown variant, and may be copied.
         Spelling::Stored => {
             rewritten.any(|part| has_other_number(part) || (has_other_name(part) && !hidden::exists(part)))
         }
-        // This write copies only hidden data. The version `1` seems to be such data, because the only effect of another
-        // version is on the encrypted amount.
+        // This write copies only hidden data. A version can pass for hidden data: a probe tries another version, and
+        // sees no effect, because only the encrypted amount changes.
         Spelling::New => rewritten.any(|part| has_other_number(part) && hidden::exists(part)),
     }
 }
@@ -42,6 +42,7 @@ fn has_other_number(part: Part<'_>) -> bool {
         _ => false,
     };
     let writes_digit = written.contains(|char: char| char.is_ascii_digit());
+    // A text with a colon is a time, which the type may write in another time zone.
     writes_digit && numbers_in(&stored) != numbers_in(&written) && !is_rounded && !stored.contains(':')
 }
 

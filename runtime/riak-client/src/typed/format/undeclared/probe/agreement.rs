@@ -57,7 +57,8 @@ impl Agreement {
     }
 }
 
-/// Applies the table. Each method returns `None` if it needs more samples. None needs more than `VARIATION_SAMPLES`.
+/// Applies the table. Each method returns `None` if it needs more samples. That ends, because `samples.rs` never asks
+/// for more than 40.
 struct Explainer<'s> {
     samples: &'s Samples,
     unordered: Unordered,

@@ -69,8 +69,8 @@ pub(crate) fn keeps_order<'v>(array: Part<'v>, written: &'v [Item<'v>]) -> bool 
     }
 }
 
-/// A list that keeps any order ignores [`Edit::ReverseTwice`]. A tuple need not, because its elements have different
-/// types.
+/// The probe reverses the stored array, and reverses the written one back. For a `Vec`, the two reversals cancel out.
+/// They need not for a sorted list, nor for a tuple, whose elements have different types.
 fn is_sorted_by_key(array: Part<'_>) -> bool {
     effect_of(array, Edit::ReverseTwice) == Effect::Changed && is_collection(array)
 }

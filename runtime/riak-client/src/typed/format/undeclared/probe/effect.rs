@@ -33,8 +33,8 @@ impl Effect {
     }
 }
 
-/// Returns the baseline's output, in which the array at `path` is replaced by that of `output`. So other members do not
-/// count, which may depend on the order, as a `latest` does. Returns `None` if there is no such array.
+/// Returns the baseline's output, with the array at `path` taken from `output`; `None` if there is no such array. Only
+/// the array is then compared, and not a member such as `latest`, which is computed from its last element.
 fn with_only_the_array(baseline: &Baseline<'_>, output: &[u8], path: &[Step<'_>], edit: Edit<'_>) -> Option<Blob> {
     let root = Item::parse(baseline.output.notation(), output)?;
     let array = root.at(path).filter(|item| item.kind == Kind::Array)?;

@@ -36,7 +36,8 @@ fn is_unreadable_number(value: Part<'_>) -> bool {
         return false;
     }
     let natural_number = stored.text().and_then(|text| text.parse::<u64>().ok());
-    // A conversion may read a text like the version `1`, which would make that version seem unreadable.
+    // A conversion with `version.as_u64().unwrap_or(1)` writes the same for a text as for `1`, although it does read
+    // the `1`.
     let may_be_version = natural_number.is_some_and(|number| number <= MAX_VERSION);
     // A type that rounds `3601` to `3600`, or raises `-3` to `0`, writes the same for the neighbor too. These are no
     // unknown codes.

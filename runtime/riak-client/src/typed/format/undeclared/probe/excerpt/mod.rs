@@ -58,7 +58,8 @@ impl<'v> Excerpts<'v> {
         let item = locate(part.stored, levels, &input);
         let output_path = output_path_in_excerpt(part, levels);
         let effect = Effect::observe(&excerpt, &edit.apply(&input, item), edit, &output_path);
-        // If the type has written the value itself, it loses none of it, so there is no loss to compare.
+        // A stored value shows by its lost data how the type has read it. A value that the type has written loses
+        // nothing, and so needs another check.
         let is_valid = if part.prober.is_in_output(part.stored) {
             streaming::holds_with_all_rows(effect, item, levels, recoder)
         } else {

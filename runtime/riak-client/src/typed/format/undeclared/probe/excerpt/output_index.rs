@@ -8,12 +8,19 @@
 //! | `{"rows":[[7,"b"]]}` | yes |
 //! | `{"rows":[[7,"a"]]}` | no, because no element is equal to this one |
 //! | `{"zip":0}` | no, because there is no `zip` |
-//! | `{"text":""}` | yes, because a blank value such as `""`, `0` or `null` has no data |
+//!
+//! Making the copy changes some values. These count as included if their keys exist:
+//!
+//! | value in the small item | why it differs |
+//! |--|--|
+//! | `""`, `0` or `null` | a long text has been emptied, or a missing field has got its default |
+//! | a scalar beside a large collection | it may be computed from that collection, like a `total` |
+//! | a member that is encrypted with a nonce | it differs in each write |
 
 use super::shape::is_large;
 use super::{Baseline, Hashes, Item, Kind, hash};
 
-/// Has each large item that [`OutputIndex::includes`] has been called with.
+/// A cache, to which [`OutputIndex::includes`] adds each large item on first use.
 #[derive(Default)]
 pub(super) struct OutputIndex {
     /// Each [`Place`] that exists.
@@ -45,8 +52,7 @@ impl Place {
 }
 
 impl OutputIndex {
-    /// Applies the table. `small` is a part of the output of the `excerpt`. A member that is encrypted with a nonce
-    /// differs in each output, and so always counts as included.
+    /// `small` is a part of the output of the `excerpt`, whose samples show which members have a nonce.
     pub(super) fn includes<'s>(&mut self, large: &Item<'_>, small: &'s Item<'s>, excerpt: &Baseline<'_>) -> bool {
         let root = Place(hash(large.address()));
         if !self.places.contains(&root.0) {
@@ -80,8 +86,7 @@ impl OutputIndex {
             || excerpt.has_nonce(item)
     }
 
-    /// Each entry needs its key in the large item. It also needs its value there, unless that value can be a result of
-    /// the missing elements and entries: a default, or a scalar beside a large collection, such as its `total`.
+    /// Each entry needs its key in the large item, and also its value, unless the second table exempts it.
     fn includes_entries<'s>(&self, place: Place, map: &'s Item<'s>, excerpt: &Baseline<'_>) -> bool {
         let mut values = map.entries().map(|entry| (place.of_value(entry.key), entry.value));
         let has_large_value = values.clone().any(|(place, _)| self.places_of_large_items.contains(&place.0));

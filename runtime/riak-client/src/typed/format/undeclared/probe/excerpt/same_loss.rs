@@ -14,13 +14,12 @@
 //! |--|--|--|--|
 //! | the `zip` of `{"id":1,"zip":2}` | `{"id":1}` | `{"id":1}` | yes |
 //! | the `zip` of `{"id":1,"zip":2}` | `{"id":1}` | `{"id":1,"zip":2}` | no |
-//! | the `"b"` of the set `["b","a"]` | `["A","B"]` | `["B"]` | yes |
+//! | the `2.50` of the set `[2.50,1]` | `[1,2.5]` | `[2.5]` | yes |
 
 use super::{Baseline, Item, OutputIndex, Step};
 
-/// `in_whole_output` is what the type writes for the part, or for the container around it, after reading the whole
-/// value. The same part or container is at `path` in the output for the `excerpt`. If the former includes the latter,
-/// the excerpt keeps no more data.
+/// Reports whether the output for the `excerpt` has nothing at `path` that `in_whole_output` lacks. Both are what the
+/// type writes for the same stored part, or for the container around it.
 pub(super) fn loses_as_much(
     in_whole_output: &Item<'_>,
     excerpt: &Baseline<'_>,

@@ -20,16 +20,23 @@ use super::{Item, Part, Spelling, hidden};
 const MAX_TEXT_LEN: usize = 16;
 
 /// Reports whether a write with this `spelling` copies a possible version from the stored `siblings`.
+///
+/// *Hidden data* is a stored value that the type seems to ignore, because it writes the same for another value in its place.
+/// [`Spelling::Stored`] copies all that is unchanged, and [`Spelling::New`] copies only hidden data:
+///
+/// | stored, and what the type writes | is hidden data | result for `Stored` | result for `New` |
+/// |--|--|--|--|
+/// | `"v1"` and `"v2"`, variants of an enum | no | yes | no, because it is not copied |
+/// | `1` and `2`, whose only effect is on the encrypted amount | yes | yes | yes |
+/// | `"Euros"` and `"Cents"` | no | yes | no, because it is not copied |
+/// | `"Paid"` and `"Other"` | yes | no, because it is an unknown variant | no, for the same reason |
 pub(super) fn may_be_copied(siblings: &[Part<'_>], spelling: Spelling) -> bool {
+    let is_other_declared_name = |part| has_other_name(part) && !hidden::exists(part);
+    let is_hidden_number = |part| has_other_number(part) && hidden::exists(part);
     let mut rewritten = siblings.iter().flat_map(|&sibling| sibling.rewritten_leaves());
     match spelling {
-        // This write copies all that is unchanged. A name that is hidden data is an unknown variant, and may be copied.
-        Spelling::Stored => {
-            rewritten.any(|part| has_other_number(part) || (has_other_name(part) && !hidden::exists(part)))
-        }
-        // This write copies only hidden data. A version can pass for hidden data: a probe tries another version, and
-        // sees no effect, because only the encrypted amount changes.
-        Spelling::New => rewritten.any(|part| has_other_number(part) && hidden::exists(part)),
+        Spelling::Stored => rewritten.any(|part| has_other_number(part) || is_other_declared_name(part)),
+        Spelling::New => rewritten.any(is_hidden_number),
     }
 }
 

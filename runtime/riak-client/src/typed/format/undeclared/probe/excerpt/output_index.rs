@@ -1,9 +1,9 @@
-//! [`OutputIndex`]: answers whether a large encoded item includes a small one, without reading the large one each time.
+//! [`OutputIndex`]: answers whether an encoded item includes a reduced copy, without reading the original each time.
 //!
-//! The small item is a copy of the large one that lacks most list elements and map entries. So indexes do not count,
-//! only keys. For the large item `{"text":"Hi","rows":[[6,"a"],[7,"b"]]}`:
+//! The copy lacks most list elements and map entries. So indexes do not count,
+//! only keys. For the original `{"text":"Hi","rows":[[6,"a"],[7,"b"]]}`:
 //!
-//! | small item | is included |
+//! | copy | is included |
 //! |--|--|
 //! | `{"rows":[[7,"b"]]}` | yes |
 //! | `{"rows":[[7,"a"]]}` | no, because no element is equal to this one |
@@ -11,7 +11,7 @@
 //!
 //! Making the copy changes some values. These count as included if their keys exist:
 //!
-//! | value in the small item | why it differs |
+//! | value in the copy | why it differs |
 //! |--|--|
 //! | `""`, `0` or `null` | a long text has been emptied, or a missing field has got its default |
 //! | a scalar beside a large collection | it may be computed from that collection, like a `total` |
@@ -20,7 +20,7 @@
 use super::shape::is_large;
 use super::{Baseline, Hashes, Item, Kind, hash};
 
-/// A cache, to which [`OutputIndex::includes`] adds each large item on first use.
+/// A cache, to which [`OutputIndex::includes`] adds each original on first use.
 #[derive(Default)]
 pub(super) struct OutputIndex {
     /// Each [`Place`] that exists.
@@ -31,7 +31,7 @@ pub(super) struct OutputIndex {
     items: Hashes,
 }
 
-/// A hash of the address of a large item, and of the way from there down to a descendant. All elements of an array have
+/// A hash of the address of an original, and of the way from there down to a descendant. All elements of an array have
 /// the same place.
 #[derive(Clone, Copy)]
 struct Place(u64);
@@ -52,13 +52,13 @@ impl Place {
 }
 
 impl OutputIndex {
-    /// `small` is a part of the output of the `excerpt`, whose samples show which members have a nonce.
-    pub(super) fn includes<'s>(&mut self, large: &Item<'_>, small: &'s Item<'s>, excerpt: &Baseline<'_>) -> bool {
-        let root = Place(hash(large.address()));
+    /// `copy` is a part of the output of the `excerpt`, whose samples show which members have a nonce.
+    pub(super) fn includes<'s>(&mut self, original: &Item<'_>, copy: &'s Item<'s>, excerpt: &Baseline<'_>) -> bool {
+        let root = Place(hash(original.address()));
         if !self.places.contains(&root.0) {
-            self.insert(root, large);
+            self.insert(root, original);
         }
-        small.kind == large.kind && self.includes_item(root, small, excerpt)
+        copy.kind == original.kind && self.includes_item(root, copy, excerpt)
     }
 
     /// Parses the children one at a time, so that they need no memory.
@@ -80,30 +80,32 @@ impl OutputIndex {
             Kind::Map => self.includes_entries(place, item, excerpt),
             Kind::Array => item.children().iter().all(|it| self.includes_element(place.of_elements(), it, excerpt)),
         };
-        self.items.contains(&place.key_of(item))
-            || includes_children()
-            || excerpt.varies(item)
-            || excerpt.has_nonce(item)
+        // `varies` finds an encrypted text. `has_nonce` also finds an encrypted array in which only some bytes have changed.
+        let differs_in_each_write = || excerpt.varies(item) || excerpt.has_nonce(item);
+        self.items.contains(&place.key_of(item)) || includes_children() || differs_in_each_write()
     }
 
-    /// Each entry needs its key in the large item, and also its value, unless the second table exempts it.
+    /// Each entry needs its key in the original, and also its value, unless the second table exempts it.
     fn includes_entries<'s>(&self, place: Place, map: &'s Item<'s>, excerpt: &Baseline<'_>) -> bool {
         let mut values = map.entries().map(|entry| (place.of_value(entry.key), entry.value));
         let has_large_value = values.clone().any(|(place, _)| self.places_of_large_items.contains(&place.0));
         values.all(|(place, value)| {
-            let may_differ = value.is_blank() || (has_large_value && !value.is_container());
-            if may_differ { self.places.contains(&place.0) } else { self.includes_item(place, value, excerpt) }
+            let may_be_total = has_large_value && !value.is_container();
+            let needs_only_key = value.is_blank() || may_be_total;
+            if needs_only_key { self.places.contains(&place.0) } else { self.includes_item(place, value, excerpt) }
         })
     }
 
     /// An element needs an equal element, because the children of `[7,"a"]` would match those of two different ones.
     /// Only an element that cannot be equal, because it has been shortened or has a nonce, is compared by its children.
     fn includes_element<'s>(&self, place: Place, element: &'s Item<'s>, excerpt: &Baseline<'_>) -> bool {
-        let may_differ = || self.places_of_large_items.contains(&place.0) || has_varying_part(element, excerpt);
-        self.items.contains(&place.key_of(element)) || (may_differ() && self.includes_item(place, element, excerpt))
+        let cannot_be_equal = || self.places_of_large_items.contains(&place.0) || has_varying_part(element, excerpt);
+        self.items.contains(&place.key_of(element))
+            || (cannot_be_equal() && self.includes_item(place, element, excerpt))
     }
 }
 
+/// Reports whether `item` or any of its descendants differs in each write.
 fn has_varying_part(item: &Item<'_>, excerpt: &Baseline<'_>) -> bool {
     excerpt.varies(item) || item.children().iter().any(|child| has_varying_part(child, excerpt))
 }

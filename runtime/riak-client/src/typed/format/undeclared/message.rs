@@ -16,7 +16,7 @@
 
 use riak_runtime::wire::Ignore;
 
-use super::message_fields::{UnknownData, field_numbers};
+use super::message_fields::{UnknownData, field_numbers, numbers_of_changed_fields};
 use super::{Blob, Codec, ValueFault, refusal};
 
 /// Returns the bytes to store in place of `siblings`.
@@ -45,8 +45,29 @@ fn discards_fields(codec: Codec, stored: &Blob) -> bool {
 fn restore_all(codec: Codec, siblings: &[Blob], merged: Blob) -> Result<Blob, ValueFault> {
     // Another program may have encoded the declared fields differently, so the siblings are encoded again, as `merged`
     // is.
-    let all: Vec<_> = siblings.iter().filter_map(|it| Some(UnknownData::of(codec, &(codec.recode)(it)?))).collect();
+    let siblings: Vec<_> = siblings.iter().filter_map(|sibling| (codec.recode)(sibling)).collect();
+    let all: Vec<_> = siblings.iter().map(|sibling| UnknownData::of(codec, sibling)).collect();
+    refuse_rebuilt_messages(codec, &merged, &siblings, &all)?;
     all.iter().try_fold(merged, |merged, sibling| restore(codec, &merged, sibling, &all))
+}
+
+/// Fails if the siblings have `1:{7:"a"}`, and `merged` has a changed field 1, but no `7:"a"`. The merge has then probably
+/// built a new nested message, and has forgotten its unknown fields. `all` has the unknown data of the `siblings`.
+fn refuse_rebuilt_messages(
+    codec: Codec,
+    merged: &[u8],
+    siblings: &[Blob],
+    all: &[UnknownData],
+) -> Result<(), ValueFault> {
+    let mut nested = all.iter().flat_map(|it| &it.fields).filter(|field| field.restorable_bytes.is_none()).peekable();
+    if nested.peek().is_none() {
+        return Ok(());
+    }
+    let (in_merged, changed) = (UnknownData::of(codec, merged), numbers_of_changed_fields(merged, siblings));
+    match nested.find(|field| changed.contains(&field.number) && !in_merged.has_unknown_fields_of(field)) {
+        Some(field) => Err(refusal::field_lost_in_merge(field.unknown_number)),
+        None => Ok(()),
+    }
 }
 
 /// Returns `merged` with the unknown fields that it has lost from `sibling`, which is one of `all` siblings.

@@ -18,6 +18,8 @@ const MAX_DEPTH: usize = 32;
 pub(super) struct UnknownData {
     pub(super) fields: Vec<Field>,
     counts: Counts,
+    /// The hash of each unknown field, at any depth, such as that of `7:"a"` in `1:{7:"a"}`.
+    unknown_fields: Hashes,
 }
 
 /// A field of the outermost message that has unknown data. If the type does not declare the number 7, that is the
@@ -25,6 +27,10 @@ pub(super) struct UnknownData {
 pub(super) struct Field {
     /// The hash of the whole field, including its declared parts.
     hash: u64,
+    /// 7 for `7:"a"`, and 1 for `1:{7:"a"}`.
+    pub(super) number: u64,
+    /// The hashes of the unknown fields, such as that of `7:"a"` in both examples.
+    unknown_fields: Vec<u64>,
     /// The number of the first unknown field, which is 7 in both examples.
     pub(super) unknown_number: u64,
     /// The encoding of `7:"a"`, which can be added to another message. `None` for `1:{7:"a"}`.
@@ -34,7 +40,13 @@ pub(super) struct Field {
 impl UnknownData {
     pub(super) fn of(codec: Codec, message: &[u8]) -> Self {
         let fields: Vec<_> = split(message).into_iter().filter_map(|field| with_unknown_data(codec, field)).collect();
-        Self { counts: Counts::of(fields.iter().map(|field| field.hash)), fields }
+        let unknown_fields = fields.iter().flat_map(|field| &field.unknown_fields).copied().collect();
+        Self { counts: Counts::of(fields.iter().map(|field| field.hash)), unknown_fields, fields }
+    }
+
+    /// Reports whether this message has all the unknown fields of `field`, at any depth.
+    pub(super) fn has_unknown_fields_of(&self, field: &Field) -> bool {
+        field.unknown_fields.iter().all(|unknown| self.unknown_fields.contains(unknown))
     }
 
     /// Returns how often this message has a field, which can be from another message.
@@ -49,8 +61,20 @@ fn with_unknown_data(codec: Codec, field: Vec<u8>) -> Option<Field> {
     // The decoder keeps all of `7:"a"`, but of `1:{7:"a"}` only the inner field.
     let is_outermost = unknown_fields.contains(&field);
     let unknown_number = number(unknown_fields.first()?)?;
-    let hash = if is_outermost { hash(&field) } else { unordered_hash(&field, MAX_DEPTH) };
-    Some(Field { hash, unknown_number, restorable_bytes: is_outermost.then_some(field) })
+    Some(Field {
+        hash: if is_outermost { hash(&field) } else { unordered_hash(&field, MAX_DEPTH) },
+        number: number(&field)?,
+        unknown_fields: unknown_fields.iter().map(hash).collect(),
+        unknown_number,
+        restorable_bytes: is_outermost.then_some(field),
+    })
+}
+
+/// Returns the numbers of the fields of `message` that equal no field of any of the `others`.
+pub(super) fn numbers_of_changed_fields(message: &[u8], others: &[Blob]) -> Hashes {
+    let hash = |field: &[u8]| unordered_hash(field, MAX_DEPTH);
+    let in_others: Hashes = others.iter().flat_map(|other| split(other)).map(|field| hash(&field)).collect();
+    split(message).iter().filter(|field| !in_others.contains(&hash(field))).filter_map(|field| number(field)).collect()
 }
 
 /// Returns the numbers of the declared and unknown fields of the outermost message.

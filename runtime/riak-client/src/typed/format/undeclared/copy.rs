@@ -4,7 +4,7 @@
 //! change a decoded copy. That copy has the default in each field with `skip_deserializing`, and the write would store
 //! this default.
 
-use super::{Blob, Codec, Format, Notation, RoundTrip, Scope, ValueFault, hidden, probe, refusal};
+use super::{Blob, Codec, Format, Notation, RoundTrip, Scope, ValueFault, hidden, refusal};
 
 /// Fails if decoding `encoded`, which is the result of [`Format::encode`], loses a field other than the `dropped` ones.
 pub(in crate::typed) fn check_copy<F: Format<T>, T>(encoded: &Blob, dropped: &[&str]) -> Result<(), ValueFault> {
@@ -16,11 +16,6 @@ pub(in crate::typed) fn check_copy<F: Format<T>, T>(encoded: &Blob, dropped: &[&
     if round_trip.is_exact() {
         return Ok(());
     }
-    // The program's value takes the role of a stored one, and the copy that of the new one. What the copy lacks is then
-    // hidden data.
-    let copy = round_trip.reencoded.clone();
-    probe::with_prober(codec, &[round_trip], &copy, notation, |_prober, originals, _copy| {
-        let hidden_data = originals.into_iter().find_map(|original| hidden::find(original, Scope::All));
-        hidden_data.map_or(Ok(()), |hidden_data| Err(refusal::not_copied(hidden_data)))
-    })
+    // The program's value takes the role of a stored one. What the copy lacks is then hidden data.
+    hidden::ensure_none_in_value(codec, notation, round_trip, Scope::All, refusal::not_copied)
 }

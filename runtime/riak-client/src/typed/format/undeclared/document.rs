@@ -4,9 +4,9 @@
 //! program's type, and encoded again. The data that is missing after this [`RoundTrip`] is *hidden data*, which the
 //! write has to keep.
 
-use super::{
-    Blob, Codec, Item, Notation, Part, Prober, Problem, RoundTrip, Slot, ValueFault, hidden, probe, refusal, verify,
-};
+use super::verify::{Verified, patch_and_verify};
+use super::{Blob, Codec, Item, Notation, Part, Prober, Problem, RoundTrip, Slot, ValueFault};
+use super::{hidden, nonce, probe, refusal};
 
 /// Returns `new` with the hidden data of `siblings`, apart from the fields of the outermost struct that are `dropped`.
 pub(super) fn write(
@@ -30,10 +30,18 @@ pub(super) fn write(
     if round_trips.iter().all(RoundTrip::is_exact) {
         return Ok(new);
     }
-    probe::with_prober(codec, &round_trips, &new, notation, patch_siblings)
+    match probe::with_prober(codec, &round_trips, &new, notation, patch_siblings)? {
+        Verified::Completely(result) => Ok(result),
+        // This check parses the result, so it waits until the memory of the parsed siblings is free.
+        Verified::ExceptForNonces(result) => nonce::refuse_hidden_data(codec, notation, &result).map(|()| result),
+    }
 }
 
-fn patch_siblings<'v>(prober: &'v Prober<'v>, siblings: Vec<Part<'v>>, new: &'v Item<'v>) -> Result<Blob, ValueFault> {
+fn patch_siblings<'v>(
+    prober: &'v Prober<'v>,
+    siblings: Vec<Part<'v>>,
+    new: &'v Item<'v>,
+) -> Result<Verified, ValueFault> {
     let mut sources = Vec::new();
     for sibling in siblings {
         if can_be_copied(sibling.stored, new.notation()) {
@@ -42,7 +50,7 @@ fn patch_siblings<'v>(prober: &'v Prober<'v>, siblings: Vec<Part<'v>>, new: &'v 
             hidden::ensure_none(sibling, Problem::OTHER_NOTATION)?;
         }
     }
-    verify::patch_and_verify(prober, &Slot { new, sources })
+    patch_and_verify(prober, &Slot { new, sources })
 }
 
 /// Reports whether the bytes of a stored value are valid inside a value in `notation`. JSON in Latin-1 is not.

@@ -58,10 +58,9 @@ pub(super) fn combine<'v>(
     let (prober, new) = (slot.sources[0].prober, slot.new);
     let hash = hasher_for(prober, &mut lists.iter().flatten().map(as_read).chain(new.children()));
     let new_hashes: Vec<_> = new.children().iter().map(&hash).collect();
-    let lists: Vec<_> = lists
-        .into_iter()
-        .map(|it| PairedList::new(it, &new_hashes, &hash, slot.siblings_differ()))
-        .collect::<Result<_, _>>()?;
+    let siblings_differ = slot.siblings_differ();
+    let pair = |stored| PairedList::new(stored, &new_hashes, &hash, siblings_differ);
+    let lists: Vec<_> = lists.into_iter().map(pair).collect::<Result<_, _>>()?;
     let removed: Vec<_> = lists.iter().flat_map(PairedList::removed).collect();
     if lists.len() > 1 {
         refuse_removal_in_merge(&removed)?;

@@ -50,8 +50,8 @@ pub(super) fn combine<'v, 'm>(
     let extra = extra_fields::select(siblings, |field| Status::of(field, &sources) == Status::Extra, spelling)?;
 
     let (leading, trailing) = split_leading(extra, newest);
-    let copy = |field: Field<'v>| [Child::Stored(field.key), Child::Stored(field.value.stored)];
-    let present = new.entries().filter_map(move |entry| present_entry(entry, &sources[&entry.key.hash], newest));
+    let copy = |field: Field<'v>| [Child::Copied(field.key), Child::Copied(field.value.stored)];
+    let present = new.entries().filter_map(move |it| present_entry(it, &sources[&it.key.hash], newest, spelling));
     let entries = leading.into_iter().map(copy).chain(present).chain(trailing.into_iter().map(copy));
     Ok((entries.flatten(), removed))
 }
@@ -91,16 +91,22 @@ fn split_leading<'v>(mut extra: Vec<Field<'v>>, newest: &StoredMap<'v>) -> (Vec<
 }
 
 /// Returns the key and the value to write for a new entry; `None` if the entry stays absent.
-fn present_entry<'v>(new: Entry<'v>, sources: &[Field<'v>], newest: &StoredMap<'v>) -> Option<[Child<'v>; 2]> {
+fn present_entry<'v>(
+    new: Entry<'v>,
+    sources: &[Field<'v>],
+    newest: &StoredMap<'v>,
+    spelling: Spelling,
+) -> Option<[Child<'v>; 2]> {
     let key = match sources.first() {
-        Some(stored) => Child::Stored(stored.key),
+        Some(_) if spelling == Spelling::New => Child::Copied(new.key),
+        Some(stored) => Child::Copied(stored.key),
         // Suppose that a later version of the type has renamed `fax` to `phone`, with an alias, and has stored a
         // `phone`. If this version added `"fax":null`, the later one would find the field twice, and could not read the
         // value.
         None if is_still_null(new, newest) => return None,
-        None => Child::New(Slot { new: new.key, sources: Vec::new() }),
+        None => Child::Patched(Slot { new: new.key, sources: Vec::new() }),
     };
-    Some([key, Child::New(Slot { new: new.value, sources: sources.iter().map(|field| field.value).collect() })])
+    Some([key, Child::Patched(Slot { new: new.value, sources: sources.iter().map(|field| field.value).collect() })])
 }
 
 /// Reports whether the type writes `null` for a field that is not stored, both before and after the program's change.

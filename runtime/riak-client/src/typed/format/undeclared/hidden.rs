@@ -15,7 +15,7 @@
 //! children of these two items cannot be paired, as in a `HashSet`. So a part without a reencoded item is either not
 //! written, or is inside an opaque part. The search need not know which: in both cases it asks the type, with a probe.
 
-use super::{Hashes, Item, Kind, Layout, Part, Problem, ValueFault, probe};
+use super::{Blob, Codec, Hashes, Item, Kind, Layout, Notation, Part, Problem, RoundTrip, ValueFault, probe};
 
 /// Which hidden data a search finds.
 #[derive(Clone, Copy, PartialEq)]
@@ -23,6 +23,8 @@ pub(super) enum Scope {
     All,
     /// Skips unknown variants, because a program may overwrite them: it knows that `Other` stands for something else.
     ExceptVariants,
+    /// Skips undeclared fields, which cannot affect how the type reads the other fields.
+    ExceptUndeclared,
 }
 
 pub(super) fn exists(part: Part<'_>) -> bool {
@@ -34,6 +36,21 @@ pub(super) fn ensure_none(part: Part<'_>, problem: Problem) -> Result<(), ValueF
     find(part, Scope::All).map_or(Ok(()), |hidden| Err(problem.at(hidden)))
 }
 
+/// Like [`ensure_none`], for a whole value that is not parsed yet. `refusal` gets the first hidden data.
+pub(super) fn ensure_none_in_value(
+    codec: Codec,
+    notation: Notation,
+    value: RoundTrip<Blob>,
+    scope: Scope,
+    refusal: fn(Part<'_>) -> ValueFault,
+) -> Result<(), ValueFault> {
+    // A prober needs a new value. Nothing has changed, so that is the reencoded one.
+    let new = value.reencoded.clone();
+    probe::with_prober(codec, &[value], &new, notation, |_prober, roots, _new| {
+        find(roots[0], scope).map_or(Ok(()), |hidden| Err(refusal(hidden)))
+    })
+}
+
 /// Returns the first hidden data in `part`.
 pub(super) fn find(part: Part<'_>, scope: Scope) -> Option<Part<'_>> {
     // A comparison of the two items rules out most parts, without a probe of the type.
@@ -41,19 +58,27 @@ pub(super) fn find(part: Part<'_>, scope: Scope) -> Option<Part<'_>> {
         return None;
     }
     if is_lost_as_a_whole(part) {
-        return (scope == Scope::All || !is_unknown_variant(part)).then_some(part);
+        return (scope != Scope::ExceptVariants || !is_unknown_variant(part)).then_some(part);
     }
     let stored = part.stored;
-    let find_in_field = |value| if is_hidden_field(part, value) { Some(value) } else { find(value, scope) };
     match (part.layout(), stored.kind) {
-        (Layout::Fields(map), _) => map.fields.iter().find_map(|field| find_in_field(field.value)),
+        (Layout::Fields(map), _) => map.fields.iter().find_map(|field| find_in_field(part, field.value, scope)),
         (Layout::Elements(elements), _) => elements.into_iter().find_map(|element| find(element, scope)),
         (Layout::Opaque, Kind::Map) => {
-            find_lost_key(part).or_else(|| stored.entries().find_map(|it| find_in_field(part.child(it.value, None))))
+            let mut values = stored.entries().map(|entry| part.child(entry.value, None));
+            find_lost_key(part).or_else(|| values.find_map(|value| find_in_field(part, value, scope)))
         }
         (Layout::Opaque, Kind::Array) => find_in_opaque_array(part, scope),
         (Layout::Opaque, Kind::Null | Kind::Scalar) => None,
     }
+}
+
+/// Searches the `value` of an entry of the stored `map`.
+fn find_in_field<'v>(map: Part<'v>, value: Part<'v>, scope: Scope) -> Option<Part<'v>> {
+    if !is_hidden_field(map, value) {
+        return find(value, scope);
+    }
+    (scope != Scope::ExceptUndeclared || !probe::is_undeclared(map, value)).then_some(value)
 }
 
 /// Reports whether the type writes the same for this part, whatever is stored.

@@ -88,13 +88,19 @@ impl<'v> Part<'v> {
 
     /// Reports whether the reencoded item differs from the stored one in a way that could lose data.
     pub(super) fn may_lose_data(self) -> bool {
-        let Self { prober, stored, reencoded, .. } = self;
+        let Self { stored, reencoded, .. } = self;
         // Such as a stored `null` that is written as `0`, or a stored `[]` that is left out.
         let has_no_content =
             || stored.kind == Kind::Null || (stored.is_blank() && reencoded.is_none_or(Item::is_blank));
-        // An encrypted member differs in each write.
-        let has_nonce = || reencoded.is_some_and(|reencoded| prober.baseline_of(reencoded).has_nonce(reencoded));
-        !(self.is_written_back() || has_no_content() || has_nonce())
+        !(self.is_written_back() || has_no_content() || self.differs_by_chance())
+    }
+
+    /// Reports whether the reencoded item is encrypted with a nonce, or is a text whose order is random.
+    pub(super) fn differs_by_chance(self) -> bool {
+        self.reencoded.is_some_and(|reencoded| {
+            let baseline = self.prober.baseline_of(reencoded);
+            baseline.has_nonce(reencoded) || baseline.is_shuffled(reencoded, self.stored)
+        })
     }
 
     /// Reports whether the program gets a default for this part, such as `0` or `None`, whatever is stored.

@@ -9,36 +9,42 @@
 //! | stored | `{"version":1,"amount":2,"note":"x"}` | 200 cents |
 //! | new | `{"version":2,"amount":205}` | 205 cents |
 //! | first attempt, with [`Spelling::Stored`] | `{"version":1,"amount":205,"note":"x"}` | 20,500 cents: rejected |
-//! | second attempt, with [`Spelling::New`] | `{"version":2,"amount":205,"note":"x"}` | 205 cents: accepted |
+//! | second attempt, with [`Spelling::StoredKeys`] | `{"version":2,"amount":205,"note":"x"}` | 205 cents: accepted |
 //!
-//! Both attempts keep the *hidden data*, which is stored data that the type loses, such as the undeclared `note`. If
-//! both are rejected, the new value is stored as it is, provided that there is no hidden data.
+//! A third attempt, with [`Spelling::New`], also replaces the keys that seem to be aliases. All three keep the *hidden
+//! data*, which is stored data that the type loses, such as the undeclared `note`. If all are rejected, the new
+//! value is stored as it is, provided that there is no hidden data.
 
 use super::probe::Agreement;
-use super::{Blob, Patch, Prober, Problem, Slot, Spelling, ValueFault, hidden, removal, variants, version};
+use super::{Blob, Patch, Prober, Problem, Slot, Spelling, ValueFault, hidden, nonce, removal, variants};
 
-/// Returns the bytes to store. `root` is the whole new value, with the stored siblings as its sources.
-pub(super) fn patch_and_verify<'v>(prober: &'v Prober<'v>, root: &Slot<'v>) -> Result<Blob, ValueFault> {
-    for spelling in [Spelling::Stored, Spelling::New] {
+/// The bytes to store.
+pub(super) enum Verified {
+    Completely(Blob),
+    /// The bytes have copies of stored data, and a member that cannot be compared, because it differs in each write.
+    ExceptForNonces(Blob),
+}
+
+/// `root` is the whole new value, with the stored siblings as its sources.
+pub(super) fn patch_and_verify<'v>(prober: &'v Prober<'v>, root: &Slot<'v>) -> Result<Verified, ValueFault> {
+    for spelling in [Spelling::Stored, Spelling::StoredKeys, Spelling::New] {
         let mut patch = Patch { spelling, removed: Vec::new(), added: Vec::new() };
         let result = Blob::from(patch.apply(root)?.into_owned());
-        // These refusals do not depend on the spelling, so they end the write without a second attempt.
+        // These refusals do not depend on the spelling, so they end the write without another attempt.
         removal::refuse_moves(prober, root, &patch)?;
         variants::refuse_fallbacks(prober, root, &patch, &result)?;
         if result == *root.new.bytes {
-            return Ok(result);
+            return Ok(Verified::Completely(result));
         }
-        let is_read_as_new = match Agreement::after_reading(prober.baseline_of(root.new), &result) {
-            Agreement::Equal => true,
-            // An encrypted amount cannot be compared, so it may have been misread.
-            Agreement::EqualWhereComparable => !version::may_be_copied(&root.sources, spelling),
-            Agreement::Unclear | Agreement::Different => false,
-        };
-        if is_read_as_new {
-            return Ok(result);
+        let copies_no_version =
+            || spelling == Spelling::New || root.sources.iter().all(|&it| nonce::is_only_respelled(it));
+        match Agreement::after_reading(prober.baseline_of(root.new), &result) {
+            Agreement::Equal => return Ok(Verified::Completely(result)),
+            Agreement::EqualWhereComparable if copies_no_version() => return Ok(Verified::ExceptForNonces(result)),
+            Agreement::EqualWhereComparable | Agreement::Unclear | Agreement::Different => {}
         }
     }
     // The new value is stored without a patch, unless that loses data.
     root.sources.iter().try_for_each(|&sibling| hidden::ensure_none(sibling, Problem::READ_DIFFERENTLY))?;
-    Ok(Blob::copy_from_slice(root.new.bytes))
+    Ok(Verified::Completely(Blob::copy_from_slice(root.new.bytes)))
 }

@@ -9,8 +9,8 @@
 use std::cell::{OnceCell, RefCell};
 
 use super::differences::{Aspect, Comparison};
-use super::samples::{Sampled, Samples};
-use super::{Item, Kind, Recoder};
+use super::samples::{Sampled, Samples, is_anagram};
+use super::{Item, Kind, Recoder, VARIATION_SAMPLES};
 
 pub(crate) struct Baseline<'v> {
     pub(super) recoder: &'v Recoder,
@@ -70,6 +70,16 @@ impl<'v> Baseline<'v> {
         let is_bytes = || item.kind == Kind::Array && item.parse_children().all(|byte| byte.is_integer());
         // A single byte of a nonce can be equal by chance, so any byte that changes counts for the whole array.
         (!item.is_container() || is_bytes()) && (self.varies(item) || item.children().iter().any(|it| self.varies(it)))
+    }
+
+    /// Reports whether `other` is the `text` in another order, which the type changes by itself, as if it joins a
+    /// `HashSet`.
+    pub(crate) fn is_shuffled(&self, text: &Item<'_>, other: &Item<'_>) -> bool {
+        is_anagram(text, other)
+            && self.sample_until(|samples| {
+                let varies = samples.value_at(text) != Sampled::AsInBaseline;
+                (varies || samples.count() >= VARIATION_SAMPLES).then_some(varies)
+            })
     }
 
     /// Reports whether the samples have another value in place of `item`. If only a member of a struct changes, that

@@ -14,10 +14,15 @@ pub(super) enum Effect {
 impl Effect {
     /// Lets the type read and write the value `edited`, to which `edit` has been applied. The `baseline` has the output
     /// without the edit, in which the edited item is at `output_path`.
-    pub(super) fn observe(baseline: &Baseline<'_>, edited: &[u8], edit: Edit<'_>, output_path: &[Step<'_>]) -> Self {
+    pub(super) fn observe<'p>(
+        baseline: &Baseline<'_>,
+        edited: &[u8],
+        edit: Edit<'_>,
+        output_path: impl FnOnce() -> Vec<Step<'p>>,
+    ) -> Self {
         let Some(mut output) = baseline.recoder.recode(edited) else { return Self::Refused };
         if edit.changes_order() {
-            output = with_only_the_array(baseline, &output, output_path, edit).unwrap_or(output);
+            output = with_only_the_array(baseline, &output, &output_path(), edit).unwrap_or(output);
         }
         // Most edits insert the text `JUNK`. It shows a change even in a part of the output that varies too much to be
         // compared.

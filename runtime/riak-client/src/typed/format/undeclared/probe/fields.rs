@@ -93,6 +93,12 @@ pub(crate) fn is_declared(field: Part<'_>) -> bool {
     effect_of(field, Edit::RepeatField) == Effect::Refused
 }
 
+/// Reports whether the stored `map` certainly does not declare a `field`: it accepts this field twice, but not all its
+/// fields. A struct that is converted from a `Value` accepts both, and so may use any field.
+pub(crate) fn is_undeclared<'v>(map: Part<'v>, field: Part<'v>) -> bool {
+    !is_declared(field) && effect_of(map, Edit::RepeatChildren) == Effect::Refused
+}
+
 /// Reports whether the key of a stored field is an alias of the key of the `written` entry. The type then accepts
 /// either of the two entries, but refuses both together as a duplicate.
 pub(crate) fn is_alias<'v>(field: Part<'v>, written: Entry<'v>) -> bool {

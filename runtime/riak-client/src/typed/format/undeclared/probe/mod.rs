@@ -40,7 +40,7 @@ use self::edit::Edit;
 use self::effect::Effect;
 use self::excerpt::Excerpts;
 pub(super) use self::fields::{
-    accepts_array, can_be_removed, is_alias, is_declared, is_ignored, is_read_like, is_unused_field,
+    accepts_array, can_be_removed, is_alias, is_declared, is_ignored, is_read_like, is_undeclared, is_unused_field,
 };
 use self::recoder::Recoder;
 use super::round_trip::parse;
@@ -86,7 +86,7 @@ fn effect_of<'v>(part: Part<'v>, edit: Edit<'v>) -> Effect {
     }
     let probe_whole_value = || {
         let edited = edit.apply(prober.root_of(item), item);
-        Effect::observe(prober.baseline_of(item), &edited, edit, &part.output_path())
+        Effect::observe(prober.baseline_of(item), &edited, edit, || part.output_path())
     };
     let probe = || prober.excerpts.probe(part, edit).unwrap_or_else(probe_whole_value);
     // The cache stays borrowed during the probe, which never starts another one.

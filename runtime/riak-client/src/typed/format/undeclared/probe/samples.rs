@@ -102,16 +102,21 @@ fn id_of(item: &Item<'_>) -> u64 {
 /// Returns how many samples are needed to rule out that `actual` differs from the `expected` item of the baseline only
 /// by chance.
 pub(super) fn samples_needed_for_value(expected: &Item<'_>, actual: &Item<'_>) -> usize {
-    let unordered_bytes = |item: &Item<'_>| item.bytes.iter().map(hash).fold(0, u64::wrapping_add);
     if expected.kind == Kind::Array && expected.child_count() == actual.child_count() {
         // `[[1,"x"],[2,"y"]]` and `[[2,"p"],[1,"q"]]` may be two orders of a `HashSet` whose elements have a nonce.
         samples_needed_for_order(expected).max(FEW_SAMPLES)
-    } else if expected.is_string() && unordered_bytes(expected) == unordered_bytes(actual) {
+    } else if is_anagram(expected, actual) {
         // `"rw"` and `"wr"` may be a `HashSet` that is written as one text.
         VARIATION_SAMPLES
     } else {
         FEW_SAMPLES
     }
+}
+
+/// Reports whether `text` is a text, and `other` has the same bytes in any order.
+pub(super) fn is_anagram(text: &Item<'_>, other: &Item<'_>) -> bool {
+    let unordered_bytes = |item: &Item<'_>| item.bytes.iter().map(hash).fold(0, u64::wrapping_add);
+    text.bytes.len() == other.bytes.len() && text.is_string() && unordered_bytes(text) == unordered_bytes(other)
 }
 
 /// Returns how many samples show that `array` is no `HashSet`. A set of two elements keeps its order in each sample

@@ -2,8 +2,7 @@
 
 use serde::Deserializer;
 
-use super::enums::Priority;
-use super::everyday::{Encrypted, Time};
+use super::everyday::Time;
 use super::wrong_guesses::State;
 use super::*;
 
@@ -133,40 +132,6 @@ fn an_earlier_struct_that_is_written_as_a_scalar_keeps_its_hidden_data() {
 }
 
 #[test]
-fn the_tag_of_an_earlier_version_is_not_kept_beside_an_encrypted_amount() {
-    #[derive(Clone, Serialize, Deserialize)]
-    #[serde(tag = "version")]
-    enum StoredPrice {
-        Euros { amount: Encrypted },
-        Cents { amount: Encrypted },
-    }
-
-    #[derive(Clone, Serialize, Deserialize)]
-    #[serde(from = "StoredPrice", into = "StoredPrice")]
-    struct Cents(u64);
-
-    impl From<StoredPrice> for Cents {
-        fn from(stored: StoredPrice) -> Self {
-            match stored {
-                StoredPrice::Euros { amount } => Self(amount.0 * 100),
-                StoredPrice::Cents { amount } => Self(amount.0),
-            }
-        }
-    }
-
-    impl From<Cents> for StoredPrice {
-        fn from(Cents(cents): Cents) -> Self {
-            Self::Cents { amount: Encrypted(cents) }
-        }
-    }
-
-    let stored = json!({"version": "Euros", "amount": Encrypted(2), "note": "x"}).to_string().into();
-    let written = update_bytes::<Json, _>(&[stored], |cents: &mut Cents| cents.0 += 5).unwrap();
-    let (cents, value): (Cents, Value) = (Json::decode(&written).unwrap(), Json::decode(&written).unwrap());
-    assert_eq!((cents.0, &value["note"]), (205, &json!("x")));
-}
-
-#[test]
 fn a_struct_can_be_changed_if_it_declares_none_of_the_stored_fields() {
     #[derive(Serialize, Deserialize)]
     struct Settings {
@@ -236,24 +201,6 @@ fn a_version_is_no_hidden_data_if_a_conversion_reads_others_in_the_same_way() {
 
     let written = update(&json!([{"version": 1, "amount": 200}]), |prices: &mut Vec<Price>| prices[0].amount += 5);
     assert_eq!(written, Ok(json!([{"version": 2, "amount": 20_005}])));
-}
-
-#[test]
-fn unknown_variants_and_other_spellings_stay_beside_an_encrypted_member() {
-    #[derive(Serialize, Deserialize)]
-    struct Account {
-        pin: Encrypted,
-        state: State,
-        priority: Priority,
-        at: Time,
-        logins: u32,
-    }
-
-    let mut stored = json!({"pin": Encrypted(7), "state": "B2B", "priority": "normal", "at": "1.000Z", "logins": 1});
-    let written = update_bytes::<Json, _>(&[stored.to_string().into()], |account: &mut Account| account.logins += 1);
-    let written: Value = Json::decode(&written.unwrap()).unwrap();
-    (stored["pin"], stored["logins"]) = (written["pin"].clone(), json!(2));
-    assert_eq!(written, stored);
 }
 
 #[test]
@@ -358,23 +305,4 @@ fn a_sorted_list_of_two_is_recognized_although_another_member_depends_on_its_sto
 
     let stored = json!({"rows": [ulm(), {"city": "Bonn"}]});
     assert_refused(update(&stored, |log: &mut Log| _ = log.rows.pop()), "`rows[0]`", "`zip`");
-}
-
-#[test]
-fn no_form_of_an_earlier_version_is_kept_beside_an_encrypted_amount() {
-    #[derive(Serialize, Deserialize)]
-    #[serde(from = "(Value, Encrypted)")]
-    struct Price(String, Encrypted);
-
-    impl From<(Value, Encrypted)> for Price {
-        fn from((version, amount): (Value, Encrypted)) -> Self {
-            Self("1.10".into(), Encrypted(if version == "1.10" { amount.0 } else { amount.0 * 100 }))
-        }
-    }
-
-    for version in [json!("1.9"), json!("v9"), json!("legacy"), json!(1), json!(1.5)] {
-        let stored = json!([version, Encrypted(2)]).to_string().into();
-        let fault = update_bytes::<Json, _>(&[stored], |price: &mut Price| price.1.0 += 5).unwrap_err();
-        assert!(fault.reason.contains("might not read what it has written"), "{fault}");
-    }
 }

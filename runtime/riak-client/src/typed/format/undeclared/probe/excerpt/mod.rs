@@ -56,16 +56,16 @@ impl<'v> Excerpts<'v> {
         let excerpt = Baseline::new(recoder, &input, &output);
 
         let item = locate(part.stored, levels, &input);
-        let output_path = output_path_in_excerpt(part, levels);
-        let effect = Effect::observe(&excerpt, &edit.apply(&input, item), edit, &output_path);
+        let output_path = || output_path_in_excerpt(part, levels);
+        let probe = || Effect::observe(&excerpt, &edit.apply(&input, item), edit, output_path);
         // A stored value shows by its lost data how the type has read it. A value that the type has written loses
         // nothing, and so needs another check.
-        let is_valid = if part.prober.is_in_output(part.stored) {
-            streaming::holds_with_all_rows(effect, item, levels, recoder)
+        if part.prober.is_in_output(part.stored) {
+            Some(probe()).filter(|&effect| streaming::holds_with_all_rows(effect, item, levels, recoder))
         } else {
-            same_loss::loses_as_much(part.output(), &excerpt, &output_path, &mut self.output_index.borrow_mut())
-        };
-        is_valid.then_some(effect)
+            let index = &mut self.output_index.borrow_mut();
+            same_loss::loses_as_much(part.output(), &excerpt, &output_path(), index).then(probe)
+        }
     }
 }
 

@@ -11,9 +11,9 @@
 
 use std::borrow::Cow;
 
-use super::shape::{Shape, is_large, middle_row};
+use super::shape::{Shape, is_large, middle_row, with_one_row};
 use super::shorten::{IsReadable, shorten_fields};
-use super::{Entry, Item, Kind};
+use super::{Edit, Entry, Item, Kind};
 
 /// How many other elements stay in a list with a minimum length, such as the points of a polygon.
 const REQUIRED_ELEMENTS: usize = 3;
@@ -28,10 +28,10 @@ pub(super) enum Reduction<'v> {
 impl<'v> Reduction<'v> {
     pub(super) fn of(container: &'v Item<'v>, is_readable: IsReadable<'_>) -> Self {
         let as_struct = || Self::Struct { children: shorten_fields(container, is_readable) };
-        if !is_collection(container, is_readable) {
+        if !seems_to_be_collection(container, is_readable) {
             return as_struct();
         }
-        if is_readable(&container.with_children(middle_row(container).iter().map(|child| child.bytes))) {
+        if is_readable(&with_one_row(container)) {
             return Self::Collection { required: Vec::new() };
         }
         if container.kind == Kind::Array {
@@ -43,12 +43,11 @@ impl<'v> Reduction<'v> {
     }
 }
 
-fn is_collection<'v>(container: &'v Item<'v>, is_readable: IsReadable<'_>) -> bool {
-    let children = || container.children().iter().map(|child| child.bytes);
+fn seems_to_be_collection<'v>(container: &'v Item<'v>, is_readable: IsReadable<'_>) -> bool {
     match Shape::of(container) {
         Shape::Collection => true,
         // A collection accepts its children twice. A struct refuses `{"a":1,"a":1}`, and a pair refuses `[1,2,1,2]`.
-        Shape::Ambiguous => is_readable(&container.with_children(children().chain(children()))),
+        Shape::Ambiguous => is_readable(&Edit::RepeatChildren.apply(container, container)),
         Shape::Struct => false,
     }
 }

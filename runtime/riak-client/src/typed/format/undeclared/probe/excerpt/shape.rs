@@ -43,6 +43,11 @@ pub(super) fn children_per_row(collection: &Item<'_>) -> usize {
     if collection.kind == Kind::Map { 2 } else { 1 }
 }
 
+/// Encodes a collection with only its [`middle_row`].
+pub(super) fn with_one_row<'v>(collection: &'v Item<'v>) -> Vec<u8> {
+    collection.with_children(middle_row(collection).iter().map(|child| child.bytes))
+}
+
 /// Returns a typical row. It is taken from the middle, because a struct with a flattened map has its own fields first
 /// or last.
 pub(super) fn middle_row<'v>(collection: &'v Item<'v>) -> &'v [Item<'v>] {

@@ -12,7 +12,7 @@ use std::borrow::Cow;
 use std::cmp::Reverse;
 
 use super::Item;
-use super::shape::{Shape, is_large, middle_row};
+use super::shape::{Shape, is_large, middle_row, with_one_row};
 
 /// A field of the struct with more bytes than this is shortened. Further down, only large items are.
 const MAX_SHORT_FIELD_LEN: usize = 64;
@@ -64,9 +64,8 @@ fn shorten<'v>(item: &'v Item<'v>, depth: usize, is_readable: IsReadable<'_>) ->
         return if is_readable(&empty_text) { empty_text.into() } else { item.bytes.into() };
     }
     // One element or entry stays, because some collections must not be empty.
-    let is_one_row_enough = || is_readable(&item.with_children(middle_row(item).iter().map(|child| child.bytes)));
     let kept = match Shape::of(item) {
-        Shape::Collection | Shape::Ambiguous if is_one_row_enough() => middle_row(item),
+        Shape::Collection | Shape::Ambiguous if is_readable(&with_one_row(item)) => middle_row(item),
         Shape::Collection => return item.bytes.into(),
         Shape::Ambiguous | Shape::Struct => item.children(),
     };

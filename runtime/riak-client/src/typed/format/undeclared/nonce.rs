@@ -1,0 +1,72 @@
+//! [`is_only_respelled`] and [`refuse_hidden_data`]: limit what a write copies beside a member that has a nonce.
+//!
+//! A write copies parts of the stored value, and then reads the result back to see whether these parts mislead the
+//! program's type. That shows nothing for an encrypted member, whose bytes differ in each write anyway. For example, a
+//! copied `"version":1` could make the type read encrypted cents as euros. So beside such a member, a write copies only
+//! what cannot have that effect:
+//!
+//! | stored | the type writes | the write |
+//! |--|--|--|
+//! | an undeclared `"note":"x"` | nothing | copies it |
+//! | `"in_stock"` | `"InStock"` | copies it, because it is the same text in another spelling |
+//! | `"v1"`, a declared variant | `"v2"` | stores `"v2"` |
+//! | `1`, whose effect cannot be seen | `2` | is refused |
+//! | a declared `"pin":1234` | nothing | is refused, because the type may prefer it to the encrypted pin |
+//! | `"Paid"`, an unknown variant | `"Other"` | is refused, because it behaves just like the `1` |
+
+use super::{Blob, Codec, Item, Layout, Notation, Part, Problem, RoundTrip, Scope, ValueFault};
+use super::{hidden, refusal, stored_array};
+
+/// Fails if `result`, which the write is about to store, has data that the type loses, other than undeclared fields.
+pub(super) fn refuse_hidden_data(codec: Codec, notation: Notation, result: &Blob) -> Result<(), ValueFault> {
+    let round_trip = RoundTrip::new(codec, notation, result.clone(), &[]).ok_or_else(refusal::not_comparable)?;
+    hidden::ensure_none_in_value(codec, notation, round_trip, Scope::ExceptUndeclared, |it| {
+        Problem::BESIDE_NONCE.at(it)
+    })
+}
+
+/// Reports whether each key and each scalar that the type writes for a stored `part` looks like the stored one. If this
+/// wrongly answers no, the write only loses the stored spellings.
+pub(super) fn is_only_respelled(part: Part<'_>) -> bool {
+    // A field that the type does not write is left to `refuse_hidden_data`.
+    let Some(written) = part.reencoded else { return true };
+    let has_same_content =
+        part.is_written_back() || stored_array::is_equal_except_for_extra_fields(part.stored, written);
+    if has_same_content || part.differs_by_chance() {
+        return true;
+    }
+    match part.layout() {
+        // A key that seems to be an alias can also be a version, as in `{"V1":{…}}`.
+        Layout::Fields(map) => map.fields.iter().all(|it| it.name_hash == it.key.hash && is_only_respelled(it.value)),
+        Layout::Elements(elements) => elements.into_iter().all(is_only_respelled),
+        Layout::Opaque => looks_equal(part.stored, written),
+    }
+}
+
+/// Reports whether two items seem to be spellings of one value:
+///
+/// | stored | written | both are |
+/// |--|--|--|
+/// | `null` | `[]` | empty |
+/// | `0.100000001` | `0.1` | the same `f32` |
+/// | `"12:00+02:00"` | `"10:00Z"` | times, which the type may write in another time zone |
+/// | `"2024-1-5"` | `"2024-01-05"` | texts with the same letters and numbers |
+fn looks_equal(stored: &Item<'_>, written: &Item<'_>) -> bool {
+    let is_time = |text: &str| text.starts_with(|first: char| first.is_ascii_digit()) && text.contains(':');
+    let is_float = stored.is_number() && !stored.is_integer();
+    match (stored.text(), written.text()) {
+        (Some(stored), Some(written)) if is_float => stored.parse::<f32>() == written.parse::<f32>(),
+        (Some(stored), Some(written)) if is_time(&stored) => is_time(&written),
+        (Some(stored), Some(written)) => letters_and_numbers(&stored) == letters_and_numbers(&written),
+        _ => stored.is_blank() && written.is_blank(),
+    }
+}
+
+/// Returns `"ab"` and `["1", "20"]` for `"A-b 01.20.0"`: letter case, punctuation and padding with zeros do not count.
+fn letters_and_numbers(text: &str) -> (String, Vec<&str>) {
+    let letters = text.replace(|char: char| !char.is_alphabetic(), "").to_lowercase();
+    let runs_of_digits = text.split(|char: char| !char.is_ascii_digit()).filter(|digits| !digits.is_empty());
+    let mut numbers: Vec<_> = runs_of_digits.map(|digits| digits.trim_start_matches('0')).collect();
+    numbers.pop_if(|last| last.is_empty());
+    (letters, numbers)
+}

@@ -1,0 +1,190 @@
+//! Updates beside a member with a nonce, whose content a write cannot read back.
+
+use super::enums::Priority;
+use super::everyday::{Encrypted, Time};
+use super::wrong_guesses::State;
+use super::*;
+
+/// Only JSON is used, because the results of two updates differ.
+fn update_json<T: Serialize + DeserializeOwned>(stored: &Value, change: impl FnOnce(&mut T)) -> Result<Value, String> {
+    let written = update_bytes::<Json, T>(&[stored.to_string().into()], change).map_err(|fault| fault.to_string())?;
+    Ok(Json::decode(&written).unwrap())
+}
+
+#[test]
+fn the_tag_of_an_earlier_version_is_not_kept_beside_an_encrypted_amount() {
+    #[derive(Clone, Serialize, Deserialize)]
+    #[serde(tag = "version")]
+    enum StoredPrice {
+        Euros { amount: Encrypted },
+        Cents { amount: Encrypted },
+    }
+
+    #[derive(Clone, Serialize, Deserialize)]
+    #[serde(from = "StoredPrice", into = "StoredPrice")]
+    struct Cents(u64);
+
+    impl From<StoredPrice> for Cents {
+        fn from(stored: StoredPrice) -> Self {
+            match stored {
+                StoredPrice::Euros { amount } => Self(amount.0 * 100),
+                StoredPrice::Cents { amount } => Self(amount.0),
+            }
+        }
+    }
+
+    impl From<Cents> for StoredPrice {
+        fn from(Cents(cents): Cents) -> Self {
+            Self::Cents { amount: Encrypted(cents) }
+        }
+    }
+
+    let stored = json!({"version": "Euros", "amount": Encrypted(2), "note": "x"}).to_string().into();
+    let written = update_bytes::<Json, _>(&[stored], |cents: &mut Cents| cents.0 += 5).unwrap();
+    let (cents, value): (Cents, Value) = (Json::decode(&written).unwrap(), Json::decode(&written).unwrap());
+    assert_eq!((cents.0, &value["note"]), (205, &json!("x")));
+}
+
+#[test]
+fn the_key_of_an_earlier_version_is_not_kept_around_an_encrypted_amount() {
+    #[derive(Serialize, Deserialize)]
+    enum Amount {
+        Euros(Encrypted),
+        Cents(Encrypted),
+    }
+
+    #[derive(Serialize, Deserialize)]
+    #[serde(from = "Amount")]
+    struct Price(Amount);
+
+    impl From<Amount> for Price {
+        fn from(amount: Amount) -> Self {
+            let Amount::Euros(euros) = amount else { return Self(amount) };
+            Self(Amount::Cents(Encrypted(euros.0 * 100)))
+        }
+    }
+
+    let written = update_json(&json!({"Euros": Encrypted(2)}), |_: &mut Price| ()).unwrap();
+    assert!(matches!(Price::deserialize(&written), Ok(Price(Amount::Cents(Encrypted(200))))), "{written}");
+}
+
+#[derive(Serialize, Deserialize)]
+struct StoredPrice {
+    version: Value,
+    amount: Encrypted,
+}
+
+/// Reads any version but the `current` one as euros.
+fn to_cents(stored: StoredPrice, current: &Value) -> StoredPrice {
+    let factor = if stored.version == *current { 1 } else { 100 };
+    StoredPrice { version: current.clone(), amount: Encrypted(stored.amount.0 * factor) }
+}
+
+#[test]
+fn no_form_of_an_earlier_version_is_kept_beside_an_encrypted_amount() {
+    thread_local!(static CURRENT: Cell<Value> = const { Cell::new(Value::Null) });
+
+    #[derive(Serialize, Deserialize)]
+    #[serde(from = "StoredPrice")]
+    struct Price(StoredPrice);
+
+    impl From<StoredPrice> for Price {
+        fn from(stored: StoredPrice) -> Self {
+            let current = CURRENT.take();
+            let price = to_cents(stored, &current);
+            CURRENT.set(current);
+            Self(price)
+        }
+    }
+
+    for (earlier, current) in [
+        (json!(1), json!(2)),
+        (json!(1.5), json!(2)),
+        (json!("1.9"), json!("1.10")),
+        (json!("0.1"), json!("1.0")),
+        (json!("euros"), json!("cents")),
+        (json!("com.example.shop.price.v1"), json!("com.example.shop.price.v2")),
+        (json!(false), json!(true)),
+        (json!([1, 0]), json!([2, 0])),
+        (json!(null), json!(2)),
+    ] {
+        CURRENT.set(current);
+        let stored = json!({"version": earlier, "amount": Encrypted(2), "note": "x"});
+        let written = update_json(&stored, |price: &mut Price| price.0.amount.0 += 5);
+        if earlier.is_null() {
+            assert_eq!(Price::deserialize(written.unwrap()).unwrap().0.amount, Encrypted(205));
+        } else {
+            assert!(written.as_ref().is_err_and(|it| it.contains("version") && it.contains("nonce")), "{written:?}");
+        }
+    }
+}
+
+#[test]
+fn a_plain_field_that_the_type_converts_to_an_encrypted_one_is_not_kept() {
+    #[derive(Deserialize)]
+    struct StoredCard {
+        pin: Option<u64>,
+        secret: Option<Encrypted>,
+    }
+
+    #[derive(Serialize, Deserialize)]
+    #[serde(from = "StoredCard")]
+    struct Card {
+        secret: Option<Encrypted>,
+    }
+
+    impl From<StoredCard> for Card {
+        fn from(stored: StoredCard) -> Self {
+            Self { secret: stored.pin.map(Encrypted).or(stored.secret) }
+        }
+    }
+
+    #[derive(Serialize, Deserialize)]
+    #[serde(from = "Value")]
+    struct ThroughValue(Card);
+
+    impl From<Value> for ThroughValue {
+        fn from(stored: Value) -> Self {
+            Self(Card::deserialize(stored).unwrap_or(Card { secret: None }))
+        }
+    }
+
+    let set_pin = |card: &mut Card| card.secret = Some(Encrypted(9));
+    for stored in [json!({"pin": 1234}), json!({"pin": 0}), json!({"pin": 1234, "secret": Encrypted(1)})] {
+        assert_refused(update_json(&stored, set_pin), "not stored", "`pin`");
+        assert_refused(update_json(&stored, |card: &mut ThroughValue| set_pin(&mut card.0)), "not stored", "`pin`");
+    }
+}
+
+#[derive(Serialize, Deserialize)]
+struct Account {
+    pin: Encrypted,
+    state: State,
+    priority: Priority,
+    at: Time,
+    share: f32,
+    logins: u32,
+}
+
+fn account(state: &str) -> Value {
+    json!({
+        "note": "x", "pin": Encrypted(7), "state": state, "priority": "normal", "at": "1.000Z", "share": 0.100_000_000_1,
+        "logins": 1,
+    })
+}
+
+#[test]
+fn undeclared_fields_and_other_spellings_stay() {
+    let mut stored = account("Open");
+    let written = update_json(&stored, |account: &mut Account| account.logins += 1).unwrap();
+    (stored["pin"], stored["logins"]) = (written["pin"].clone(), json!(2));
+    assert_eq!(written, stored);
+}
+
+#[test]
+fn an_unknown_variant_can_only_be_overwritten() {
+    let stored = account("Paid");
+    assert_refused(update_json(&stored, |account: &mut Account| account.logins += 1), "not stored", "`state`");
+    let written = update_json(&stored, |account: &mut Account| account.state = State::Open).unwrap();
+    assert_eq!([&written["state"], &written["note"]], ["Open", "x"]);
+}

@@ -1,5 +1,8 @@
 //! [`has_destination`]: searches a new value for a place to which the program may have moved a struct.
 //!
+//! The caller accepts the removal of a struct only if there is no such place, because a moved struct would lose the
+//! stored fields that its type does not declare.
+//!
 //! A *destination* is a nested struct or a list element that is new or changed, whatever it looks like:
 //!
 //! | before the change | after it | has a destination |
@@ -25,11 +28,11 @@ pub(super) fn has_destination<'v>(prober: &'v Prober<'v>, new: &'v Item<'v>, old
         // The bytes of a member that is encrypted with a nonce are an array too, which has other elements in each
         // write.
         Kind::Array => has_added_element(prober, new, old) && !prober.baseline_of(new).has_nonce(new),
-        Kind::Map => is_nested_struct(prober, new, old) || has_destination_in_entries(prober, new, old),
+        Kind::Map => may_be_nested_struct(prober, new, old) || has_destination_in_entries(prober, new, old),
     }
 }
 
-fn is_nested_struct<'v>(prober: &'v Prober<'v>, new: &'v Item<'v>, old: &[&'v Item<'v>]) -> bool {
+fn may_be_nested_struct<'v>(prober: &'v Prober<'v>, new: &'v Item<'v>, old: &[&'v Item<'v>]) -> bool {
     if prober.is_outermost(new) {
         return false;
     }

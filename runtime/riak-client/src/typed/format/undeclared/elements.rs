@@ -55,29 +55,36 @@ pub(super) fn combine<'v>(
     slot: &Slot<'v>,
     lists: Vec<Vec<Part<'v>>>,
 ) -> Result<(impl Iterator<Item = Slot<'v>> + use<'v>, Vec<Part<'v>>), ValueFault> {
-    let (prober, new) = (slot.sources[0].prober, slot.new);
-    let hash = hasher_for(prober, &mut lists.iter().flatten().map(as_read).chain(new.children()));
-    let new_hashes: Vec<_> = new.children().iter().map(&hash).collect();
-    let siblings_differ = slot.siblings_differ();
-    let pair = |stored| PairedList::new(stored, &new_hashes, &hash, siblings_differ);
-    let lists: Vec<_> = lists.into_iter().map(pair).collect::<Result<_, _>>()?;
+    let lists = pair_with_new_list(slot, lists)?;
     let removed: Vec<_> = lists.iter().flat_map(PairedList::removed).collect();
     if lists.len() > 1 {
         refuse_removal_in_merge(&removed)?;
     }
-    let has_source = |index| lists.iter().any(|list| list.source_of(index).is_some());
-    if !(0..new.child_count()).all(has_source) {
-        refuse_distinct_tags(&lists, &removed)?;
-    }
-    let mut spelling_sources = spelling_sources(removed.clone());
-    let slots = new.children().iter().enumerate().map(move |(index, new)| {
+    refuse_distinct_tags(slot.new, &lists, &removed)?;
+    Ok((slots(slot.new, lists, removed.clone()), removed))
+}
+
+fn pair_with_new_list<'v>(slot: &Slot<'v>, lists: Vec<Vec<Part<'v>>>) -> Result<Vec<PairedList<'v>>, ValueFault> {
+    let (prober, new, siblings_differ) = (slot.sources[0].prober, slot.new.children(), slot.siblings_differ());
+    let hash = hasher_for(prober, &mut lists.iter().flatten().map(as_read).chain(new));
+    let new_hashes: Vec<_> = new.iter().map(&hash).collect();
+    lists.into_iter().map(|stored| PairedList::new(stored, &new_hashes, &hash, siblings_differ)).collect()
+}
+
+/// Yields each element of the `new` list with the stored elements that equal it.
+///
+/// The first element that equals none is taken for an edit of the first `removed` one, and so on. A wrong guess can
+/// only write `1.50` for `1.5`, because only elements without hidden data are used in this way.
+fn slots<'v>(new: &'v Item<'v>, lists: Vec<PairedList<'v>>, removed: Vec<Part<'v>>) -> impl Iterator<Item = Slot<'v>> {
+    // Skipping an element with hidden data would shift all later guesses by one position, so the guesses end there.
+    let mut guesses = removed.into_iter().take_while(|&element| !hidden::exists(element));
+    new.children().iter().enumerate().map(move |(index, new)| {
         let mut sources: Vec<_> = lists.iter().filter_map(|list| list.source_of(index)).collect();
         if sources.is_empty() {
-            sources.extend(spelling_sources.next());
+            sources.extend(guesses.next());
         }
         Slot { new, sources }
-    });
-    Ok((slots, removed))
+    })
 }
 
 /// Suppose that `a1` and `a2` differ only in hidden data, and that the siblings are `[a1]` and `[a1, a2]`. The
@@ -86,23 +93,12 @@ fn refuse_removal_in_merge(removed: &[Part<'_>]) -> Result<(), ValueFault> {
     removed.iter().try_for_each(|&element| hidden::ensure_none(element, Problem::SIBLINGS_DIFFER))
 }
 
-/// Yields the spelling sources for the new elements that equal no stored one. The first such element is taken
-/// for an edit of the first `removed` one, and so on. A wrong guess can only write `1.50` for `1.5`, because these
-/// sources have no hidden data.
-fn spelling_sources(removed: Vec<Part<'_>>) -> impl Iterator<Item = Part<'_>> {
-    // Skipping an element with hidden data would shift all later sources by one position, so the sources end there.
-    removed.into_iter().take_while(|&element| !hidden::exists(element))
-}
-
-/// A new element gets the CBOR tags of its spelling source, which is only a guess. That is safe if all stored elements
-/// have the same tags, and is otherwise refused.
-fn refuse_distinct_tags<'v>(lists: &[PairedList<'v>], removed: &[Part<'v>]) -> Result<(), ValueFault> {
+/// A CBOR tag that the type ignores is copied like a spelling. If `[99(a), 98(b)]` becomes `[x]`, then `x` may be the
+/// edited `b`, and the guess of [`slots`] would move the tag `99` to it. So a guess needs equal tags on all elements.
+fn refuse_distinct_tags<'v>(new: &Item<'_>, lists: &[PairedList<'v>], removed: &[Part<'v>]) -> Result<(), ValueFault> {
     let has_ignored_tags = |it: &&Part<'v>| it.stored.is_container() && it.stored.tags() != as_read(it).tags();
     let Some(&tagged) = removed.iter().find(has_ignored_tags) else { return Ok(()) };
-    let mut all = lists.iter().flat_map(|list| &list.stored);
-    if all.all(|other| other.stored.tags() == tagged.stored.tags()) {
-        Ok(())
-    } else {
-        Err(Problem::MAYBE_MOVED.at(tagged))
-    }
+    let needs_guess = (0..new.child_count()).any(|index| lists.iter().all(|list| list.source_of(index).is_none()));
+    let tags_differ = lists.iter().flat_map(|list| &list.stored).any(|it| it.stored.tags() != tagged.stored.tags());
+    if needs_guess && tags_differ { Err(Problem::MAYBE_MOVED.at(tagged)) } else { Ok(()) }
 }

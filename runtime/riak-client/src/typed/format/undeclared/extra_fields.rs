@@ -53,7 +53,7 @@ fn is_written_again<'v>(map: &StoredMap<'v>, field: Field<'v>, omitted: Omitted)
     match omitted {
         // Unused and omitted fields are both written again, so the slow probe that tells them apart is skipped.
         Omitted::Keep if !may_be_converted => true,
-        Omitted::Keep | Omitted::Drop => hidden::is_unknown_to_type(map.part, field.value),
+        Omitted::Keep | Omitted::Drop => hidden::is_lost_entry(map.part, field.value),
     }
 }
 
@@ -64,8 +64,10 @@ fn refuse_conflicts<'v>(siblings: &[StoredMap<'v>], is_extra: impl Fn(&Field<'v>
     for map in siblings {
         for &Field { name_hash, value, .. } in map.fields.iter().filter(|field| is_extra(field)) {
             let (first_map, first) = *first_by_name.entry(name_hash).or_insert((map, value));
-            let is_hidden =
-                || hidden::is_hidden_field(first_map.part, first) || hidden::is_hidden_field(map.part, value);
+            let is_hidden = || {
+                hidden::is_lost_entry_with_data(first_map.part, first)
+                    || hidden::is_lost_entry_with_data(map.part, value)
+            };
             if first.stored.hash != value.stored.hash && is_hidden() {
                 return Err(Problem::SIBLINGS_DIFFER.at(value));
             }

@@ -12,14 +12,10 @@
 //! |--|--|--|
 //! | [`candidates`] | the new scalars with an introduced token | the `"Other"` of `c` |
 //! | [`unknown_variants`] | the unknown variants for which the type writes one of these | the `"Paid"` of `a` |
-//! | [`may_stand_for`] | whether the type reads `"c":"Paid"` as `"c":"Other"` | yes, unless `c` is a `String` or another enum |
+//! | [`is_fallback_of`] | whether the type reads `"c":"Paid"` as `"c":"Other"` | yes, unless `c` is a `String` or another enum |
 
 use super::introduced::introduced_tokens;
 use super::{Hashes, Item, Part, Prober, Scope, hash, hidden, probe};
-
-/// Only affects speed. Up to this many candidates are probed before the stored value is searched, which is then often
-/// unnecessary.
-const MAX_EARLY_PROBES: usize = 8;
 
 /// A scalar or a key of the new value that may be a fallback.
 struct Candidate<'v> {
@@ -48,15 +44,12 @@ pub(super) fn find_replaced_variant<'v>(
     if introduced.is_empty() {
         return None;
     }
-    let mut candidates = candidates(prober, new, introduced);
-    if candidates.len() <= MAX_EARLY_PROBES {
-        candidates.retain(|candidate| may_be_fallback(candidate.part));
-    }
+    let candidates = without_plain_texts(candidates(prober, new, introduced));
     if candidates.is_empty() {
         return None;
     }
     let variants = unknown_variants(stored, &candidates.iter().map(|candidate| candidate.token).collect());
-    let is_replaced = |variant: &UnknownVariant<'v>| candidates.iter().any(|it| may_stand_for(it, variant));
+    let is_replaced = |variant: &UnknownVariant<'v>| candidates.iter().any(|it| is_fallback_of(it, variant));
     variants.into_iter().find(is_replaced).map(|variant| variant.hidden_data)
 }
 
@@ -73,11 +66,16 @@ fn candidates<'v>(prober: &'v Prober<'v>, new: &[&'v Item<'v>], introduced: &Has
     candidates
 }
 
-/// An enum writes its fallback for any unknown text, so it ignores a change of that text. A `String` does not.
-/// [`may_stand_for`] would rule out the same candidates later.
-fn may_be_fallback(scalar: Part<'_>) -> bool {
-    // A number is not tested, because the number that the probe tries could be a declared variant.
-    scalar.stored.is_number() || probe::is_ignored(scalar)
+/// Only saves time: if the few candidates are all `String`s, the stored value need not be searched.
+/// [`is_fallback_of`] would rule out the same ones later.
+fn without_plain_texts(mut candidates: Vec<Candidate<'_>>) -> Vec<Candidate<'_>> {
+    const MAX_PROBES: usize = 8;
+    if candidates.len() <= MAX_PROBES {
+        // An enum ignores a change from one unknown text to another, and a `String` does not. A number is not tested,
+        // because the number that the probe tries could be a declared variant.
+        candidates.retain(|candidate| candidate.part.stored.is_number() || probe::is_ignored(candidate.part));
+    }
+    candidates
 }
 
 /// Returns the unknown variants in `parts` for which the type writes one of the `tokens`. Equal variants are returned
@@ -100,7 +98,7 @@ fn unknown_variants<'v>(parts: &[Part<'v>], tokens: &Hashes) -> Vec<UnknownVaria
 }
 
 /// Reports whether the type would read the `variant` in the place of the `candidate`, and write the candidate for it.
-fn may_stand_for<'v>(candidate: &Candidate<'v>, variant: &UnknownVariant<'v>) -> bool {
+fn is_fallback_of<'v>(candidate: &Candidate<'v>, variant: &UnknownVariant<'v>) -> bool {
     match variant.part.stored {
         _ if !variant.fallback_tokens.contains(&candidate.token) => false,
         // A whole set cannot be tried in place of the candidate. To be safe, the fallback of any enum is taken for a

@@ -11,11 +11,12 @@
 //! | `{"Paid":1}` | `{"Other":1}` | the key, because the type replaces it |
 //! | `{"Other":1,"Paid":2}` | `{"Other":2}` | the entry `Paid`, because the map is a collection that has lost an entry |
 //!
-//! A part has a stored item and a *reencoded* item, which is the one that the type writes. A part is *opaque* if the
-//! children of these two items cannot be paired, as in a `HashSet`. So a part without a reencoded item is either not
-//! written, or is inside an opaque part. The search need not know which: in both cases it asks the type, with a probe.
+//! A part has a stored item and a *reencoded* item, which is the one that the type writes. A part without a reencoded
+//! item is either not written, or is in a container whose children cannot be paired, such as a `HashSet`. The search
+//! need not know which: in both cases it asks the type, with a *probe*.
 
-use super::{Blob, Codec, Hashes, Item, Kind, Layout, Notation, Part, Problem, RoundTrip, ValueFault, probe};
+use super::opaque::{self, Finding};
+use super::{Blob, Codec, Kind, Layout, Notation, Part, Problem, RoundTrip, ValueFault, probe};
 
 /// Which hidden data a search finds.
 #[derive(Clone, Copy, PartialEq)]
@@ -53,100 +54,57 @@ pub(super) fn ensure_none_in_value(
 
 /// Returns the first hidden data in `part`.
 pub(super) fn find(part: Part<'_>, scope: Scope) -> Option<Part<'_>> {
-    // A comparison of the two items rules out most parts, without a probe of the type.
+    // A comparison of the two items rules out most parts, without a probe.
     if !part.may_lose_data() {
         return None;
     }
-    if is_lost_as_a_whole(part) {
-        return (scope != Scope::ExceptVariants || !is_unknown_variant(part)).then_some(part);
+    // A container is judged by its children, unless it becomes a scalar, as `{"Card":{…}}` becomes `"Other"`.
+    let is_leaf = !part.stored.is_container() || part.reencoded.is_some_and(|it| !it.is_container());
+    if is_leaf && probe::is_ignored(part) {
+        let is_skipped = scope == Scope::ExceptVariants && is_unknown_variant(part);
+        return (!is_skipped).then_some(part);
     }
-    let stored = part.stored;
-    match (part.layout(), stored.kind) {
-        (Layout::Fields(map), _) => map.fields.iter().find_map(|field| find_in_field(part, field.value, scope)),
-        (Layout::Elements(elements), _) => elements.into_iter().find_map(|element| find(element, scope)),
-        (Layout::Opaque, Kind::Map) => {
-            let mut values = stored.entries().map(|entry| part.child(entry.value, None));
-            find_lost_key(part).or_else(|| values.find_map(|value| find_in_field(part, value, scope)))
-        }
-        (Layout::Opaque, Kind::Array) => find_in_opaque_array(part, scope),
-        (Layout::Opaque, Kind::Null | Kind::Scalar) => None,
+    let search = |child| find_in_child(part, child, scope);
+    match part.layout() {
+        Layout::Fields(map) => map.fields.iter().map(|field| field.value).find_map(search),
+        Layout::Elements(elements) => elements.into_iter().find_map(search),
+        Layout::Opaque => match opaque::search(part) {
+            Finding::Lost(lost) => Some(lost),
+            Finding::Suspects(items) => items.into_iter().map(|item| part.child(item, None)).find_map(search),
+        },
     }
 }
 
-/// Searches the `value` of an entry of the stored `map`.
-fn find_in_field<'v>(map: Part<'v>, value: Part<'v>, scope: Scope) -> Option<Part<'v>> {
-    if !is_hidden_field(map, value) {
-        return find(value, scope);
+/// `child` is an element of the `container`, or the value of one of its entries.
+fn find_in_child<'v>(container: Part<'v>, child: Part<'v>, scope: Scope) -> Option<Part<'v>> {
+    if container.stored.kind == Kind::Map && is_lost_entry_with_data(container, child) {
+        let is_skipped = scope == Scope::ExceptUndeclared && probe::is_undeclared(container, child);
+        return (!is_skipped).then_some(child);
     }
-    (scope != Scope::ExceptUndeclared || !probe::is_undeclared(map, value)).then_some(value)
+    find(child, scope)
 }
 
-/// Reports whether the type writes the same for this part, whatever is stored.
-fn is_lost_as_a_whole(part: Part<'_>) -> bool {
-    // A container is judged by its children, unless it becomes a scalar, as the unknown `{"Card":{…}}` becomes
-    // `"Other"`.
-    let stays_container = part.stored.is_container() && part.reencoded.is_none_or(Item::is_container);
-    !stays_container && probe::is_ignored(part)
+/// The type ignores the stored `leaf`. Tells `"Paid"`, for which it writes `"Other"`, from a field with
+/// `skip_deserializing`, for which it writes `0` or `""`.
+fn is_unknown_variant(leaf: Part<'_>) -> bool {
+    leaf.reencoded.is_some_and(|it| it.kind == Kind::Scalar) && !leaf.is_read_as_default()
 }
 
-/// Tells `"Paid"`, for which the type writes `"Other"`, from a field with `skip_deserializing`, for which it writes `0`
-/// or `""`.
-fn is_unknown_variant(lost: Part<'_>) -> bool {
-    lost.reencoded.is_some_and(|it| it.kind == Kind::Scalar) && !lost.is_read_as_default()
+/// Like [`is_lost_entry`], but false for a `null`, which is no data.
+pub(super) fn is_lost_entry_with_data<'v>(map: Part<'v>, value: Part<'v>) -> bool {
+    value.stored.kind != Kind::Null && is_lost_entry(map, value)
 }
 
-/// Reports whether `value`, which is the value of an entry of the stored `map`, is hidden data as a whole. A `null` is
-/// no data.
-pub(super) fn is_hidden_field<'v>(map: Part<'v>, value: Part<'v>) -> bool {
-    value.reencoded.is_none() && value.stored.kind != Kind::Null && is_unknown_to_type(map, value)
-}
-
-/// The type does not write the entry of `map` that has this `value`. Reports whether that is because the type does not
-/// keep it:
+/// Reports whether the type loses the whole entry of the stored `map` that has this `value`:
 ///
-/// | map | entry | is unknown to the type |
+/// | map | entry | is lost |
 /// |--|--|--|
-/// | a struct | an undeclared `"zip":1` | yes |
-/// | a struct | a default that it omits, or a field that it converts | no |
-/// | a collection | `"Paid":2`, which it merges into the entry `Other` | yes |
-pub(super) fn is_unknown_to_type<'v>(map: Part<'v>, value: Part<'v>) -> bool {
+/// | any | one that the type writes | no |
+/// | a struct | a default that the type omits, or a field that it converts to another one | no |
+/// | a struct | an undeclared `"zip":1`, or a field with `skip_serializing` | yes |
+/// | a collection | `"Paid":2`, which the type merges into the entry `Other` | yes |
+pub(super) fn is_lost_entry<'v>(map: Part<'v>, value: Part<'v>) -> bool {
     let is_written_as_map = map.reencoded.is_some_and(|it| it.kind == Kind::Map);
     let is_dropped_from_collection = || is_written_as_map && !value.stored.is_blank() && probe::is_collection(map);
-    probe::is_unused_field(value) || is_dropped_from_collection()
-}
-
-/// A map is opaque if the type loses one of its keys. Returns that key; `None` if the type writes no map for it.
-///
-/// | stored | reencoded | result |
-/// |--|--|--|
-/// | `{"Paid":1}` | `{"Other":1}` | the key `"Paid"` |
-/// | `{"a":1,"a":2}` | `{"a":2,"b":0}` | the whole map, which has a repeated key |
-fn find_lost_key(map: Part<'_>) -> Option<Part<'_>> {
-    let written = map.reencoded.filter(|it| it.kind == Kind::Map)?.entries_by_key();
-    let entry = map.stored.entries().find(|entry| !written.contains_key(&entry.key.hash));
-    Some(entry.map_or(map, |entry| map.child(entry.key, None)))
-}
-
-/// Searches an array whose elements are not paired with reencoded ones.
-///
-/// | stored | reencoded | result |
-/// |--|--|--|
-/// | `[1,2,3]` | `[1,2]` | the array |
-/// | `["Paid","Open"]` | `["Open","Other"]` | only `"Paid"` is searched, because `"Open"` is written back |
-/// | `[1,2,1]` | `[1,2]` | all elements are searched: a set drops the second `1` without a loss, but a tuple may not have read it |
-/// | `[1,2]` | no array | all elements are searched |
-fn find_in_opaque_array(array: Part<'_>, scope: Scope) -> Option<Part<'_>> {
-    let stored = array.stored.children();
-    let written_back: Hashes = match array.reencoded.filter(|it| it.kind == Kind::Array).map(Item::children) {
-        Some(reencoded) if lacks_elements(stored, reencoded) => return Some(array),
-        Some(reencoded) if reencoded.len() == stored.len() => reencoded.iter().map(|it| it.unordered_hash).collect(),
-        _ => Hashes::default(),
-    };
-    let mut others = stored.iter().filter(|element| !written_back.contains(&element.unordered_hash));
-    others.find_map(|element| find(array.child(element, None), scope))
-}
-
-/// `[1,2]` lacks an element of `[1,2,3]`. It lacks none of `[1,2,1]`, because a set drops a repetition without a loss.
-fn lacks_elements(stored: &[Item<'_>], reencoded: &[Item<'_>]) -> bool {
-    stored.iter().map(|element| element.hash).collect::<Hashes>().len() > reencoded.len()
+    value.reencoded.is_none() && (probe::is_unused_field(value) || is_dropped_from_collection())
 }

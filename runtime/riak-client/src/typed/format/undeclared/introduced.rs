@@ -13,7 +13,8 @@
 
 use super::{ByHash, Hashes, Item, Kind, Part, Prober, hash, stored_array};
 
-/// Returns the *token* of each introduced scalar in the `parts`, which is its hash.
+/// Returns the token of each introduced scalar in the `parts`. The *tokens* of an item are a hash for each scalar in
+/// it, and a fixed mark for each array and each map.
 pub(super) fn introduced_tokens(parts: &[Part<'_>]) -> Hashes {
     let mut tokens = Hashes::default();
     for &Part { prober, stored, reencoded, .. } in parts {
@@ -22,7 +23,7 @@ pub(super) fn introduced_tokens(parts: &[Part<'_>]) -> Hashes {
             collect(prober, stored, reencoded, &mut tokens);
         }
     }
-    // `Item::tokens` also yields a hash for each array and each map, which are no scalars.
+    // The marks would match any container.
     tokens.retain(|token| ![Kind::Array, Kind::Map].map(hash).contains(token));
     tokens
 }

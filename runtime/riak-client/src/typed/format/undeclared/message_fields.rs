@@ -18,35 +18,42 @@ const MAX_DEPTH: usize = 32;
 pub(super) struct UnknownData {
     pub(super) fields: Vec<Field>,
     counts: Counts,
-    /// The hash of each unknown field, at any depth, such as that of `7:"a"` in `1:{7:"a"}`.
-    unknown_fields: Hashes,
+    /// All `unknown_hashes` of the nested messages.
+    nested_hashes: Hashes,
 }
 
-/// A field of the outermost message that has unknown data. If the type does not declare the number 7, that is the
-/// unknown field `7:"a"` itself, or the nested message `1:{7:"a"}`.
+/// A field of the outermost message that is unknown, or contains an unknown field.
 pub(super) struct Field {
     /// The hash of the whole field, including its declared parts.
     hash: u64,
-    /// 7 for `7:"a"`, and 1 for `1:{7:"a"}`.
-    pub(super) number: u64,
-    /// The hashes of the unknown fields, such as that of `7:"a"` in both examples.
-    unknown_fields: Vec<u64>,
-    /// The number of the first unknown field, which is 7 in both examples.
+    /// The number of the first unknown field, which is 7 in both examples of [`Place`].
     pub(super) unknown_number: u64,
-    /// The encoding of `7:"a"`, which can be added to another message. `None` for `1:{7:"a"}`.
-    pub(super) restorable_bytes: Option<Vec<u8>>,
+    pub(super) place: Place,
+}
+
+/// Where the unknown field is. In the examples, the type does not declare the number 7.
+pub(super) enum Place {
+    /// `7:"a"`, with its encoding, which can be added to another message.
+    Outermost { bytes: Vec<u8> },
+    /// `1:{7:"a"}`, with the number 1, and the hash of `7:"a"` and of any other unknown field in it.
+    Nested { outer_number: u64, unknown_hashes: Vec<u64> },
 }
 
 impl UnknownData {
     pub(super) fn of(codec: Codec, message: &[u8]) -> Self {
-        let fields: Vec<_> = split(message).into_iter().filter_map(|field| with_unknown_data(codec, field)).collect();
-        let unknown_fields = fields.iter().flat_map(|field| &field.unknown_fields).copied().collect();
-        Self { counts: Counts::of(fields.iter().map(|field| field.hash)), unknown_fields, fields }
+        let fields: Vec<_> = split(message).into_iter().filter_map(|field| Field::parse(codec, field)).collect();
+        let mut nested_hashes = Hashes::default();
+        for field in &fields {
+            if let Place::Nested { unknown_hashes, .. } = &field.place {
+                nested_hashes.extend(unknown_hashes);
+            }
+        }
+        Self { counts: Counts::of(fields.iter().map(|field| field.hash)), nested_hashes, fields }
     }
 
-    /// Reports whether this message has all the unknown fields of `field`, at any depth.
-    pub(super) fn has_unknown_fields_of(&self, field: &Field) -> bool {
-        field.unknown_fields.iter().all(|unknown| self.unknown_fields.contains(unknown))
+    /// Reports whether each of the unknown fields with these hashes is in some nested message.
+    pub(super) fn has_nested(&self, unknown_hashes: &[u64]) -> bool {
+        unknown_hashes.iter().all(|hash| self.nested_hashes.contains(hash))
     }
 
     /// Returns how often this message has a field, which can be from another message.
@@ -55,19 +62,19 @@ impl UnknownData {
     }
 }
 
-/// Returns `None` if the type declares all of an encoded field.
-fn with_unknown_data(codec: Codec, field: Vec<u8>) -> Option<Field> {
-    let unknown_fields = UnknownFields::kept_in(|| _ = codec.is_readable(&Blob::copy_from_slice(&field)));
-    // The decoder keeps all of `7:"a"`, but of `1:{7:"a"}` only the inner field.
-    let is_outermost = unknown_fields.contains(&field);
-    let unknown_number = number(unknown_fields.first()?)?;
-    Some(Field {
-        hash: if is_outermost { hash(&field) } else { unordered_hash(&field, MAX_DEPTH) },
-        number: number(&field)?,
-        unknown_fields: unknown_fields.iter().map(hash).collect(),
-        unknown_number,
-        restorable_bytes: is_outermost.then_some(field),
-    })
+impl Field {
+    /// Returns `None` if the type declares all of the field that has these `bytes`.
+    fn parse(codec: Codec, bytes: Vec<u8>) -> Option<Self> {
+        let unknown_fields = UnknownFields::kept_in(|| _ = codec.is_readable(&Blob::copy_from_slice(&bytes)));
+        let unknown_number = number(unknown_fields.first()?)?;
+        // The decoder keeps all of `7:"a"`, but of `1:{7:"a"}` only the inner field.
+        if unknown_fields.contains(&bytes) {
+            return Some(Self { hash: hash(&bytes), unknown_number, place: Place::Outermost { bytes } });
+        }
+        let unknown_hashes = unknown_fields.iter().map(hash).collect();
+        let place = Place::Nested { outer_number: number(&bytes)?, unknown_hashes };
+        Some(Self { hash: unordered_hash(&bytes, MAX_DEPTH), unknown_number, place })
+    }
 }
 
 /// Returns the numbers of the fields of `message` that equal no field of any of the `others`.

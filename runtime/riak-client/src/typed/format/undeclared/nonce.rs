@@ -14,7 +14,8 @@
 //! | a declared `"pin":1234` | nothing | is refused, because the type may prefer it to the encrypted pin |
 //! | `"Paid"`, an unknown variant | `"Other"` | is refused, because it behaves just like the `1` |
 
-use super::{Blob, Codec, Item, Layout, Notation, Part, Problem, RoundTrip, Scope, ValueFault};
+use super::lookalike::looks_equal;
+use super::{Blob, Codec, Layout, Notation, Part, Problem, RoundTrip, Scope, ValueFault};
 use super::{hidden, refusal, stored_array};
 
 /// Fails if `result`, which the write is about to store, has data that the type loses, other than undeclared fields.
@@ -25,8 +26,8 @@ pub(super) fn refuse_hidden_data(codec: Codec, notation: Notation, result: &Blob
     })
 }
 
-/// Reports whether each key and each scalar that the type writes for a stored `part` looks like the stored one. If this
-/// wrongly answers no, the write only loses the stored spellings.
+/// Reports whether each key and each scalar that the type writes for a stored `part` looks like the stored one.
+/// Otherwise the write stores the type's own keys and scalars, as in the third row.
 pub(super) fn is_only_respelled(part: Part<'_>) -> bool {
     // A field that the type does not write is left to `refuse_hidden_data`.
     let Some(written) = part.reencoded else { return true };
@@ -41,32 +42,4 @@ pub(super) fn is_only_respelled(part: Part<'_>) -> bool {
         Layout::Elements(elements) => elements.into_iter().all(is_only_respelled),
         Layout::Opaque => looks_equal(part.stored, written),
     }
-}
-
-/// Reports whether two items seem to be spellings of one value:
-///
-/// | stored | written | both are |
-/// |--|--|--|
-/// | `null` | `[]` | empty |
-/// | `0.100000001` | `0.1` | the same `f32` |
-/// | `"12:00+02:00"` | `"10:00Z"` | times, which the type may write in another time zone |
-/// | `"2024-1-5"` | `"2024-01-05"` | texts with the same letters and numbers |
-fn looks_equal(stored: &Item<'_>, written: &Item<'_>) -> bool {
-    let is_time = |text: &str| text.starts_with(|first: char| first.is_ascii_digit()) && text.contains(':');
-    let is_float = stored.is_number() && !stored.is_integer();
-    match (stored.text(), written.text()) {
-        (Some(stored), Some(written)) if is_float => stored.parse::<f32>() == written.parse::<f32>(),
-        (Some(stored), Some(written)) if is_time(&stored) => is_time(&written),
-        (Some(stored), Some(written)) => letters_and_numbers(&stored) == letters_and_numbers(&written),
-        _ => stored.is_blank() && written.is_blank(),
-    }
-}
-
-/// Returns `"ab"` and `["1", "20"]` for `"A-b 01.20.0"`: letter case, punctuation and padding with zeros do not count.
-fn letters_and_numbers(text: &str) -> (String, Vec<&str>) {
-    let letters = text.replace(|char: char| !char.is_alphabetic(), "").to_lowercase();
-    let runs_of_digits = text.split(|char: char| !char.is_ascii_digit()).filter(|digits| !digits.is_empty());
-    let mut numbers: Vec<_> = runs_of_digits.map(|digits| digits.trim_start_matches('0')).collect();
-    numbers.pop_if(|last| last.is_empty());
-    (letters, numbers)
 }

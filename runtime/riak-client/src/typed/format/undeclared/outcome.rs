@@ -103,11 +103,12 @@ fn is_unread_and_assigned<'v>(slot: &Slot<'v>, source: Part<'v>) -> bool {
 /// | the set `["Paid","Open"]` | `["Open"]` | the unchanged source | no, because all hidden data is in `source`, which stays |
 /// | the set `["Paid","Open"]` | `["Held"]` | any | yes |
 fn is_sibling_conflict<'v>(slot: &Slot<'v>, source: Part<'v>) -> bool {
-    let is_copy_or_lossless = |other: &Part<'v>| other.stored.hash == source.stored.hash || other.is_written_back();
-    let has_all_hidden_data = || slot.sources.iter().all(is_copy_or_lossless);
-    let is_kept_container = || slot.new.is_container() && source.is_unchanged(slot.new);
-    let is_harmless = !slot.siblings_differ() || (is_kept_container() && has_all_hidden_data());
-    !is_harmless
+    if !slot.siblings_differ() {
+        return false;
+    }
+    let may_have_other_hidden_data =
+        |other: &Part<'v>| other.stored.hash != source.stored.hash && !other.is_written_back();
+    !slot.new.is_container() || !source.is_unchanged(slot.new) || slot.sources.iter().any(may_have_other_hidden_data)
 }
 
 /// Reports whether `new` may be the container `source` after an edit. The program would then expect the hidden data to

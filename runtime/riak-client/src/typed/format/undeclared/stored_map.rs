@@ -39,12 +39,9 @@ pub(super) fn pair<'v>(part: Part<'v>, reencoded: &'v Item<'v>) -> Layout<'v> {
 
     let may_have_changed_keys = map.has_unpaired_fields() && !map.unpaired_entries.is_empty();
     if may_have_changed_keys && probe::is_struct(part) {
-        // A field that stays unpaired is undeclared, left out or converted, all of which a write can handle.
-        map.pair_fields(|field, unpaired_entries| find_aliased_key(field, reencoded, unpaired_entries));
+        map.pair_aliases(reencoded);
     } else if may_have_changed_keys {
-        let keys_by_id: ByHash<_> =
-            reencoded.entries().filter_map(|it| Some((id_hash(it.key)?, it.key.hash))).collect();
-        map.pair_fields(|field, _| keys_by_id.get(&id_hash(field.key)?).copied());
+        map.pair_spellings_of_ids(reencoded);
         // A collection has no undeclared fields. So the type has replaced a key, and it is unknown by which one.
         if map.has_unpaired_fields() {
             return Layout::Opaque;
@@ -57,6 +54,17 @@ pub(super) fn pair<'v>(part: Part<'v>, reencoded: &'v Item<'v>) -> Layout<'v> {
 impl<'v> StoredMap<'v> {
     fn has_unpaired_fields(&self) -> bool {
         self.fields.iter().any(|field| field.value.reencoded.is_none())
+    }
+
+    /// Other fields stay unpaired, such as one that the struct does not declare.
+    fn pair_aliases(&mut self, reencoded: &'v Item<'v>) {
+        self.pair_fields(|field, unpaired_entries| find_aliased_key(field, reencoded, unpaired_entries));
+    }
+
+    fn pair_spellings_of_ids(&mut self, reencoded: &'v Item<'v>) {
+        let keys_by_id: ByHash<_> =
+            reencoded.entries().filter_map(|it| Some((id_hash(it.key)?, it.key.hash))).collect();
+        self.pair_fields(|field, _| keys_by_id.get(&id_hash(field.key)?).copied());
     }
 
     /// Calls `find_key` for each unpaired field. If it returns the hash of a key in `unpaired_entries`, that entry is
@@ -82,7 +90,8 @@ fn find_aliased_key<'v>(field: Field<'v>, reencoded: &'v Item<'v>, unpaired: &By
     candidates.into_iter().find(|&candidate| probe::is_alias(field.value, candidate)).map(|entry| entry.key.hash)
 }
 
-/// Returns a hash of a key that ignores letter case and hyphens, in which the spellings of a UUID differ.
+/// Returns a hash of a key that ignores letter case and hyphens, in which the spellings of a UUID differ. Ignoring
+/// more would pair keys that only happen to look alike.
 fn id_hash(key: &Item<'_>) -> Option<u64> {
     key.text().map(|text| hash(text.replace('-', "").to_lowercase()))
 }

@@ -48,7 +48,7 @@ impl Agreement {
         let Some(actual) = Item::parse(expected.output.notation(), actual) else { return Self::Different };
         let count_before = expected.sample_count();
         expected.sample_until(|samples| {
-            let agreement = Explainer { samples, unordered }.worst_agreement(expected.output, &actual)?;
+            let agreement = Judge { samples, unordered }.worst_agreement(expected.output, &actual)?;
             // A default may be the present time. If the clock has just ticked, `actual` differs from all earlier
             // samples too. So `Different` is final only with at least one sample that is newer than `actual`.
             let has_newer_sample = samples.count() > count_before;
@@ -57,14 +57,14 @@ impl Agreement {
     }
 }
 
-/// Applies the table. Each method returns `None` if it needs more samples. That ends, because `samples.rs` never asks
-/// for more than 40.
-struct Explainer<'s> {
+/// Applies the table. Each method returns `None` if it needs more samples. That ends, because none needs more than
+/// `VARIATION_SAMPLES`.
+struct Judge<'s> {
     samples: &'s Samples,
     unordered: Unordered,
 }
 
-impl Explainer<'_> {
+impl Judge<'_> {
     fn worst_agreement<'e, 'a>(&self, expected: &'e Item<'e>, actual: &'a Item<'a>) -> Option<Agreement> {
         let comparison = Comparison {
             // While it is unknown whether an array is a set, it counts as one. `agreement` then returns `None` for its

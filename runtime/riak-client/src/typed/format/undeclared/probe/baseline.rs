@@ -73,7 +73,7 @@ impl<'v> Baseline<'v> {
     }
 
     /// Reports whether `other` is the `text` in another order, which the type changes by itself, as if it joins a
-    /// `HashSet`.
+    /// `HashSet`. A small set often keeps its order by chance, so a no takes many samples.
     pub(crate) fn is_shuffled(&self, text: &Item<'_>, other: &Item<'_>) -> bool {
         is_anagram(text, other)
             && self.sample_until(|samples| {
@@ -83,7 +83,7 @@ impl<'v> Baseline<'v> {
     }
 
     /// Reports whether the samples have another value in place of `item`. If only a member of a struct changes, that
-    /// holds for the member, and not for the struct.
+    /// holds for the member, and not for the struct. One sample is enough, because a nonce is new each time.
     pub(super) fn varies(&self, item: &Item<'_>) -> bool {
         self.sample_until(|samples| (samples.count() > 0).then(|| samples.value_at(item) != Sampled::AsInBaseline))
     }

@@ -3,7 +3,7 @@
 //! Each question makes an [`Edit`] to the stored item of a [`Part`], lets the type read and write the result, and looks
 //! at the [`Effect`]. Some containers are neither a collection nor a struct, such as a tuple or an empty array.
 
-use super::{Edit, Effect, Item, Kind, Part, effect_of};
+use super::{Edit, Effect, Kind, Part, effect_of};
 
 /// Reports whether a container is a list, a set or a map in Rust.
 ///
@@ -39,38 +39,4 @@ fn ignores_unknown_key(map: Part<'_>) -> bool {
     let Some(first) = map.stored.entries().next() else { return false };
     let values = [Some(first.value.bytes), None];
     values.into_iter().all(|value| effect_of(map, Edit::AddUnknownKey(value)) == Effect::Ignored)
-}
-
-/// Reports whether the type writes the elements of an array in their stored order. `written` has as many elements as
-/// the stored array.
-///
-/// | type | a swap of two elements | a reversal of all | keeps the order |
-/// |--|--|--|--|
-/// | `Vec`, `IndexSet` | is written | is written | yes |
-/// | a tuple | is refused, or is written | any effect | yes |
-/// | `BTreeSet`, `HashSet` | is ignored | | no |
-/// | a `Vec` that is sorted by a key | is written if their keys are equal | is not written | no |
-pub(crate) fn keeps_order<'v>(array: Part<'v>, written: &'v [Item<'v>]) -> bool {
-    let stored = array.stored.children();
-    let differs_in_stored = |&index: &usize| stored[index].hash != stored[0].hash;
-    let differs_in_written =
-        |&index: &usize| !array.prober.baseline_of(array.stored).is_same(&written[0], &written[index]);
-    let others = || 1..stored.len();
-    let Some(index) = others().filter(differs_in_stored).find(differs_in_written) else {
-        // If the elements of either array are all equal, any order pairs them correctly.
-        return others().find(differs_in_stored).is_none() || others().find(differs_in_written).is_none();
-    };
-    match effect_of(array, Edit::SwapElements(index)) {
-        Effect::Refused => true,
-        Effect::Ignored => false,
-        // The swap has reversed all elements already.
-        Effect::Changed if stored.len() == 2 => true,
-        Effect::Changed => !is_sorted_by_key(array),
-    }
-}
-
-/// The probe reverses the stored array, and reverses the written one back. For a `Vec`, the two reversals cancel out.
-/// They need not for a sorted list, nor for a tuple, whose elements have different types.
-fn is_sorted_by_key(array: Part<'_>) -> bool {
-    effect_of(array, Edit::ReverseTwice) == Effect::Changed && is_collection(array)
 }

@@ -3,10 +3,8 @@
 //! Each question makes an [`Edit`] to the stored item of a [`Part`], lets the type read and write the result, and looks
 //! at the [`Effect`]. For a field, that item is its value.
 
+use super::numbers::is_unreadable_number;
 use super::{Edit, Effect, Entry, Item, Kind, Part, effect_of, is_collection};
-
-/// No stored `version` is expected to be higher.
-const MAX_VERSION: u64 = 100;
 
 /// Reports whether the type writes the same for another value in place of this one. It has then not really read the
 /// value.
@@ -20,30 +18,6 @@ const MAX_VERSION: u64 = 100;
 /// | `"10:00:00.000"`, a time | `"10:00:00"` | fails | no |
 pub(crate) fn is_ignored(value: Part<'_>) -> bool {
     effect_of(value, Edit::OtherValue) == Effect::Ignored || is_unreadable_number(value)
-}
-
-/// Reports whether the type reads some numbers, but writes a default for this one. [`Edit::OtherValue`] misses that,
-/// because it tries a small integer that the type reads.
-///
-/// | stored | the type writes | because it | and writes the same for |
-/// |--|--|--|--|
-/// | `2.5` or `-1` | `null` | is a lenient `Option<u32>` | a text |
-/// | `404` | `0` | is an enum with the codes 1 to 300 | `405` |
-fn is_unreadable_number(value: Part<'_>) -> bool {
-    let Part { stored, reencoded, .. } = value;
-    let is_rounded_float = reencoded.is_some_and(|it| it.is_number() && !it.is_integer() && !it.is_blank());
-    if !stored.is_number() || stored.is_blank() || is_rounded_float {
-        return false;
-    }
-    let natural_number = stored.text().and_then(|text| text.parse::<u64>().ok());
-    // A conversion with `version.as_u64().unwrap_or(1)` writes the same for a text as for `1`, although it does read
-    // the `1`.
-    let may_be_version = natural_number.is_some_and(|number| number <= MAX_VERSION);
-    // A type that rounds `3601` to `3600`, or raises `-3` to `0`, writes the same for the neighbor too. These are no
-    // unknown codes.
-    let may_be_code = natural_number.is_some() && reencoded.is_some_and(Item::is_blank);
-    let is_ignored = |edit| effect_of(value, edit) == Effect::Ignored;
-    (!may_be_version && is_ignored(Edit::Junk)) || (may_be_code && is_ignored(Edit::Neighbor))
 }
 
 /// Reports whether the type writes the same for `other` in place of this value, as it does for `"Paid"` in place of

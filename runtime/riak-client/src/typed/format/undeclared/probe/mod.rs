@@ -11,7 +11,7 @@
 //!
 //! | files | job |
 //! |--|--|
-//! | [`fields`], [`containers`] | answer the questions of other modules, such as [`is_unused_field`] |
+//! | [`fields`], [`numbers`], [`containers`], [`order`] | answer the questions of other modules, such as [`is_unused_field`] |
 //! | this one | chooses between an excerpt and the whole value, and caches the probes |
 //! | [`edit`], [`effect`] | run one probe |
 //! | [`excerpt`] | makes an excerpt, and checks that the type reads it like the whole value |
@@ -27,6 +27,8 @@ mod edit;
 mod effect;
 mod excerpt;
 mod fields;
+mod numbers;
+mod order;
 mod recoder;
 mod samples;
 
@@ -35,13 +37,14 @@ use std::cell::RefCell;
 pub(super) use self::agreement::Agreement;
 use self::agreement::Unordered;
 use self::baseline::Baseline;
-pub(super) use self::containers::{is_collection, is_struct, keeps_order};
+pub(super) use self::containers::{is_collection, is_struct};
 use self::edit::Edit;
 use self::effect::Effect;
 use self::excerpt::Excerpts;
 pub(super) use self::fields::{
     accepts_array, can_be_removed, is_alias, is_declared, is_ignored, is_read_like, is_undeclared, is_unused_field,
 };
+pub(super) use self::order::keeps_order;
 use self::recoder::Recoder;
 use super::round_trip::parse;
 use super::{Blob, ByHash, Codec, Entry, Hashes, Item, JUNK, Kind, Movement, Notation, Part, RoundTrip, Step};

@@ -59,12 +59,12 @@ impl<'v> Excerpts<'v> {
         let output_path = || output_path_in_excerpt(part, levels);
         let probe = || Effect::observe(&excerpt, &edit.apply(&input, item), edit, output_path);
         // A stored value shows by its lost data how the type has read it. A value that the type has written loses
-        // nothing, and so needs another check.
+        // nothing, and so needs another check, which depends on the result of the probe.
         if part.prober.is_in_output(part.stored) {
-            Some(probe()).filter(|&effect| streaming::holds_with_all_rows(effect, item, levels, recoder))
+            Some(probe()).filter(|&effect| streaming::is_same_with_all_rows(effect, item, levels, recoder))
         } else {
             let index = &mut self.output_index.borrow_mut();
-            same_loss::loses_as_much(part.output(), &excerpt, &output_path(), index).then(probe)
+            same_loss::has_same_loss(part.output(), &excerpt, &output_path(), index).then(probe)
         }
     }
 }

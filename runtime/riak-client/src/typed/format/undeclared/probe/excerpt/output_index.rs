@@ -27,7 +27,7 @@ pub(super) struct OutputIndex {
     places: Hashes,
     /// The places with an item that is so large that a copy may have been shortened.
     places_of_large_items: Hashes,
-    /// The result of [`Place::key_of`] for each item.
+    /// The result of [`Place::id_of`] for each item.
     items: Hashes,
 }
 
@@ -45,13 +45,16 @@ impl Place {
         Self(hash(self.0))
     }
 
-    /// Returns the key under which the index records that `item` is at this place.
-    fn key_of(self, item: &Item<'_>) -> u64 {
+    /// Returns a hash that stands for `item` at this place.
+    fn id_of(self, item: &Item<'_>) -> u64 {
         hash((self.0, item.unordered_hash))
     }
 }
 
 impl OutputIndex {
+    /// Reports whether the `original` has each value of the `copy` under the same keys, except for those in the second
+    /// table.
+    ///
     /// `copy` is a part of the output of the `excerpt`, whose samples show which members have a nonce.
     pub(super) fn includes<'s>(&mut self, original: &Item<'_>, copy: &'s Item<'s>, excerpt: &Baseline<'_>) -> bool {
         let root = Place(hash(original.address()));
@@ -65,7 +68,7 @@ impl OutputIndex {
     fn insert(&mut self, place: Place, item: &Item<'_>) {
         self.places.insert(place.0);
         self.places_of_large_items.extend(is_large(item).then_some(place.0));
-        self.items.insert(place.key_of(item));
+        self.items.insert(place.id_of(item));
         match item.kind {
             Kind::Null | Kind::Scalar => {}
             Kind::Map => item.parse_entries().for_each(|(key, value)| self.insert(place.of_value(&key), &value)),
@@ -80,9 +83,10 @@ impl OutputIndex {
             Kind::Map => self.includes_entries(place, item, excerpt),
             Kind::Array => item.children().iter().all(|it| self.includes_element(place.of_elements(), it, excerpt)),
         };
-        // `varies` finds an encrypted text. `has_nonce` also finds an encrypted array in which only some bytes have changed.
+        // `varies` finds an encrypted text. `has_nonce` also finds an encrypted array in which only some bytes have
+        // changed.
         let differs_in_each_write = || excerpt.varies(item) || excerpt.has_nonce(item);
-        self.items.contains(&place.key_of(item)) || includes_children() || differs_in_each_write()
+        self.items.contains(&place.id_of(item)) || includes_children() || differs_in_each_write()
     }
 
     /// Each entry needs its key in the original, and also its value, unless the second table exempts it.
@@ -100,8 +104,7 @@ impl OutputIndex {
     /// Only an element that cannot be equal, because it has been shortened or has a nonce, is compared by its children.
     fn includes_element<'s>(&self, place: Place, element: &'s Item<'s>, excerpt: &Baseline<'_>) -> bool {
         let cannot_be_equal = || self.places_of_large_items.contains(&place.0) || has_varying_part(element, excerpt);
-        self.items.contains(&place.key_of(element))
-            || (cannot_be_equal() && self.includes_item(place, element, excerpt))
+        self.items.contains(&place.id_of(element)) || (cannot_be_equal() && self.includes_item(place, element, excerpt))
     }
 }
 

@@ -34,9 +34,12 @@ impl<'v> Reduction<'v> {
         if is_readable(&with_one_row(container)) {
             return Self::Collection { required: Vec::new() };
         }
+        // The second row of the table. Any other elements would do. If they are too few, the type cannot read the
+        // excerpt, and the whole value is probed instead.
         if container.kind == Kind::Array {
             return Self::Collection { required: container.children().iter().rev().take(REQUIRED_ELEMENTS).collect() };
         }
+        // The third row.
         let required = unusual_entries(container);
         // A map with a large required entry is a struct with many fields. Its rows are inside that entry.
         if required.iter().any(|child| is_large(child)) { as_struct() } else { Self::Collection { required } }

@@ -1,16 +1,16 @@
-//! [`loses_as_much`]: checks that the data which the program's type loses in the whole value is also lost in an excerpt.
+//! [`has_same_loss`]: checks that the data which the program's type loses in the whole value is also lost in an excerpt.
 //!
 //! An *excerpt* is a copy of a large stored value that lacks most list elements. The *output* for either of the two is
 //! what the type writes after reading it. The outputs are compared at the stored part that is to be probed:
 //!
-//! | stored part | output for the whole value | output for the excerpt | loses as much |
+//! | stored part | output for the whole value | output for the excerpt | has the same loss |
 //! |--|--|--|--|
 //! | `"10:00.000"` | `"10:00"` | `"10:00"` | yes |
 //! | `"Paid"` | `"Other"` | `"Paid"` | no: the type has read the excerpt as another type |
 //!
 //! Some parts have no item of their own in the output. For those, the container around the part is compared:
 //!
-//! | stored part | output for the whole value | output for the excerpt | loses as much |
+//! | stored part | output for the whole value | output for the excerpt | has the same loss |
 //! |--|--|--|--|
 //! | the `zip` of `{"id":1,"zip":2}` | `{"id":1}` | `{"id":1}` | yes |
 //! | the `zip` of `{"id":1,"zip":2}` | `{"id":1}` | `{"id":1,"zip":2}` | no |
@@ -18,9 +18,9 @@
 
 use super::{Baseline, Item, OutputIndex, Step};
 
-/// Reports whether the output for the `excerpt` has nothing at `path` that `in_whole_output` lacks. Both are what the
-/// type writes for the same stored part, or for the container around it.
-pub(super) fn loses_as_much(
+/// `in_whole_output` is the item from the second column. The item from the third column is at `path` in the output for
+/// the `excerpt`. Reports whether the former includes the latter.
+pub(super) fn has_same_loss(
     in_whole_output: &Item<'_>,
     excerpt: &Baseline<'_>,
     path: &[Step<'_>],

@@ -1,0 +1,49 @@
+//! [`looks_equal`]: decides from their texts whether a stored scalar and the one that a type writes for it mean the same.
+//!
+//! | stored | written | look equal |
+//! |--|--|--|
+//! | `null` | `[]` | yes, because both are empty |
+//! | `0.100000001` | `0.1` | yes, because both are the same `f32` |
+//! | `"12:00+02:00"` | `"10:00Z"` | yes, because a type may write a time in another time zone |
+//! | `"in_stock"`, `"2024-1-5"` | `"InStock"`, `"2024-01-05"` | yes, because they have the same letters and numbers |
+//! | `1`, `"v1"`, `"euros"`, `false` | `2`, `"v2"`, `"cents"`, `true` | no |
+//!
+//! The caller must not keep an earlier version of a format, as in the last row. After a no, it writes the type's own
+//! spelling, which is always safe. So a rule may say yes only for a pair that nobody would use as two versions.
+
+use super::Item;
+
+pub(super) fn looks_equal(stored: &Item<'_>, written: &Item<'_>) -> bool {
+    // Booleans, nulls and containers have no text.
+    let (Some(stored_text), Some(written_text)) = (stored.text(), written.text()) else {
+        return stored.is_blank() && written.is_blank();
+    };
+    if stored.is_integer() {
+        stored_text == written_text
+    } else if stored.is_number() {
+        stored_text.parse::<f32>() == written_text.parse::<f32>()
+    } else if is_time(&stored_text) {
+        is_time(&written_text)
+    } else {
+        letters(&stored_text) == letters(&written_text) && numbers(&stored_text) == numbers(&written_text)
+    }
+}
+
+/// Accepts `10:00` and `2024-01-05T10:00:00Z`, but not `urn:price:1`.
+fn is_time(text: &str) -> bool {
+    text.starts_with(|first: char| first.is_ascii_digit()) && text.contains(':')
+}
+
+/// Returns `"instock"` for `"In_Stock 2"`.
+fn letters(text: &str) -> String {
+    text.replace(|char: char| !char.is_alphabetic(), "").to_lowercase()
+}
+
+/// Returns `["1", "20"]` for `"v01.20"`. They stay texts, because they can be too long for any integer.
+fn numbers(text: &str) -> Vec<&str> {
+    let runs_of_digits = text.split(|char: char| !char.is_ascii_digit()).filter(|digits| !digits.is_empty());
+    let mut numbers: Vec<_> = runs_of_digits.map(|digits| digits.trim_start_matches('0')).collect();
+    // A last zero, which is empty by now, does not count: `"5.00"` is a spelling of `"5"`.
+    numbers.pop_if(|last| last.is_empty());
+    numbers
+}

@@ -1,0 +1,42 @@
+//! [`keeps_order`]: finds out whether the program's type writes the elements of an array in their stored order.
+//!
+//! If it does, the stored and the written element at each index belong together. The test exchanges two stored
+//! elements, lets the type read and write the array, and looks at the [`Effect`] on what it writes:
+//!
+//! | type | effect of the swap | keeps the order |
+//! |--|--|--|
+//! | a tuple of different types | `Refused` | yes |
+//! | `BTreeSet`, `HashSet` | `Ignored` | no |
+//! | `Vec`, `IndexSet`, any other tuple | `Changed` | yes |
+//! | a `Vec` that is sorted by a key, which is equal in the two elements | `Changed` | no |
+
+use super::{Edit, Effect, Item, Part, effect_of, is_collection};
+
+/// `written` has the elements that the type writes for the stored `array`. Both have the same length, which is not 0.
+pub(crate) fn keeps_order<'v>(array: Part<'v>, written: &'v [Item<'v>]) -> bool {
+    let (stored, baseline) = (array.stored.children(), array.prober.baseline_of(array.stored));
+    let mut unlike_first_stored = (1..stored.len()).filter(|&index| stored[index].hash != stored[0].hash).peekable();
+    let is_unlike_first_written = |&index: &usize| !baseline.is_same(&written[0], &written[index]);
+
+    // Among equal elements, any order is right.
+    if unlike_first_stored.peek().is_none() || !(1..written.len()).any(|index| is_unlike_first_written(&index)) {
+        return true;
+    }
+    // A swap can show only if the two elements differ in both arrays. If there are no such two, equal stored elements
+    // would have become different ones, so the type has moved them.
+    let Some(index) = unlike_first_stored.find(is_unlike_first_written) else { return false };
+    match effect_of(array, Edit::SwapElements(index)) {
+        Effect::Refused => true,
+        Effect::Ignored => false,
+        // With two elements, the swap was a complete reversal already.
+        Effect::Changed => stored.len() == 2 || !is_sorted_by_key(array),
+    }
+}
+
+/// Reports whether an array is in the last row of the table.
+///
+/// The probe reverses the stored array, and reverses the written one back. For a `Vec`, the two reversals cancel out.
+/// They do not for a sorted list. Nor need they for a tuple, which is why the array also has to be a collection.
+fn is_sorted_by_key(array: Part<'_>) -> bool {
+    effect_of(array, Edit::ReverseTwice) == Effect::Changed && is_collection(array)
+}

@@ -18,8 +18,8 @@ const MAX_DEPTH: usize = 32;
 pub(super) struct UnknownData {
     pub(super) fields: Vec<Field>,
     counts: Counts,
-    /// All `unknown_hashes` of the nested messages.
-    nested_hashes: Hashes,
+    /// Counts the `unknown_hashes` of all nested messages.
+    nested_counts: Counts,
 }
 
 /// A field of the outermost message that is unknown, or contains an unknown field.
@@ -35,25 +35,24 @@ pub(super) struct Field {
 pub(super) enum Place {
     /// `7:"a"`, with its encoding, which can be added to another message.
     Outermost { bytes: Vec<u8> },
-    /// `1:{7:"a"}`, with the number 1, and the hash of `7:"a"` and of any other unknown field in it.
+    /// `1:{7:"a"}`, with the number 1, and for each unknown field in it, a hash of the 1 and that field.
     Nested { outer_number: u64, unknown_hashes: Vec<u64> },
 }
 
 impl UnknownData {
     pub(super) fn of(codec: Codec, message: &[u8]) -> Self {
         let fields: Vec<_> = split(message).into_iter().filter_map(|field| Field::parse(codec, field)).collect();
-        let mut nested_hashes = Hashes::default();
-        for field in &fields {
-            if let Place::Nested { unknown_hashes, .. } = &field.place {
-                nested_hashes.extend(unknown_hashes);
-            }
-        }
-        Self { counts: Counts::of(fields.iter().map(|field| field.hash)), nested_hashes, fields }
+        let nested_hashes = fields.iter().flat_map(|field| match &field.place {
+            Place::Outermost { .. } => &[],
+            Place::Nested { unknown_hashes, .. } => unknown_hashes.as_slice(),
+        });
+        let nested_counts = Counts::of(nested_hashes.copied());
+        Self { counts: Counts::of(fields.iter().map(|field| field.hash)), nested_counts, fields }
     }
 
-    /// Reports whether each of the unknown fields with these hashes is in some nested message.
-    pub(super) fn has_nested(&self, unknown_hashes: &[u64]) -> bool {
-        unknown_hashes.iter().all(|hash| self.nested_hashes.contains(hash))
+    /// Returns how many nested messages have the unknown field with this hash, which is one of `unknown_hashes`.
+    pub(super) fn count_nested(&self, unknown_hash: u64) -> usize {
+        self.nested_counts.count(unknown_hash)
     }
 
     /// Returns how often this message has a field, which can be from another message.
@@ -71,8 +70,9 @@ impl Field {
         if unknown_fields.contains(&bytes) {
             return Some(Self { hash: hash(&bytes), unknown_number, place: Place::Outermost { bytes } });
         }
-        let unknown_hashes = unknown_fields.iter().map(hash).collect();
-        let place = Place::Nested { outer_number: number(&bytes)?, unknown_hashes };
+        let outer_number = number(&bytes)?;
+        let unknown_hashes = unknown_fields.iter().map(|unknown| hash((outer_number, unknown))).collect();
+        let place = Place::Nested { outer_number, unknown_hashes };
         Some(Self { hash: unordered_hash(&bytes, MAX_DEPTH), unknown_number, place })
     }
 }

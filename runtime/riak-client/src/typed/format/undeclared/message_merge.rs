@@ -44,7 +44,8 @@ pub(super) fn restore_unknown_fields(codec: Codec, stored: &[Blob], merged: Blob
                 // Rows 5 to 7.
                 Place::Nested { outer_number, unknown_hashes } => {
                     let is_removed = !changed_numbers.contains(outer_number);
-                    siblings_agree(lost) && (is_removed || in_result.has_nested(unknown_hashes))
+                    let is_kept = |&hash: &u64| in_result.count_nested(hash) >= sibling.count_nested(hash);
+                    siblings_agree(lost) && (is_removed || unknown_hashes.iter().all(is_kept))
                 }
             };
             if !is_accepted {

@@ -11,12 +11,12 @@
 //! The caller must not keep an earlier version of a format, as in the last row. After a no, it writes the type's own
 //! spelling, which is always safe. So a rule may say yes only for a pair that nobody would use as two versions.
 
-use super::Item;
+use super::{Item, Kind};
 
 pub(super) fn looks_equal(stored: &Item<'_>, written: &Item<'_>) -> bool {
     // Booleans, nulls and containers have no text.
     let (Some(stored_text), Some(written_text)) = (stored.text(), written.text()) else {
-        return stored.is_blank() && written.is_blank();
+        return is_empty(stored) && is_empty(written);
     };
     if stored.is_integer() {
         stored_text == written_text
@@ -29,14 +29,19 @@ pub(super) fn looks_equal(stored: &Item<'_>, written: &Item<'_>) -> bool {
     }
 }
 
+/// Accepts `null`, `""`, `[]` and `{}`, but not `0` and `false`, for which a `null` can be the earlier version.
+fn is_empty(item: &Item<'_>) -> bool {
+    item.is_blank() && (item.kind != Kind::Scalar || item.text().is_some_and(|text| text.is_empty()))
+}
+
 /// Accepts `10:00` and `2024-01-05T10:00:00Z`, but not `urn:price:1`.
 fn is_time(text: &str) -> bool {
     text.starts_with(|first: char| first.is_ascii_digit()) && text.contains(':')
 }
 
-/// Returns `"instock"` for `"In_Stock 2"`.
+/// Returns `"instock"` for `"In_Stock 2"`. A symbol such as `$` counts as a letter.
 fn letters(text: &str) -> String {
-    text.replace(|char: char| !char.is_alphabetic(), "").to_lowercase()
+    text.replace(|char: char| char.is_ascii_digit() || " _-.".contains(char), "").to_lowercase()
 }
 
 /// Returns `["1", "20"]` for `"v01.20"`. They stay texts, because they can be too long for any integer.

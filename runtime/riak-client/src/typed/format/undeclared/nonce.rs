@@ -1,4 +1,4 @@
-//! [`is_only_respelled`] and [`refuse_hidden_data`]: limit what a write copies beside a member that has a nonce.
+//! Limits what a write copies beside a member that has a nonce.
 //!
 //! A write copies parts of the stored value, and then reads the result back to see whether these parts mislead the
 //! program's type. That shows nothing for an encrypted member, whose bytes differ in each write anyway. For example, a
@@ -15,7 +15,7 @@
 //! | `"Paid"`, an unknown variant | `"Other"` | is refused, because it behaves just like the `1` |
 
 use super::lookalike::looks_equal;
-use super::{Blob, Codec, Layout, Notation, Part, Problem, RoundTrip, Scope, ValueFault};
+use super::{Blob, Codec, Field, Kind, Layout, Notation, Part, Problem, RoundTrip, Scope, ValueFault};
 use super::{hidden, refusal, stored_array};
 
 /// Fails if `result`, which the write is about to store, has data that the type loses, other than undeclared fields.
@@ -24,6 +24,22 @@ pub(super) fn refuse_hidden_data(codec: Codec, notation: Notation, result: &Blob
     hidden::ensure_none_in_value(codec, notation, round_trip, Scope::ExceptUndeclared, |it| {
         Problem::BESIDE_NONCE.at(it)
     })
+}
+
+/// Fails if the type writes an encrypted field that a stored `sibling` lacks, and loses one that it has. The type may
+/// have converted `{"pin":1234}` to `{"secret":…}`, and no probe of `pin` would show that.
+///
+/// Only the outermost struct is checked. A nested one with a nonce counts as changed, and so keeps no hidden data.
+pub(super) fn refuse_conversion(sibling: Part<'_>) -> Result<(), ValueFault> {
+    let Layout::Fields(map) = sibling.layout() else { return Ok(()) };
+    let values = || map.fields.iter().map(|field| field.value);
+    let stored_as_null = values().filter(|value| value.stored.kind == Kind::Null).filter_map(|value| value.reencoded);
+    let mut not_stored = map.unpaired_entries.values().map(|entry| entry.value).chain(stored_as_null);
+    if !not_stored.any(|written| sibling.prober.baseline_of(written).has_varying_part(written)) {
+        return Ok(());
+    }
+    let lost = values().find(|&value| hidden::is_lost_entry_with_data(sibling, value));
+    lost.map_or(Ok(()), |lost| Err(Problem::BESIDE_NONCE.at(lost)))
 }
 
 /// Reports whether each key and each scalar that the type writes for a stored `part` looks like the stored one.
@@ -37,9 +53,13 @@ pub(super) fn is_only_respelled(part: Part<'_>) -> bool {
         return true;
     }
     match part.layout() {
-        // A key that seems to be an alias can also be a version, as in `{"V1":{…}}`.
-        Layout::Fields(map) => map.fields.iter().all(|it| it.name_hash == it.key.hash && is_only_respelled(it.value)),
+        Layout::Fields(map) => map.fields.iter().all(|field| !may_be_version(field) && is_only_respelled(field.value)),
         Layout::Elements(elements) => elements.into_iter().all(is_only_respelled),
         Layout::Opaque => looks_equal(part.stored, written),
     }
+}
+
+/// The `V1` of `{"V1":{"amount":…}}`, for which the type writes `V2`, behaves just like an alias.
+fn may_be_version(field: &Field<'_>) -> bool {
+    field.name_hash != field.key.hash && field.value.contains_nonce()
 }

@@ -12,21 +12,30 @@
 //! | `{"age":2,"work":null,"former":[]}` | none, because only the outermost struct has changed | `zip` is removed with `work` |
 //! | `{"age":1,"work":null,"former":[{"city":"Ulm"}]}` | the new element | refused |
 
-use super::destination::has_destination;
+use super::destination::{Nonces, has_destination};
 use super::{Kind, Part, Patch, Prober, Problem, Scope, Slot, ValueFault, hidden};
 
 /// `root` has the whole new value, and the stored values that it replaces: several if concurrent writes have left
 /// *siblings*. `patch` has the stored parts that the new value lacks.
 pub(super) fn refuse_moves<'v>(prober: &'v Prober<'v>, root: &Slot<'v>, patch: &Patch<'v>) -> Result<(), ValueFault> {
-    let removed = &patch.removed;
     let before_change: Vec<_> = root.sources.iter().filter_map(|sibling| sibling.reencoded).collect();
-    let may_have_moved = || has_destination(prober, root.new, &before_change) || has_scalar_destination(patch);
-    // These two tests are faster than the search for hidden data, which probes each removed part.
-    if !removed.iter().any(|part| part.may_lose_data()) || !may_have_moved() {
+    let has_destination = |nonces| has_destination(prober, root.new, &before_change, nonces);
+    // These tests are faster than the search for hidden data, which probes each removed part.
+    let mut may_have_moved: Vec<_> = patch.removed.iter().copied().filter(|part| part.may_lose_data()).collect();
+    if may_have_moved.is_empty() {
         return Ok(());
     }
+    if !has_scalar_destination(patch) {
+        if !has_destination(Nonces::CountAsChanged) {
+            return Ok(());
+        }
+        // If only encrypted members differ, then only a part with such a member can have taken their place.
+        if !has_destination(Nonces::CountAsUnchanged) {
+            may_have_moved.retain(|part| part.contains_nonce());
+        }
+    }
     // A program may overwrite an unknown variant. `variants.rs` checks that it has not moved one.
-    match removed.iter().find_map(|&part| hidden::find(part, Scope::ExceptVariants)) {
+    match may_have_moved.into_iter().find_map(|part| hidden::find(part, Scope::ExceptVariants)) {
         None => Ok(()),
         // The merge of the siblings may have removed the part, so the error must not suggest removing it in a separate
         // update.

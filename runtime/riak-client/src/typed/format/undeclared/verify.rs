@@ -28,7 +28,7 @@ pub(super) enum Verified {
 /// `root` is the whole new value, with the stored siblings as its sources.
 pub(super) fn patch_and_verify<'v>(prober: &'v Prober<'v>, root: &Slot<'v>) -> Result<Verified, ValueFault> {
     for spelling in [Spelling::Stored, Spelling::StoredKeys, Spelling::New] {
-        let mut patch = Patch { spelling, removed: Vec::new(), added: Vec::new() };
+        let mut patch = Patch { spelling, removed: Vec::new(), added: Vec::new(), kept: Vec::new() };
         let result = Blob::from(patch.apply(root)?.into_owned());
         // These refusals do not depend on the spelling, so they end the write without another attempt.
         removal::refuse_moves(prober, root, &patch)?;
@@ -36,15 +36,24 @@ pub(super) fn patch_and_verify<'v>(prober: &'v Prober<'v>, root: &Slot<'v>) -> R
         if result == *root.new.bytes {
             return Ok(Verified::Completely(result));
         }
-        let copies_no_version =
-            || spelling == Spelling::New || root.sources.iter().all(|&it| nonce::is_only_respelled(it));
         match Agreement::after_reading(prober.baseline_of(root.new), &result) {
             Agreement::Equal => return Ok(Verified::Completely(result)),
-            Agreement::EqualWhereComparable if copies_no_version() => return Ok(Verified::ExceptForNonces(result)),
+            Agreement::EqualWhereComparable if is_safe_beside_nonce(root, &patch) => {
+                root.sources.iter().try_for_each(|&sibling| nonce::refuse_conversion(sibling))?;
+                return Ok(Verified::ExceptForNonces(result));
+            }
             Agreement::EqualWhereComparable | Agreement::Unclear | Agreement::Different => {}
         }
     }
     // The new value is stored without a patch, unless that loses data.
     root.sources.iter().try_for_each(|&sibling| hidden::ensure_none(sibling, Problem::READ_DIFFERENTLY))?;
     Ok(Verified::Completely(Blob::copy_from_slice(root.new.bytes)))
+}
+
+/// Reports whether the spellings that `patch` has copied cannot change how the type reads an encrypted member.
+fn is_safe_beside_nonce<'v>(root: &Slot<'v>, patch: &Patch<'v>) -> bool {
+    // A short ciphertext can seem unchanged by chance. The stored one does not fit the new nonce beside it.
+    let keeps_ciphertext = || patch.kept.iter().any(|part| part.differs_by_chance());
+    patch.spelling == Spelling::New
+        || (root.sources.iter().all(|&sibling| nonce::is_only_respelled(sibling)) && !keeps_ciphertext())
 }

@@ -13,7 +13,7 @@
 //! | `1` | `2` | `1`, `1`, … | another value | [`Agreement::Different`] |
 
 use super::differences::{Aspect, Comparison, Difference};
-use super::samples::{Sampled, Samples, samples_needed_for_value};
+use super::samples::{Sampled, Samples, is_anagram, samples_needed_for_value};
 use super::{Baseline, Item};
 
 /// From the best agreement to the worst.
@@ -83,6 +83,8 @@ impl Judge<'_> {
         }
         let has_enough_samples = || self.samples.count() >= samples_needed_for_value(expected, actual);
         match self.samples.value_at(expected) {
+            // A `HashSet` that is written as one text.
+            Sampled::Varying if is_anagram(expected, actual) => Some(Agreement::Equal),
             // A nonce.
             Sampled::Varying => Some(Agreement::EqualWhereComparable),
             // A field that is always read as `0`.

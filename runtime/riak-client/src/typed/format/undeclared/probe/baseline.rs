@@ -65,6 +65,15 @@ impl<'v> Baseline<'v> {
             && differences().iter().all(|it| it.aspect == Aspect::Order && is_set(it.expected))
     }
 
+    /// Like [`Self::is_same`], but `other` may also differ in the members that have a nonce.
+    pub(crate) fn is_same_except_for_nonces<'o>(&self, item: &'v Item<'v>, other: &'o Item<'o>) -> bool {
+        let (is_set, has_nonce) = (|it: &Item<'_>| self.is_set(it), |it: &Item<'_>| self.has_nonce(it));
+        let differences = Comparison { is_set: &is_set, is_atomic: &has_nonce }.differences(item, other);
+        differences
+            .iter()
+            .all(|it| if it.aspect == Aspect::Order { is_set(it.expected) } else { has_nonce(it.expected) })
+    }
+
     /// Reports whether a scalar or an array of bytes changes in each write, as it does if it is encrypted with a nonce.
     pub(crate) fn has_nonce(&self, item: &Item<'_>) -> bool {
         let is_bytes = || item.kind == Kind::Array && item.parse_children().all(|byte| byte.is_integer());
@@ -80,6 +89,11 @@ impl<'v> Baseline<'v> {
                 let varies = samples.value_at(text) != Sampled::AsInBaseline;
                 (varies || samples.count() >= VARIATION_SAMPLES).then_some(varies)
             })
+    }
+
+    /// Reports whether `item` or any of its descendants differs in each write.
+    pub(crate) fn has_varying_part(&self, item: &Item<'_>) -> bool {
+        self.varies(item) || item.children().iter().any(|child| self.has_varying_part(child))
     }
 
     /// Reports whether the samples have another value in place of `item`. If only a member of a struct changes, that

@@ -16,7 +16,8 @@ pub(super) enum Edit<'v> {
     Replace(&'v [u8]),
     /// `{"a":1}` to `{"a":1,"a":1}`.
     RepeatChildren,
-    /// `[1,2]` to `[1,2,1]`.
+    /// `[1,2]` to `[1,2,1]`. The last element is removed again in the output, so a type that keeps any order ignores
+    /// this edit.
     RepeatFirstElement,
     /// `[1,2]` to `[]`.
     RemoveChildren,
@@ -49,13 +50,14 @@ impl Edit<'_> {
         hash((std::mem::discriminant(&self), argument))
     }
 
-    pub(super) fn changes_order(self) -> bool {
-        matches!(self, Self::SwapElements(_) | Self::ReverseTwice)
+    /// Reports whether this edit shows in which order the type writes an array.
+    pub(super) fn tests_order(self) -> bool {
+        matches!(self, Self::SwapElements(_) | Self::ReverseTwice | Self::RepeatFirstElement)
     }
 
     /// Returns the arrays in which another order is no effect of this edit.
     pub(super) fn unordered(self) -> Unordered {
-        if self.changes_order() { Unordered::Sets } else { Unordered::AllArrays }
+        if self.tests_order() { Unordered::Sets } else { Unordered::AllArrays }
     }
 
     /// Returns the bytes of the whole value `root`, with this edit to its descendant `item`.

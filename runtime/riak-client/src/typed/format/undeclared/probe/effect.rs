@@ -21,7 +21,7 @@ impl Effect {
         output_path: impl FnOnce() -> Vec<Step<'p>>,
     ) -> Self {
         let Some(mut output) = baseline.recoder.recode(edited) else { return Self::Refused };
-        if edit.changes_order() {
+        if edit.tests_order() {
             output = with_only_the_array(baseline, &output, &output_path(), edit).unwrap_or(output);
         }
         // Most edits insert the text `JUNK`. It shows a change even in a part of the output that varies too much to be
@@ -43,6 +43,12 @@ impl Effect {
 fn with_only_the_array(baseline: &Baseline<'_>, output: &[u8], path: &[Step<'_>], edit: Edit<'_>) -> Option<Blob> {
     let root = Item::parse(baseline.output.notation(), output)?;
     let array = root.at(path).filter(|item| item.kind == Kind::Array)?;
-    let bytes = if let Edit::ReverseTwice = edit { edit.apply(array, array) } else { array.bytes.to_vec() };
-    Some(baseline.output.with_replaced(baseline.output.at(path)?, &bytes).into())
+    let without_edit = baseline.output.at(path)?;
+    let elements = array.parse_children().map(|element| element.bytes);
+    let bytes = match edit {
+        Edit::ReverseTwice => edit.apply(array, array),
+        Edit::RepeatFirstElement => array.with_children(elements.take(without_edit.child_count())),
+        _ => array.bytes.to_vec(),
+    };
+    Some(baseline.output.with_replaced(without_edit, &bytes).into())
 }

@@ -8,7 +8,7 @@
 //! | a tuple of different types | `Refused` | yes |
 //! | `BTreeSet`, `HashSet` | `Ignored` | no |
 //! | `Vec`, `IndexSet`, any other tuple | `Changed` | yes |
-//! | a `Vec` that is sorted by a key, which is equal in the two elements | `Changed` | no |
+//! | a `Vec` that the type reverses, or sorts by a key that is equal in the two elements | `Changed` | no |
 
 use super::{Edit, Effect, Item, Part, effect_of, is_collection};
 
@@ -28,15 +28,22 @@ pub(crate) fn keeps_order<'v>(array: Part<'v>, written: &'v [Item<'v>]) -> bool 
     match effect_of(array, Edit::SwapElements(index)) {
         Effect::Refused => true,
         Effect::Ignored => false,
-        // With two elements, the swap was a complete reversal already.
-        Effect::Changed => stored.len() == 2 || !is_sorted_by_key(array),
+        Effect::Changed => !is_rearranged_list(array),
     }
 }
 
-/// Reports whether an array is in the last row of the table.
+/// Reports whether an array is in the last row of the table. Two more probes each make an edit to the stored array, and
+/// undo it in the written one. That cancels out for a list that keeps its order:
 ///
-/// The probe reverses the stored array, and reverses the written one back. For a `Vec`, the two reversals cancel out.
-/// They do not for a sorted list. Nor need they for a tuple, which is why the array also has to be a collection.
-fn is_sorted_by_key(array: Part<'_>) -> bool {
-    effect_of(array, Edit::ReverseTwice) == Effect::Changed && is_collection(array)
+/// | edit | does not cancel out if the type |
+/// |--|--|
+/// | append an element | reverses or rotates the list |
+/// | reverse the list | sorts it |
+///
+/// Nor need it for a tuple, which is why the array also has to be a collection.
+fn is_rearranged_list(array: Part<'_>) -> bool {
+    let has_effect = |edit| effect_of(array, edit) == Effect::Changed;
+    // For two elements, the swap was a reversal already.
+    let is_sorted = || array.stored.child_count() > 2 && has_effect(Edit::ReverseTwice);
+    (has_effect(Edit::RepeatFirstElement) || is_sorted()) && is_collection(array)
 }

@@ -306,3 +306,44 @@ fn a_sorted_list_of_two_is_recognized_although_another_member_depends_on_its_sto
     let stored = json!({"rows": [ulm(), {"city": "Bonn"}]});
     assert_refused(update(&stored, |log: &mut Log| _ = log.rows.pop()), "`rows[0]`", "`zip`");
 }
+
+#[test]
+fn a_list_that_the_type_reverses_is_not_paired_by_position() {
+    #[derive(Serialize, Deserialize)]
+    #[serde(from = "Vec<Address>")]
+    struct NewestFirst(Vec<Address>);
+
+    impl From<Vec<Address>> for NewestFirst {
+        fn from(stored: Vec<Address>) -> Self {
+            Self(stored.into_iter().rev().collect())
+        }
+    }
+
+    #[derive(Deserialize)]
+    #[serde(untagged)]
+    enum StoredLog {
+        Current { version: u8, rows: Vec<Address> },
+        Earlier { rows: NewestFirst },
+    }
+
+    #[derive(Serialize, Deserialize)]
+    #[serde(from = "StoredLog")]
+    struct Log {
+        version: u8,
+        rows: Vec<Address>,
+    }
+
+    impl From<StoredLog> for Log {
+        fn from(stored: StoredLog) -> Self {
+            match stored {
+                StoredLog::Current { version, rows } => Self { version, rows },
+                StoredLog::Earlier { rows } => Self { version: 2, rows: rows.0 },
+            }
+        }
+    }
+
+    for rows in [json!([ulm(), bonn()]), json!([ulm(), {"city": "Rom"}, bonn()])] {
+        let add = |log: &mut Log| log.rows.push(address("Linz"));
+        assert_refused(update(&json!({"rows": rows}), add), "`rows[0]`", "`zip`");
+    }
+}

@@ -106,7 +106,9 @@ fn no_form_of_an_earlier_version_is_kept_beside_an_encrypted_amount() {
         (json!("com.example.shop.price.v1"), json!("com.example.shop.price.v2")),
         (json!(false), json!(true)),
         (json!([1, 0]), json!([2, 0])),
+        (json!("$"), json!("¢")),
         (json!(null), json!(2)),
+        (json!(null), json!(false)),
     ] {
         CURRENT.set(current);
         let stored = json!({"version": earlier, "amount": Encrypted(2), "note": "x"});
@@ -149,10 +151,33 @@ fn a_plain_field_that_the_type_converts_to_an_encrypted_one_is_not_kept() {
         }
     }
 
+    #[derive(Serialize, Deserialize)]
+    #[serde(from = "EitherCard")]
+    struct Untagged(Card);
+
+    #[derive(Deserialize)]
+    #[serde(untagged)]
+    enum EitherCard {
+        Plain { pin: u64 },
+        Encrypted { secret: Encrypted },
+    }
+
+    impl From<EitherCard> for Untagged {
+        fn from(stored: EitherCard) -> Self {
+            match stored {
+                EitherCard::Plain { pin } => Self(Card { secret: Some(Encrypted(pin)) }),
+                EitherCard::Encrypted { secret } => Self(Card { secret: Some(secret) }),
+            }
+        }
+    }
+
     let set_pin = |card: &mut Card| card.secret = Some(Encrypted(9));
     for stored in [json!({"pin": 1234}), json!({"pin": 0}), json!({"pin": 1234, "secret": Encrypted(1)})] {
         assert_refused(update_json(&stored, set_pin), "not stored", "`pin`");
         assert_refused(update_json(&stored, |card: &mut ThroughValue| set_pin(&mut card.0)), "not stored", "`pin`");
+    }
+    for stored in [json!({"pin": 1234}), json!({"pin": 1234, "secret": null})] {
+        assert_refused(update_json(&stored, |card: &mut Untagged| set_pin(&mut card.0)), "not stored", "`pin`");
     }
 }
 
@@ -163,13 +188,14 @@ struct Account {
     priority: Priority,
     at: Time,
     share: f32,
+    #[serde(alias = "visits")]
     logins: u32,
 }
 
 fn account(state: &str) -> Value {
     json!({
         "note": "x", "pin": Encrypted(7), "state": state, "priority": "normal", "at": "1.000Z", "share": 0.100_000_000_1,
-        "logins": 1,
+        "visits": 1,
     })
 }
 
@@ -177,7 +203,7 @@ fn account(state: &str) -> Value {
 fn undeclared_fields_and_other_spellings_stay() {
     let mut stored = account("Open");
     let written = update_json(&stored, |account: &mut Account| account.logins += 1).unwrap();
-    (stored["pin"], stored["logins"]) = (written["pin"].clone(), json!(2));
+    (stored["pin"], stored["visits"]) = (written["pin"].clone(), json!(2));
     assert_eq!(written, stored);
 }
 
@@ -187,4 +213,70 @@ fn an_unknown_variant_can_only_be_overwritten() {
     assert_refused(update_json(&stored, |account: &mut Account| account.logins += 1), "not stored", "`state`");
     let written = update_json(&stored, |account: &mut Account| account.state = State::Open).unwrap();
     assert_eq!([&written["state"], &written["note"]], ["Open", "x"]);
+}
+
+/// A byte that is encrypted as a struct.
+#[derive(Clone, Copy, Serialize, Deserialize)]
+#[serde(from = "Envelope", into = "Envelope")]
+struct Sealed(u8);
+
+#[derive(Serialize, Deserialize)]
+struct Envelope {
+    nonce: u64,
+    cipher: u64,
+}
+
+/// With a small mask, two writes often have the same `cipher`.
+fn key_stream(nonce: u64) -> u64 {
+    nonce & MASK.get()
+}
+
+thread_local!(static MASK: Cell<u64> = const { Cell::new(u64::MAX) });
+
+impl From<Envelope> for Sealed {
+    fn from(Envelope { nonce, cipher }: Envelope) -> Self {
+        Self((cipher ^ key_stream(nonce)).to_le_bytes()[0])
+    }
+}
+
+impl From<Sealed> for Envelope {
+    fn from(Sealed(byte): Sealed) -> Self {
+        let nonce = fastrand::u64(..);
+        Self { nonce, cipher: u64::from(byte) ^ key_stream(nonce) }
+    }
+}
+
+#[derive(Serialize, Deserialize)]
+struct Safe {
+    pin: Sealed,
+    #[serde(default)]
+    spare: Option<Sealed>,
+    #[serde(default)]
+    former: Vec<Address>,
+}
+
+#[test]
+fn a_stored_ciphertext_is_not_kept_beside_a_new_nonce() {
+    MASK.set(3);
+    let update = || update_json(&json!({"pin": Sealed(7), "note": "x"}), |_: &mut Safe| ());
+    let written: Vec<_> = (0..500).filter_map(|_| update().ok()).collect();
+    assert!(written.len() > 100 && written.iter().all(|it| Safe::deserialize(it).unwrap().pin.0 == 7));
+}
+
+#[test]
+fn an_element_can_be_removed_beside_an_encrypted_struct() {
+    let stored = json!({"pin": Sealed(7), "former": [ulm(), bonn()]});
+    let written = update_json(&stored, |safe: &mut Safe| _ = safe.former.remove(0)).unwrap();
+    assert_eq!(written["former"], json!([bonn()]));
+}
+
+#[test]
+fn an_encrypted_struct_with_hidden_data_can_be_removed_unless_it_may_replace_another() {
+    let mut spare = json!(Sealed(8));
+    spare["hint"] = "x".into();
+    let replace = |safe: &mut Safe| safe.pin = safe.spare.take().unwrap();
+    assert_refused(update_json(&json!({"pin": Sealed(7), "spare": spare}), replace), "`spare`", "`hint`");
+
+    let written = update_json(&json!({"a": spare}), BTreeMap::<String, Sealed>::clear);
+    assert_eq!(written, Ok(json!({})));
 }

@@ -64,6 +64,10 @@ impl OutputIndex {
         copy.kind == original.kind && self.includes_item(root, copy, excerpt)
     }
 
+    fn is_large_at(&self, place: Place) -> bool {
+        self.places_of_large_items.contains(&place.0)
+    }
+
     /// Parses the children one at a time, so that they need no memory.
     fn insert(&mut self, place: Place, item: &Item<'_>) {
         self.places.insert(place.0);
@@ -92,9 +96,9 @@ impl OutputIndex {
     /// Each entry needs its key in the original, and also its value, unless the second table exempts it.
     fn includes_entries<'s>(&self, place: Place, map: &'s Item<'s>, excerpt: &Baseline<'_>) -> bool {
         let mut values = map.entries().map(|entry| (place.of_value(entry.key), entry.value));
-        let has_large_value = values.clone().any(|(place, _)| self.places_of_large_items.contains(&place.0));
+        let has_large_value = values.clone().any(|(place, _)| self.is_large_at(place));
         values.all(|(place, value)| {
-            let may_be_total = has_large_value && !value.is_container();
+            let may_be_total = has_large_value && !value.is_container() && !self.is_large_at(place);
             let needs_only_key = value.is_blank() || may_be_total;
             if needs_only_key { self.places.contains(&place.0) } else { self.includes_item(place, value, excerpt) }
         })
@@ -103,12 +107,7 @@ impl OutputIndex {
     /// An element needs an equal element, because the children of `[7,"a"]` would match those of two different ones.
     /// Only an element that cannot be equal, because it has been shortened or has a nonce, is compared by its children.
     fn includes_element<'s>(&self, place: Place, element: &'s Item<'s>, excerpt: &Baseline<'_>) -> bool {
-        let cannot_be_equal = || self.places_of_large_items.contains(&place.0) || has_varying_part(element, excerpt);
+        let cannot_be_equal = || self.is_large_at(place) || excerpt.has_varying_part(element);
         self.items.contains(&place.id_of(element)) || (cannot_be_equal() && self.includes_item(place, element, excerpt))
     }
-}
-
-/// Reports whether `item` or any of its descendants differs in each write.
-fn has_varying_part(item: &Item<'_>, excerpt: &Baseline<'_>) -> bool {
-    excerpt.varies(item) || item.children().iter().any(|child| has_varying_part(child, excerpt))
 }

@@ -11,8 +11,9 @@
 
 use super::{ByHash, Item, Kind, Prober, hash};
 
-/// Returns a function that hashes any of the `items`. Two of them get the same hash if they differ at most in the order
-/// of maps and sets. The items must be from the type's own encodings, because only those show which arrays are sets.
+/// Returns a function that hashes the `items`, and no others. Two of them get the same hash if they differ at most in
+/// the order of maps and sets. The items must be from the type's own encodings, because only those show which arrays
+/// are sets.
 pub(super) fn hasher_for<'v>(
     prober: &'v Prober<'v>,
     items: &mut dyn Iterator<Item = &'v Item<'v>>,
@@ -23,7 +24,7 @@ pub(super) fn hasher_for<'v>(
         first_of_group.entry(item.unordered_hash).or_insert(item);
     }
     // If two items are equal, either both or neither equal the first of their group. So they get their hashes from the
-    // same arm.
+    // same arm. For the lists `[1,2]`, `[2,1]` and `[2,1]`, the first gets its own hash, and the others `value_hash`.
     move |item| match first_of_group.get(&item.unordered_hash) {
         // The item has no array, and so no set.
         None => item.hash,

@@ -53,6 +53,7 @@ fn is_written_again<'v>(map: &StoredMap<'v>, field: Field<'v>, omitted: Omitted)
     match omitted {
         // Unused and omitted fields are both written again, so the slow probe that tells them apart is skipped.
         Omitted::Keep if !may_be_converted => true,
+        // An entry that the type would lose is an unused one.
         Omitted::Keep | Omitted::Drop => hidden::is_lost_entry(map.part, field.value),
     }
 }

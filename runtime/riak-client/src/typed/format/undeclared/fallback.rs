@@ -17,8 +17,12 @@
 use super::introduced::introduced_tokens;
 use super::{Hashes, Item, Part, Prober, Scope, hash, hidden, probe};
 
+/// Probing this many candidates is faster than searching a stored value.
+const FEW_CANDIDATES: usize = 8;
+
 /// A scalar or a key of the new value that may be a fallback.
 struct Candidate<'v> {
+    /// Treats the new item as a stored one, so that it can be probed.
     part: Part<'v>,
     token: u64,
 }
@@ -44,7 +48,11 @@ pub(super) fn find_replaced_variant<'v>(
     if introduced.is_empty() {
         return None;
     }
-    let candidates = without_plain_texts(candidates(prober, new, introduced));
+    let mut candidates = candidates(prober, new, introduced);
+    // This only saves time: if the few candidates are all `String`s, the stored value need not be searched.
+    if candidates.len() <= FEW_CANDIDATES {
+        candidates.retain(|candidate| !is_plain_text(candidate.part));
+    }
     if candidates.is_empty() {
         return None;
     }
@@ -66,16 +74,10 @@ fn candidates<'v>(prober: &'v Prober<'v>, new: &[&'v Item<'v>], introduced: &Has
     candidates
 }
 
-/// Only saves time: if the few candidates are all `String`s, the stored value need not be searched.
-/// [`is_fallback_of`] would rule out the same ones later.
-fn without_plain_texts(mut candidates: Vec<Candidate<'_>>) -> Vec<Candidate<'_>> {
-    const MAX_PROBES: usize = 8;
-    if candidates.len() <= MAX_PROBES {
-        // An enum ignores a change from one unknown text to another, and a `String` does not. A number is not tested,
-        // because the number that the probe tries could be a declared variant.
-        candidates.retain(|candidate| candidate.part.stored.is_number() || probe::is_ignored(candidate.part));
-    }
-    candidates
+/// A `String` keeps a change from one unknown text to another, and an enum ignores it. A number is not tested, because
+/// the number that the probe tries could be a declared variant.
+fn is_plain_text(scalar: Part<'_>) -> bool {
+    !scalar.stored.is_number() && !probe::is_ignored(scalar)
 }
 
 /// Returns the unknown variants in `parts` for which the type writes one of the `tokens`. Equal variants are returned

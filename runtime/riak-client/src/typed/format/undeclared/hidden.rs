@@ -78,7 +78,7 @@ pub(super) fn find(part: Part<'_>, scope: Scope) -> Option<Part<'_>> {
 /// `child` is an element of the `container`, or the value of one of its entries.
 fn find_in_child<'v>(container: Part<'v>, child: Part<'v>, scope: Scope) -> Option<Part<'v>> {
     if container.stored.kind == Kind::Map && is_lost_entry_with_data(container, child) {
-        let is_skipped = scope == Scope::ExceptUndeclared && probe::is_undeclared(container, child);
+        let is_skipped = scope == Scope::ExceptUndeclared && probe::is_undeclared_in_plain_struct(container, child);
         return (!is_skipped).then_some(child);
     }
     find(child, scope)

@@ -14,7 +14,7 @@
 //! | `{1:{7:"a"}}` | `{1:{7:"a"}}` | `{}` or `{1:{2:5,7:"a"}}` | accepted, as a removal or an edit |
 
 use super::message_fields::{Field, Place, UnknownData, field_numbers, numbers_of_changed_fields};
-use super::{Blob, Codec, ValueFault, refusal};
+use super::{Blob, Codec, Hashes, ValueFault, refusal};
 
 /// Returns `merged` with the unknown fields that it has lost from any of the `stored` siblings.
 pub(super) fn restore_unknown_fields(codec: Codec, stored: &[Blob], merged: Blob) -> Result<Blob, ValueFault> {
@@ -28,32 +28,61 @@ pub(super) fn restore_unknown_fields(codec: Codec, stored: &[Blob], merged: Blob
     let changed_numbers = numbers_of_changed_fields(&merged, &reencoded);
     let mut result = merged;
     for sibling in &siblings {
-        let (in_result, numbers_in_result) = (UnknownData::of(codec, &result), field_numbers(&result));
-        let siblings_agree = |field: &Field| siblings.iter().all(|other| other.count(field) == sibling.count(field));
+        let so_far = Merged {
+            unknown_data: UnknownData::of(codec, &result),
+            numbers: field_numbers(&result),
+            changed_numbers: &changed_numbers,
+        };
         let mut restored = Vec::new();
         // A repeated field can occur several times, so counts are compared.
-        for lost in sibling.fields.iter().filter(|field| in_result.count(field) < sibling.count(field)) {
-            let is_accepted = match &lost.place {
-                // Rows 1 and 2 of the table.
-                Place::Outermost { bytes } if !numbers_in_result.contains(&lost.unknown_number) => {
-                    restored.extend(bytes);
-                    !siblings_agree(lost)
+        for lost in sibling.fields.iter().filter(|field| so_far.unknown_data.count(field) < sibling.count(field)) {
+            let siblings_agree = siblings.iter().all(|other| other.count(lost) == sibling.count(lost));
+            match (so_far.classify(lost, sibling), siblings_agree) {
+                // The merge has chosen a sibling without the field.
+                (Loss::Absent(bytes), false) => restored.extend(bytes),
+                // The merge had nothing to choose, so the program has made this change on purpose.
+                (Loss::Changed, true) => {}
+                // The merge has forgotten the field, or has chosen between two versions without knowing it.
+                (Loss::Absent(_), true) | (Loss::Rebuilt, _) | (Loss::Changed, false) => {
+                    return Err(refusal::field_lost_in_merge(lost.unknown_number));
                 }
-                // Rows 3 and 4.
-                Place::Outermost { .. } => siblings_agree(lost),
-                // Rows 5 to 7.
-                Place::Nested { outer_number, unknown_hashes } => {
-                    let is_removed = !changed_numbers.contains(outer_number);
-                    let is_kept = |&hash: &u64| in_result.count_nested(hash) >= sibling.count_nested(hash);
-                    siblings_agree(lost) && (is_removed || unknown_hashes.iter().all(is_kept))
-                }
-            };
-            if !is_accepted {
-                return Err(refusal::field_lost_in_merge(lost.unknown_number));
             }
         }
         // The last member of a oneof wins. So the unknown fields come first, and cannot override a member that is set.
         result = [&restored, result.as_slice()].concat().into();
     }
     Ok(result)
+}
+
+/// The merged message, with the fields that have been restored from earlier siblings.
+struct Merged<'m> {
+    unknown_data: UnknownData,
+    /// The numbers of all its fields.
+    numbers: Hashes,
+    /// The numbers of the fields that no sibling has in this form.
+    changed_numbers: &'m Hashes,
+}
+
+/// What the merged message has in place of a sibling's field.
+enum Loss<'f> {
+    /// Nothing in place of `7:"a"`, which has these bytes.
+    Absent(&'f [u8]),
+    /// `7:"b"` in place of `7:"a"`. Or `1:{2:5,7:"a"}`, or nothing, in place of `1:{7:"a"}`.
+    Changed,
+    /// `1:{}` in place of `1:{7:"a"}`.
+    Rebuilt,
+}
+
+impl Merged<'_> {
+    fn classify<'f>(&self, lost: &'f Field, sibling: &UnknownData) -> Loss<'f> {
+        match &lost.place {
+            Place::Outermost { .. } if self.numbers.contains(&lost.unknown_number) => Loss::Changed,
+            Place::Outermost { bytes } => Loss::Absent(bytes),
+            Place::Nested { outer_number, unknown_hashes } => {
+                let is_missing = |&hash: &u64| self.unknown_data.count_nested(hash) < sibling.count_nested(hash);
+                let is_rebuilt = self.changed_numbers.contains(outer_number) && unknown_hashes.iter().any(is_missing);
+                if is_rebuilt { Loss::Rebuilt } else { Loss::Changed }
+            }
+        }
+    }
 }

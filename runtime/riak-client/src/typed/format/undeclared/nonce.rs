@@ -5,25 +5,42 @@
 //! copied `"version":1` could make the type read encrypted cents as euros. So beside such a member, a write copies only
 //! what cannot have that effect:
 //!
-//! | stored | the type writes | the write |
-//! |--|--|--|
-//! | an undeclared `"note":"x"` | nothing | copies it |
-//! | `"in_stock"` | `"InStock"` | copies it, because it is the same text in another spelling |
-//! | `"v1"`, a declared variant | `"v2"` | stores `"v2"` |
-//! | `1`, whose effect cannot be seen | `2` | is refused |
-//! | a declared `"pin":1234` | nothing | is refused, because the type may prefer it to the encrypted pin |
-//! | `"Paid"`, an unknown variant | `"Other"` | is refused, because it behaves just like the `1` |
+//! | stored | the type writes | the write | decided by |
+//! |--|--|--|--|
+//! | `"in_stock"` | `"InStock"` | copies it, as another spelling | [`is_only_respelled`] |
+//! | `"v1"`, a declared variant | `"v2"` | stores `"v2"` | [`is_only_respelled`] |
+//! | `"pin":1234`, and no `secret` | an encrypted `secret` | is refused | [`refuse_conversion`] |
+//! | `1`, whose effect cannot be seen | `2` | is refused | [`refuse_hidden_data`] |
+//! | `"Paid"`, an unknown variant | `"Other"` | is refused, because it behaves like the `1` | [`refuse_hidden_data`] |
+//! | an undeclared `"note":"x"` | nothing | copies it | [`refuse_hidden_data`] |
+//!
+//! A write calls the three functions in this order. The first two look at the stored value, and the last at the result.
 
 use super::lookalike::looks_equal;
 use super::{Blob, Codec, Field, Kind, Layout, Notation, Part, Problem, RoundTrip, Scope, ValueFault};
 use super::{hidden, refusal, stored_array};
 
-/// Fails if `result`, which the write is about to store, has data that the type loses, other than undeclared fields.
-pub(super) fn refuse_hidden_data(codec: Codec, notation: Notation, result: &Blob) -> Result<(), ValueFault> {
-    let round_trip = RoundTrip::new(codec, notation, result.clone(), &[]).ok_or_else(refusal::not_comparable)?;
-    hidden::ensure_none_in_value(codec, notation, round_trip, Scope::ExceptUndeclared, |it| {
-        Problem::BESIDE_NONCE.at(it)
-    })
+/// Reports whether each key and each scalar that the type writes for a stored `part` looks like the stored one.
+/// Otherwise the write stores the type's own keys and scalars, such as `"v2"`.
+pub(super) fn is_only_respelled(part: Part<'_>) -> bool {
+    // A field that the type does not write is left to `refuse_hidden_data`.
+    let Some(written) = part.reencoded else { return true };
+    let has_same_content =
+        part.is_written_back() || stored_array::is_equal_except_for_extra_fields(part.stored, written);
+    if has_same_content || part.differs_by_chance() {
+        return true;
+    }
+    match part.layout() {
+        Layout::Fields(map) => map.fields.iter().all(|field| !may_be_version(field) && is_only_respelled(field.value)),
+        Layout::Elements(elements) => elements.into_iter().all(is_only_respelled),
+        Layout::Opaque => looks_equal(part.stored, written),
+    }
+}
+
+/// The `V1` of `{"V1":{"amount":…}}`, for which the type writes `V2`, behaves just like an alias. If the
+/// amount has no nonce, reading the result back tells the two apart, so only a field with a nonce is in doubt.
+fn may_be_version(field: &Field<'_>) -> bool {
+    field.name_hash != field.key.hash && field.value.contains_nonce()
 }
 
 /// Fails if the type writes an encrypted field that a stored `sibling` lacks, and loses one that it has. The type may
@@ -42,24 +59,10 @@ pub(super) fn refuse_conversion(sibling: Part<'_>) -> Result<(), ValueFault> {
     lost.map_or(Ok(()), |lost| Err(Problem::BESIDE_NONCE.at(lost)))
 }
 
-/// Reports whether each key and each scalar that the type writes for a stored `part` looks like the stored one.
-/// Otherwise the write stores the type's own keys and scalars, as in the third row.
-pub(super) fn is_only_respelled(part: Part<'_>) -> bool {
-    // A field that the type does not write is left to `refuse_hidden_data`.
-    let Some(written) = part.reencoded else { return true };
-    let has_same_content =
-        part.is_written_back() || stored_array::is_equal_except_for_extra_fields(part.stored, written);
-    if has_same_content || part.differs_by_chance() {
-        return true;
-    }
-    match part.layout() {
-        Layout::Fields(map) => map.fields.iter().all(|field| !may_be_version(field) && is_only_respelled(field.value)),
-        Layout::Elements(elements) => elements.into_iter().all(is_only_respelled),
-        Layout::Opaque => looks_equal(part.stored, written),
-    }
-}
-
-/// The `V1` of `{"V1":{"amount":…}}`, for which the type writes `V2`, behaves just like an alias.
-fn may_be_version(field: &Field<'_>) -> bool {
-    field.name_hash != field.key.hash && field.value.contains_nonce()
+/// Fails if `result`, which the write is about to store, has data that the type loses, other than undeclared fields.
+pub(super) fn refuse_hidden_data(codec: Codec, notation: Notation, result: &Blob) -> Result<(), ValueFault> {
+    let round_trip = RoundTrip::new(codec, notation, result.clone(), &[]).ok_or_else(refusal::not_comparable)?;
+    hidden::ensure_none_in_value(codec, notation, round_trip, Scope::ExceptUndeclared, |it| {
+        Problem::BESIDE_NONCE.at(it)
+    })
 }

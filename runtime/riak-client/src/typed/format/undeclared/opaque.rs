@@ -28,6 +28,7 @@ pub(super) fn search(container: Part<'_>) -> Finding<'_> {
     let stored = container.stored;
     let written = container.reencoded.filter(|written| written.kind == stored.kind);
     match (stored.kind, written) {
+        // Two maps would have been paired by their keys, so a key is lost or repeated.
         (Kind::Map, Some(written)) => Finding::Lost(lost_key(container, written).unwrap_or(container)),
         (Kind::Map, None) => Finding::Suspects(stored.entries().map(|entry| entry.value).collect()),
         (Kind::Array, Some(written)) if count_distinct(stored) > written.child_count() => Finding::Lost(container),
@@ -36,6 +37,7 @@ pub(super) fn search(container: Part<'_>) -> Finding<'_> {
             let others = stored.children().iter().filter(|element| !written_back.contains(&element.unordered_hash));
             Finding::Suspects(others.collect())
         }
+        // A scalar has no children, and so no suspects.
         _ => Finding::Suspects(stored.children().iter().collect()),
     }
 }

@@ -106,9 +106,10 @@ fn is_sibling_conflict<'v>(slot: &Slot<'v>, source: Part<'v>) -> bool {
     if !slot.siblings_differ() {
         return false;
     }
-    let may_have_other_hidden_data =
-        |other: &Part<'v>| other.stored.hash != source.stored.hash && !other.is_written_back();
-    !slot.new.is_container() || !source.is_unchanged(slot.new) || slot.sources.iter().any(may_have_other_hidden_data)
+    let is_copy_or_lossless = |other: &Part<'v>| other.stored.hash == source.stored.hash || other.is_written_back();
+    let is_kept_container = slot.new.is_container() && source.is_unchanged(slot.new);
+    let keeps_all_hidden_data = is_kept_container && slot.sources.iter().all(is_copy_or_lossless);
+    !keeps_all_hidden_data
 }
 
 /// Reports whether `new` may be the container `source` after an edit. The program would then expect the hidden data to

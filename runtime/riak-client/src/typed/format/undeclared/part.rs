@@ -108,7 +108,8 @@ impl<'v> Part<'v> {
         })
     }
 
-    /// Reports whether the program gets a default for this part, such as `0` or `None`, whatever is stored.
+    /// Reports whether the program gets a default for this part, such as `0` or `None`, whatever is stored. That
+    /// includes a part that the type does not write at all, since its value cannot show anywhere.
     pub(super) fn is_read_as_default(self) -> bool {
         // An enum may write `0` for an unknown number too. A skipped field accepts even `[]` in its place, and an enum
         // does not.

@@ -18,29 +18,33 @@ use super::{Kind, Part, Patch, Prober, Problem, Scope, Slot, ValueFault, hidden}
 /// `root` has the whole new value, and the stored values that it replaces: several if concurrent writes have left
 /// *siblings*. `patch` has the stored parts that the new value lacks.
 pub(super) fn refuse_moves<'v>(prober: &'v Prober<'v>, root: &Slot<'v>, patch: &Patch<'v>) -> Result<(), ValueFault> {
-    let before_change: Vec<_> = root.sources.iter().filter_map(|sibling| sibling.reencoded).collect();
-    let has_destination = |nonces| has_destination(prober, root.new, &before_change, nonces);
-    // These tests are faster than the search for hidden data, which probes each removed part.
-    let mut may_have_moved: Vec<_> = patch.removed.iter().copied().filter(|part| part.may_lose_data()).collect();
-    if may_have_moved.is_empty() {
-        return Ok(());
-    }
-    if !has_scalar_destination(patch) {
-        if !has_destination(Nonces::CountAsChanged) {
-            return Ok(());
-        }
-        // If only encrypted members differ, then only a part with such a member can have taken their place.
-        if !has_destination(Nonces::CountAsUnchanged) {
-            may_have_moved.retain(|part| part.contains_nonce());
-        }
-    }
     // A program may overwrite an unknown variant. `variants.rs` checks that it has not moved one.
-    match may_have_moved.into_iter().find_map(|part| hidden::find(part, Scope::ExceptVariants)) {
+    let find_hidden_data = |part| hidden::find(part, Scope::ExceptVariants);
+    match possibly_moved(prober, root, patch).into_iter().find_map(find_hidden_data) {
         None => Ok(()),
         // The merge of the siblings may have removed the part, so the error must not suggest removing it in a separate
         // update.
         Some(hidden_data) if root.sources.len() > 1 => Err(Problem::SIBLINGS_DIFFER.at(hidden_data)),
         Some(hidden_data) => Err(Problem::MAYBE_MOVED.at(hidden_data)),
+    }
+}
+
+/// Returns the removed parts that may have hidden data, and for which the new value has a destination. This is faster
+/// than the search for hidden data, which probes each part.
+fn possibly_moved<'v>(prober: &'v Prober<'v>, root: &Slot<'v>, patch: &Patch<'v>) -> Vec<Part<'v>> {
+    let before_change: Vec<_> = root.sources.iter().filter_map(|sibling| sibling.reencoded).collect();
+    let has_changed_part = |nonces| has_destination(prober, root.new, &before_change, nonces);
+    let removed: Vec<_> = patch.removed.iter().copied().filter(|part| part.may_lose_data()).collect();
+    if removed.is_empty() || has_scalar_destination(patch) {
+        removed
+    } else if !has_changed_part(Nonces::CountAsChanged) {
+        Vec::new()
+    } else if has_changed_part(Nonces::CountAsUnchanged) {
+        removed
+    } else {
+        // Only a struct such as `{"nonce":…,"cipher":…}` differs, as it does in each write. Another encrypted one may
+        // have taken its place, but an address cannot have.
+        removed.into_iter().filter(|part| part.contains_nonce()).collect()
     }
 }
 

@@ -22,6 +22,7 @@ use super::{Blob, Patch, Prober, Problem, Slot, Spelling, ValueFault, hidden, no
 pub(super) enum Verified {
     Completely(Blob),
     /// The bytes have copies of stored data, and a member that cannot be compared, because it differs in each write.
+    /// The caller still has to check them with [`nonce::refuse_hidden_data`].
     ExceptForNonces(Blob),
 }
 

@@ -4,7 +4,13 @@
 //! find such items, a baseline lets the type read and write its input again. Each result is a *sample*.
 //!
 //! Samples are slow, so only [`Baseline::sample_until`] takes them, and only until a question can be answered. They are
-//! kept for later questions. Each question in this file is about an item of the baseline's `output`.
+//! kept for later questions. Each question in this file is about an item of the baseline's `output`:
+//!
+//! | item | `varies` | `has_nonce` | `has_varying_part` |
+//! |--|--|--|--|
+//! | an encrypted text | yes | yes | yes |
+//! | an array of encrypted bytes | only its elements | yes | yes |
+//! | a struct with an encrypted member | no | no | yes |
 
 use std::cell::{OnceCell, RefCell};
 

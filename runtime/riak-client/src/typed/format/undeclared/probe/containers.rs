@@ -29,12 +29,13 @@ pub(crate) fn is_struct(container: Part<'_>) -> bool {
         && (effect_of(container, Edit::RepeatChildren) == Effect::Refused || ignores_unknown_key(container))
 }
 
-/// Tries two values for the key, because a collection can ignore either of them:
+/// Adds a junk key twice: with the value of the first entry, and with a junk text. A struct ignores both additions. One
+/// alone would not do, because a collection can ignore it too:
 ///
-/// | collection | ignores |
-/// |--|--|
-/// | `{"Other":1}`, which reads each unknown key as `Other` | the value `1` of its first entry |
-/// | a map that skips invalid entries | a junk text |
+/// | collection | stored | with the added key | it writes |
+/// |--|--|--|--|
+/// | reads each unknown key as `Other` | `{"Other":1}` | `{"Other":1,"junk":1}` | `{"Other":1}` |
+/// | skips entries with an invalid value | `{"a":1}` | `{"a":1,"junk":"junk"}` | `{"a":1}` |
 fn ignores_unknown_key(map: Part<'_>) -> bool {
     let Some(first) = map.stored.entries().next() else { return false };
     let values = [Some(first.value.bytes), None];

@@ -44,11 +44,15 @@ fn with_only_the_array(baseline: &Baseline<'_>, output: &[u8], path: &[Step<'_>]
     let root = Item::parse(baseline.output.notation(), output)?;
     let array = root.at(path).filter(|item| item.kind == Kind::Array)?;
     let without_edit = baseline.output.at(path)?;
-    let elements = array.parse_children().map(|element| element.bytes);
-    let bytes = match edit {
+    Some(baseline.output.with_replaced(without_edit, &undo(edit, array, without_edit.child_count())).into())
+}
+
+/// Two edits are undone in the `array` of the output, so that they have no effect if the type keeps the order. `len` is
+/// the length of the array without the edit.
+fn undo<'o>(edit: Edit<'_>, array: &'o Item<'o>, len: usize) -> Vec<u8> {
+    match edit {
         Edit::ReverseTwice => edit.apply(array, array),
-        Edit::RepeatFirstElement => array.with_children(elements.take(without_edit.child_count())),
+        Edit::RepeatFirstElement => array.with_children(array.parse_children().take(len).map(|element| element.bytes)),
         _ => array.bytes.to_vec(),
-    };
-    Some(baseline.output.with_replaced(without_edit, &bytes).into())
+    }
 }

@@ -67,9 +67,9 @@ pub(crate) fn is_declared(field: Part<'_>) -> bool {
     effect_of(field, Edit::RepeatField) == Effect::Refused
 }
 
-/// Reports whether the stored `map` certainly does not declare a `field`: it accepts this field twice, but not all its
-/// fields. A struct that is converted from a `Value` accepts both, and so may use any field.
-pub(crate) fn is_undeclared<'v>(map: Part<'v>, field: Part<'v>) -> bool {
+/// Reports whether the stored `map` accepts a `field` twice, but not all its fields. This is stricter than the opposite
+/// of [`is_declared`]: a struct that is converted from a `Value` accepts both, and so may use any field.
+pub(crate) fn is_undeclared_in_plain_struct<'v>(map: Part<'v>, field: Part<'v>) -> bool {
     !is_declared(field) && effect_of(map, Edit::RepeatChildren) == Effect::Refused
 }
 
@@ -82,7 +82,7 @@ pub(crate) fn is_alias<'v>(field: Part<'v>, written: Entry<'v>) -> bool {
 
 /// Reports whether a program can remove a stored field. It cannot remove `home: Address`, and can remove
 /// `work: Option<Address>` or an entry of a `HashMap`. A scalar or a collection that is left out when empty counts as
-/// removed.
+/// removed, because the program cannot empty it without discarding its content.
 pub(crate) fn can_be_removed(field: Part<'_>) -> bool {
     let accepts = |edit| effect_of(field, edit).is_accepted();
     let is_written_as_map = field.reencoded.is_some_and(|it| it.kind == Kind::Map);

@@ -42,7 +42,8 @@ use self::edit::Edit;
 use self::effect::Effect;
 use self::excerpt::Excerpts;
 pub(super) use self::fields::{
-    accepts_array, can_be_removed, is_alias, is_declared, is_ignored, is_read_like, is_undeclared, is_unused_field,
+    accepts_array, can_be_removed, is_alias, is_declared, is_ignored, is_read_like, is_undeclared_in_plain_struct,
+    is_unused_field,
 };
 pub(super) use self::order::keeps_order;
 use self::recoder::Recoder;
@@ -104,7 +105,7 @@ impl<'v> Prober<'v> {
         Self { recoder, baselines, effects: RefCell::default(), excerpts: Excerpts::default() }
     }
 
-    /// Returns the baseline whose input or output contains `item`.
+    /// Returns the baseline whose input or output contains `item` itself, by its address, and not just an equal item.
     pub(super) fn baseline_of(&self, item: &Item<'_>) -> &Baseline<'v> {
         let has_item = |it: &&Baseline<'v>| it.input.contains(item) || it.output.contains(item);
         self.baselines.iter().find(has_item).expect("each item is a part of an input or an output")

@@ -1,10 +1,15 @@
 //! [`is_unreadable_number`]: recognizes a stored number for which the program's type has read a fallback.
 //!
-//! The usual test for an ignored value puts a small integer in its place, and sees whether the type writes the same.
-//! That misses a type which reads small integers, but not the stored number. This file tests for two such types.
+//! Such a number is *hidden data*, which a write has to keep. The usual test puts a small integer in its place, and
+//! sees whether the type writes the same. That misses the first two types below, which do read small integers:
 //!
-//! A wrong yes makes a write refuse to change the struct around the number. A wrong no lets it write the fallback if
-//! the program moves the number.
+//! | the type | stored | it writes | it writes the same for | is unreadable |
+//! |--|--|--|--|--|
+//! | a lenient `Option<u32>` | `2.5` | `null` | a text | yes |
+//! | an enum with the codes 1 to 300, and the fallback 0 | `404` | `0` | `405` | yes |
+//! | a conversion with `version.as_u64().unwrap_or(1)` | `1` | `2` | a text | no, because the number is small |
+//! | one that raises negative numbers to zero | `-3` | `0` | `-2` | no, because a code is not negative |
+//! | one that rounds to hundreds | `3601` | `3600` | `3600` | no, because it does not write zero |
 
 use super::{Edit, Effect, Item, Part, effect_of};
 
@@ -19,20 +24,18 @@ pub(super) fn is_unreadable_number(number: Part<'_>) -> bool {
     may_be_lost && (is_read_as_invalid(number) || is_unknown_code(number))
 }
 
-/// A lenient `Option<u32>` reads `2.5` and `-1` as `None`, just as it reads a text.
+/// Reports whether the type treats the number like a text, as a lenient field does.
 fn is_read_as_invalid(number: Part<'_>) -> bool {
-    // A conversion with `version.as_u64().unwrap_or(1)` reads a text like `1` too, although it does read the `1`.
     let may_be_version = as_u64(number.stored).is_some_and(|stored| stored <= MAX_VERSION);
     !may_be_version && effect_of(number, Edit::Junk) == Effect::Ignored
 }
 
-/// An enum with the codes 1 to 300 and the fallback 0 writes `0` for `404`, and also for its neighbor `405`.
+/// Reports whether the type writes zero for the number and for its neighbor, as an enum with a fallback does.
 fn is_unknown_code(number: Part<'_>) -> bool {
-    // Each condition excludes a type that treats the neighbor alike too, but has read the number: one that raises `-3`
-    // to `0`, and one that rounds `3601` to `3600`.
     let is_unsigned = as_u64(number.stored).is_some();
-    let is_written_as_zero = number.reencoded.is_some_and(Item::is_blank);
-    is_unsigned && is_written_as_zero && effect_of(number, Edit::Neighbor) == Effect::Ignored
+    // Zero, `null` and other empty defaults are *blank*.
+    let is_written_as_default = number.reencoded.is_some_and(Item::is_blank);
+    is_unsigned && is_written_as_default && effect_of(number, Edit::Neighbor) == Effect::Ignored
 }
 
 fn as_u64(number: &Item<'_>) -> Option<u64> {

@@ -15,16 +15,19 @@ use super::{Edit, Effect, Item, Part, effect_of, is_collection};
 /// `written` has the elements that the type writes for the stored `array`. Both have the same length, which is not 0.
 pub(crate) fn keeps_order<'v>(array: Part<'v>, written: &'v [Item<'v>]) -> bool {
     let (stored, baseline) = (array.stored.children(), array.prober.baseline_of(array.stored));
-    let mut unlike_first_stored = (1..stored.len()).filter(|&index| stored[index].hash != stored[0].hash).peekable();
-    let is_unlike_first_written = |&index: &usize| !baseline.is_same(&written[0], &written[index]);
+    let others = || 1..stored.len();
+    let differs_in_stored = |index: usize| stored[index].hash != stored[0].hash;
+    let differs_in_written = |index: usize| !baseline.is_same(&written[0], &written[index]);
 
     // Among equal elements, any order is right.
-    if unlike_first_stored.peek().is_none() || !(1..written.len()).any(|index| is_unlike_first_written(&index)) {
+    if !others().any(differs_in_stored) || !others().any(differs_in_written) {
         return true;
     }
-    // A swap can show only if the two elements differ in both arrays. If there are no such two, equal stored elements
-    // would have become different ones, so the type has moved them.
-    let Some(index) = unlike_first_stored.find(is_unlike_first_written) else { return false };
+    // A swap shows only with an element that differs from the first one in both arrays. If there is none, then the
+    // different elements are at other indexes in the two, so the type has moved them.
+    let Some(index) = others().find(|&index| differs_in_stored(index) && differs_in_written(index)) else {
+        return false;
+    };
     match effect_of(array, Edit::SwapElements(index)) {
         Effect::Refused => true,
         Effect::Ignored => false,
@@ -40,7 +43,7 @@ pub(crate) fn keeps_order<'v>(array: Part<'v>, written: &'v [Item<'v>]) -> bool 
 /// | append an element | reverses or rotates the list |
 /// | reverse the list | sorts it |
 ///
-/// Nor need it for a tuple, which is why the array also has to be a collection.
+/// The edits can also change a tuple, whose elements have different types. So the array has to be a collection too.
 fn is_rearranged_list(array: Part<'_>) -> bool {
     let has_effect = |edit| effect_of(array, edit) == Effect::Changed;
     // For two elements, the swap was a reversal already.

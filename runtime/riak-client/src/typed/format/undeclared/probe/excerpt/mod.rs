@@ -58,14 +58,17 @@ impl<'v> Excerpts<'v> {
         let item = locate(part.stored, levels, &input);
         let output_path = || output_path_in_excerpt(part, levels);
         let probe = || Effect::observe(&excerpt, &edit.apply(&input, item), edit, output_path);
-        // A stored value shows by its lost data how the type has read it. A value that the type has written loses
-        // nothing, and so needs another check, which depends on the result of the probe.
+
+        // The type has written this value, which therefore loses nothing that could be compared. The check that
+        // remains needs the result of the probe.
         if part.prober.is_in_output(part.stored) {
-            Some(probe()).filter(|&effect| streaming::is_same_with_all_rows(effect, item, levels, recoder))
-        } else {
-            let index = &mut self.output_index.borrow_mut();
-            same_loss::has_same_loss(part.output(), &excerpt, &output_path(), index).then(probe)
+            let effect = probe();
+            return streaming::holds_for_whole_value(effect, item, levels, recoder).then_some(effect);
         }
+        // A stored value shows by its lost data how the type has read it.
+        let index = &mut self.output_index.borrow_mut();
+        let is_read_alike = same_loss::loses_no_less(part.output(), &excerpt, &output_path(), index);
+        if is_read_alike { Some(probe()) } else { None }
     }
 }
 

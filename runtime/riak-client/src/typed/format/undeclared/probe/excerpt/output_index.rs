@@ -1,7 +1,7 @@
 //! [`OutputIndex`]: answers whether an encoded item includes a reduced copy, without reading the original each time.
 //!
-//! The copy lacks most list elements and map entries. So indexes do not count,
-//! only keys. For the original `{"text":"Hi","rows":[[6,"a"],[7,"b"]]}`:
+//! The copy lacks most list elements and map entries. So indexes do not count, only keys. For the original
+//! `{"text":"Hi","rows":[[6,"a"],[7,"b"]]}`:
 //!
 //! | copy | is included |
 //! |--|--|
@@ -61,7 +61,7 @@ impl OutputIndex {
         if !self.places.contains(&root.0) {
             self.insert(root, original);
         }
-        copy.kind == original.kind && self.includes_item(root, copy, excerpt)
+        copy.kind == original.kind && self.has_equal_or_parts(root, copy, excerpt)
     }
 
     fn is_large_at(&self, place: Place) -> bool {
@@ -81,11 +81,11 @@ impl OutputIndex {
     }
 
     /// An item is included if an equal one is at its place, or else if each of its children is included.
-    fn includes_item<'s>(&self, place: Place, item: &'s Item<'s>, excerpt: &Baseline<'_>) -> bool {
+    fn has_equal_or_parts<'s>(&self, place: Place, item: &'s Item<'s>, excerpt: &Baseline<'_>) -> bool {
         let includes_children = || match item.kind {
             Kind::Null | Kind::Scalar => false,
-            Kind::Map => self.includes_entries(place, item, excerpt),
-            Kind::Array => item.children().iter().all(|it| self.includes_element(place.of_elements(), it, excerpt)),
+            Kind::Map => self.has_each_entry(place, item, excerpt),
+            Kind::Array => item.children().iter().all(|it| self.has_equal_element(place.of_elements(), it, excerpt)),
         };
         // `varies` finds an encrypted text. `has_nonce` also finds an encrypted array in which only some bytes have
         // changed.
@@ -94,20 +94,21 @@ impl OutputIndex {
     }
 
     /// Each entry needs its key in the original, and also its value, unless the second table exempts it.
-    fn includes_entries<'s>(&self, place: Place, map: &'s Item<'s>, excerpt: &Baseline<'_>) -> bool {
+    fn has_each_entry<'s>(&self, place: Place, map: &'s Item<'s>, excerpt: &Baseline<'_>) -> bool {
         let mut values = map.entries().map(|entry| (place.of_value(entry.key), entry.value));
         let has_large_value = values.clone().any(|(place, _)| self.is_large_at(place));
         values.all(|(place, value)| {
             let may_be_total = has_large_value && !value.is_container() && !self.is_large_at(place);
             let needs_only_key = value.is_blank() || may_be_total;
-            if needs_only_key { self.places.contains(&place.0) } else { self.includes_item(place, value, excerpt) }
+            if needs_only_key { self.places.contains(&place.0) } else { self.has_equal_or_parts(place, value, excerpt) }
         })
     }
 
     /// An element needs an equal element, because the children of `[7,"a"]` would match those of two different ones.
     /// Only an element that cannot be equal, because it has been shortened or has a nonce, is compared by its children.
-    fn includes_element<'s>(&self, place: Place, element: &'s Item<'s>, excerpt: &Baseline<'_>) -> bool {
+    fn has_equal_element<'s>(&self, place: Place, element: &'s Item<'s>, excerpt: &Baseline<'_>) -> bool {
         let cannot_be_equal = || self.is_large_at(place) || excerpt.has_varying_part(element);
-        self.items.contains(&place.id_of(element)) || (cannot_be_equal() && self.includes_item(place, element, excerpt))
+        self.items.contains(&place.id_of(element))
+            || (cannot_be_equal() && self.has_equal_or_parts(place, element, excerpt))
     }
 }

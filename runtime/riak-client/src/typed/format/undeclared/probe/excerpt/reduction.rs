@@ -15,7 +15,8 @@ use super::shape::{Shape, is_large, middle_row, with_one_row};
 use super::shorten::{IsReadable, shorten_fields};
 use super::{Edit, Entry, Item, Kind};
 
-/// How many other elements stay in a list with a minimum length, such as the points of a polygon.
+/// How many other elements stay in a list with a minimum length, such as the points of a polygon. With the needed
+/// one, that makes the four points of a closed ring.
 const REQUIRED_ELEMENTS: usize = 3;
 
 pub(super) enum Reduction<'v> {
@@ -34,12 +35,12 @@ impl<'v> Reduction<'v> {
         if is_readable(&with_one_row(container)) {
             return Self::Collection { required: Vec::new() };
         }
-        // The second row of the table. Any other elements would do. If they are too few, the type cannot read the
+        // The list has a minimum length. Any other elements would do. If they are too few, the type cannot read the
         // excerpt, and the whole value is probed instead.
         if container.kind == Kind::Array {
             return Self::Collection { required: container.children().iter().rev().take(REQUIRED_ELEMENTS).collect() };
         }
-        // The third row.
+        // The map has required fields beside its rows.
         let required = unusual_entries(container);
         // A map with a large required entry is a struct with many fields. Its rows are inside that entry.
         if required.iter().any(|child| is_large(child)) { as_struct() } else { Self::Collection { required } }

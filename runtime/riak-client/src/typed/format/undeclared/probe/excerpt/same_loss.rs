@@ -1,16 +1,16 @@
-//! [`has_same_loss`]: checks that the data which the program's type loses in the whole value is also lost in an excerpt.
+//! [`loses_no_less`]: checks that the data which the program's type loses in the whole value is also lost in an excerpt.
 //!
 //! An *excerpt* is a copy of a large stored value that lacks most list elements. The *output* for either of the two is
 //! what the type writes after reading it. The outputs are compared at the stored part that is to be probed:
 //!
-//! | stored part | output for the whole value | output for the excerpt | has the same loss |
+//! | stored part | output for the whole value | output for the excerpt | the excerpt loses no less |
 //! |--|--|--|--|
 //! | `"10:00.000"` | `"10:00"` | `"10:00"` | yes |
 //! | `"Paid"` | `"Other"` | `"Paid"` | no: the type has read the excerpt as another type |
 //!
 //! Some parts have no item of their own in the output. For those, the container around the part is compared:
 //!
-//! | stored part | output for the whole value | output for the excerpt | has the same loss |
+//! | stored part | output for the whole value | output for the excerpt | the excerpt loses no less |
 //! |--|--|--|--|
 //! | the `zip` of `{"id":1,"zip":2}` | `{"id":1}` | `{"id":1}` | yes |
 //! | the `zip` of `{"id":1,"zip":2}` | `{"id":1}` | `{"id":1,"zip":2}` | no |
@@ -18,9 +18,9 @@
 
 use super::{Baseline, Item, OutputIndex, Step};
 
-/// `in_whole_output` is the item from the second column. The item from the third column is at `path` in the output for
-/// the `excerpt`. Reports whether the former includes the latter.
-pub(super) fn has_same_loss(
+/// The type writes the part as `in_whole_output` if it reads the whole value, and as the item at `path` if it reads the
+/// `excerpt`. Reports whether each key and value of the latter is also in the former.
+pub(super) fn loses_no_less(
     in_whole_output: &Item<'_>,
     excerpt: &Baseline<'_>,
     path: &[Step<'_>],

@@ -1,4 +1,4 @@
-//! [`is_same_with_all_rows`]: checks that a row of a collection has the same Rust type, whether or not the other rows are present.
+//! [`holds_for_whole_value`]: checks that a row of a collection has the same Rust type, whether or not the other rows are present.
 //!
 //! A decoder cannot go back in its input. To try several variants, as an `untagged` enum does, a type has to read the
 //! whole collection into a buffer first. So the type of a row is fixed if the row is *streamed*: decoded before the
@@ -18,12 +18,12 @@
 use super::{Effect, Item, JUNK, Level, Recoder, wrap};
 
 /// The caller has edited `item` in a copy of the value that has only one row, and has observed `effect`. Reports
-/// whether the edit has the same effect with all rows. `levels` are the containers from the whole value down to that
-/// row.
-pub(super) fn is_same_with_all_rows(effect: Effect, item: &Item<'_>, levels: &[Level<'_>], recoder: &Recoder) -> bool {
-    // The Rust type of the row alone decides whether an edit is refused, and whether a container is a struct. But
-    // whether a scalar is ignored can depend on the other rows, as in a conversion that reads only the currency of the
-    // first row.
+/// whether the edit is sure to have the same effect with all rows. `levels` are the containers from the whole value
+/// down to that row.
+pub(super) fn holds_for_whole_value(effect: Effect, item: &Item<'_>, levels: &[Level<'_>], recoder: &Recoder) -> bool {
+    // A container in a written value is edited only to tell a struct from a collection. That depends on the Rust type
+    // of the row alone, and so does whether an edit is refused. But whether a scalar is ignored can depend on the other
+    // rows, as in a conversion that reads only the currency of the first row.
     let depends_only_on_type = effect == Effect::Refused || item.is_container();
     depends_only_on_type && is_streamed(recoder, levels)
 }

@@ -9,7 +9,7 @@
 use riak_runtime::Decode;
 use riak_runtime::wire::{UnknownFields, varint};
 
-use super::{Blob, Codec, Counts, Hashes, hash};
+use super::{Blob, ByHash, Codec, Counts, Hashes, hash};
 
 /// Limits the recursion in bytes that only look like nested messages.
 const MAX_DEPTH: usize = 32;
@@ -18,8 +18,6 @@ const MAX_DEPTH: usize = 32;
 pub(super) struct UnknownData {
     pub(super) fields: Vec<Field>,
     counts: Counts,
-    /// Counts the `unknown_hashes` of all nested messages.
-    nested_counts: Counts,
 }
 
 /// A field of the outermost message that is unknown, or contains an unknown field.
@@ -42,17 +40,19 @@ pub(super) enum Place {
 impl UnknownData {
     pub(super) fn of(codec: Codec, message: &[u8]) -> Self {
         let fields: Vec<_> = split(message).into_iter().filter_map(|field| Field::parse(codec, field)).collect();
-        let nested_hashes = fields.iter().flat_map(|field| match &field.place {
-            Place::Outermost { .. } => &[],
-            Place::Nested { unknown_hashes, .. } => unknown_hashes.as_slice(),
-        });
-        let nested_counts = Counts::of(nested_hashes.copied());
-        Self { counts: Counts::of(fields.iter().map(|field| field.hash)), nested_counts, fields }
+        Self { counts: Counts::of(fields.iter().map(|field| field.hash)), fields }
     }
 
-    /// Returns how many nested messages have the unknown field with this hash, which is one of `unknown_hashes`.
-    pub(super) fn count_nested(&self, unknown_hash: u64) -> usize {
-        self.nested_counts.count(unknown_hash)
+    /// Returns the fields that `other` lacks. If this message has a field twice and `other` once, that is one of the
+    /// two.
+    pub(super) fn missing_from(&self, other: &Self) -> Vec<&Field> {
+        let mut occurrences = ByHash::<usize>::default();
+        let is_missing = |field: &&Field| {
+            let occurrence = occurrences.entry(field.hash).or_default();
+            *occurrence += 1;
+            *occurrence > other.count(field)
+        };
+        self.fields.iter().filter(is_missing).collect()
     }
 
     /// Returns how often this message has a field, which can be from another message.
@@ -77,11 +77,20 @@ impl Field {
     }
 }
 
-/// Returns the numbers of the fields of `message` that equal no field of any of the `others`.
-pub(super) fn numbers_of_changed_fields(message: &[u8], others: &[Blob]) -> Hashes {
+/// Counts the `unknown_hashes` of the nested messages among these `fields`.
+pub(super) fn count_nested<'f>(fields: impl IntoIterator<Item = &'f Field>) -> Counts {
+    let unknown_hashes = fields.into_iter().flat_map(|field| match &field.place {
+        Place::Outermost { .. } => &[],
+        Place::Nested { unknown_hashes, .. } => unknown_hashes.as_slice(),
+    });
+    Counts::of(unknown_hashes.copied())
+}
+
+/// Returns a message with those fields of `message` that equal no field of any of the `others`.
+pub(super) fn changed_fields(message: &[u8], others: &[Blob]) -> Vec<u8> {
     let hash = |field: &[u8]| unordered_hash(field, MAX_DEPTH);
     let in_others: Hashes = others.iter().flat_map(|other| split(other)).map(|field| hash(&field)).collect();
-    split(message).iter().filter(|field| !in_others.contains(&hash(field))).filter_map(|field| number(field)).collect()
+    split(message).into_iter().filter(|field| !in_others.contains(&hash(field))).flatten().collect()
 }
 
 /// Returns the numbers of the declared and unknown fields of the outermost message.

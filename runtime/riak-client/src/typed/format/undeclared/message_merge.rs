@@ -13,8 +13,8 @@
 //! | `{1:{7:"a"}}` | `{1:{7:"a"}}` | `{1:{}}` | refused, because the merge has forgotten the field |
 //! | `{1:{7:"a"}}` | `{1:{7:"a"}}` | `{}` or `{1:{2:5,7:"a"}}` | accepted, as a removal or an edit |
 
-use super::message_fields::{Field, Place, UnknownData, field_numbers, numbers_of_changed_fields};
-use super::{Blob, Codec, Hashes, ValueFault, refusal};
+use super::message_fields::{Field, Place, UnknownData, changed_fields, count_nested, field_numbers};
+use super::{Blob, Codec, Counts, Hashes, ValueFault, refusal};
 
 /// Returns `merged` with the unknown fields that it has lost from any of the `stored` siblings.
 pub(super) fn restore_unknown_fields(codec: Codec, stored: &[Blob], merged: Blob) -> Result<Blob, ValueFault> {
@@ -25,27 +25,28 @@ pub(super) fn restore_unknown_fields(codec: Codec, stored: &[Blob], merged: Blob
     if siblings.iter().all(|sibling| sibling.fields.is_empty()) {
         return Ok(merged);
     }
-    let changed_numbers = numbers_of_changed_fields(&merged, &reencoded);
+    let changes = Changes::of(codec, &merged, &reencoded);
     let mut result = merged;
     for sibling in &siblings {
-        let so_far = Merged {
-            unknown_data: UnknownData::of(codec, &result),
-            numbers: field_numbers(&result),
-            changed_numbers: &changed_numbers,
-        };
+        let lost = sibling.missing_from(&UnknownData::of(codec, &result));
+        let numbers_in_result = field_numbers(&result);
+        changes.refuse_rebuilt_messages(&lost)?;
+
         let mut restored = Vec::new();
-        // A repeated field can occur several times, so counts are compared.
-        for lost in sibling.fields.iter().filter(|field| so_far.unknown_data.count(field) < sibling.count(field)) {
-            let siblings_agree = siblings.iter().all(|other| other.count(lost) == sibling.count(lost));
-            match (so_far.classify(lost, sibling), siblings_agree) {
+        for field in lost {
+            let siblings_agree = siblings.iter().all(|other| other.count(field) == sibling.count(field));
+            let absent_field = match &field.place {
+                Place::Outermost { bytes } if !numbers_in_result.contains(&field.unknown_number) => Some(bytes),
+                _ => None,
+            };
+            match (absent_field, siblings_agree) {
                 // The merge has chosen a sibling without the field.
-                (Loss::Absent(bytes), false) => restored.extend(bytes),
-                // The merge had nothing to choose, so the program has made this change on purpose.
-                (Loss::Changed, true) => {}
+                (Some(bytes), false) => restored.extend(bytes),
+                // The merge had nothing to choose, so the program has changed the field or the nested message on
+                // purpose.
+                (None, true) => {}
                 // The merge has forgotten the field, or has chosen between two versions without knowing it.
-                (Loss::Absent(_), true) | (Loss::Rebuilt, _) | (Loss::Changed, false) => {
-                    return Err(refusal::field_lost_in_merge(lost.unknown_number));
-                }
+                (Some(_), true) | (None, false) => return Err(refusal::field_lost_in_merge(field.unknown_number)),
             }
         }
         // The last member of a oneof wins. So the unknown fields come first, and cannot override a member that is set.
@@ -54,35 +55,32 @@ pub(super) fn restore_unknown_fields(codec: Codec, stored: &[Blob], merged: Blob
     Ok(result)
 }
 
-/// The merged message, with the fields that have been restored from earlier siblings.
-struct Merged<'m> {
-    unknown_data: UnknownData,
-    /// The numbers of all its fields.
+/// The fields of the merged message that no sibling has in this form.
+struct Changes {
     numbers: Hashes,
-    /// The numbers of the fields that no sibling has in this form.
-    changed_numbers: &'m Hashes,
+    /// How many of them are nested messages with each unknown field.
+    nested_counts: Counts,
 }
 
-/// What the merged message has in place of a sibling's field.
-enum Loss<'f> {
-    /// Nothing in place of `7:"a"`, which has these bytes.
-    Absent(&'f [u8]),
-    /// `7:"b"` in place of `7:"a"`. Or `1:{2:5,7:"a"}`, or nothing, in place of `1:{7:"a"}`.
-    Changed,
-    /// `1:{}` in place of `1:{7:"a"}`.
-    Rebuilt,
-}
+impl Changes {
+    fn of(codec: Codec, merged: &[u8], siblings: &[Blob]) -> Self {
+        let changed = changed_fields(merged, siblings);
+        Self { numbers: field_numbers(&changed), nested_counts: count_nested(&UnknownData::of(codec, &changed).fields) }
+    }
 
-impl Merged<'_> {
-    fn classify<'f>(&self, lost: &'f Field, sibling: &UnknownData) -> Loss<'f> {
-        match &lost.place {
-            Place::Outermost { .. } if self.numbers.contains(&lost.unknown_number) => Loss::Changed,
-            Place::Outermost { bytes } => Loss::Absent(bytes),
-            Place::Nested { outer_number, unknown_hashes } => {
-                let is_missing = |&hash: &u64| self.unknown_data.count_nested(hash) < sibling.count_nested(hash);
-                let is_rebuilt = self.changed_numbers.contains(outer_number) && unknown_hashes.iter().any(is_missing);
-                if is_rebuilt { Loss::Rebuilt } else { Loss::Changed }
+    /// The merged message lacks the `lost` fields of a sibling. Fails if one is `1:{7:"a"}`, and a changed field 1 may
+    /// be its new version, but the changed fields have too few `7:"a"` for all the lost ones.
+    fn refuse_rebuilt_messages(&self, lost: &[&Field]) -> Result<(), ValueFault> {
+        let lost_counts = count_nested(lost.iter().copied());
+        let is_missing = |&hash: &u64| self.nested_counts.count(hash) < lost_counts.count(hash);
+        for field in lost {
+            if let Place::Nested { outer_number, unknown_hashes } = &field.place
+                && self.numbers.contains(outer_number)
+                && unknown_hashes.iter().any(is_missing)
+            {
+                return Err(refusal::field_lost_in_merge(field.unknown_number));
             }
         }
+        Ok(())
     }
 }

@@ -19,40 +19,16 @@
 use super::element_hash::hasher_for;
 use super::{Counts, Item, Kind, Part, Prober, probe};
 
-/// Whether a struct such as `{"nonce":…,"cipher":…}` has changed if only its encrypted members differ. They do so in
-/// each write.
-#[derive(Clone, Copy)]
-pub(super) enum Nonces {
-    CountAsChanged,
-    CountAsUnchanged,
-}
-
 /// Reports whether `new` is or contains a destination.
-pub(super) fn has_destination<'v>(
-    prober: &'v Prober<'v>,
-    new: &'v Item<'v>,
-    old: &[&'v Item<'v>],
-    nonces: Nonces,
-) -> bool {
-    let is_unchanged = |old: &&'v Item<'v>| match nonces {
-        Nonces::CountAsChanged => prober.baseline_of(old).is_same(old, new),
-        Nonces::CountAsUnchanged => prober.baseline_of(old).is_same_except_for_nonces(old, new),
-    };
+pub(super) fn has_destination<'v>(prober: &'v Prober<'v>, new: &'v Item<'v>, old: &[&'v Item<'v>]) -> bool {
+    let is_unchanged = || old.iter().any(|old| prober.baseline_of(old).is_same(old, new));
     match new.kind {
         Kind::Null | Kind::Scalar => false,
-        _ if old.iter().any(is_unchanged) => false,
+        _ if is_unchanged() => false,
         // The bytes of a member that is encrypted with a nonce are an array too, which has other elements in each
         // write.
         Kind::Array => has_added_element(prober, new, old) && !prober.baseline_of(new).has_nonce(new),
-        Kind::Map if may_be_nested_struct(prober, new, old) => true,
-        Kind::Map => {
-            let old_maps: Vec<_> = old.iter().map(|map| map.entries_by_key()).collect();
-            new.entries().any(|entry| {
-                let old_values: Vec<_> =
-                    old_maps.iter().filter_map(|map| Some(map.get(&entry.key.hash)?.value)).collect();
-                has_destination(prober, entry.value, &old_values, nonces)
-            })
-        }
+        Kind::Map => may_be_nested_struct(prober, new, old) || has_destination_in_entries(prober, new, old),
     }
 }
 
@@ -65,6 +41,14 @@ fn may_be_nested_struct<'v>(prober: &'v Prober<'v>, new: &'v Item<'v>, old: &[&'
     let versions = if new.is_blank() { old } else { &[new] };
     let is_collection = versions.iter().any(|map| probe::is_collection(Part::from_output(prober, map)));
     !is_collection
+}
+
+fn has_destination_in_entries<'v>(prober: &'v Prober<'v>, new: &'v Item<'v>, old: &[&'v Item<'v>]) -> bool {
+    let old_maps: Vec<_> = old.iter().map(|map| map.entries_by_key()).collect();
+    new.entries().any(|entry| {
+        let old_values: Vec<_> = old_maps.iter().filter_map(|map| Some(map.get(&entry.key.hash)?.value)).collect();
+        has_destination(prober, entry.value, &old_values)
+    })
 }
 
 /// Reports whether an element occurs more often in the array `new` than in any old version of it.

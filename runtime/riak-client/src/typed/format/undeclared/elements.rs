@@ -90,7 +90,7 @@ fn slots<'v>(new: &'v Item<'v>, lists: Vec<PairedList<'v>>, removed: Vec<Part<'v
 /// Suppose that `a1` and `a2` differ only in hidden data, and that the siblings are `[a1]` and `[a1, a2]`. The
 /// program's merge sees only `[a]` and `[a, a]`. If it removes an `a`, it cannot mean a particular one.
 fn refuse_removal_in_merge(removed: &[Part<'_>]) -> Result<(), ValueFault> {
-    removed.iter().try_for_each(|&element| hidden::ensure_none(element, Problem::SIBLINGS_DIFFER))
+    removed.iter().try_for_each(|&element| hidden::ensure_none(element, Problem::REMOVED_IN_MERGE))
 }
 
 /// A CBOR tag that the type ignores is copied like a spelling. If `[99(a), 98(b)]` becomes `[x]`, then `x` may be the

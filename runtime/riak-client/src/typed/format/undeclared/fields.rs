@@ -48,10 +48,14 @@ pub(super) fn combine<'v, 'm>(
     let (sources, newest) = (find_sources(new, siblings), &siblings[0]);
     let removed = removed_values(siblings, &sources)?;
     let extra = extra_fields::select(siblings, |field| Status::of(field, &sources) == Status::Extra, spelling)?;
+    let adds_entries = spelling != Spelling::Stored || !is_copy_of_newest(new, newest, &extra);
 
     let (leading, trailing) = split_leading(extra, newest);
     let copy = |field: Field<'v>| [Child::Copied(field.key), Child::Copied(field.value.stored)];
-    let present = new.entries().filter_map(move |it| present_entry(it, &sources[&it.key.hash], newest, spelling));
+    let present = new.entries().filter_map(move |entry| {
+        let sources = &sources[&entry.key.hash];
+        (adds_entries || !sources.is_empty()).then(|| present_entry(entry, sources, newest, spelling))?
+    });
     let entries = leading.into_iter().map(copy).chain(present).chain(trailing.into_iter().map(copy));
     Ok((entries.flatten(), removed))
 }
@@ -80,6 +84,14 @@ fn removed_values<'v>(siblings: &[StoredMap<'v>], sources: &Sources<'v>) -> Resu
         }
     }
     Ok(removed)
+}
+
+/// Reports whether the program has left a struct unchanged that lacks a field with a default, which then stays absent.
+/// Such a struct is not simply copied if its `HashSet` has another order in each write.
+fn is_copy_of_newest<'v>(new: &'v Item<'v>, newest: &StoredMap<'v>, extra: &[Field<'v>]) -> bool {
+    // If a stored field is left out, the type has converted it, and the entry that has its content must be added.
+    let keeps_all_fields = || newest.fields.iter().filter(|it| it.value.reencoded.is_none()).count() <= extra.len();
+    !newest.unpaired_entries.is_empty() && newest.part.is_unchanged(new) && keeps_all_fields()
 }
 
 /// Splits the `extra` fields into those with which the `newest` map begins, and the others. The former stay at the

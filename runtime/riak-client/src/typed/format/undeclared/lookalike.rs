@@ -4,7 +4,7 @@
 //! |--|--|--|
 //! | `null` | `[]` | yes, because both are empty |
 //! | `0.100000001` | `0.1` | yes, because both are the same `f32` |
-//! | `"12:00+02:00"` | `"10:00Z"` | yes, because a type may write a time in another time zone |
+//! | `"2024-01-05T12:00+02:00"` | `"2024-01-05T10:00Z"` | yes, because a type may write a time in another time zone |
 //! | `"in_stock"`, `"2024-1-5"` | `"InStock"`, `"2024-01-05"` | yes, because they have the same letters and numbers |
 //! | `1`, `"v1"`, `"euros"`, `false` | `2`, `"v2"`, `"cents"`, `true` | no |
 //!
@@ -22,8 +22,8 @@ pub(super) fn looks_equal(stored: &Item<'_>, written: &Item<'_>) -> bool {
         stored_text == written_text
     } else if stored.is_number() {
         stored_text.parse::<f32>() == written_text.parse::<f32>()
-    } else if is_time(&stored_text) {
-        is_time(&written_text)
+    } else if let Some(day) = day_of_time(&stored_text) {
+        day_of_time(&written_text) == Some(day)
     } else {
         letters(&stored_text) == letters(&written_text) && numbers(&stored_text) == numbers(&written_text)
     }
@@ -34,9 +34,10 @@ fn is_empty(item: &Item<'_>) -> bool {
     item.is_blank() && (item.kind != Kind::Scalar || item.text().is_some_and(|text| text.is_empty()))
 }
 
-/// Accepts `10:00` and `2024-01-05T10:00:00Z`, but not `urn:price:1`.
-fn is_time(text: &str) -> bool {
-    text.starts_with(|first: char| first.is_ascii_digit()) && text.contains(':')
+/// Returns `2024-01-05` for `2024-01-05T10:00:00Z`, and `None` for a text that is no date with a time.
+fn day_of_time(text: &str) -> Option<&str> {
+    let (day, time) = text.split_once(['T', ' '])?;
+    (day.starts_with(|first: char| first.is_ascii_digit()) && time.contains(':')).then_some(day)
 }
 
 /// Returns `"instock"` for `"In_Stock 2"`. A symbol such as `$` counts as a letter.

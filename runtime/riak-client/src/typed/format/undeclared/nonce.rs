@@ -17,7 +17,7 @@
 //! A write calls the three functions in this order. The first two look at the stored value, and the last at the result.
 
 use super::lookalike::looks_equal;
-use super::{Blob, Codec, Field, Kind, Layout, Notation, Part, Problem, RoundTrip, Scope, ValueFault};
+use super::{Blob, Codec, Kind, Layout, Notation, Part, Problem, RoundTrip, Scope, ValueFault};
 use super::{hidden, refusal, stored_array};
 
 /// Reports whether each key and each scalar that the type writes for a stored `part` looks like the stored one.
@@ -31,16 +31,12 @@ pub(super) fn is_only_respelled(part: Part<'_>) -> bool {
         return true;
     }
     match part.layout() {
-        Layout::Fields(map) => map.fields.iter().all(|field| !may_be_version(field) && is_only_respelled(field.value)),
+        // No alias counts as a spelling, because the `V1` of `{"V1":{…}}`, which is written as `V2`, behaves just like
+        // one.
+        Layout::Fields(map) => map.fields.iter().all(|it| it.name_hash == it.key.hash && is_only_respelled(it.value)),
         Layout::Elements(elements) => elements.into_iter().all(is_only_respelled),
         Layout::Opaque => looks_equal(part.stored, written),
     }
-}
-
-/// The `V1` of `{"V1":{"amount":…}}`, for which the type writes `V2`, behaves just like an alias. If the
-/// amount has no nonce, reading the result back tells the two apart, so only a field with a nonce is in doubt.
-fn may_be_version(field: &Field<'_>) -> bool {
-    field.name_hash != field.key.hash && field.value.contains_nonce()
 }
 
 /// Fails if the type writes an encrypted field that a stored `sibling` lacks, and loses one that it has. The type may

@@ -95,11 +95,6 @@ impl<'v> Part<'v> {
         !(self.is_written_back() || has_no_content() || self.differs_by_chance())
     }
 
-    /// Reports whether the reencoded item is or contains a member that differs in each write.
-    pub(super) fn contains_nonce(self) -> bool {
-        self.reencoded.is_some_and(|reencoded| self.prober.baseline_of(reencoded).has_varying_part(reencoded))
-    }
-
     /// Reports whether the reencoded item is encrypted with a nonce, or is a text whose order is random.
     pub(super) fn differs_by_chance(self) -> bool {
         self.reencoded.is_some_and(|reencoded| {

@@ -12,39 +12,26 @@
 //! | `{"age":2,"work":null,"former":[]}` | none, because only the outermost struct has changed | `zip` is removed with `work` |
 //! | `{"age":1,"work":null,"former":[{"city":"Ulm"}]}` | the new element | refused |
 
-use super::destination::{Nonces, has_destination};
+use super::destination::has_destination;
 use super::{Kind, Part, Patch, Prober, Problem, Scope, Slot, ValueFault, hidden};
 
 /// `root` has the whole new value, and the stored values that it replaces: several if concurrent writes have left
 /// *siblings*. `patch` has the stored parts that the new value lacks.
 pub(super) fn refuse_moves<'v>(prober: &'v Prober<'v>, root: &Slot<'v>, patch: &Patch<'v>) -> Result<(), ValueFault> {
+    let removed = &patch.removed;
+    let before_change: Vec<_> = root.sources.iter().filter_map(|sibling| sibling.reencoded).collect();
+    let may_have_moved = || has_destination(prober, root.new, &before_change) || has_scalar_destination(patch);
+    // These two tests are faster than the search for hidden data, which probes each removed part.
+    if !removed.iter().any(|part| part.may_lose_data()) || !may_have_moved() {
+        return Ok(());
+    }
     // A program may overwrite an unknown variant. `variants.rs` checks that it has not moved one.
-    let find_hidden_data = |part| hidden::find(part, Scope::ExceptVariants);
-    match possibly_moved(prober, root, patch).into_iter().find_map(find_hidden_data) {
+    match removed.iter().find_map(|&part| hidden::find(part, Scope::ExceptVariants)) {
         None => Ok(()),
         // The merge of the siblings may have removed the part, so the error must not suggest removing it in a separate
         // update.
-        Some(hidden_data) if root.sources.len() > 1 => Err(Problem::SIBLINGS_DIFFER.at(hidden_data)),
+        Some(hidden_data) if root.sources.len() > 1 => Err(Problem::REMOVED_IN_MERGE.at(hidden_data)),
         Some(hidden_data) => Err(Problem::MAYBE_MOVED.at(hidden_data)),
-    }
-}
-
-/// Returns the removed parts that may have hidden data, and for which the new value has a destination. This is faster
-/// than the search for hidden data, which probes each part.
-fn possibly_moved<'v>(prober: &'v Prober<'v>, root: &Slot<'v>, patch: &Patch<'v>) -> Vec<Part<'v>> {
-    let before_change: Vec<_> = root.sources.iter().filter_map(|sibling| sibling.reencoded).collect();
-    let has_changed_part = |nonces| has_destination(prober, root.new, &before_change, nonces);
-    let removed: Vec<_> = patch.removed.iter().copied().filter(|part| part.may_lose_data()).collect();
-    if removed.is_empty() || has_scalar_destination(patch) {
-        removed
-    } else if !has_changed_part(Nonces::CountAsChanged) {
-        Vec::new()
-    } else if has_changed_part(Nonces::CountAsUnchanged) {
-        removed
-    } else {
-        // Only a struct such as `{"nonce":…,"cipher":…}` differs, as it does in each write. Another encrypted one may
-        // have taken its place, but an address cannot have.
-        removed.into_iter().filter(|part| part.contains_nonce()).collect()
     }
 }
 

@@ -71,15 +71,6 @@ impl<'v> Baseline<'v> {
             && differences().iter().all(|it| it.aspect == Aspect::Order && is_set(it.expected))
     }
 
-    /// Like [`Self::is_same`], but `other` may also differ in the members that have a nonce.
-    pub(crate) fn is_same_except_for_nonces<'o>(&self, item: &'v Item<'v>, other: &'o Item<'o>) -> bool {
-        let (is_set, has_nonce) = (|it: &Item<'_>| self.is_set(it), |it: &Item<'_>| self.has_nonce(it));
-        let differences = Comparison { is_set: &is_set, is_atomic: &has_nonce }.differences(item, other);
-        differences
-            .iter()
-            .all(|it| if it.aspect == Aspect::Order { is_set(it.expected) } else { has_nonce(it.expected) })
-    }
-
     /// Reports whether a scalar or an array of bytes changes in each write, as it does if it is encrypted with a nonce.
     pub(crate) fn has_nonce(&self, item: &Item<'_>) -> bool {
         let is_bytes = || item.kind == Kind::Array && item.parse_children().all(|byte| byte.is_integer());
@@ -103,7 +94,8 @@ impl<'v> Baseline<'v> {
     }
 
     /// Reports whether the samples have another value in place of `item`. If only a member of a struct changes, that
-    /// holds for the member, and not for the struct. One sample is enough, because a nonce is new each time.
+    /// holds for the member, and not for the struct. It takes only one sample, and so can miss a single random
+    /// byte.
     pub(super) fn varies(&self, item: &Item<'_>) -> bool {
         self.sample_until(|samples| (samples.count() > 0).then(|| samples.value_at(item) != Sampled::AsInBaseline))
     }

@@ -75,7 +75,7 @@ struct StoredPrice {
 }
 
 /// Reads any version but the `current` one as euros.
-fn to_cents(stored: StoredPrice, current: &Value) -> StoredPrice {
+fn to_cents(stored: &StoredPrice, current: &Value) -> StoredPrice {
     let factor = if stored.version == *current { 1 } else { 100 };
     StoredPrice { version: current.clone(), amount: Encrypted(stored.amount.0 * factor) }
 }
@@ -91,7 +91,7 @@ fn no_form_of_an_earlier_version_is_kept_beside_an_encrypted_amount() {
     impl From<StoredPrice> for Price {
         fn from(stored: StoredPrice) -> Self {
             let current = CURRENT.take();
-            let price = to_cents(stored, &current);
+            let price = to_cents(&stored, &current);
             CURRENT.set(current);
             Self(price)
         }
@@ -188,14 +188,13 @@ struct Account {
     priority: Priority,
     at: Time,
     share: f32,
-    #[serde(alias = "visits")]
     logins: u32,
 }
 
 fn account(state: &str) -> Value {
     json!({
         "note": "x", "pin": Encrypted(7), "state": state, "priority": "normal", "at": "1.000Z", "share": 0.100_000_000_1,
-        "visits": 1,
+        "logins": 1,
     })
 }
 
@@ -203,7 +202,7 @@ fn account(state: &str) -> Value {
 fn undeclared_fields_and_other_spellings_stay() {
     let mut stored = account("Open");
     let written = update_json(&stored, |account: &mut Account| account.logins += 1).unwrap();
-    (stored["pin"], stored["visits"]) = (written["pin"].clone(), json!(2));
+    (stored["pin"], stored["logins"]) = (written["pin"].clone(), json!(2));
     assert_eq!(written, stored);
 }
 
@@ -264,10 +263,44 @@ fn a_stored_ciphertext_is_not_kept_beside_a_new_nonce() {
 }
 
 #[test]
-fn an_element_can_be_removed_beside_an_encrypted_struct() {
+fn an_element_cannot_be_removed_beside_an_encrypted_struct_to_which_it_may_have_moved() {
     let stored = json!({"pin": Sealed(7), "former": [ulm(), bonn()]});
-    let written = update_json(&stored, |safe: &mut Safe| _ = safe.former.remove(0)).unwrap();
-    assert_eq!(written["former"], json!([bonn()]));
+    assert_refused(update_json(&stored, |safe: &mut Safe| _ = safe.former.remove(0)), "`former[0]`", "nonce");
+}
+
+#[test]
+fn the_key_of_an_earlier_version_is_not_kept_around_a_first_encrypted_amount() {
+    #[derive(Serialize, Deserialize)]
+    enum Payments {
+        Euros(Vec<Encrypted>),
+        Cents(Vec<Encrypted>),
+    }
+
+    #[derive(Serialize, Deserialize)]
+    #[serde(from = "Payments")]
+    struct Account(Payments);
+
+    impl From<Payments> for Account {
+        fn from(payments: Payments) -> Self {
+            let Payments::Euros(euros) = payments else { return Self(payments) };
+            Self(Payments::Cents(euros.iter().map(|euros| Encrypted(euros.0 * 100)).collect()))
+        }
+    }
+
+    let pay = |account: &mut Account| account.0 = Payments::Cents(vec![Encrypted(5)]);
+    let written = update_json(&json!({"Euros": []}), pay).unwrap();
+    assert_eq!(Encrypted::deserialize(&written["Cents"][0]).ok(), Some(Encrypted(5)));
+}
+
+#[test]
+fn a_time_is_a_spelling_only_of_a_time_on_the_same_day() {
+    let looks_equal = |texts: [&str; 2]| {
+        let texts = texts.map(|text| json!(text).to_string());
+        let [stored, written] = texts.each_ref().map(|text| Item::parse(Notation::Json, text.as_bytes()).unwrap());
+        lookalike::looks_equal(&stored, &written)
+    };
+    assert!(looks_equal(["2023-01-01T12:00:00+02:00", "2023-01-01T10:00:00Z"]));
+    assert!(!looks_equal(["2023-01-01T00:00:00Z", "2025-01-01T00:00:00Z"]));
 }
 
 #[test]

@@ -204,3 +204,20 @@ fn a_set_is_recognized_inside_a_list_whose_order_is_random() {
         assert_eq!(written, Ok(json!([2, posts])));
     }
 }
+
+#[test]
+fn an_unchanged_struct_with_a_hashed_member_gains_no_default() {
+    #[derive(Serialize, Deserialize)]
+    struct Settings {
+        seen: HashSet<u8>,
+        #[serde(default)]
+        path: Vec<u8>,
+    }
+
+    for _ in 0..40 {
+        let stored = r#"{"a":{"seen":[1,2],"route":[9]},"b":{"seen":[]}}"#.into();
+        let written = update_bytes::<Json, _>(&[stored], |all: &mut BTreeMap<String, Settings>| _ = all.remove("b"));
+        let written: Value = Json::decode(&written.unwrap()).unwrap();
+        assert_eq!((written["a"].get("path"), &written["a"]["route"]), (None, &json!([9])));
+    }
+}

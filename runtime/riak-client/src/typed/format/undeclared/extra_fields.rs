@@ -31,7 +31,8 @@ pub(super) fn select<'v>(
     for (index, sibling) in siblings.iter().enumerate() {
         // An older sibling's `"mail":null` may be an alias of the newest one's `"email":"a"`. With both, `serde` would
         // fail with "duplicate field".
-        let omitted = if spelling == Spelling::Stored && index == 0 { Omitted::Keep } else { Omitted::Drop };
+        let keeps_omitted = matches!(spelling, Spelling::Stored | Spelling::Lookalikes) && index == 0;
+        let omitted = if keeps_omitted { Omitted::Keep } else { Omitted::Drop };
         for &field in sibling.fields.iter().filter(|field| is_extra(field)) {
             let is_new_name = seen_names.insert(field.name_hash);
             if !is_written_again(sibling, field, omitted) {

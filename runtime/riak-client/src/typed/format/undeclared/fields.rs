@@ -12,7 +12,7 @@
 //! | absent | `"fax":null` | | absent |
 
 use super::{ByHash, Child, Entry, Field, Item, Kind, Part, Problem, Slot, Spelling, StoredMap, ValueFault};
-use super::{extra_fields, hidden, probe};
+use super::{extra_fields, hidden, lookalike, nonce, probe};
 
 /// For each key of the new map, the fields that the siblings store under that key or under an alias of it.
 type Sources<'v> = ByHash<Vec<Field<'v>>>;
@@ -48,13 +48,13 @@ pub(super) fn combine<'v, 'm>(
     let (sources, newest) = (find_sources(new, siblings), &siblings[0]);
     let removed = removed_values(siblings, &sources)?;
     let extra = extra_fields::select(siblings, |field| Status::of(field, &sources) == Status::Extra, spelling)?;
-    let adds_entries = spelling != Spelling::Stored || !is_copy_of_newest(new, newest, &extra);
+    let is_unchanged = is_copy_of_newest(new, newest, &extra);
 
     let (leading, trailing) = split_leading(extra, newest);
     let copy = |field: Field<'v>| [Child::Copied(field.key), Child::Copied(field.value.stored)];
-    let present = new.entries().filter_map(move |entry| {
-        let sources = &sources[&entry.key.hash];
-        (adds_entries || !sources.is_empty()).then(|| present_entry(entry, sources, newest, spelling))?
+    let present = new.entries().filter_map(move |entry| match sources[&entry.key.hash].as_slice() {
+        [] if stays_absent(entry, newest, is_unchanged, spelling) => None,
+        sources => Some(present_entry(entry, sources, newest, spelling)),
     });
     let entries = leading.into_iter().map(copy).chain(present).chain(trailing.into_iter().map(copy));
     Ok((entries.flatten(), removed))
@@ -86,7 +86,7 @@ fn removed_values<'v>(siblings: &[StoredMap<'v>], sources: &Sources<'v>) -> Resu
     Ok(removed)
 }
 
-/// Reports whether the program has left a struct unchanged that lacks a field with a default, which then stays absent.
+/// Reports whether the program has left a struct unchanged that lacks a field with a default.
 /// Such a struct is not simply copied if its `HashSet` has another order in each write.
 fn is_copy_of_newest<'v>(new: &'v Item<'v>, newest: &StoredMap<'v>, extra: &[Field<'v>]) -> bool {
     // If a stored field is left out, the type has converted it, and the entry that has its content must be added.
@@ -102,27 +102,37 @@ fn split_leading<'v>(mut extra: Vec<Field<'v>>, newest: &StoredMap<'v>) -> (Vec<
     (extra, trailing)
 }
 
-/// Returns the key and the value to write for a new entry; `None` if the entry stays absent.
+/// Reports whether to leave out a `new` entry that no sibling stores. `is_unchanged` is about the struct around it.
+///
+/// Suppose that a later version of the type has renamed `fax` to `phone`, with an alias, and has stored a `phone`. If
+/// this version added `"fax":null`, the later one would find the field twice, and could not read the value.
+fn stays_absent(new: Entry<'_>, stored: &StoredMap<'_>, is_unchanged: bool, spelling: Spelling) -> bool {
+    // The bytes are compared, because the program may have reordered an `IndexMap`.
+    let is_default = stored.unpaired_entries.get(&new.key.hash).is_some_and(|it| it.value.bytes == new.value.bytes);
+    let can_be_absent = match spelling {
+        _ if new.value.kind == Kind::Null => true,
+        Spelling::Stored => is_unchanged,
+        // A default with content may be a `version`.
+        Spelling::Lookalikes => is_unchanged && lookalike::is_empty(new.value),
+        Spelling::StoredKeys | Spelling::New => false,
+    };
+    is_default && can_be_absent
+}
+
+/// Returns the key and the value to write for a new entry.
 fn present_entry<'v>(
     new: Entry<'v>,
     sources: &[Field<'v>],
     newest: &StoredMap<'v>,
     spelling: Spelling,
-) -> Option<[Child<'v>; 2]> {
-    let key = match sources.first() {
-        Some(_) if spelling == Spelling::New => Child::Copied(new.key),
-        Some(stored) => Child::Copied(stored.key),
-        // Suppose that a later version of the type has renamed `fax` to `phone`, with an alias, and has stored a
-        // `phone`. If this version added `"fax":null`, the later one would find the field twice, and could not read the
-        // value.
-        None if is_still_null(new, newest) => return None,
-        None => Child::Patched(Slot { new: new.key, sources: Vec::new() }),
+) -> [Child<'v>; 2] {
+    let key = match (sources.first(), spelling) {
+        (None, _) => Child::Patched(Slot { new: new.key, sources: Vec::new() }),
+        (Some(_), Spelling::New) => Child::Copied(new.key),
+        (Some(stored), Spelling::Lookalikes) if nonce::may_be_version(newest, stored, new.value) => {
+            Child::Copied(new.key)
+        }
+        (Some(stored), _) => Child::Copied(stored.key),
     };
-    Some([key, Child::Patched(Slot { new: new.value, sources: sources.iter().map(|field| field.value).collect() })])
-}
-
-/// Reports whether the type writes `null` for a field that is not stored, both before and after the program's change.
-fn is_still_null(new: Entry<'_>, stored: &StoredMap<'_>) -> bool {
-    let before_change = || stored.unpaired_entries.get(&new.key.hash);
-    new.value.kind == Kind::Null && before_change().is_some_and(|entry| entry.value.kind == Kind::Null)
+    [key, Child::Patched(Slot { new: new.value, sources: sources.iter().map(|field| field.value).collect() })]
 }

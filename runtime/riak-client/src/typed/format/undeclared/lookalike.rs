@@ -4,7 +4,7 @@
 //! |--|--|--|
 //! | `null` | `[]` | yes, because both are empty |
 //! | `0.100000001` | `0.1` | yes, because both are the same `f32` |
-//! | `"2024-01-05T12:00+02:00"` | `"2024-01-05T10:00Z"` | yes, because a type may write a time in another time zone |
+//! | `"2024-01-05T12:00+02:00"` | `"2024-01-05T10:00Z"` | yes, because a type may write a time in another time zone, on the same day |
 //! | `"in_stock"`, `"2024-1-5"` | `"InStock"`, `"2024-01-05"` | yes, because they have the same letters and numbers |
 //! | `1`, `"v1"`, `"euros"`, `false` | `2`, `"v2"`, `"cents"`, `true` | no |
 //!
@@ -30,7 +30,7 @@ pub(super) fn looks_equal(stored: &Item<'_>, written: &Item<'_>) -> bool {
 }
 
 /// Accepts `null`, `""`, `[]` and `{}`, but not `0` and `false`, for which a `null` can be the earlier version.
-fn is_empty(item: &Item<'_>) -> bool {
+pub(super) fn is_empty(item: &Item<'_>) -> bool {
     item.is_blank() && (item.kind != Kind::Scalar || item.text().is_some_and(|text| text.is_empty()))
 }
 

@@ -9,34 +9,51 @@
 //! |--|--|--|--|
 //! | `"in_stock"` | `"InStock"` | copies it, as another spelling | [`is_only_respelled`] |
 //! | `"v1"`, a declared variant | `"v2"` | stores `"v2"` | [`is_only_respelled`] |
+//! | the key `"V1"` | the key `"V2"` | stores `"V2"` | [`may_be_version`] |
 //! | `"pin":1234`, and no `secret` | an encrypted `secret` | is refused | [`refuse_conversion`] |
 //! | `1`, whose effect cannot be seen | `2` | is refused | [`refuse_hidden_data`] |
 //! | `"Paid"`, an unknown variant | `"Other"` | is refused, because it behaves like the `1` | [`refuse_hidden_data`] |
 //! | an undeclared `"note":"x"` | nothing | copies it | [`refuse_hidden_data`] |
 //!
-//! A write calls the three functions in this order. The first two look at the stored value, and the last at the result.
+//! A write calls the first two functions while it builds its result, and the other two before it accepts that result.
 
-use super::lookalike::looks_equal;
-use super::{Blob, Codec, Kind, Layout, Notation, Part, Problem, RoundTrip, Scope, ValueFault};
+use super::lookalike::{is_empty, looks_equal};
+use super::{Blob, Codec, Field, Item, Kind, Layout, Notation, Part, Problem, RoundTrip, Scope, StoredMap, ValueFault};
 use super::{hidden, refusal, stored_array};
 
-/// Reports whether each key and each scalar that the type writes for a stored `part` looks like the stored one.
-/// Otherwise the write stores the type's own keys and scalars, such as `"v2"`.
+/// Reports whether an unchanged `part` can be copied as a whole, because each key and each scalar that the type writes
+/// for it looks like the stored one.
 pub(super) fn is_only_respelled(part: Part<'_>) -> bool {
     // A field that the type does not write is left to `refuse_hidden_data`.
     let Some(written) = part.reencoded else { return true };
-    let has_same_content =
-        part.is_written_back() || stored_array::is_equal_except_for_extra_fields(part.stored, written);
-    if has_same_content || part.differs_by_chance() {
+    if part.is_written_back() || stored_array::is_equal_except_for_extra_fields(part.stored, written) {
         return true;
     }
     match part.layout() {
-        // No alias counts as a spelling, because the `V1` of `{"V1":{…}}`, which is written as `V2`, behaves just like
-        // one.
-        Layout::Fields(map) => map.fields.iter().all(|it| it.name_hash == it.key.hash && is_only_respelled(it.value)),
+        Layout::Fields(map) => {
+            let may_lack_version = map.unpaired_entries.values().any(|added| !is_empty(added.value));
+            let is_harmless = |field: &Field<'_>| {
+                let has_harmless_key = field.name_hash == field.key.hash || !may_be_variant(&map);
+                has_harmless_key && is_only_respelled(field.value)
+            };
+            !may_lack_version && map.fields.iter().all(is_harmless)
+        }
         Layout::Elements(elements) => elements.into_iter().all(is_only_respelled),
-        Layout::Opaque => looks_equal(part.stored, written),
+        // A short ciphertext can seem unchanged by chance, but the stored one does not fit the new nonce beside it.
+        Layout::Opaque => looks_equal(part.stored, written) && !part.differs_by_chance(),
     }
+}
+
+/// Reports whether the key of a stored `field` of `map` seems to be an alias, but may name an earlier version. That is
+/// so for the variant `V1` in `{"V1":{…}}`, and for `euros` if the `new` value is an encrypted amount of `cents`.
+pub(super) fn may_be_version(map: &StoredMap<'_>, field: &Field<'_>, new: &Item<'_>) -> bool {
+    let is_encrypted = || field.value.prober.baseline_of(new).has_varying_part(new);
+    field.name_hash != field.key.hash && (may_be_variant(map) || is_encrypted())
+}
+
+/// An enum is stored as a map with one entry, whose key is the variant.
+fn may_be_variant(map: &StoredMap<'_>) -> bool {
+    map.fields.len() == 1
 }
 
 /// Fails if the type writes an encrypted field that a stored `sibling` lacks, and loses one that it has. The type may

@@ -14,6 +14,8 @@
 //! A third attempt, with [`Spelling::New`], also replaces the keys that seem to be aliases. All three keep the *hidden
 //! data*, which is stored data that the type loses, such as the undeclared `note`. If all are rejected, the new
 //! value is stored as it is, provided that there is no hidden data.
+//!
+//! If the first attempt shows that the value has a member with a nonce, the next one uses [`Spelling::Lookalikes`].
 
 use super::probe::Agreement;
 use super::{Blob, Patch, Prober, Problem, Slot, Spelling, ValueFault, hidden, nonce, removal, variants};
@@ -28,8 +30,12 @@ pub(super) enum Verified {
 
 /// `root` is the whole new value, with the stored siblings as its sources.
 pub(super) fn patch_and_verify<'v>(prober: &'v Prober<'v>, root: &Slot<'v>) -> Result<Verified, ValueFault> {
-    for spelling in [Spelling::Stored, Spelling::StoredKeys, Spelling::New] {
-        let mut patch = Patch { spelling, removed: Vec::new(), added: Vec::new(), kept: Vec::new() };
+    let mut has_nonce = false;
+    for spelling in [Spelling::Stored, Spelling::Lookalikes, Spelling::StoredKeys, Spelling::New] {
+        if spelling == Spelling::Lookalikes && !has_nonce {
+            continue;
+        }
+        let mut patch = Patch { spelling, removed: Vec::new(), added: Vec::new() };
         let result = Blob::from(patch.apply(root)?.into_owned());
         // These refusals do not depend on the spelling, so they end the write without another attempt.
         removal::refuse_moves(prober, root, &patch)?;
@@ -37,24 +43,18 @@ pub(super) fn patch_and_verify<'v>(prober: &'v Prober<'v>, root: &Slot<'v>) -> R
         if result == *root.new.bytes {
             return Ok(Verified::Completely(result));
         }
-        match Agreement::after_reading(prober.baseline_of(root.new), &result) {
-            Agreement::Equal => return Ok(Verified::Completely(result)),
-            Agreement::EqualWhereComparable if is_safe_beside_nonce(root, &patch) => {
+        match (Agreement::after_reading(prober.baseline_of(root.new), &result), spelling) {
+            (Agreement::Equal, _) => return Ok(Verified::Completely(result)),
+            // An encrypted member cannot be compared, so the result must not have anything that may be a version.
+            (Agreement::EqualWhereComparable, Spelling::Stored | Spelling::StoredKeys) => has_nonce = true,
+            (Agreement::EqualWhereComparable, Spelling::Lookalikes | Spelling::New) => {
                 root.sources.iter().try_for_each(|&sibling| nonce::refuse_conversion(sibling))?;
                 return Ok(Verified::ExceptForNonces(result));
             }
-            Agreement::EqualWhereComparable | Agreement::Unclear | Agreement::Different => {}
+            (Agreement::Unclear | Agreement::Different, _) => {}
         }
     }
     // The new value is stored without a patch, unless that loses data.
     root.sources.iter().try_for_each(|&sibling| hidden::ensure_none(sibling, Problem::READ_DIFFERENTLY))?;
     Ok(Verified::Completely(Blob::copy_from_slice(root.new.bytes)))
-}
-
-/// Reports whether the spellings that `patch` has copied cannot change how the type reads an encrypted member.
-fn is_safe_beside_nonce<'v>(root: &Slot<'v>, patch: &Patch<'v>) -> bool {
-    // A short ciphertext can seem unchanged by chance. The stored one does not fit the new nonce beside it.
-    let keeps_ciphertext = || patch.kept.iter().any(|part| part.differs_by_chance());
-    patch.spelling == Spelling::New
-        || (root.sources.iter().all(|&sibling| nonce::is_only_respelled(sibling)) && !keeps_ciphertext())
 }

@@ -313,3 +313,60 @@ fn an_encrypted_struct_with_hidden_data_can_be_removed_unless_it_may_replace_ano
     let written = update_json(&json!({"a": spare}), BTreeMap::<String, Sealed>::clear);
     assert_eq!(written, Ok(json!({})));
 }
+
+#[test]
+fn an_absent_version_is_added_to_an_unchanged_header() {
+    #[derive(Serialize, Deserialize)]
+    struct Header {
+        version: Option<u8>,
+        seen: HashSet<u8>,
+    }
+
+    #[derive(Serialize, Deserialize)]
+    #[serde(from = "(Header, Encrypted)")]
+    struct Price(Header, Encrypted);
+
+    impl From<(Header, Encrypted)> for Price {
+        fn from((header, amount): (Header, Encrypted)) -> Self {
+            let factor = if header.version.is_none() { 100 } else { 1 };
+            Self(Header { version: Some(2), ..header }, Encrypted(amount.0 * factor))
+        }
+    }
+
+    for seen in [json!([]), json!([1, 2, 3, 4, 5, 6])] {
+        let written = update_json(&json!([{"seen": seen}, Encrypted(2)]), |price: &mut Price| price.1.0 += 5);
+        assert_eq!(Price::deserialize(written.unwrap()).unwrap().1, Encrypted(205));
+    }
+}
+
+#[test]
+fn a_possible_version_is_replaced_without_the_other_spellings() {
+    #[derive(Serialize, Deserialize)]
+    struct Profile {
+        pin: Encrypted,
+        #[serde(alias = "mail")]
+        email: String,
+        level: Level,
+        at: Time,
+        home: Home,
+    }
+
+    #[derive(Serialize, Deserialize)]
+    enum Level {
+        #[serde(alias = "v1")]
+        Basic,
+    }
+
+    #[derive(Serialize, Deserialize)]
+    struct Home {
+        city: String,
+        #[serde(default)]
+        path: Vec<u8>,
+    }
+
+    let home = json!({"city": "Ulm", "route": [9]});
+    let mut stored = json!({"pin": Encrypted(7), "mail": "a", "level": "v1", "at": "1.000Z", "home": home});
+    let written = update_json(&stored, |_: &mut Profile| ()).unwrap();
+    (stored["pin"], stored["level"]) = (written["pin"].clone(), json!("Basic"));
+    assert_eq!(written, stored);
+}

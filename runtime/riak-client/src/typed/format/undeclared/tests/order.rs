@@ -221,3 +221,21 @@ fn an_unchanged_struct_with_a_hashed_member_gains_no_default() {
         assert_eq!((written["a"].get("path"), &written["a"]["route"]), (None, &json!([9])));
     }
 }
+
+#[test]
+fn a_default_map_that_the_program_reorders_is_written() {
+    /// Keeps the order of its entries, as an `IndexMap` does.
+    fn columns() -> ciborium::Value {
+        ciborium::Value::Map(vec![("name".into(), 1.into()), ("date".into(), 2.into())])
+    }
+
+    #[derive(Serialize, Deserialize)]
+    struct View {
+        #[serde(default = "columns")]
+        columns: ciborium::Value,
+    }
+
+    let reverse = |view: &mut View| view.columns.as_map_mut().unwrap().reverse();
+    let written = update_bytes::<Json, _>(&[r#"{"note":1}"#.into()], reverse).unwrap();
+    assert_eq!(written.as_slice(), br#"{"note":1,"columns":{"date":2,"name":1}}"#);
+}

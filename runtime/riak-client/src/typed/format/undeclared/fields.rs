@@ -12,7 +12,7 @@
 //! | absent | `"fax":null` | | absent |
 
 use super::{ByHash, Child, Entry, Field, Item, Kind, Part, Problem, Slot, Spelling, StoredMap, ValueFault};
-use super::{extra_fields, hidden, lookalike, nonce, probe};
+use super::{extra_fields, hidden, nonce, probe};
 
 /// For each key of the new map, the fields that the siblings store under that key or under an alias of it.
 type Sources<'v> = ByHash<Vec<Field<'v>>>;
@@ -49,6 +49,9 @@ pub(super) fn combine<'v, 'm>(
     let removed = removed_values(siblings, &sources)?;
     let extra = extra_fields::select(siblings, |field| Status::of(field, &sources) == Status::Extra, spelling)?;
     let is_unchanged = is_copy_of_newest(new, newest, &extra);
+    if is_unchanged && spelling == Spelling::Lookalikes {
+        nonce::refuse_added_default(newest, &extra)?;
+    }
 
     let (leading, trailing) = split_leading(extra, newest);
     let copy = |field: Field<'v>| [Child::Copied(field.key), Child::Copied(field.value.stored)];
@@ -106,14 +109,17 @@ fn split_leading<'v>(mut extra: Vec<Field<'v>>, newest: &StoredMap<'v>) -> (Vec<
 ///
 /// Suppose that a later version of the type has renamed `fax` to `phone`, with an alias, and has stored a `phone`. If
 /// this version added `"fax":null`, the later one would find the field twice, and could not read the value.
-fn stays_absent(new: Entry<'_>, stored: &StoredMap<'_>, is_unchanged: bool, spelling: Spelling) -> bool {
-    // The bytes are compared, because the program may have reordered an `IndexMap`.
-    let is_default = stored.unpaired_entries.get(&new.key.hash).is_some_and(|it| it.value.bytes == new.value.bytes);
+fn stays_absent<'v>(new: Entry<'v>, stored: &StoredMap<'v>, is_unchanged: bool, spelling: Spelling) -> bool {
+    let Some(default) = stored.unpaired_entries.get(&new.key.hash) else { return false };
+    // The bytes are compared, because the program may have reordered an `IndexMap`. Those of a `HashSet` vary.
+    let is_set =
+        || new.value.kind == Kind::Array && stored.part.prober.baseline_of(default.value).is_set(default.value);
+    let is_default = default.value.bytes == new.value.bytes || (is_unchanged && is_set());
     let can_be_absent = match spelling {
         _ if new.value.kind == Kind::Null => true,
         Spelling::Stored => is_unchanged,
         // A default with content may be a `version`.
-        Spelling::Lookalikes => is_unchanged && lookalike::is_empty(new.value),
+        Spelling::Lookalikes => is_unchanged && new.value.is_blank(),
         Spelling::StoredKeys | Spelling::New => false,
     };
     is_default && can_be_absent

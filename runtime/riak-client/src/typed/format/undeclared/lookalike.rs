@@ -30,7 +30,7 @@ pub(super) fn looks_equal(stored: &Item<'_>, written: &Item<'_>) -> bool {
 }
 
 /// Accepts `null`, `""`, `[]` and `{}`, but not `0` and `false`, for which a `null` can be the earlier version.
-pub(super) fn is_empty(item: &Item<'_>) -> bool {
+fn is_empty(item: &Item<'_>) -> bool {
     item.is_blank() && (item.kind != Kind::Scalar || item.text().is_some_and(|text| text.is_empty()))
 }
 

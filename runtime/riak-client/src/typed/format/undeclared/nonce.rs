@@ -10,14 +10,15 @@
 //! | `"in_stock"` | `"InStock"` | copies it, as another spelling | [`is_only_respelled`] |
 //! | `"v1"`, a declared variant | `"v2"` | stores `"v2"` | [`is_only_respelled`] |
 //! | the key `"V1"` | the key `"V2"` | stores `"V2"` | [`may_be_version`] |
+//! | no `version` | `"version":2` | adds it, unless it may be stored under a new name | [`refuse_added_default`] |
 //! | `"pin":1234`, and no `secret` | an encrypted `secret` | is refused | [`refuse_conversion`] |
 //! | `1`, whose effect cannot be seen | `2` | is refused | [`refuse_hidden_data`] |
 //! | `"Paid"`, an unknown variant | `"Other"` | is refused, because it behaves like the `1` | [`refuse_hidden_data`] |
 //! | an undeclared `"note":"x"` | nothing | copies it | [`refuse_hidden_data`] |
 //!
-//! A write calls the first two functions while it builds its result, and the other two before it accepts that result.
+//! A write calls the first three functions while it builds its result, and the other two before it accepts that result.
 
-use super::lookalike::{is_empty, looks_equal};
+use super::lookalike::looks_equal;
 use super::{Blob, Codec, Field, Item, Kind, Layout, Notation, Part, Problem, RoundTrip, Scope, StoredMap, ValueFault};
 use super::{hidden, refusal, stored_array};
 
@@ -31,12 +32,11 @@ pub(super) fn is_only_respelled(part: Part<'_>) -> bool {
     }
     match part.layout() {
         Layout::Fields(map) => {
-            let may_lack_version = map.unpaired_entries.values().any(|added| !is_empty(added.value));
             let is_harmless = |field: &Field<'_>| {
                 let has_harmless_key = field.name_hash == field.key.hash || !may_be_variant(&map);
                 has_harmless_key && is_only_respelled(field.value)
             };
-            !may_lack_version && map.fields.iter().all(is_harmless)
+            !may_lack_version(&map) && map.fields.iter().all(is_harmless)
         }
         Layout::Elements(elements) => elements.into_iter().all(is_only_respelled),
         // A short ciphertext can seem unchanged by chance, but the stored one does not fit the new nonce beside it.
@@ -54,6 +54,22 @@ pub(super) fn may_be_version(map: &StoredMap<'_>, field: &Field<'_>, new: &Item<
 /// An enum is stored as a map with one entry, whose key is the variant.
 fn may_be_variant(map: &StoredMap<'_>) -> bool {
     map.fields.len() == 1
+}
+
+/// An unchanged struct gets each absent field whose default may be a version, such as `"limit":3`. Fails if it also has
+/// an undeclared field among its `extra` ones. A later version of the type may have renamed `limit` to that field, with
+/// an alias, and could not read the two together.
+pub(super) fn refuse_added_default<'v>(map: &StoredMap<'v>, extra: &[Field<'v>]) -> Result<(), ValueFault> {
+    if !may_lack_version(map) {
+        return Ok(());
+    }
+    let undeclared = extra.iter().find(|field| hidden::is_lost_entry(map.part, field.value));
+    undeclared.map_or(Ok(()), |field| Err(Problem::DEFAULT_ADDED.at(field.value)))
+}
+
+/// Reports whether the type writes a field that is not stored, with another value than zero, false or an empty one.
+fn may_lack_version(map: &StoredMap<'_>) -> bool {
+    map.unpaired_entries.values().any(|added| !added.value.is_blank())
 }
 
 /// Fails if the type writes an encrypted field that a stored `sibling` lacks, and loses one that it has. The type may

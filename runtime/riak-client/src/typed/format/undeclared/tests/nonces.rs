@@ -370,3 +370,25 @@ fn a_possible_version_is_replaced_without_the_other_spellings() {
     (stored["pin"], stored["level"]) = (written["pin"].clone(), json!("Basic"));
     assert_eq!(written, stored);
 }
+
+#[test]
+fn no_default_is_added_beside_a_field_that_may_be_its_new_name() {
+    #[derive(Serialize, Deserialize)]
+    struct Login {
+        name: String,
+        #[serde(default)]
+        tries: u32,
+        #[serde(default = "three")]
+        limit: u32,
+    }
+
+    fn three() -> u32 {
+        3
+    }
+
+    let update = |login: &Value| update_json(&json!([Encrypted(7), login]), |_: &mut (Encrypted, Login)| ());
+    let without_tries = json!({"name": "a", "attempts": 4, "limit": 5});
+    assert_eq!(update(&without_tries).unwrap()[1], without_tries);
+    assert_refused(update(&json!({"name": "a", "max": 5})), "`[1]`", "`max`");
+    assert_eq!(update(&json!({"name": "a"})).unwrap()[1], json!({"name": "a", "limit": 3}));
+}

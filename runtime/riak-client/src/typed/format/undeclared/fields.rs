@@ -117,10 +117,10 @@ fn stays_absent<'v>(new: Entry<'v>, stored: &StoredMap<'v>, is_unchanged: bool, 
     let is_default = default.value.bytes == new.value.bytes || (is_unchanged && is_set());
     let can_be_absent = match spelling {
         _ if new.value.kind == Kind::Null => true,
-        Spelling::Stored => is_unchanged,
+        Spelling::Stored | Spelling::StoredKeys => is_unchanged,
         // A default with content may be a `version`.
         Spelling::Lookalikes => is_unchanged && new.value.is_blank(),
-        Spelling::StoredKeys | Spelling::New => false,
+        Spelling::New => false,
     };
     is_default && can_be_absent
 }

@@ -15,7 +15,7 @@
 //! data*, which is stored data that the type loses, such as the undeclared `note`. If all are rejected, the new
 //! value is stored as it is, provided that there is no hidden data.
 //!
-//! If the first attempt shows that the value has a member with a nonce, the next one uses [`Spelling::Lookalikes`].
+//! If an attempt shows that the value has a member with a nonce, the next one uses [`Spelling::Lookalikes`].
 
 use super::probe::Agreement;
 use super::{Blob, Patch, Prober, Problem, Slot, Spelling, ValueFault, hidden, nonce, removal, variants};
@@ -31,8 +31,9 @@ pub(super) enum Verified {
 /// `root` is the whole new value, with the stored siblings as its sources.
 pub(super) fn patch_and_verify<'v>(prober: &'v Prober<'v>, root: &Slot<'v>) -> Result<Verified, ValueFault> {
     let mut has_nonce = false;
-    for spelling in [Spelling::Stored, Spelling::Lookalikes, Spelling::StoredKeys, Spelling::New] {
-        if spelling == Spelling::Lookalikes && !has_nonce {
+    for spelling in [Spelling::Stored, Spelling::StoredKeys, Spelling::Lookalikes, Spelling::New] {
+        let skipped = if has_nonce { Spelling::StoredKeys } else { Spelling::Lookalikes };
+        if spelling == skipped {
             continue;
         }
         let mut patch = Patch { spelling, removed: Vec::new(), added: Vec::new() };

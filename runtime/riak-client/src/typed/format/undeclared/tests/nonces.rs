@@ -392,3 +392,21 @@ fn no_default_is_added_beside_a_field_that_may_be_its_new_name() {
     assert_refused(update(&json!({"name": "a", "max": 5})), "`[1]`", "`max`");
     assert_eq!(update(&json!({"name": "a"})).unwrap()[1], json!({"name": "a", "limit": 3}));
 }
+
+#[test]
+fn the_conversion_of_an_earlier_version_adds_no_default_to_an_unchanged_struct() {
+    #[derive(Serialize, Deserialize)]
+    struct Login {
+        name: String,
+        #[serde(default)]
+        tries: u32,
+    }
+
+    let login = json!({"name": "a", "attempts": 4});
+    for pin in [None, Some(Encrypted(7))] {
+        let stored = json!([{"version": 1, "amount": 2}, login, pin]);
+        let add = |all: &mut (everyday::Price, Login, Option<Encrypted>)| all.0.amount += 5;
+        let written = update_json(&stored, add).unwrap();
+        assert_eq!([&written[0], &written[1]], [&json!({"version": 2, "amount": 205}), &login]);
+    }
+}

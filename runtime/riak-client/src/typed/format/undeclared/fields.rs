@@ -109,12 +109,9 @@ fn split_leading<'v>(mut extra: Vec<Field<'v>>, newest: &StoredMap<'v>) -> (Vec<
 ///
 /// Suppose that a later version of the type has renamed `fax` to `phone`, with an alias, and has stored a `phone`. If
 /// this version added `"fax":null`, the later one would find the field twice, and could not read the value.
-fn stays_absent<'v>(new: Entry<'v>, stored: &StoredMap<'v>, is_unchanged: bool, spelling: Spelling) -> bool {
-    let Some(default) = stored.unpaired_entries.get(&new.key.hash) else { return false };
-    // The bytes are compared, because the program may have reordered an `IndexMap`. Those of a `HashSet` vary.
-    let is_set =
-        || new.value.kind == Kind::Array && stored.part.prober.baseline_of(default.value).is_set(default.value);
-    let is_default = default.value.bytes == new.value.bytes || (is_unchanged && is_set());
+fn stays_absent(new: Entry<'_>, stored: &StoredMap<'_>, is_unchanged: bool, spelling: Spelling) -> bool {
+    // The bytes are compared, because the program may have reordered an `IndexMap`, or sorted a list.
+    let is_default = stored.unpaired_entries.get(&new.key.hash).is_some_and(|it| it.value.bytes == new.value.bytes);
     let can_be_absent = match spelling {
         _ if new.value.kind == Kind::Null => true,
         Spelling::Stored | Spelling::StoredKeys => is_unchanged,

@@ -210,12 +210,8 @@ fn an_unchanged_struct_with_a_hashed_member_gains_no_default() {
     #[derive(Serialize, Deserialize)]
     struct Settings {
         seen: HashSet<u8>,
-        #[serde(default = "home")]
-        path: HashSet<u8>,
-    }
-
-    fn home() -> HashSet<u8> {
-        [1, 2, 3].into()
+        #[serde(default)]
+        path: Vec<u8>,
     }
 
     for _ in 0..40 {

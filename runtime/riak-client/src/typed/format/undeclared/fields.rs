@@ -12,7 +12,7 @@
 //! | absent | `"fax":null` | | absent |
 
 use super::{ByHash, Child, Entry, Field, Item, Kind, Part, Problem, Slot, Spelling, StoredMap, ValueFault};
-use super::{extra_fields, hidden, nonce, probe};
+use super::{extra_fields, hidden, nonce, probe, version};
 
 /// For each key of the new map, the fields that the siblings store under that key or under an alias of it.
 type Sources<'v> = ByHash<Vec<Field<'v>>>;
@@ -48,7 +48,7 @@ pub(super) fn combine<'v, 'm>(
     let (sources, newest) = (find_sources(new, siblings), &siblings[0]);
     let removed = removed_values(siblings, &sources)?;
     let extra = extra_fields::select(siblings, |field| Status::of(field, &sources) == Status::Extra, spelling)?;
-    let is_unchanged = is_copy_of_newest(new, newest, &extra);
+    let is_unchanged = is_unchanged_with_absent_fields(new, newest, &extra);
     if is_unchanged && spelling == Spelling::Lookalikes {
         nonce::refuse_added_default(newest, &extra)?;
     }
@@ -91,7 +91,7 @@ fn removed_values<'v>(siblings: &[StoredMap<'v>], sources: &Sources<'v>) -> Resu
 
 /// Reports whether the program has left a struct unchanged that lacks a field with a default.
 /// Such a struct is not simply copied if its `HashSet` has another order in each write.
-fn is_copy_of_newest<'v>(new: &'v Item<'v>, newest: &StoredMap<'v>, extra: &[Field<'v>]) -> bool {
+fn is_unchanged_with_absent_fields<'v>(new: &'v Item<'v>, newest: &StoredMap<'v>, extra: &[Field<'v>]) -> bool {
     // If a stored field is left out, the type has converted it, and the entry that has its content must be added.
     let keeps_all_fields = || newest.fields.iter().filter(|it| it.value.reencoded.is_none()).count() <= extra.len();
     !newest.unpaired_entries.is_empty() && newest.part.is_unchanged(new) && keeps_all_fields()
@@ -132,7 +132,7 @@ fn present_entry<'v>(
     let key = match (sources.first(), spelling) {
         (None, _) => Child::Patched(Slot { new: new.key, sources: Vec::new() }),
         (Some(_), Spelling::New) => Child::Copied(new.key),
-        (Some(stored), Spelling::Lookalikes) if nonce::may_be_version(newest, stored, new.value) => {
+        (Some(stored), Spelling::Lookalikes) if version::key_may_be_version(newest, stored, new.value) => {
             Child::Copied(new.key)
         }
         (Some(stored), _) => Child::Copied(stored.key),

@@ -1,0 +1,56 @@
+//! Recognizes the stored parts that may be a *version*: a mark that tells the program's type how to read other fields.
+//!
+//! Suppose that the type reads `amount` as euros in version 1, and always writes version 2 and cents. A write that
+//! copies the stored mark beside the new cents is wrong. If `amount` is encrypted, reading the result back does not
+//! show that. So the write replaces each part that has one of these forms:
+//!
+//! | form | stored | the type writes | recognized by |
+//! |--|--|--|--|
+//! | a scalar | `{"v":1,"amount":…}` | `{"v":2,"amount":…}` | [`looks_equal`] |
+//! | an absent field | `{"amount":…}` | `{"v":2,"amount":…}` | [`may_lack_version`] |
+//! | the variant of an enum | `{"V1":{…}}` | `{"V2":{…}}` | [`key_may_be_version`] |
+//! | the name of the encrypted field | `{"euros":…}` | `{"cents":…}` | [`key_may_be_version`] |
+//!
+//! Taking a harmless part for a version only replaces its stored spelling. Missing a version makes the write wrong.
+
+use super::lookalike::looks_equal;
+use super::{Field, Item, Layout, Part, StoredMap, stored_array};
+
+/// Reports whether a `part` that the program has not changed has none of the forms, at any depth. It has no encrypted
+/// field, because that would count as a change.
+pub(super) fn has_none(part: Part<'_>) -> bool {
+    // A field that the type does not write is checked later, in `nonce.rs`.
+    let Some(written) = part.reencoded else { return true };
+    if part.is_written_back() || stored_array::is_equal_except_for_extra_fields(part.stored, written) {
+        return true;
+    }
+    match part.layout() {
+        Layout::Fields(map) => {
+            let is_harmless = |field: &Field<'_>| {
+                let has_harmless_key = field.name_hash == field.key.hash || !may_be_variant(&map);
+                has_harmless_key && has_none(field.value)
+            };
+            !may_lack_version(&map) && map.fields.iter().all(is_harmless)
+        }
+        Layout::Elements(elements) => elements.into_iter().all(has_none),
+        // A short ciphertext can seem unchanged by chance, but the stored one does not fit the new nonce beside it.
+        Layout::Opaque => looks_equal(part.stored, written) && !part.differs_by_chance(),
+    }
+}
+
+/// Reports whether the type writes a field that is not stored, with another value than zero, false or an empty one.
+pub(super) fn may_lack_version(map: &StoredMap<'_>) -> bool {
+    map.unpaired_entries.values().any(|added| !added.value.is_blank())
+}
+
+/// Reports whether the type renames a stored `field` of `map` as in the last two forms. Any other new name is only an
+/// alias. `new` is the value that the program writes for the field.
+pub(super) fn key_may_be_version(map: &StoredMap<'_>, field: &Field<'_>, new: &Item<'_>) -> bool {
+    let is_encrypted = || field.value.prober.baseline_of(new).has_varying_part(new);
+    field.name_hash != field.key.hash && (may_be_variant(map) || is_encrypted())
+}
+
+/// An enum is stored as a map with one entry, whose key is the variant.
+fn may_be_variant(map: &StoredMap<'_>) -> bool {
+    map.fields.len() == 1
+}

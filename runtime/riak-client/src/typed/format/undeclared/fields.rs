@@ -92,9 +92,13 @@ fn removed_values<'v>(siblings: &[StoredMap<'v>], sources: &Sources<'v>) -> Resu
 /// Reports whether the program has left a struct unchanged that lacks a field with a default.
 /// Such a struct is not simply copied if its `HashSet` has another order in each write.
 fn is_unchanged_with_absent_fields<'v>(new: &'v Item<'v>, newest: &StoredMap<'v>, extra: &[Field<'v>]) -> bool {
-    // If a stored field is left out, the type has converted it, and the entry that has its content must be added.
-    let keeps_all_fields = || newest.fields.iter().filter(|it| it.value.reencoded.is_none()).count() <= extra.len();
-    !newest.unpaired_entries.is_empty() && newest.part.is_unchanged(new) && keeps_all_fields()
+    // If a stored field with content is left out, the type has converted it, and the entry that it has become must be
+    // added.
+    let is_unwritten_content = |field: &&Field<'v>| field.value.reencoded.is_none() && !field.value.stored.is_blank();
+    let count_content = |fields: &[Field<'v>]| fields.iter().filter(is_unwritten_content).count();
+    !newest.unpaired_entries.is_empty()
+        && newest.part.is_unchanged(new)
+        && count_content(&newest.fields) <= count_content(extra)
 }
 
 /// Splits the `extra` fields into those with which the `newest` map begins, and the others. The former stay at the

@@ -8,8 +8,9 @@
 //! | `"in_stock"`, `"2024-1-5"` | `"InStock"`, `"2024-01-05"` | yes, because they have the same letters and numbers |
 //! | `1`, `"v1"`, `"euros"`, `false` | `2`, `"v2"`, `"cents"`, `true` | no |
 //!
-//! The caller must not keep an earlier version of a format, as in the last row. After a no, it writes the type's own
-//! spelling, which is always safe. So a rule may say yes only for a pair that nobody would use as two versions.
+//! After a yes, the caller copies the stored scalar. For a pair of the last row, the type could then read new cents as
+//! euros. After a no, the caller writes the type's own scalar, or refuses the write. So a rule may say yes only for a
+//! pair that nobody would use as two versions of a format.
 
 use super::{Item, Kind};
 

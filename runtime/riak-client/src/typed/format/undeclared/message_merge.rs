@@ -29,30 +29,52 @@ pub(super) fn restore_unknown_fields(codec: Codec, stored: &[Blob], merged: Blob
     let mut result = merged;
     for sibling in &siblings {
         let lost = sibling.missing_from(&UnknownData::of(codec, &result));
-        let numbers_in_result = field_numbers(&result);
         changes.refuse_rebuilt_messages(&lost)?;
 
-        let mut restored = Vec::new();
+        let (mut restored, numbers_in_result) = (Vec::new(), field_numbers(&result));
         for field in lost {
             let siblings_agree = siblings.iter().all(|other| other.count(field) == sibling.count(field));
-            let absent_field = match &field.place {
-                Place::Outermost { bytes } if !numbers_in_result.contains(&field.unknown_number) => Some(bytes),
-                _ => None,
-            };
-            match (absent_field, siblings_agree) {
-                // The merge has chosen a sibling without the field.
-                (Some(bytes), false) => restored.extend(bytes),
-                // The merge had nothing to choose, so the program has changed the field or the nested message on
-                // purpose.
-                (None, true) => {}
-                // The merge has forgotten the field, or has chosen between two versions without knowing it.
-                (Some(_), true) | (None, false) => return Err(refusal::field_lost_in_merge(field.unknown_number)),
+            match decide(field, siblings_agree, &numbers_in_result) {
+                Action::Restore(bytes) => restored.extend(bytes),
+                Action::Accept => {}
+                Action::Refuse => return Err(refusal::field_lost_in_merge(field.unknown_number)),
             }
         }
         // The last member of a oneof wins. So the unknown fields come first, and cannot override a member that is set.
         result = [&restored, result.as_slice()].concat().into();
     }
     Ok(result)
+}
+
+/// What to do about a sibling's field that the merged message lacks.
+enum Action<'f> {
+    /// Add this encoding of the field.
+    Restore(&'f [u8]),
+    Accept,
+    Refuse,
+}
+
+/// `siblings_agree` says whether all siblings have the `lost` field, so that the merge has had nothing to choose.
+fn decide<'f>(lost: &'f Field, siblings_agree: bool, numbers_in_result: &Hashes) -> Action<'f> {
+    match &lost.place {
+        // The result has no field 7. The merge has forgotten it, or has chosen a sibling without it.
+        Place::Outermost { bytes } if !numbers_in_result.contains(&lost.unknown_number) => {
+            if siblings_agree {
+                Action::Refuse
+            } else {
+                Action::Restore(bytes)
+            }
+        }
+        // The result has another field 7, or lacks this version of a nested message. The program has changed it on
+        // purpose, or the merge has chosen between two versions without knowing it.
+        Place::Outermost { .. } | Place::Nested { .. } => {
+            if siblings_agree {
+                Action::Accept
+            } else {
+                Action::Refuse
+            }
+        }
+    }
 }
 
 /// The fields of the merged message that no sibling has in this form.
@@ -68,8 +90,11 @@ impl Changes {
         Self { numbers: field_numbers(&changed), nested_counts: count_nested(&UnknownData::of(codec, &changed).fields) }
     }
 
-    /// The merged message lacks the `lost` fields of a sibling. Fails if one is `1:{7:"a"}`, and a changed field 1 may
-    /// be its new version, but the changed fields have too few `7:"a"` for all the lost ones.
+    /// Fails if a nested message among the `lost` fields of a sibling seems to have been rebuilt without an unknown
+    /// field.
+    ///
+    /// Suppose that two messages in the field 1 are lost, each with `7:"a"`. If no field 1 has changed, the program has
+    /// removed them. Otherwise it may have edited them, and so two changed messages must have a `7:"a"`.
     fn refuse_rebuilt_messages(&self, lost: &[&Field]) -> Result<(), ValueFault> {
         let lost_counts = count_nested(lost.iter().copied());
         let is_missing = |&hash: &u64| self.nested_counts.count(hash) < lost_counts.count(hash);

@@ -37,7 +37,7 @@ pub(super) fn search(container: Part<'_>) -> Finding<'_> {
             let others = stored.children().iter().filter(|element| !written_back.contains(&element.unordered_hash));
             Finding::Suspects(others.collect())
         }
-        // A scalar has no children, and so no suspects.
+        // The last two rows of the table, and scalars, which have no children.
         _ => Finding::Suspects(stored.children().iter().collect()),
     }
 }

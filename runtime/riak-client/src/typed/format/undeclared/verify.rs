@@ -11,11 +11,11 @@
 //! | first attempt, with [`Spelling::Stored`] | `{"version":1,"amount":205,"note":"x"}` | 20,500 cents: rejected |
 //! | second attempt, with [`Spelling::StoredKeys`] | `{"version":2,"amount":205,"note":"x"}` | 205 cents: accepted |
 //!
-//! A third attempt, with [`Spelling::New`], also replaces the keys that seem to be aliases. All three keep the *hidden
-//! data*, which is stored data that the type loses, such as the undeclared `note`. If all are rejected, the new
-//! value is stored as it is, provided that there is no hidden data.
+//! A third attempt, with [`Spelling::New`], also replaces the keys that seem to be aliases, and adds absent defaults.
+//! All three keep the *hidden data*, which is stored data that the type loses, such as the undeclared `note`. If all
+//! are rejected, the new value is stored as it is, provided that there is no hidden data.
 //!
-//! If an attempt shows that the value has a member with a nonce, the next one uses [`Spelling::Lookalikes`].
+//! If one of the first two shows that the value has a member with a nonce, the next uses [`Spelling::Lookalikes`].
 
 use super::probe::Agreement;
 use super::{Blob, Patch, Prober, Problem, Slot, Spelling, ValueFault, hidden, nonce, removal, variants};

@@ -2,23 +2,24 @@
 //!
 //! Suppose that the type reads `amount` as euros in version 1, and always writes version 2 and cents. A write that
 //! copies the stored mark beside the new cents is wrong. If `amount` is encrypted, reading the result back does not
-//! show that. So the write replaces each part that has one of these forms:
+//! show that. So the write copies no part that has one of these forms:
 //!
 //! | form | stored | the type writes | recognized by |
 //! |--|--|--|--|
-//! | a scalar | `{"v":1,"amount":…}` | `{"v":2,"amount":…}` | [`looks_equal`] |
+//! | a scalar | `{"unit":"Euros","amount":…}` | `{"unit":"Cents","amount":…}` | [`looks_equal`] |
 //! | an absent field | `{"amount":…}` | `{"v":2,"amount":…}` | [`may_lack_version`] |
 //! | the variant of an enum | `{"V1":{…}}` | `{"V2":{…}}` | [`key_may_be_version`] |
 //! | the name of the encrypted field | `{"euros":…}` | `{"cents":…}` | [`key_may_be_version`] |
 //!
-//! Taking a harmless part for a version only replaces its stored spelling. Missing a version makes the write wrong.
+//! It stores the type's own form instead, or `nonce.rs` refuses it. So taking a harmless part for a version costs a
+//! stored spelling or an error, and missing a version makes the write wrong.
 
 use super::lookalike::looks_equal;
 use super::{Field, Item, Layout, Part, StoredMap, stored_array};
 
-/// Reports whether a `part` that the program has not changed has none of the forms, at any depth. It has no encrypted
-/// field, because that would count as a change.
-pub(super) fn has_none(part: Part<'_>) -> bool {
+/// Reports whether a write can copy a `part` that seems unchanged, because it has none of the forms at any depth.
+/// `part.reencoded` is what the type writes after reading `part.stored`.
+pub(super) fn can_be_copied(part: Part<'_>) -> bool {
     // A field that the type does not write is checked later, in `nonce.rs`.
     let Some(written) = part.reencoded else { return true };
     if part.is_written_back() || stored_array::is_equal_except_for_extra_fields(part.stored, written) {
@@ -26,14 +27,13 @@ pub(super) fn has_none(part: Part<'_>) -> bool {
     }
     match part.layout() {
         Layout::Fields(map) => {
-            let is_harmless = |field: &Field<'_>| {
-                let has_harmless_key = field.name_hash == field.key.hash || !may_be_variant(&map);
-                has_harmless_key && has_none(field.value)
-            };
-            !may_lack_version(&map) && map.fields.iter().all(is_harmless)
+            let may_have_other_variant = may_be_variant(&map) && map.fields.iter().any(is_renamed);
+            let has_version = may_lack_version(&map) || may_have_other_variant;
+            !has_version && map.fields.iter().all(|field| can_be_copied(field.value))
         }
-        Layout::Elements(elements) => elements.into_iter().all(has_none),
-        // A short ciphertext can seem unchanged by chance, but the stored one does not fit the new nonce beside it.
+        Layout::Elements(elements) => elements.into_iter().all(can_be_copied),
+        // A ciphertext of one byte seems unchanged in one of 256 writes. It must not be copied, because the stored one
+        // does not fit the new nonce beside it.
         Layout::Opaque => looks_equal(part.stored, written) && !part.differs_by_chance(),
     }
 }
@@ -47,7 +47,12 @@ pub(super) fn may_lack_version(map: &StoredMap<'_>) -> bool {
 /// alias. `new` is the value that the program writes for the field.
 pub(super) fn key_may_be_version(map: &StoredMap<'_>, field: &Field<'_>, new: &Item<'_>) -> bool {
     let is_encrypted = || field.value.prober.baseline_of(new).has_varying_part(new);
-    field.name_hash != field.key.hash && (may_be_variant(map) || is_encrypted())
+    is_renamed(field) && (may_be_variant(map) || is_encrypted())
+}
+
+/// Reports whether the type writes a stored field under another key.
+fn is_renamed(field: &Field<'_>) -> bool {
+    field.name_hash != field.key.hash
 }
 
 /// An enum is stored as a map with one entry, whose key is the variant.

@@ -40,8 +40,8 @@ pub(crate) fn keeps_order<'v>(array: Part<'v>, written: &'v [Item<'v>]) -> bool 
 ///
 /// | edit | does not cancel out if the type |
 /// |--|--|
-/// | append an element | reverses or rotates the list |
-/// | reverse the list | sorts it |
+/// | `RepeatFirstElement`, which appends an element | reverses or rotates the list |
+/// | `ReverseTwice`, which reverses the list | sorts it |
 ///
 /// The edits can also change a tuple, whose elements have different types. So the array has to be a collection too.
 fn is_rearranged_list(array: Part<'_>) -> bool {

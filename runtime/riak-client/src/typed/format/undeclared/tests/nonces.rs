@@ -400,11 +400,14 @@ fn the_conversion_of_an_earlier_version_adds_no_default_to_an_unchanged_struct()
         name: String,
         #[serde(default)]
         tries: u32,
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        tags: Vec<u8>,
     }
 
     let login = json!({"name": "a", "attempts": 4});
-    for pin in [None, Some(Encrypted(7))] {
-        let stored = json!([{"version": 1, "amount": 2}, login, pin]);
+    let with_tags = json!({"name": "a", "attempts": 4, "tags": []});
+    for (stored_login, pin) in [(&login, None), (&with_tags, None), (&login, Some(Encrypted(7)))] {
+        let stored = json!([{"version": 1, "amount": 2}, stored_login, pin]);
         let add = |all: &mut (everyday::Price, Login, Option<Encrypted>)| all.0.amount += 5;
         let written = update_json(&stored, add).unwrap();
         assert_eq!([&written[0], &written[1]], [&json!({"version": 2, "amount": 205}), &login]);

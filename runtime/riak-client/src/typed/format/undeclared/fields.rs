@@ -11,7 +11,7 @@
 //! | `"note":1` | absent | extra | `"note":1`, if [`extra_fields`] selects it |
 //! | absent | `"fax":null` | | absent |
 
-use super::{ByHash, Child, Entry, Field, Item, Kind, Part, Problem, Slot, Spelling, StoredMap, ValueFault};
+use super::{ByHash, Child, Entry, Field, Hashes, Item, Kind, Part, Problem, Slot, Spelling, StoredMap, ValueFault};
 use super::{extra_fields, hidden, nonce, probe, version};
 
 /// For each key of the new map, the fields that the siblings store under that key or under an alias of it.
@@ -92,13 +92,14 @@ fn removed_values<'v>(siblings: &[StoredMap<'v>], sources: &Sources<'v>) -> Resu
 /// Reports whether the program has left a struct unchanged that lacks a field with a default.
 /// Such a struct is not simply copied if its `HashSet` has another order in each write.
 fn is_unchanged_with_absent_fields<'v>(new: &'v Item<'v>, newest: &StoredMap<'v>, extra: &[Field<'v>]) -> bool {
-    // If a stored field with content is left out, the type has converted it, and the entry that it has become must be
-    // added.
-    let is_unwritten_content = |field: &&Field<'v>| field.value.reencoded.is_none() && !field.value.stored.is_blank();
-    let count_content = |fields: &[Field<'v>]| fields.iter().filter(is_unwritten_content).count();
-    !newest.unpaired_entries.is_empty()
-        && newest.part.is_unchanged(new)
-        && count_content(&newest.fields) <= count_content(extra)
+    // A stored field that the result lacks may have been converted. The entry that it has become must then be added.
+    let has_converted_field = || {
+        let copied: Hashes = extra.iter().map(|field| field.name_hash).collect();
+        let mut dropped =
+            newest.fields.iter().filter(|it| it.value.reencoded.is_none() && !copied.contains(&it.name_hash));
+        dropped.any(|field| !probe::is_redundant(field.value))
+    };
+    !newest.unpaired_entries.is_empty() && newest.part.is_unchanged(new) && !has_converted_field()
 }
 
 /// Splits the `extra` fields into those with which the `newest` map begins, and the others. The former stay at the

@@ -54,7 +54,8 @@ enum Action<'f> {
     Refuse,
 }
 
-/// `siblings_agree` says whether all siblings have the `lost` field, so that the merge has had nothing to choose.
+/// `siblings_agree` says whether all siblings have the `lost` field, so that the merge has had nothing to choose. For
+/// `1:{7:"a"}`, the lost field is that whole nested message. The caller has already refused it if it has been rebuilt.
 fn decide<'f>(lost: &'f Field, siblings_agree: bool, numbers_in_result: &Hashes) -> Action<'f> {
     match &lost.place {
         // The result has no field 7. The merge has forgotten it, or has chosen a sibling without it.

@@ -15,11 +15,15 @@ use super::{hidden, refusal, version};
 
 /// Checks a nested struct that the program has not changed. `unwritten` has its fields that the type does not write.
 ///
-/// If the struct lacks `"limit":3`, the write adds that default, because it may be a version. This fails if the struct
-/// also has an undeclared field, such as `max`: a later type may have renamed `limit` to `max`, with an alias, and
-/// could not read the two together.
+/// Such a struct is usually copied. But its absent fields could tell the type how to read the encrypted member, as an
+/// absent `version` does, so the write adds each default that has content. This fails if the struct also has an
+/// undeclared field, because of this case:
+///
+/// 1. A later type has renamed `limit` to `max`, still reads `limit` as an alias, and has stored `{"max":5}`.
+/// 2. This type does not declare `max`, and would store `{"max":5,"limit":3}`.
+/// 3. The later type would then fail with "duplicate field".
 pub(super) fn refuse_added_default<'v>(map: &StoredMap<'v>, unwritten: &[Field<'v>]) -> Result<(), ValueFault> {
-    if !version::may_lack_version(map) {
+    if !version::gains_field_with_content(map) {
         return Ok(());
     }
     let undeclared = unwritten.iter().find(|field| hidden::is_lost_entry(map.part, field.value));

@@ -7,7 +7,7 @@
 //! | form | stored | the type writes | recognized by |
 //! |--|--|--|--|
 //! | a scalar | `{"unit":"Euros","amount":…}` | `{"unit":"Cents","amount":…}` | [`looks_equal`] |
-//! | an absent field | `{"amount":…}` | `{"v":2,"amount":…}` | [`may_lack_version`] |
+//! | an absent field | `{"amount":…}` | `{"v":2,"amount":…}` | [`gains_field_with_content`] |
 //! | the variant of an enum | `{"V1":{…}}` | `{"V2":{…}}` | [`key_may_be_version`] |
 //! | the name of the encrypted field | `{"euros":…}` | `{"cents":…}` | [`key_may_be_version`] |
 //!
@@ -18,7 +18,8 @@ use super::lookalike::looks_equal;
 use super::{Field, Item, Layout, Part, StoredMap, stored_array};
 
 /// Reports whether a write can copy a `part` that seems unchanged, because it has none of the forms at any depth.
-/// `part.reencoded` is what the type writes after reading `part.stored`.
+/// The last form cannot occur, because an encrypted field counts as a change. `part.reencoded` is what the type writes
+/// after reading `part.stored`.
 pub(super) fn can_be_copied(part: Part<'_>) -> bool {
     // A field that the type does not write is checked later, in `nonce.rs`.
     let Some(written) = part.reencoded else { return true };
@@ -28,8 +29,8 @@ pub(super) fn can_be_copied(part: Part<'_>) -> bool {
     match part.layout() {
         Layout::Fields(map) => {
             let may_have_other_variant = may_be_variant(&map) && map.fields.iter().any(is_renamed);
-            let has_version = may_lack_version(&map) || may_have_other_variant;
-            !has_version && map.fields.iter().all(|field| can_be_copied(field.value))
+            let may_have_version = gains_field_with_content(&map) || may_have_other_variant;
+            !may_have_version && map.fields.iter().all(|field| can_be_copied(field.value))
         }
         Layout::Elements(elements) => elements.into_iter().all(can_be_copied),
         // A ciphertext of one byte seems unchanged in one of 256 writes. It must not be copied, because the stored one
@@ -39,7 +40,7 @@ pub(super) fn can_be_copied(part: Part<'_>) -> bool {
 }
 
 /// Reports whether the type writes a field that is not stored, with another value than zero, false or an empty one.
-pub(super) fn may_lack_version(map: &StoredMap<'_>) -> bool {
+pub(super) fn gains_field_with_content(map: &StoredMap<'_>) -> bool {
     map.unpaired_entries.values().any(|added| !added.value.is_blank())
 }
 

@@ -61,6 +61,12 @@ pub(crate) fn is_unused_field(field: Part<'_>) -> bool {
     }
 }
 
+/// Reports whether the type writes the same without a stored field, as without a `[]` that `skip_serializing_if` leaves
+/// out.
+pub(crate) fn is_redundant(field: Part<'_>) -> bool {
+    effect_of(field, Edit::RemoveField) == Effect::Ignored
+}
+
 /// Reports whether a struct declares a stored field, under this name or as an alias. It then refuses to read the field
 /// twice.
 pub(crate) fn is_declared(field: Part<'_>) -> bool {

@@ -42,8 +42,8 @@ use self::edit::Edit;
 use self::effect::Effect;
 use self::excerpt::Excerpts;
 pub(super) use self::fields::{
-    accepts_array, can_be_removed, is_alias, is_declared, is_ignored, is_read_like, is_undeclared_in_plain_struct,
-    is_unused_field,
+    accepts_array, can_be_removed, is_alias, is_declared, is_ignored, is_read_like, is_redundant,
+    is_undeclared_in_plain_struct, is_unused_field,
 };
 pub(super) use self::order::keeps_order;
 use self::recoder::Recoder;

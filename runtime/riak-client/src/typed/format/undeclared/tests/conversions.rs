@@ -347,3 +347,29 @@ fn a_list_that_the_type_reverses_is_not_paired_by_position() {
         assert_refused(update(&json!({"rows": rows}), add), "`rows[0]`", "`zip`");
     }
 }
+
+#[test]
+fn a_converted_false_gets_its_new_field_and_other_structs_gain_no_default() {
+    #[derive(Deserialize)]
+    struct StoredSwitch {
+        enabled: Option<bool>,
+        #[serde(default)]
+        disabled: bool,
+    }
+
+    #[derive(Serialize, Deserialize)]
+    #[serde(from = "StoredSwitch")]
+    struct Switch {
+        disabled: bool,
+    }
+
+    impl From<StoredSwitch> for Switch {
+        fn from(stored: StoredSwitch) -> Self {
+            Self { disabled: stored.disabled || stored.enabled == Some(false) }
+        }
+    }
+
+    let stored = json!([{"version": 1, "amount": 2}, {"enabled": false}, {"years": 4}]);
+    let written = update(&stored, |all: &mut (everyday::Price, Switch, User)| all.0.amount += 5);
+    assert_eq!(written, Ok(json!([{"version": 2, "amount": 205}, {"disabled": true}, {"years": 4}])));
+}

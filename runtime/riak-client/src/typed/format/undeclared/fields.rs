@@ -97,7 +97,8 @@ fn is_unchanged_with_absent_fields<'v>(new: &'v Item<'v>, newest: &StoredMap<'v>
         let copied: Hashes = extra.iter().map(|field| field.name_hash).collect();
         let mut dropped =
             newest.fields.iter().filter(|it| it.value.reencoded.is_none() && !copied.contains(&it.name_hash));
-        dropped.any(|field| !probe::is_redundant(field.value))
+        // A field with content may be redundant only because it equals a default that changes, such as this year.
+        dropped.any(|field| !field.value.stored.is_blank() || !probe::is_redundant(field.value))
     };
     !newest.unpaired_entries.is_empty() && newest.part.is_unchanged(new) && !has_converted_field()
 }

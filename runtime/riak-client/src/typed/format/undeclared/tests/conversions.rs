@@ -349,7 +349,7 @@ fn a_list_that_the_type_reverses_is_not_paired_by_position() {
 }
 
 #[test]
-fn a_converted_false_gets_its_new_field_and_other_structs_gain_no_default() {
+fn a_converted_flag_gets_its_new_field_and_other_structs_gain_no_default() {
     #[derive(Deserialize)]
     struct StoredSwitch {
         enabled: Option<bool>,
@@ -369,7 +369,9 @@ fn a_converted_false_gets_its_new_field_and_other_structs_gain_no_default() {
         }
     }
 
-    let stored = json!([{"version": 1, "amount": 2}, {"enabled": false}, {"years": 4}]);
-    let written = update(&stored, |all: &mut (everyday::Price, Switch, User)| all.0.amount += 5);
-    assert_eq!(written, Ok(json!([{"version": 2, "amount": 205}, {"disabled": true}, {"years": 4}])));
+    for is_enabled in [false, true] {
+        let stored = json!([{"version": 1, "amount": 2}, {"enabled": is_enabled}, {"years": 4}]);
+        let written = update(&stored, |all: &mut (everyday::Price, Switch, User)| all.0.amount += 5);
+        assert_eq!(written, Ok(json!([{"version": 2, "amount": 205}, {"disabled": !is_enabled}, {"years": 4}])));
+    }
 }

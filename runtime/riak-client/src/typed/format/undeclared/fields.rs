@@ -97,7 +97,7 @@ fn is_unchanged_with_absent_fields<'v>(new: &'v Item<'v>, newest: &StoredMap<'v>
         let copied: Hashes = extra.iter().map(|field| field.name_hash).collect();
         let mut dropped =
             newest.fields.iter().filter(|it| it.value.reencoded.is_none() && !copied.contains(&it.name_hash));
-        // A field with content may be redundant only because it equals a default that changes, such as this year.
+        // Only a blank field is probed, because `"year":2027` would seem redundant while the default year is 2027.
         dropped.any(|field| !field.value.stored.is_blank() || !probe::is_redundant(field.value))
     };
     !newest.unpaired_entries.is_empty() && newest.part.is_unchanged(new) && !has_converted_field()

@@ -8,9 +8,8 @@
 //! | `"in_stock"`, `"2024-1-5"` | `"InStock"`, `"2024-01-05"` | yes, because they have the same letters and numbers |
 //! | `1`, `"v1"`, `"euros"`, `false` | `2`, `"v2"`, `"cents"`, `true` | no |
 //!
-//! After a yes, the caller copies the stored scalar. For a pair of the last row, the type could then read new cents as
-//! euros. After a no, the caller writes the type's own scalar, or refuses the write. So a rule may say yes only for a
-//! pair that nobody would use as two versions of a format.
+//! The caller copies a stored scalar only if it looks equal to the written one. A copied `"euros"` would make the type
+//! read new cents as euros. So two scalars may look equal only if nobody would use them as two versions of a format.
 
 use super::{Item, Kind};
 

@@ -34,11 +34,7 @@ pub(super) fn restore_unknown_fields(codec: Codec, stored: &[Blob], merged: Blob
         let (mut restored, numbers_in_result) = (Vec::new(), field_numbers(&result));
         for field in lost {
             let siblings_agree = siblings.iter().all(|other| other.count(field) == sibling.count(field));
-            match decide(field, siblings_agree, &numbers_in_result) {
-                Action::Restore(bytes) => restored.extend(bytes),
-                Action::Accept => {}
-                Action::Refuse => return Err(refusal::field_lost_in_merge(field.unknown_number)),
-            }
+            restored.extend(bytes_to_restore(field, siblings_agree, &numbers_in_result)?);
         }
         // The last member of a oneof wins. So the unknown fields come first, and cannot override a member that is set.
         result = [&restored, result.as_slice()].concat().into();
@@ -46,35 +42,30 @@ pub(super) fn restore_unknown_fields(codec: Codec, stored: &[Blob], merged: Blob
     Ok(result)
 }
 
-/// What to do about a sibling's field that the merged message lacks.
-enum Action<'f> {
-    /// Add this encoding of the field.
-    Restore(&'f [u8]),
-    Accept,
-    Refuse,
-}
-
-/// `siblings_agree` says whether all siblings have the `lost` field, so that the merge has had nothing to choose. For
-/// `1:{7:"a"}`, the lost field is that whole nested message. The caller has already refused it if it has been rebuilt.
-fn decide<'f>(lost: &'f Field, siblings_agree: bool, numbers_in_result: &Hashes) -> Action<'f> {
+/// Returns the encoding of the `lost` field if it has to be added, and no bytes if the program has changed it on
+/// purpose. Fails in any other case.
+///
+/// `siblings_agree` says whether all siblings have the field, so that the merge has had nothing to choose. For
+/// `1:{7:"a"}`, the field is that whole nested message, and the caller has already refused a rebuilt one.
+fn bytes_to_restore<'f>(
+    lost: &'f Field,
+    siblings_agree: bool,
+    numbers_in_result: &Hashes,
+) -> Result<&'f [u8], ValueFault> {
+    let refused = || Err(refusal::field_lost_in_merge(lost.unknown_number));
     match &lost.place {
         // The result has no field 7. The merge has forgotten it, or has chosen a sibling without it.
         Place::Outermost { bytes } if !numbers_in_result.contains(&lost.unknown_number) => {
             if siblings_agree {
-                Action::Refuse
+                refused()
             } else {
-                Action::Restore(bytes)
+                Ok(bytes)
             }
         }
-        // The result has another field 7, or lacks this version of a nested message. The program has changed it on
-        // purpose, or the merge has chosen between two versions without knowing it.
-        Place::Outermost { .. } | Place::Nested { .. } => {
-            if siblings_agree {
-                Action::Accept
-            } else {
-                Action::Refuse
-            }
-        }
+        // The result has another field 7, or lacks this version of a nested message.
+        _ if siblings_agree => Ok(&[]),
+        // The merge has chosen between two versions without knowing it.
+        _ => refused(),
     }
 }
 

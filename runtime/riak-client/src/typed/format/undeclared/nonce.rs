@@ -59,6 +59,6 @@ fn gains_encrypted_field(map: &StoredMap<'_>) -> bool {
 /// table.
 pub(super) fn refuse_hidden_data(codec: Codec, notation: Notation, result: &Blob) -> Result<(), ValueFault> {
     let round_trip = RoundTrip::new(codec, notation, result.clone(), &[]).ok_or_else(refusal::not_comparable)?;
-    let refusal = |hidden_data: Part<'_>| Problem::BESIDE_NONCE.at(hidden_data);
-    hidden::ensure_none_in_value(codec, notation, round_trip, Scope::ExceptUndeclared, refusal)
+    let refuse = |hidden_data: Part<'_>| Problem::BESIDE_NONCE.at(hidden_data);
+    hidden::ensure_none_in_value(codec, notation, round_trip, Scope::ExceptUndeclared, refuse)
 }

@@ -11,8 +11,8 @@
 //! | the variant of an enum | `{"V1":{…}}` | `{"V2":{…}}` | [`key_may_be_version`] |
 //! | the name of the encrypted field | `{"euros":…}` | `{"cents":…}` | [`key_may_be_version`] |
 //!
-//! It stores the type's own form instead, or `nonce.rs` refuses it. So taking a harmless part for a version costs a
-//! stored spelling or an error, and missing a version makes the write wrong.
+//! The write stores the type's own form instead, or fails in `nonce.rs`. So taking a harmless part for a version costs
+//! a stored spelling or an error, and missing a version makes the write wrong.
 
 use super::lookalike::looks_equal;
 use super::{Field, Item, Layout, Part, StoredMap, stored_array};

@@ -53,7 +53,7 @@ impl CodeTable {
     /// # Errors
     ///
     /// Returns an error for each line that is not a row or is ambiguous, for each duplicate code or name, and for each
-    /// file that other rows write in another case. If the file has neither a header nor a row, only its first line is
+    /// file that other rows spell differently. If the file has neither a header nor a row, only its first line is
     /// reported.
     pub fn parse(file: &str, text: &str) -> Result<Self, Diagnostics> {
         Self::default().extended(file, text)
@@ -69,7 +69,7 @@ impl CodeTable {
         let Reading { rows, mut errors, .. } = best.expect("there are separators");
         self.rows.extend(rows);
         errors.extend(duplicates(&self.rows));
-        errors.extend(files_in_another_case(&self.rows));
+        errors.extend(files_with_another_spelling(&self.rows));
         if errors.is_empty() { Ok(self) } else { Err(Diagnostics::sorted(errors, [file])) }
     }
 }
@@ -103,27 +103,32 @@ fn duplicates(rows: &[CodeRow]) -> Vec<Diagnostic> {
     errors
 }
 
-/// Returns an error for each row whose file differs only in case from the spelling that most rows have. The file decides
-/// the client and the names of its methods, so two spellings would split the client.
-fn files_in_another_case(rows: &[CodeRow]) -> Vec<Diagnostic> {
+/// Returns an error for each row that spells its file differently from most rows. The file decides the client and the
+/// names of its methods, so two spellings would split the client.
+fn files_with_another_spelling(rows: &[CodeRow]) -> Vec<Diagnostic> {
     let cells: Vec<_> = rows.iter().filter_map(|row| row.file.as_deref().zip(row.file_location.as_ref())).collect();
     let mut counts: HashMap<&str, usize> = HashMap::new();
     for (file, _) in &cells {
         *counts.entry(file).or_default() += 1;
     }
-    let folded = |file: &str| file.to_lowercase().trim_end_matches(".proto").to_owned();
     let mut usual_cells = HashMap::new();
     for &(file, location) in &cells {
-        let usual = usual_cells.entry(folded(file)).or_insert((file, location));
+        let usual = usual_cells.entry(normalized(file)).or_insert((file, location));
         if counts[file] > counts[usual.0] {
             *usual = (file, location);
         }
     }
     let error = |&(file, location): &(&str, &SourceLocation)| {
-        let (usual, usual_location) = usual_cells[&folded(file)];
+        let (usual, usual_location) = usual_cells[&normalized(file)];
         let other = usual_location.short();
         let text = format!("the file is \"{file}\" here, and \"{usual}\" in another row ({other}): use one spelling");
         (file != usual).then(|| diagnostic(location, text))
     };
     cells.iter().filter_map(error).collect()
+}
+
+/// Returns what all spellings of a file have in common: `v1/acme` for `./v1\ACME.proto`.
+fn normalized(file: &str) -> String {
+    let parts: Vec<&str> = file.split(['/', '\\']).filter(|part| !matches!(*part, "" | ".")).collect();
+    parts.join("/").to_lowercase().trim_end_matches(".proto").to_owned()
 }

@@ -174,6 +174,23 @@ fn a_file_in_another_case_is_reported_at_its_cell() {
 }
 
 #[test]
+fn another_spelling_of_the_same_path_is_reported() {
+    for (usual, other) in [
+        ("acme", "./acme"),
+        ("acme", ".\\acme"),
+        ("acme", "/acme"),
+        ("./acme", "acme"),
+        ("v1/acme", "v1//acme"),
+        ("v1/acme", "v1/./acme"),
+        ("v1/acme", "v1\\acme"),
+    ] {
+        let expected = format!("c.csv:2:5: the file is \"{other}\" here, and \"{usual}\" in another row");
+        assert_error(&format!("1,A,{usual}\n2,B,{other}.proto\n3,C,{usual}\n"), &expected);
+    }
+    assert_rows(&["1,A,v1/acme\n2,B,v2/acme\n3,C,acme\n"], &["1 A v1/acme", "2 B v2/acme", "3 C acme"]);
+}
+
+#[test]
 fn a_note_may_contain_anything_that_csv_allows() {
     let texts = [
         "name;note;code\nA;replaces 17,18;232\n",

@@ -105,11 +105,16 @@ enum LineKind {
     Object,
     /// An [`ExportMark::End`].
     Last,
+    /// A JSON array, such as all lines of an export after `jq -s`.
+    Array,
 }
 
 impl LineKind {
     /// Decides by the first word, so that damaged quotes and braces make no difference.
     fn of(value: &[u8]) -> Self {
+        if value.trim_ascii_start().starts_with(b"[") {
+            return Self::Array;
+        }
         let mut words = value.split(|byte| !byte.is_ascii_alphanumeric()).filter(|word| !word.is_empty());
         match words.next() {
             Some(word) if word.eq_ignore_ascii_case(b"export") => Self::First,
@@ -131,14 +136,17 @@ fn describe_invalid_line(line: usize, value: &[u8], kind: LineKind, error: &serd
     if let Some(fault) = input::encoding_fault(value) {
         return format!("line {line}: {fault}");
     }
-    if value.trim_ascii_start().starts_with(b"[") {
-        return format!("line {line}: this is a JSON array, not an object: {}", how_to_pipe("jq -c '.[]'"));
-    }
     let column = if error.line() == 1 { format!(", column {}", error.column()) } else { String::new() };
     let fault = match kind {
+        LineKind::Array => {
+            return format!("line {line}: this is a JSON array, not an object: {}", how_to_pipe("jq -c '.[]'"));
+        }
         LineKind::First => format!("the first line of the export is damaged: {}", text::parser_message(error)),
         LineKind::Object => text::json_error(error),
-        LineKind::Last => format!("the last line of the export is damaged: {}", text::parser_message(error)),
+        LineKind::Last => format!(
+            "the last line of the export is damaged, so the import cannot tell whether the export is complete: {}",
+            text::parser_message(error)
+        ),
     };
     format!("line {line}{column}: {}", excerpt(&fault))
 }
@@ -179,7 +187,7 @@ impl InputCounts {
     fn add_invalid(&mut self, kind: LineKind) {
         match kind {
             LineKind::First => self.exports += 1,
-            LineKind::Object => self.objects += 1,
+            LineKind::Object | LineKind::Array => self.objects += 1,
             LineKind::Last => self.ended_exports += 1,
         }
     }

@@ -150,6 +150,8 @@ async fn a_damaged_first_or_last_line_of_an_export_is_named() {
         assert!(outcome.stderr.starts_with(&format!("riak-cli: line {line}, column ")), "{}", outcome.stderr);
         outcome.assert_fails(4, &format!("the {subject} line of the export is damaged"));
         assert!(!outcome.stderr.contains("cut off"), "{}", outcome.stderr);
+        let says_unknown = outcome.stderr.contains("cannot tell whether the export is complete");
+        assert_eq!(says_unknown, last != LAST, "{}", outcome.stderr);
         assert_eq!(riak(&node, &["get", "b", "k"]).text(), "v");
     }
 
@@ -159,4 +161,19 @@ async fn a_damaged_first_or_last_line_of_an_export_is_named() {
     import(format!("{FIRST},\n{LAST}\n")).assert_fails(4, "the input has 0 of 1 exported objects");
     import(format!("{FIRST},\n{OBJECT}\n")).assert_fails(4, "an export was cut off");
     import(format!("{FIRST}\n{OBJECT}\n{}", &LAST[..12])).assert_fails(4, "line 3 is cut off");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_export_as_a_json_array_is_not_called_cut_off() {
+    let export = json!([
+        {"export": {"bucket": "b"}},
+        {"bucket": "b", "key": "k", "values": [{"value": "v"}]},
+        {"end": {"objects": 1}},
+    ]);
+    let node = node().await;
+    for input in [format!("{export}"), format!("{export}\n"), format!("{export:#}\n")] {
+        let outcome = riak_with_input(&node, &["import"], input.as_bytes());
+        outcome.assert_fails(4, "line 1: this is a JSON array");
+        assert!(!outcome.stderr.contains("cut off") && !outcome.stderr.contains("not complete"), "{}", outcome.stderr);
+    }
 }

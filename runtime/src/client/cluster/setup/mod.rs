@@ -1,0 +1,9 @@
+//! Sets up a cluster: its settings, its first connections and its background tasks.
+
+mod cluster_config; // the settings
+mod connect; // `Cluster::connect`
+mod lazy; // `Cluster::lazy`
+mod upkeep; // starts the background tasks
+
+pub use cluster_config::{ClusterConfig, RetryConfig};
+pub(super) use upkeep::{Upkeep, start_tasks, start_tasks_if_due};

@@ -13,6 +13,7 @@ mod nested_types;
 mod outdated_terms;
 mod pages;
 mod pages_with_siblings;
+mod pairs_of_writes;
 mod ranges;
 mod removed_fields;
 mod rename_rules;

@@ -1,4 +1,4 @@
-//! [`Entry`]: adds an entry to a [`MergeMap`](super::MergeMap), so that its initial value loses to any concurrent change.
+//! How an entry comes into a [`MergeMap`](super::MergeMap), and what that makes it in a merge: see [`EntryChange`].
 //!
 //! When an update ends, it sees only the final entry. So the initial values are marked when they enter the map. A value that
 //! the program changes or replaces after that loses its mark.
@@ -9,7 +9,7 @@ use super::{Comparison, MergeMember, Recording};
 
 /// An entry of a [`MergeMap`](super::MergeMap), which may be vacant.
 ///
-/// If two writers add the same key, what one of them changes wins over the initial value of the other.
+/// The value for a vacant entry is a *fallback*: it loses to what a concurrent write inserts or changes under the same key.
 ///
 /// ```
 /// use riak_client::{Latest, Merge, MergeMap};
@@ -51,6 +51,55 @@ impl<'m, K: Ord, V: MergeMember> Entry<'m, K, V> {
     #[expect(clippy::return_self_not_must_use, reason = "the change alone is a use, as for `BTreeMap`")]
     pub fn and_modify(self, change: impl FnOnce(&mut V)) -> Self {
         Self(self.0.and_modify(change))
+    }
+}
+
+/// How the program has put a value under its key.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Arrival {
+    /// With `insert`, `extend` or `append`.
+    Insertion,
+    /// With [`Entry`], or as a part of a new entry around the map.
+    Fallback,
+    /// With a new map, as from `collect`.
+    Collected,
+    /// In no way that the map has seen: the value was read, or has come through a mutable reference.
+    InPlace,
+}
+
+/// What a write has done to an entry.
+pub(super) enum EntryChange {
+    /// The value is compared with the stored one. Without that, it is a fallback, and only what was set gets a stamp.
+    Edit,
+    /// A struct under a new key, whose mark puts it before a concurrent fallback.
+    Creation,
+    /// A struct in place of another one: a removal and an insertion.
+    Replacement,
+}
+
+impl EntryChange {
+    /// `was_removed` says whether the stored map has a removal of the key.
+    pub(super) fn of<V: MergeMember>(
+        value: &V,
+        stored: Option<&V>,
+        arrival: Arrival,
+        was_removed: bool,
+        recording: Recording,
+    ) -> Self {
+        if !V::IS_STRUCT || recording.keeps_plain || recording.comparison == Comparison::ReadBack {
+            return Self::Edit;
+        }
+        match stored.map(|stored| value.count_members(stored)) {
+            Some(counts) if arrival == Arrival::InPlace && counts.is_new_in_place() => Self::Replacement,
+            Some(counts) if arrival != Arrival::InPlace && counts.is_new_if_inserted() => Self::Replacement,
+            Some(_) => Self::Edit,
+            // `replace` also overwrites an entry that its read has missed.
+            None if recording.comparison == Comparison::Replacement => Self::Replacement,
+            None if arrival == Arrival::Fallback => Self::Edit,
+            // The earlier removal is stored where the mark of a creation would be.
+            None if was_removed => Self::Replacement,
+            None => Self::Creation,
+        }
     }
 }
 

@@ -1,6 +1,7 @@
 //! [`GrowOnly`]: the merge `grow_only`, which unites plain collections.
 //!
 //! A union with a concurrent write would restore a removed element, and keep an edited one twice. So an update may only add.
+//! A union keeps the order of only one list, so an update may add to a list only at its end.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet, VecDeque, btree_map, hash_map};
 use std::hash::{BuildHasher, Hash};
@@ -99,7 +100,10 @@ impl<T: PartialEq> GrowOnly for Vec<T> {
 
     fn record_growth(&mut self, stored: Option<&Self>, recording: Recording) -> Result<(), ValueFault> {
         recording.refuse_nan(self)?;
-        recording.refuse_if(|| stored.is_some_and(|stored| are_missing(stored, self).contains(&true)), NOT_GROWN)
+        recording.refuse_if(|| stored.is_some_and(|stored| are_missing(stored, self).contains(&true)), NOT_GROWN)?;
+        let reason = "not stored, since the order of the list has changed, which `merge = grow_only` would undo after a \
+                      concurrent write: add elements with `push`, and sort a copy when you read them, or use a `BTreeSet`";
+        recording.refuse_if(|| stored.is_some_and(|stored| !self.starts_with(stored)), reason)
     }
 }
 

@@ -10,6 +10,7 @@ use serde::{Deserialize, Deserializer, forward_to_deserialize_any};
 use super::plain_form::{Mismatch, Replay, with_quoted_types};
 
 /// The key of a map, read without knowing its type.
+#[derive(PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) enum Key<'de> {
     Text(Cow<'de, str>),
     Bytes(Vec<u8>),

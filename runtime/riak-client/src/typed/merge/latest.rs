@@ -6,6 +6,8 @@ use std::ops::{Deref, DerefMut};
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
+use super::digest::digest;
+use super::place::{MemberCounts, Place};
 use super::plain_form::{Form, Marked};
 use super::stamp::Stamp;
 use super::{Comparison, MergeMember, Recording, check_stamps, has_nan};
@@ -13,8 +15,8 @@ use crate::typed::{Terms, ValueFault};
 
 /// A value of which the last change wins. A concurrent write that has not changed the value cannot undo a change.
 ///
-/// Read and change it like a `T`, inside an update. An equal value is no change. The value is replaced as a whole, so put
-/// values that belong together, such as an amount and its currency, into one `Latest`.
+/// Read and change it like a `T`, inside an update. An equal value that is stored alike is no change. The value is replaced
+/// as a whole, so put values that belong together, such as an amount and its currency, into one `Latest`.
 ///
 /// ```
 /// use riak_client::{Latest, RiakObject};
@@ -36,8 +38,11 @@ use crate::typed::{Terms, ValueFault};
 /// assert_eq!(page.title, "Welcome!");
 /// ```
 ///
-/// A change wins over each change that it has seen. Between concurrent changes, the clocks of the writers decide. Of
-/// the values with which two writers have created an object, that of the newer sibling wins.
+/// `==` alone decides about the order of a list or a tuple inside the value, and about a value that has a nonce, or a map whose
+/// keys JSON cannot hold.
+///
+/// A change wins over each change that it has seen, and over the value with which another writer has created the object.
+/// Between concurrent changes, the clocks of the writers decide.
 ///
 /// The value is stored as a plain `T` until its first change, and then as `{"$at":1799152415123456,"$value":…}`, with the
 /// microseconds since 1970. To tell these apart, `T` is read without hints about its type. So a write fails if `T` needs
@@ -47,18 +52,16 @@ pub struct Latest<T> {
     value: T,
     changed_at: Stamp,
     origin: Origin,
+    /// `None` unless the value was decoded.
+    place: Option<Place>,
 }
 
-/// Where a value comes from. The origin decides the stamp if nothing is stored in its place, as in a new entry of a map.
-///
-/// Two writers can add the same entry, and set different members of it. The values with which one writer has built the entry
-/// must then not replace what the other has set.
+/// Where a value comes from. If nothing is stored in its place, the origin decides whether the value is a change.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Origin {
-    /// An untouched `Latest::default()`, which gets no stamp.
-    Default,
-    /// The value has come into a map with its entry, and is untouched since. It gets an [initial](Stamp::initial) stamp.
+    /// The value is a default, or has come with a new entry or a fallback object, and is untouched since.
     Initial,
+    /// The value was decoded, and is untouched since.
     Decoded,
     /// The program has given the value, or has had a mutable reference to it.
     Program,
@@ -67,7 +70,7 @@ enum Origin {
 impl<T> Latest<T> {
     /// Wraps a value.
     pub const fn new(value: T) -> Self {
-        Self { value, changed_at: Stamp::NONE, origin: Origin::Program }
+        Self { value, changed_at: Stamp::NONE, origin: Origin::Program, place: None }
     }
 
     /// Replaces the value.
@@ -85,7 +88,7 @@ impl<T: PartialEq + Serialize> MergeMember for Latest<T> {
     fn merge_sibling(&mut self, older: Self) {
         let older_wins = match older.changed_at.cmp(&self.changed_at) {
             Ordering::Equal if self.changed_at.is_none() || self.value == older.value => false,
-            Ordering::Equal => rank(&older.value) > rank(&self.value),
+            Ordering::Equal => tie_breaker(&older.value) > tie_breaker(&self.value),
             by_time => by_time.is_gt(),
         };
         if older_wins {
@@ -96,36 +99,53 @@ impl<T: PartialEq + Serialize> MergeMember for Latest<T> {
     fn record_changes(&mut self, stored: Option<&Self>, recording: Recording) -> Result<(), ValueFault> {
         let previous = stored.map_or(Stamp::NONE, |stored| stored.changed_at);
         if recording.comparison == Comparison::ReadBack {
-            self.origin = stored.map_or(self.origin, |original| original.origin);
+            (self.origin, self.place) = stored.map_or((self.origin, self.place), |it| (it.origin, it.place));
             return check_stamps(stored.is_none() || self.changed_at == previous);
         }
         if recording.comparison == Comparison::Insertion {
-            if self.origin != Origin::Default {
-                self.origin = if recording.is_inserted_entry { Origin::Program } else { Origin::Initial };
-            }
+            self.origin = if recording.is_inserted_entry { Origin::Program } else { Origin::Initial };
             return Ok(());
         }
-        self.changed_at = match (stored, self.origin) {
-            _ if recording.keeps_plain && previous.is_none() => previous,
-            (None, Origin::Default) => Stamp::NONE,
-            (None, Origin::Initial) => Stamp::initial(),
-            (Some(_), Origin::Initial | Origin::Program) if recording.comparison == Comparison::Creation => {
-                previous.next()
-            }
-            (Some(stored), _) if is_same(&self.value, &stored.value) => previous,
-            _ => previous.next(),
+        let is_change = match (stored, recording.comparison) {
+            _ if recording.keeps_plain && previous.is_none() => false,
+            (_, Comparison::Replacement) => true,
+            (None, _) => self.origin != Origin::Initial,
+            (Some(_), Comparison::Fallback) if self.origin != Origin::Initial => true,
+            (Some(stored), _) => !self.is_same(stored),
         };
+        // A fallback can be an object that was read, whose stamps must not count.
+        let unchanged = if recording.comparison == Comparison::Fallback { Stamp::NONE } else { previous };
+        self.changed_at = if is_change { previous.next()? } else { unchanged };
         Ok(())
+    }
+
+    fn count_members(&self, stored: &Self) -> MemberCounts {
+        MemberCounts::of(self.place, stored.place)
     }
 }
 
-fn is_same<T: PartialEq + Serialize>(value: &T, stored: &T) -> bool {
-    value == stored || (has_nan(value) && has_nan(stored) && rank(value) == rank(stored))
+impl<T: PartialEq + Serialize> Latest<T> {
+    /// Reports whether the value is equal to the stored one, and is stored alike. `==` alone ignores the offset of a time, for
+    /// example.
+    fn is_same(&self, stored: &Self) -> bool {
+        let is_equal = self.value == stored.value;
+        // Most values of an update are untouched, and need not be serialized.
+        if is_equal && (self.origin, self.place, self.changed_at) == (Origin::Decoded, stored.place, stored.changed_at)
+        {
+            return true;
+        }
+        if !(is_equal || has_nan(&self.value) && has_nan(&stored.value)) {
+            return false;
+        }
+        let stored_digest = digest(&stored.value);
+        // A value with a nonce is written differently each time, so only `==` can compare it.
+        digest(&self.value) == stored_digest || is_equal && digest(&stored.value) != stored_digest
+    }
 }
 
 /// Orders values with the same stamp alike in all programs. The sorted bytes come first, because a `HashMap` writes its
 /// entries in another order each time.
-fn rank(value: &impl Serialize) -> [Vec<u8>; 2] {
+fn tie_breaker(value: &impl Serialize) -> [Vec<u8>; 2] {
     let json = serde_json::to_vec(value).unwrap_or_default();
     let mut sorted = json.clone();
     sorted.sort_unstable();
@@ -164,13 +184,13 @@ impl<'de, T: Deserialize<'de>> Deserialize<'de> for Latest<T> {
             Form::Plain(value) => (value, Stamp::NONE),
             Form::Marked(Stamped { changed_at, value }) => (value, changed_at),
         };
-        Ok(Self { value, changed_at, origin: Origin::Decoded })
+        Ok(Self { value, changed_at, origin: Origin::Decoded, place: Some(Place::current()) })
     }
 }
 
 impl<T: Default> Default for Latest<T> {
     fn default() -> Self {
-        Self { origin: Origin::Default, ..Self::new(T::default()) }
+        Self { origin: Origin::Initial, ..Self::new(T::default()) }
     }
 }
 

@@ -1,18 +1,20 @@
 //! [`MergeMap`]: a map whose removals survive a merge.
 
-use std::collections::{BTreeMap, btree_map};
-use std::fmt;
+use std::collections::{BTreeMap, BTreeSet, btree_map};
 use std::ops::{Deref, DerefMut};
 use std::time::Duration;
+use std::{fmt, mem};
 
 use serde::de::{self, DeserializeOwned, MapAccess, SeqAccess, Visitor};
 use serde::ser::{self, SerializeMap};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use super::entry::{self, Entry};
+use super::entry::{self, Arrival, Entry, EntryChange};
 use super::key::Key;
+use super::place::{MemberCounts, Place};
 use super::removals::{FORGOTTEN, REMOVED, Removals};
-use super::{GrowOnly, MergeMember, Recording};
+use super::stamp::Stamp;
+use super::{Comparison, MergeMember, Recording};
 use crate::typed::ValueFault;
 
 /// A map whose merge keeps each insertion, edit and removal. Read and change it like a `BTreeMap`, inside an update.
@@ -41,6 +43,11 @@ use crate::typed::ValueFault;
 /// Use the map in place of a list, with ids that no two writers choose alike, and that begin with the time, such as UUIDs of
 /// version 7. The entries are then in the order of their creation.
 ///
+/// A new struct in place of an entry is a removal and an insertion, so it inherits no concurrent edit. A struct stays the same
+/// entry if one of its members was read under that key, also through a clone or `collect`. An assignment through `get_mut`
+/// counts as a new struct only if the struct has several members, all of which are `Latest`, `MergeSet` or `MergeMap`, and
+/// assigning each of them is the same. So replace an entry with [`insert`](Self::insert), and edit it with `set`.
+///
 /// The map is stored as a plain map. After a removal, it also has the entry `"$removed":{"01JH3-ada":1799152415123456}`. A
 /// removed key stays there, without its value, until you call [`forget_removals`](Self::forget_removals). A write fails if
 /// the map has a key `$removed` or `$forgotten` of your own, or one that is not text, a number or bytes.
@@ -48,19 +55,24 @@ use crate::typed::ValueFault;
 pub struct MergeMap<K, V> {
     entries: BTreeMap<K, V>,
     removals: Removals<K>,
+    /// How the program has added entries since the map was read.
+    arrivals: BTreeMap<K, Arrival>,
+    /// `None` unless the map was decoded.
+    place: Option<Place>,
 }
 
 impl<K, V> MergeMap<K, V> {
     /// Returns an empty map.
     #[must_use]
     pub const fn new() -> Self {
-        Self { entries: BTreeMap::new(), removals: Removals::new() }
+        Self { entries: BTreeMap::new(), removals: Removals::new(), arrivals: BTreeMap::new(), place: None }
     }
 }
 
 impl<K: Ord, V> MergeMap<K, V> {
     /// Drops the keys that were removed more than `age` ago. A write that has not seen such a removal can then restore the
-    /// entry, so choose more than the longest outage of a node, such as 30 days.
+    /// entry, so choose more than the longest outage of a node, such as 30 days. `Duration::ZERO` also drops the keys that
+    /// this update removes.
     pub fn forget_removals(&mut self, age: Duration) {
         self.removals.forget_older_than(age);
     }
@@ -81,16 +93,41 @@ impl<K: Ord, V> MergeMap<K, V> {
     }
 }
 
-impl<K: Ord, V: MergeMember> MergeMap<K, V> {
-    /// Inserts a value, and returns the previous one. The members of a struct count as initial values: if another writer adds the
-    /// same key and then changes a member, that change wins.
+impl<K: Ord + Clone, V: MergeMember> MergeMap<K, V> {
+    /// Inserts a value, and returns the previous one. A `Latest` is a change. The members of a struct under a new key are a
+    /// *creation*: they win over the fallback of a concurrent [`entry`](Self::entry), and lose to a concurrent change.
     pub fn insert(&mut self, key: K, value: V) -> Option<V> {
+        self.arrivals.insert(key.clone(), Arrival::Insertion);
         self.entries.insert(key, entry::inserted(value))
     }
 
-    /// Returns the entry of a key, to change its value after inserting an initial one if there is none.
+    /// Moves all entries of `other` into this map, as [`insert`](Self::insert) does.
+    pub fn append(&mut self, other: &mut BTreeMap<K, V>) {
+        self.extend(mem::take(other));
+    }
+
+    /// Returns the entry of a key, to change its value after inserting a fallback if there is none.
     pub fn entry(&mut self, key: K) -> Entry<'_, K, V> {
+        if !self.entries.contains_key(&key) {
+            self.arrivals.insert(key.clone(), Arrival::Fallback);
+        }
         Entry(self.entries.entry(key))
+    }
+
+    /// Returns how the entry with this key has come into the map.
+    fn arrival(&self, key: &K, is_stored: bool) -> Arrival {
+        match self.arrivals.get(key) {
+            Some(arrival) => *arrival,
+            None if !is_stored && self.removals.initial_keys.contains(key) => Arrival::Fallback,
+            None if self.place.is_none() => Arrival::Collected,
+            None => Arrival::InPlace,
+        }
+    }
+}
+
+impl<K: Ord + Clone, V: MergeMember> Extend<(K, V)> for MergeMap<K, V> {
+    fn extend<I: IntoIterator<Item = (K, V)>>(&mut self, entries: I) {
+        entries.into_iter().for_each(|(key, value)| _ = self.insert(key, value));
     }
 }
 
@@ -98,30 +135,71 @@ impl<K: Ord + Clone, V: MergeMember> MergeMember for MergeMap<K, V> {
     fn merge_sibling(&mut self, mut older: Self) {
         self.entries.retain(|key, _| !older.removals.is_removed_since(&self.removals, key));
         older.entries.retain(|key, _| !self.removals.is_removed_since(&older.removals, key));
-        self.entries.unite(older.entries);
+        for (key, mut other) in older.entries {
+            let Some(value) = self.entries.get_mut(&key) else {
+                self.entries.insert(key, other);
+                continue;
+            };
+            // The first value gives all members without stamps, and a creation comes before a fallback.
+            if older.removals.is_inserted(&key) && !self.removals.is_inserted(&key) {
+                mem::swap(value, &mut other);
+            }
+            value.merge_sibling(other);
+        }
         self.removals.merge(older.removals);
     }
 
     fn record_changes(&mut self, stored: Option<&Self>, recording: Recording) -> Result<(), ValueFault> {
-        let empty = Self::new();
+        let (empty, of_entries) = (Self::new(), recording.of_children());
         let stored = stored.unwrap_or(&empty);
-        // Both maps are sorted, so one pass pairs their entries.
-        let (mut stored_entries, mut removed) = (stored.entries.iter().peekable(), Vec::new());
-        for (key, value) in &mut self.entries {
-            while let Some((removed_key, _)) = stored_entries.next_if(|(stored_key, _)| *stored_key < key) {
-                removed.push(removed_key);
-            }
-            let stored_entry = stored_entries.next_if(|(stored_key, _)| *stored_key == key);
-            value.record_changes(stored_entry.map(|(_, value)| value), recording.of_children())?;
+        if recording.comparison == Comparison::Insertion {
+            self.removals.initial_keys = self.keys().cloned().collect();
+            self.arrivals.clear();
+            return self.values_mut().try_for_each(|value| value.record_changes(None, of_entries));
         }
-        removed.extend(stored_entries.map(|(key, _)| key));
-        self.removals.record(&stored.removals, removed.into_iter(), recording)
+        let initial_keys = self.removals.initial_keys.iter();
+        let mut removed: BTreeSet<K> = initial_keys.filter(|key| !self.contains_key(key)).cloned().collect();
+        let (mut entries, mut marks) = (mem::take(&mut self.entries), Vec::new());
+        // Both maps are sorted, so one pass pairs their entries.
+        let mut stored_entries = stored.iter().peekable();
+        for (key, value) in &mut entries {
+            while let Some((removed_key, _)) = stored_entries.next_if(|(stored_key, _)| *stored_key < key) {
+                removed.insert(removed_key.clone());
+            }
+            let old = stored_entries.next_if(|(stored_key, _)| *stored_key == key).map(|(_, value)| value);
+            let was_removed = old.is_none() && stored.removals.removed_at.contains_key(key);
+            match EntryChange::of(value, old, self.arrival(key, old.is_some()), was_removed, recording) {
+                EntryChange::Edit => value.record_changes(old, of_entries)?,
+                EntryChange::Creation => {
+                    marks.push((key.clone(), Stamp::NONE));
+                    // `insert` has marked the initial values already, so that later changes differ from them.
+                    if !self.arrivals.contains_key(key) {
+                        value.record_changes(None, Comparison::Insertion.into())?;
+                    }
+                    value.record_changes(None, of_entries)?;
+                }
+                EntryChange::Replacement => {
+                    removed.insert(key.clone());
+                    value.record_changes(None, Comparison::Replacement.into())?;
+                }
+            }
+        }
+        removed.extend(stored_entries.map(|(key, _)| key.clone()));
+        (self.entries, self.arrivals) = (entries, BTreeMap::new());
+        if recording.comparison == Comparison::ReadBack {
+            (self.arrivals, self.place) = (stored.arrivals.clone(), stored.place);
+        }
+        self.removals.record(&stored.removals, removed, recording).map(|()| self.removals.removed_at.extend(marks))
+    }
+
+    fn count_members(&self, stored: &Self) -> MemberCounts {
+        MemberCounts::of(self.place, stored.place)
     }
 }
 
 impl<K: Ord + Serialize + DeserializeOwned, V: Serialize> Serialize for MergeMap<K, V> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let Self { entries, removals: Removals { removed_at, forgotten_until } } = self;
+        let Self { entries, removals: Removals { removed_at, forgotten_until, .. }, .. } = self;
         for reserved in [REMOVED, FORGOTTEN] {
             if Key::parse::<K>(reserved).is_some_and(|key| entries.contains_key(&key)) {
                 return Err(ser::Error::custom(format!("a `MergeMap` cannot have the key {reserved}: choose another")));
@@ -165,19 +243,28 @@ impl<'de, K: Ord + Deserialize<'de>, V: Deserialize<'de>> Visitor<'de> for MapVi
 
     fn visit_map<A: MapAccess<'de>>(self, mut stored: A) -> Result<Self::Value, A::Error> {
         let (mut entries, mut removals) = (Vec::new(), Removals::new());
+        let decode = |key: Key<'de>| K::deserialize(key.replay::<A::Error>(self.is_human_readable));
         while let Some(key) = stored.next_key::<Key<'de>>()? {
             match key.text() {
-                Some(REMOVED) => removals.removed_at = stored.next_value()?,
+                // Under `flatten`, `serde` has buffered the keys as text, from which only a `Key` reads a number.
+                Some(REMOVED) => {
+                    for (key, stamp) in stored.next_value::<BTreeMap<Key<'de>, Stamp>>()? {
+                        removals.removed_at.insert(decode(key)?, stamp);
+                    }
+                }
                 Some(FORGOTTEN) => removals.forgotten_until = stored.next_value()?,
-                _ => entries.push((K::deserialize(key.replay(self.is_human_readable))?, stored.next_value()?)),
+                _ => {
+                    let _in_entry = Place::enter(&key);
+                    entries.push((decode(key)?, stored.next_value()?));
+                }
             }
         }
-        Ok(MergeMap { entries: entries.into_iter().collect(), removals })
+        Ok(MergeMap { removals, place: Some(Place::current()), ..entries.into_iter().collect() })
     }
 
     fn visit_seq<A: SeqAccess<'de>>(self, mut stored: A) -> Result<Self::Value, A::Error> {
         let key_of = self.key_of.ok_or_else(|| de::Error::invalid_type(de::Unexpected::Seq, &self))?;
-        let mut map = MergeMap::new();
+        let mut map = MergeMap { place: Some(Place::current()), ..MergeMap::new() };
         while let Some(element) = stored.next_element()? {
             if map.entries.insert(key_of(&element), element).is_some() {
                 return Err(de::Error::custom(
@@ -212,7 +299,7 @@ impl<K, V> DerefMut for MergeMap<K, V> {
 
 impl<K, V> From<BTreeMap<K, V>> for MergeMap<K, V> {
     fn from(entries: BTreeMap<K, V>) -> Self {
-        Self { entries, removals: Removals::new() }
+        Self { entries, ..Self::new() }
     }
 }
 

@@ -12,24 +12,37 @@
 //! | `MergeSet` | `["a",{"$removed":["b",1799152415123456]},{"$forgotten":1790000000000000}]` |
 //! | `MergeMap` | `{"a":…,"$removed":{"b":1799152415123456},"$forgotten":1790000000000000}` |
 //!
-//! A stamp is the later of the writer's clock, in microseconds since 1970, and the previous stamp plus one. The initial values
-//! of a new entry of a map get half of the clock's time, so that they lose to any concurrent change. Of values with
+//! A stamp is the later of the writer's clock, in microseconds since 1970, and the previous stamp plus one. Of values with
 //! equal stamps, that wins whose JSON is greater, compared first with sorted bytes. An entry that is also among the removals was
 //! inserted again. `$forgotten` is the stamp of the last removal that [was forgotten](MergeMap::forget_removals), if any was.
+//!
+//! # The order of values
+//!
+//! | kind, from the strongest | of an object | of an entry of a map | is stored with |
+//! |--|--|--|--|
+//! | *change* | what an update sets, and `replace` | what an update sets | a stamp |
+//! | *creation* | `create` | `insert` of a struct | for an entry, the stamp 0 among the removals |
+//! | *fallback* | the initial object of `update_or_create` | `or_insert` | for an object, a metadata entry |
+//!
+//! Only a change has a stamp. A merge takes all other single values, the `immutable` ones included, from the first of two objects
+//! or entries. The stronger kind comes first, and of two creations, that in the newer sibling.
 //!
 //! Invariant: no built-in merge undoes a change that an update has written. An update that such a merge could undo is
 //! refused. The exception is [`max`], whose name says which value wins.
 
 mod check;
+mod digest;
 mod entry;
 mod grow_only;
 mod key;
 mod latest;
 mod list_migration;
 mod map;
+mod place;
 mod plain_form;
 #[doc(hidden)]
 pub mod probe;
+mod rank;
 mod removals;
 mod set;
 mod stamp;
@@ -43,6 +56,9 @@ pub use self::grow_only::GrowOnly;
 pub use self::latest::Latest;
 pub use self::list_migration::deserialize_list_or_map;
 pub use self::map::MergeMap;
+#[doc(hidden)]
+pub use self::place::MemberCounts;
+pub(super) use self::rank::Rank;
 pub use self::set::MergeSet;
 use super::ValueFault;
 
@@ -62,7 +78,8 @@ pub enum MergeRule<T> {
 /// A merge of the program's own for siblings, which are concurrent writes. `#[riak(merge)]` before a struct or a member
 /// selects it. The client does not check that it keeps changes.
 ///
-/// Siblings are merged from the newest to the oldest. Merging a sibling again must change nothing. The result should not depend
+/// Siblings are merged from the newest to the oldest, except that beside a member with stamps, `grow_only` or `immutable`, a
+/// [stronger kind](self#the-order-of-values) of object counts as newer. Merging a sibling again must change nothing. The result should not depend
 /// on the order either, because the clocks of the nodes decide which sibling is the newest. [`check_merge`] tests both.
 ///
 /// If a merge cannot rank two values, such as two with equal times, it should keep `self`: the newer sibling, or the object
@@ -125,6 +142,10 @@ pub trait MergeMember: Sized {
     #[doc(hidden)]
     const RECORDS_CHANGES: bool = true;
 
+    /// Whether the type has `#[derive(Merge)]`.
+    #[doc(hidden)]
+    const IS_STRUCT: bool = false;
+
     /// Merges the value of an older sibling into this one.
     #[doc(hidden)]
     fn merge_sibling(&mut self, older: Self);
@@ -132,6 +153,12 @@ pub trait MergeMember: Sized {
     /// Stamps the differences from `stored`, which is `None` in a new entry of a map. Fails if a merge could undo one.
     #[doc(hidden)]
     fn record_changes(&mut self, stored: Option<&Self>, recording: Recording) -> Result<(), ValueFault>;
+
+    /// Counts the members that were read in the place of `stored`, and those that are new. A value that is no struct counts as one.
+    #[doc(hidden)]
+    fn count_members(&self, _stored: &Self) -> MemberCounts {
+        MemberCounts::UNKNOWN
+    }
 }
 
 #[diagnostic::do_not_recommend]
@@ -167,11 +194,11 @@ pub struct Recording {
 pub(super) enum Comparison {
     /// A changed object, and the stored one.
     Update,
-    /// A changed object, and the initial one that is not stored. So setting even an equal value is a change.
-    Creation,
-    /// An object that may overwrite any member, and the stored one.
+    /// A changed object, and the fallback that it was made from. That is not stored, so setting even an equal value is a change.
+    Fallback,
+    /// An object that overwrites each member, and the stored one, if there is any.
     Replacement,
-    /// No comparison: the value is being inserted into a map. Its members are marked as initial values, and get no stamps yet.
+    /// No comparison: the value begins as an entry of a map, or as a fallback. Its members are marked as initial values.
     Insertion,
     /// An object that was encoded and decoded, and the original. Nothing is stamped, and lost stamps are an error.
     ReadBack,
@@ -202,7 +229,7 @@ impl Recording {
 
     /// Fails with `reason` if a change that a member does not allow was made by an update.
     fn refuse_if(self, is_forbidden_change: impl FnOnce() -> bool, reason: &str) -> Result<(), ValueFault> {
-        let is_update = matches!(self.comparison, Comparison::Update | Comparison::Creation);
+        let is_update = matches!(self.comparison, Comparison::Update | Comparison::Fallback);
         if is_update && is_forbidden_change() { Err(ValueFault::new(reason)) } else { Ok(()) }
     }
 }
@@ -224,7 +251,7 @@ pub fn record_if_stamped<T: MergeMember>(
     value.record_changes(stored, Recording { keeps_plain: true, ..recording })
 }
 
-/// Merges a member with `#[riak(merge = immutable)]`. Siblings differ in it only if they were created concurrently.
+/// Merges a member with `#[riak(merge = immutable)]`. Siblings differ in it only if they have begun differently.
 #[doc(hidden)]
 pub fn keep_newer<T>(_newer: &mut T, _older: T) {}
 

@@ -10,9 +10,13 @@
 //! | present, removed at 5 | absent, removed at 5 | present: it was added again |
 //! | present, removed at 5 | absent, removed at 7 | absent |
 //!
-//! Invariant: each stamp in `removed_at` is greater than `forgotten_until`.
+//! The stamp 0 is no removal. It marks a struct that was *inserted* into a map under a new key, so that a merge prefers it to a
+//! fallback. The mark has no key of its own, because earlier clients would take that for an entry.
+//!
+//! Invariant: each other stamp in `removed_at` is greater than `forgotten_until`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::mem;
 use std::time::Duration;
 
 use super::stamp::Stamp;
@@ -31,11 +35,20 @@ pub(super) struct Removals<K> {
     /// The last removal that the program has forgotten. A merge ignores the removals up to it that a sibling still has,
     /// because they would remove a key that was inserted after it was forgotten.
     pub(super) forgotten_until: Stamp,
+    /// The keys that the collection had as a part of a new entry. An update can remove them, although they were never stored.
+    pub(super) initial_keys: BTreeSet<K>,
+    /// Whether the update forgets its own removals, too, which are known only at its end.
+    forgets_all: bool,
 }
 
 impl<K> Removals<K> {
     pub(super) const fn new() -> Self {
-        Self { removed_at: BTreeMap::new(), forgotten_until: Stamp::NONE }
+        Self {
+            removed_at: BTreeMap::new(),
+            forgotten_until: Stamp::NONE,
+            initial_keys: BTreeSet::new(),
+            forgets_all: false,
+        }
     }
 
     /// Reports whether nothing was ever removed, so that the collection is stored in its plain form.
@@ -47,7 +60,12 @@ impl<K> Removals<K> {
 impl<K: Ord> Removals<K> {
     /// Returns the time up to which this sibling knows of the removals of a key.
     fn known_until(&self, key: &K) -> Stamp {
-        self.removed_at.get(key).copied().unwrap_or(self.forgotten_until)
+        self.removed_at.get(key).copied().unwrap_or_default().max(self.forgotten_until)
+    }
+
+    /// Reports whether a key has the mark of an inserted struct.
+    pub(super) fn is_inserted(&self, key: &K) -> bool {
+        self.removed_at.get(key) == Some(&Stamp::NONE)
     }
 
     /// Reports whether a key was removed here after the sibling with `other` has inserted it.
@@ -64,6 +82,7 @@ impl<K: Ord> Removals<K> {
     }
 
     pub(super) fn forget_older_than(&mut self, age: Duration) {
+        self.forgets_all |= age.is_zero();
         let limit = Stamp::ago(age);
         let last_old_removal = self.removed_at.values().filter(|removed_at| **removed_at <= limit).max();
         self.forget_until(last_old_removal.copied().unwrap_or_default());
@@ -71,27 +90,20 @@ impl<K: Ord> Removals<K> {
 
     fn forget_until(&mut self, stamp: Stamp) {
         self.forgotten_until = stamp.max(self.forgotten_until);
-        self.removed_at.retain(|_, removed_at| *removed_at > self.forgotten_until);
+        self.removed_at.retain(|_, removed_at| removed_at.is_none() || *removed_at > self.forgotten_until);
     }
 
-    /// Replaces the removals with those of `stored` and of the keys that an update has `removed`. What the update has
-    /// forgotten stays forgotten.
-    pub(super) fn record<'k>(
-        &mut self,
-        stored: &Self,
-        removed: impl Iterator<Item = &'k K>,
-        recording: Recording,
-    ) -> Result<(), ValueFault>
+    /// Replaces the removals with those of `stored` and of the keys that an update has `removed`. What the update
+    /// has forgotten stays forgotten.
+    pub(super) fn record(&mut self, stored: &Self, removed: BTreeSet<K>, recording: Recording) -> Result<(), ValueFault>
     where
-        K: Clone + 'k,
+        K: Clone,
     {
         if recording.comparison == Comparison::ReadBack {
+            (self.initial_keys, self.forgets_all) = (stored.initial_keys.clone(), stored.forgets_all);
             return check_stamps(
                 self.removed_at == stored.removed_at && self.forgotten_until == stored.forgotten_until,
             );
-        }
-        if recording.comparison == Comparison::Insertion {
-            return Ok(());
         }
         // Old instances can read the collection only while it has no removals.
         if recording.keeps_plain && stored.is_plain() {
@@ -101,8 +113,13 @@ impl<K: Ord> Removals<K> {
         self.removed_at.clone_from(&stored.removed_at);
         self.forget_until(stored.forgotten_until);
         for key in removed {
-            self.removed_at.insert(key.clone(), self.known_until(key).next());
+            let stamp = self.known_until(&key).next()?;
+            self.removed_at.insert(key, stamp);
         }
+        if mem::take(&mut self.forgets_all) {
+            self.forget_until(self.removed_at.values().copied().max().unwrap_or_default());
+        }
+        self.initial_keys.clear();
         Ok(())
     }
 }

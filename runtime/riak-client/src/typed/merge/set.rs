@@ -7,10 +7,11 @@ use std::time::Duration;
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
+use super::place::{MemberCounts, Place};
 use super::plain_form::{Form, Marked};
 use super::removals::{FORGOTTEN, REMOVED, Removals};
 use super::stamp::Stamp;
-use super::{MergeMember, Recording};
+use super::{Comparison, MergeMember, Recording};
 use crate::typed::{RiakTerm, Terms, ValueFault};
 
 /// A set whose merge keeps each insertion and each removal. Read and change it like a `BTreeSet`, inside an update.
@@ -43,13 +44,15 @@ use crate::typed::{RiakTerm, Terms, ValueFault};
 pub struct MergeSet<T> {
     elements: BTreeSet<T>,
     removals: Removals<T>,
+    /// `None` unless the set was decoded.
+    place: Option<Place>,
 }
 
 impl<T> MergeSet<T> {
     /// Returns an empty set.
     #[must_use]
     pub const fn new() -> Self {
-        Self { elements: BTreeSet::new(), removals: Removals::new() }
+        Self { elements: BTreeSet::new(), removals: Removals::new(), place: None }
     }
 }
 
@@ -72,7 +75,21 @@ impl<T: Ord + Clone> MergeMember for MergeSet<T> {
     fn record_changes(&mut self, stored: Option<&Self>, recording: Recording) -> Result<(), ValueFault> {
         let empty = Self::new();
         let stored = stored.unwrap_or(&empty);
-        self.removals.record(&stored.removals, stored.elements.difference(&self.elements), recording)
+        match recording.comparison {
+            Comparison::Insertion => {
+                self.removals.initial_keys.clone_from(&self.elements);
+                return Ok(());
+            }
+            Comparison::ReadBack => self.place = stored.place,
+            _ => {}
+        }
+        let [removed, removed_initial] =
+            [&stored.elements, &self.removals.initial_keys].map(|earlier| earlier.difference(&self.elements));
+        self.removals.record(&stored.removals, removed.chain(removed_initial).cloned().collect(), recording)
+    }
+
+    fn count_members(&self, stored: &Self) -> MemberCounts {
+        MemberCounts::of(self.place, stored.place)
     }
 }
 
@@ -92,7 +109,7 @@ impl<T> Marked for Marker<T> {
 
 impl<T: Serialize> Serialize for MergeSet<T> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let Self { elements, removals: Removals { removed_at, forgotten_until } } = self;
+        let Self { elements, removals: Removals { removed_at, forgotten_until, .. }, .. } = self;
         let removed = removed_at.iter().map(|(element, stamp)| Marker::Removed(element, *stamp));
         let forgotten = (!forgotten_until.is_none()).then_some(Marker::Forgotten(*forgotten_until));
         serializer.collect_seq(elements.iter().map(Form::Plain).chain(removed.chain(forgotten).map(Form::Marked)))
@@ -109,7 +126,7 @@ impl<'de, T: Ord + Deserialize<'de>> Deserialize<'de> for MergeSet<T> {
                 Form::Marked(Marker::Forgotten(stamp)) => removals.forgotten_until = stamp,
             }
         }
-        Ok(Self { elements: elements.into_iter().collect(), removals })
+        Ok(Self { elements: elements.into_iter().collect(), removals, place: Some(Place::current()) })
     }
 }
 
@@ -135,7 +152,7 @@ impl<T> DerefMut for MergeSet<T> {
 
 impl<T> From<BTreeSet<T>> for MergeSet<T> {
     fn from(elements: BTreeSet<T>) -> Self {
-        Self { elements, removals: Removals::new() }
+        Self { elements, ..Self::new() }
     }
 }
 

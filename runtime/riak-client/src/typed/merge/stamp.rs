@@ -4,12 +4,14 @@
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize, de};
+
+use crate::typed::ValueFault;
 
 /// Microseconds since 1970, which JavaScript's numbers still hold exactly.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(transparent)]
-pub(super) struct Stamp(u64);
+pub(in crate::typed) struct Stamp(pub(super) u64);
 
 impl Stamp {
     /// The stamp of a value that was never changed, and of a key that was never removed.
@@ -21,19 +23,29 @@ impl Stamp {
         Self(since_1970.saturating_sub(age).as_micros().try_into().unwrap_or(u64::MAX))
     }
 
-    /// Returns the stamp for a change of a value that has this stamp.
-    pub(super) fn next(self) -> Self {
-        Self::ago(Duration::ZERO).max(Self(self.0.saturating_add(1)))
+    pub(super) fn now() -> Self {
+        Self::ago(Duration::ZERO)
     }
 
-    /// Returns the stamp for an initial value: half of the present time. So it loses to any change, and wins over an earlier
-    /// initial value.
-    pub(super) fn initial() -> Self {
-        Self(Self::NONE.next().0.div_ceil(2))
+    /// Returns the stamp for a change of a value that has this stamp. Fails if no stamp is greater.
+    pub(super) fn next(self) -> Result<Self, ValueFault> {
+        let reason = "not stored, since the stored stamp is the greatest possible, so a concurrent write could undo the \
+                      change: correct the program that has written it, and then `delete` the object and `create` it from \
+                      new values";
+        Ok(Self::now().max(Self(self.0.checked_add(1).ok_or_else(|| ValueFault::new(reason))?)))
     }
 
     pub(super) fn is_none(self) -> bool {
         self == Self::NONE
+    }
+}
+
+impl<'de> Deserialize<'de> for Stamp {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let number = serde_json::Number::deserialize(deserializer)?;
+        // Some libraries write each number back as a float, such as `1.799152415123456E15`. `Display` writes its digits.
+        let micros = number.as_u64().or_else(|| number.as_f64()?.to_string().parse().ok());
+        micros.map(Self).ok_or_else(|| de::Error::custom("a stamp has to be whole microseconds since 1970"))
     }
 }
 

@@ -173,7 +173,7 @@ type Document = (Latest<String>, MergeSet<String>, MergeMap<u32, Latest<bool>>);
 fn document() -> Document {
     let map = MergeMap::from([(1, false.into()), (2, false.into()), (3, false.into()), (4, false.into())]);
     let map = updated(&updated(&map, 5, |map| _ = map.remove(&4)), 1_799_152_415_123_456, |map| {
-        map.forget_removals(Duration::ZERO);
+        map.forget_removals(Duration::from_secs(1));
         map.remove(&3);
         map.insert(2, true.into());
     });
@@ -321,7 +321,9 @@ fn may_grow<T: GrowOnly>(stored: &T, mut changed: T) -> bool {
 #[test]
 fn grow_only_refuses_removals_and_edits() {
     let list = vec![1, 1, 2];
-    assert!(may_grow(&list, vec![2, 1, 3, 1]));
+    assert!(may_grow(&list, vec![1, 1, 2, 1, 3]));
+    assert!(!may_grow(&list, vec![2, 1, 1]));
+    assert!(!may_grow(&list, vec![0, 1, 1, 2]));
     assert!(!may_grow(&list, vec![1, 2, 2]));
     assert!(!may_grow(&BTreeSet::from([1]), BTreeSet::from([2])));
     let map = HashMap::from([("a", HashSet::from([1]))]);
@@ -354,4 +356,100 @@ fn a_set_keeps_the_newer_of_two_equal_elements() {
     hashed.unite(HashSet::from([older.as_str(), "b"]));
     assert_eq!((ordered.len(), hashed.len()), (2, 2));
     assert_eq!([ordered.get("a"), hashed.get("a")].map(|kept| kept.unwrap().as_ptr()), [newer.as_ptr(); 2]);
+}
+
+#[test]
+fn a_change_is_found_by_all_that_is_stored() {
+    /// Compares only its id.
+    #[derive(Clone, Serialize, Deserialize)]
+    struct Owner {
+        id: u8,
+        queue: Vec<u8>,
+        skills: HashSet<u8>,
+        levels: HashMap<u8, u8>,
+    }
+
+    impl PartialEq for Owner {
+        fn eq(&self, other: &Self) -> bool {
+            self.id == other.id
+        }
+    }
+
+    let owner = || Owner { id: 1, queue: vec![1, 2], skills: (0..50).collect(), levels: (0..50).zip(0..).collect() };
+    let is_stamped = |change: &dyn Fn(&mut Latest<Owner>)| json(&updated(&owner().into(), 5, change)).contains("$at");
+    assert!(is_stamped(&|stored| stored.queue.push(1)));
+    assert!(is_stamped(&|stored| _ = stored.skills.remove(&7)));
+    assert!(is_stamped(&|stored| stored.levels.extend([(1, 2), (2, 1)])));
+    assert!(!is_stamped(&|stored| stored.set(owner())));
+}
+
+#[test]
+fn an_equal_value_with_a_nonce_is_no_change() {
+    #[derive(PartialEq)]
+    struct Secret;
+
+    impl Serialize for Secret {
+        fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+            serializer.serialize_u64(fastrand::u64(..))
+        }
+    }
+
+    let mut secret = Latest::new(Secret);
+    secret.record_changes(Some(&Secret.into()), Comparison::Update.into()).unwrap();
+    assert!(!json(&secret).contains("$at"));
+}
+
+#[test]
+fn an_update_forgets_its_own_removals() {
+    let stored = updated(&MergeSet::from([1, 2, 3]), 70, |set| _ = set.remove(&1));
+    for change in [
+        |set: &mut MergeSet<u8>| _ = (set.remove(&2), set.forget_removals(Duration::ZERO)),
+        |set: &mut MergeSet<u8>| _ = (set.forget_removals(Duration::ZERO), set.remove(&2)),
+    ] {
+        assert_eq!(json(&updated(&stored, 90, change)), r#"[3,{"$forgotten":90}]"#);
+        assert_eq!(json(&updated(&stored, 5, change)), r#"[3,{"$forgotten":70}]"#, "with a slow clock");
+    }
+}
+
+#[test]
+fn a_change_that_cannot_get_a_greater_stamp_is_refused() {
+    fn fault<T: MergeMember + DeserializeOwned>(stored: &str, change: fn(&mut T)) -> Option<ValueFault> {
+        let stored = stored.replace("MAX", &u64::MAX.to_string());
+        let mut changed = parse(&stored);
+        change(&mut changed);
+        changed.record_changes(Some(&parse(&stored)), Comparison::Update.into()).err()
+    }
+    let latest = r#"{"$at":MAX,"$value":1}"#;
+    assert!(fault::<Latest<u8>>(latest, |value| value.set(2)).unwrap().reason.contains("greatest possible"));
+    assert_eq!(fault::<Latest<u8>>(latest, |value| value.set(1)), None);
+    assert!(fault::<MergeSet<u8>>(r#"[1,{"$removed":[1,MAX]}]"#, |set| set.clear()).is_some());
+    assert!(fault::<MergeSet<u8>>(r#"[1,{"$forgotten":MAX}]"#, |set| set.clear()).is_some());
+}
+
+#[test]
+fn a_stamp_is_read_from_a_whole_float() {
+    let stored = r#"[{"$at":1.799152415123456E15,"$value":"a"},[{"$removed":["b",6.0]}],{"$removed":{"3":7.0}}]"#;
+    let expected = r#"[{"$at":1799152415123456,"$value":"a"},[{"$removed":["b",6]}],{"$removed":{"3":7}}]"#;
+    assert_eq!(json(&parse::<Document>(stored)), expected);
+    for stamp in ["1.5", "-1", "1e30"] {
+        let error = serde_json::from_str::<Latest<u8>>(&format!(r#"{{"$at":{stamp},"$value":1}}"#)).unwrap_err();
+        assert!(error.to_string().contains("whole microseconds"), "{error}");
+    }
+}
+
+#[test]
+fn a_removed_number_is_read_under_flatten() {
+    #[derive(Serialize, Deserialize)]
+    struct Post {
+        #[serde(flatten)]
+        thread: Thread,
+    }
+
+    #[derive(Serialize, Deserialize)]
+    struct Thread {
+        comments: MergeMap<u64, Latest<u8>>,
+    }
+
+    let stored = r#"{"comments":{"1":1,"$removed":{"2":5}}}"#;
+    assert_eq!(json(&parse::<Post>(stored)), stored);
 }

@@ -127,6 +127,8 @@ const ADDED_MESSAGES: &[&str] = &[
     "RpbAaeFoldRepairKeysReq",
     "RpbAaeFoldReplKeysReq",
     "RpbAaeFoldTreeResp",
+    "RpbCloneReq",
+    "RpbCloneResp",
     "RpbClusterMemberEntry",
     "RpbFetchReq",
     "RpbFetchResp",

@@ -129,14 +129,21 @@ fn options_take_precedence_over_the_table() {
         .collect();
     assert_eq!(added, [102, 103]);
     // A private extension gets a code and a method in addition to the declared codes and methods.
-    let extended = format!("{}35,RpbCloneReq,riak_kv\n36,RpbCloneResp,riak_kv\n", table());
+    let extended = format!("{}37,RpbTouchReq,riak_kv\n38,RpbTouchResp,riak_kv\n", table());
     let (schema, warnings) = resolved(&proto_dir(), &overlay, &with_codes(&extended));
-    let clone = operation(&schema, 35);
-    assert_eq!((clone.rust_name.as_str(), clone.response_code), ("clone", 36));
+    let touch = operation(&schema, 37);
+    assert_eq!((touch.rust_name.as_str(), touch.response_code), ("touch", 38));
     assert_eq!(schema.services().filter(|service| service.name == "RiakKv").count(), 1);
-    assert_eq!(warnings.len(), 4);
-    let hides_clone = |warning: &String| warning.contains("the method of RpbCloneReq hides the method `clone`");
-    assert!(warnings.iter().any(hides_clone), "{warnings:?}");
+    assert_eq!(warnings.len(), 3, "{warnings:?}");
+}
+
+#[test]
+fn the_request_that_clones_an_object_does_not_hide_the_clone_of_its_client() {
+    for (files, method) in [(&RIAK_FILES[..], "clone_"), (&["riak_services.proto"], "clone_object")] {
+        let (schema, _) = resolved(&proto_dir(), files, &with_codes(&table()));
+        let clone = operation(&schema, 35);
+        assert_eq!((clone.rust_name.as_str(), clone.response_code), (method, 36));
+    }
 }
 
 #[test]

@@ -213,14 +213,12 @@ fn an_invalid_or_duplicate_code_is_reported_once() {
 }
 
 #[test]
-fn a_method_that_hides_the_clone_of_its_client_causes_a_warning() {
+fn no_method_hides_the_clone_of_its_client() {
     let text = "syntax = \"proto3\";\nimport \"riak_options.proto\";\nmessage Req { option (riak.code) = 1; }\n\
                 message Resp { option (riak.code) = 2; }\nservice Repo { rpc Clone(Req) returns (Resp); }";
     let (schema, warnings) = resolved_one("a.proto", text, &Options::default());
-    assert_eq!(schema.services().next().unwrap().operations[0].rust_name, "clone");
-    let expected = "a.proto:5:20: the method of Repo.Clone hides the method `clone` that copies the client: copy the client \
-                    with `Clone::clone(&client)`, or rename the rpc";
-    assert_eq!(warnings, [expected]);
+    assert_eq!(schema.services().next().unwrap().operations[0].rust_name, "clone_");
+    assert_eq!(warnings, [""; 0]);
 }
 
 #[test]

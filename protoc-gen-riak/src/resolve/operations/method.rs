@@ -7,7 +7,6 @@ use protobuf::descriptor::method_options::IdempotencyLevel;
 use riak_codegen::model::{Field, Kind, MessageId, Mode, Operation, Presence, Retry, Type};
 
 use super::frames::{Claim, Role};
-use super::method_names::hidden_clone_warning;
 use super::services::{DeclSite, Resolved, ServiceResolver};
 use crate::resolve::declarations::TypeDecl;
 use crate::resolve::options::annotations::{self, EndFlag, operation};
@@ -57,9 +56,6 @@ impl ServiceResolver<'_, '_> {
         }
         if options.bodyless {
             self.schema.messages[request.0].bodyless = true;
-        }
-        if let Some(text) = hidden_clone_warning(proto.name(), &site.full_name, "rename the rpc") {
-            site.warn(self.report, &site.name_location(), text);
         }
         let DeclaredMethod { site, proto, options } = method;
         Ok(Operation {

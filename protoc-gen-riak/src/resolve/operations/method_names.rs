@@ -28,22 +28,11 @@ pub(crate) fn apply(schema: &mut Schema, names: &mut Names) {
     }
 }
 
-/// Returns a warning if the method of an operation hides `Clone::clone`. `origin` is the rpc or request that the
-/// operation comes from, and `how_to_rename` completes the advice.
-pub(super) fn hidden_clone_warning(operation: &str, origin: &str, how_to_rename: &str) -> Option<String> {
-    (snake_case(operation) == "clone").then(|| {
-        format!(
-            "the method of {origin} hides the method `clone` that copies the client: copy the client with \
-             `Clone::clone(&client)`, or {how_to_rename}"
-        )
-    })
-}
-
 /// Names the methods of a service. Operations with a single method get their names first, so that additional methods of
 /// other operations cannot take these names.
 fn name_methods(operations: &mut [Operation]) {
-    // The client's constructor is called `new`.
-    let mut scope = Scope::with_taken(["new"]);
+    // The client's constructor is called `new`, and a method `clone` would hide the one that copies the client.
+    let mut scope = Scope::with_taken(["new", "clone"]);
     let (plain, rest): (Vec<_>, Vec<_>) = operations.iter_mut().partition(|operation| suffixes(operation).is_empty());
     let declared: Vec<String> = plain.iter().map(|operation| operation.name.clone()).collect();
     let declared: Vec<&str> = declared.iter().map(String::as_str).collect();

@@ -25,7 +25,6 @@ use super::frames::{Claim, Role};
 use super::ignored_end_flags::flag_named;
 use super::infer::Inference;
 use super::inferred_names::operation_name;
-use super::method_names::hidden_clone_warning;
 use super::table_rows::{is_named, short_name};
 use crate::resolve::declarations::externs::is_generated;
 use crate::resolve::options::codes::CodeRow;
@@ -194,9 +193,6 @@ impl Inference<'_> {
             if !is_accepted {
                 return;
             }
-        }
-        if let Some(text) = hidden_clone_warning(&operation.name, &row.name, "declare an rpc with another name") {
-            self.warn(row, text);
         }
         self.add_to_service(row, operation);
     }

@@ -16,13 +16,14 @@ use super::riak_kv::{
     RpbAaeFoldMergeBranchNValReq, RpbAaeFoldMergeRootNValReq,
     RpbAaeFoldMergeTreesRangeReq, RpbAaeFoldObjectStatsReq, RpbAaeFoldReapTombsReq,
     RpbAaeFoldRepairKeysReq, RpbAaeFoldReplKeysReq, RpbAaeFoldTreeResp, RpbCSBucketReq,
-    RpbCSBucketResp, RpbCounterGetReq, RpbCounterGetResp, RpbCounterUpdateReq,
-    RpbCounterUpdateResp, RpbCoverageReq, RpbCoverageResp, RpbDelReq, RpbFetchReq,
-    RpbFetchResp, RpbGetBucketKeyPreflistReq, RpbGetBucketKeyPreflistResp,
-    RpbGetClientIdResp, RpbGetReq, RpbGetResp, RpbIndexBodyResp, RpbIndexReq,
-    RpbIndexResp, RpbListBucketsReq, RpbListBucketsResp, RpbListKeysReq, RpbListKeysResp,
-    RpbMapRedReq, RpbMapRedResp, RpbMembershipReq, RpbMembershipResp, RpbPushReq,
-    RpbPushResp, RpbPutReq, RpbPutResp, RpbRTEReq, RpbSetClientIdReq,
+    RpbCSBucketResp, RpbCloneReq, RpbCloneResp, RpbCounterGetReq, RpbCounterGetResp,
+    RpbCounterUpdateReq, RpbCounterUpdateResp, RpbCoverageReq, RpbCoverageResp,
+    RpbDelReq, RpbFetchReq, RpbFetchResp, RpbGetBucketKeyPreflistReq,
+    RpbGetBucketKeyPreflistResp, RpbGetClientIdResp, RpbGetReq, RpbGetResp,
+    RpbIndexBodyResp, RpbIndexReq, RpbIndexResp, RpbListBucketsReq, RpbListBucketsResp,
+    RpbListKeysReq, RpbListKeysResp, RpbMapRedReq, RpbMapRedResp, RpbMembershipReq,
+    RpbMembershipResp, RpbPushReq, RpbPushResp, RpbPutReq, RpbPutResp, RpbRTEReq,
+    RpbSetClientIdReq,
 };
 use super::riak_repl::{RpbReplGetClusterIdReq, RpbReplGetClusterIdResp, RpbReplGetReq};
 use super::riak_search::{RpbSearchQueryReq, RpbSearchQueryResp};
@@ -115,6 +116,10 @@ pub enum AnyMessage {
     RpbGetBucketKeyPreflistReq(RpbGetBucketKeyPreflistReq),
     /// Code 34.
     RpbGetBucketKeyPreflistResp(RpbGetBucketKeyPreflistResp),
+    /// Code 35.
+    RpbCloneReq(RpbCloneReq),
+    /// Code 36.
+    RpbCloneResp(RpbCloneResp),
     /// Code 40.
     RpbCSBucketReq(RpbCSBucketReq),
     /// Code 41.
@@ -302,6 +307,8 @@ impl AnyMessage {
             32 => frame.decode_within(limits).map(Self::RpbSetBucketTypeReq),
             33 => frame.decode_within(limits).map(Self::RpbGetBucketKeyPreflistReq),
             34 => frame.decode_within(limits).map(Self::RpbGetBucketKeyPreflistResp),
+            35 => frame.decode_within(limits).map(Self::RpbCloneReq),
+            36 => frame.decode_within(limits).map(Self::RpbCloneResp),
             40 => frame.decode_within(limits).map(Self::RpbCSBucketReq),
             41 => frame.decode_within(limits).map(Self::RpbCSBucketResp),
             42 => frame.decode_within(limits).map(Self::RpbIndexBodyResp),
@@ -422,6 +429,8 @@ impl AnyMessage {
             Self::RpbGetBucketKeyPreflistResp(_) => {
                 MessageCode::RpbGetBucketKeyPreflistResp
             }
+            Self::RpbCloneReq(_) => MessageCode::RpbCloneReq,
+            Self::RpbCloneResp(_) => MessageCode::RpbCloneResp,
             Self::RpbCSBucketReq(_) => MessageCode::RpbCSBucketReq,
             Self::RpbCSBucketResp(_) => MessageCode::RpbCSBucketResp,
             Self::RpbIndexBodyResp(_) => MessageCode::RpbIndexBodyResp,
@@ -542,6 +551,8 @@ impl AnyMessage {
             Self::RpbSetBucketTypeReq(message) => buffer.push(code, message),
             Self::RpbGetBucketKeyPreflistReq(message) => buffer.push(code, message),
             Self::RpbGetBucketKeyPreflistResp(message) => buffer.push(code, message),
+            Self::RpbCloneReq(message) => buffer.push(code, message),
+            Self::RpbCloneResp(message) => buffer.push(code, message),
             Self::RpbCSBucketReq(message) => buffer.push(code, message),
             Self::RpbCSBucketResp(message) => buffer.push(code, message),
             Self::RpbIndexBodyResp(message) => buffer.push(code, message),
@@ -826,6 +837,18 @@ impl From<RpbGetBucketKeyPreflistReq> for AnyMessage {
 impl From<RpbGetBucketKeyPreflistResp> for AnyMessage {
     fn from(message: RpbGetBucketKeyPreflistResp) -> Self {
         Self::RpbGetBucketKeyPreflistResp(message)
+    }
+}
+
+impl From<RpbCloneReq> for AnyMessage {
+    fn from(message: RpbCloneReq) -> Self {
+        Self::RpbCloneReq(message)
+    }
+}
+
+impl From<RpbCloneResp> for AnyMessage {
+    fn from(message: RpbCloneResp) -> Self {
+        Self::RpbCloneResp(message)
     }
 }
 

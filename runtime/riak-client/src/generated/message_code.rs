@@ -78,6 +78,10 @@ pub enum MessageCode {
     RpbGetBucketKeyPreflistReq = 33,
     /// `RpbGetBucketKeyPreflistResp`, a response.
     RpbGetBucketKeyPreflistResp = 34,
+    /// `RpbCloneReq`, a request.
+    RpbCloneReq = 35,
+    /// `RpbCloneResp`, a response.
+    RpbCloneResp = 36,
     /// `RpbCSBucketReq`, a request.
     RpbCSBucketReq = 40,
     /// `RpbCSBucketResp`, a response.
@@ -211,7 +215,7 @@ pub enum MessageCode {
 impl MessageCode {
     /// All codes, in ascending order. Do not name the length of this array,
     /// because it grows when codes are added.
-    pub const ALL: [Self; 99] = [
+    pub const ALL: [Self; 101] = [
         Self::RpbErrorResp,
         Self::RpbPingReq,
         Self::RpbPingResp,
@@ -247,6 +251,8 @@ impl MessageCode {
         Self::RpbSetBucketTypeReq,
         Self::RpbGetBucketKeyPreflistReq,
         Self::RpbGetBucketKeyPreflistResp,
+        Self::RpbCloneReq,
+        Self::RpbCloneResp,
         Self::RpbCSBucketReq,
         Self::RpbCSBucketResp,
         Self::RpbIndexBodyResp,
@@ -352,6 +358,8 @@ impl MessageCode {
             Self::RpbSetBucketTypeReq => "RpbSetBucketTypeReq",
             Self::RpbGetBucketKeyPreflistReq => "RpbGetBucketKeyPreflistReq",
             Self::RpbGetBucketKeyPreflistResp => "RpbGetBucketKeyPreflistResp",
+            Self::RpbCloneReq => "RpbCloneReq",
+            Self::RpbCloneResp => "RpbCloneResp",
             Self::RpbCSBucketReq => "RpbCSBucketReq",
             Self::RpbCSBucketResp => "RpbCSBucketResp",
             Self::RpbIndexBodyResp => "RpbIndexBodyResp",
@@ -441,6 +449,7 @@ impl MessageCode {
             | Self::RpbGetBucketTypeReq
             | Self::RpbSetBucketTypeReq
             | Self::RpbGetBucketKeyPreflistReq
+            | Self::RpbCloneReq
             | Self::RpbCSBucketReq
             | Self::RpbCounterUpdateReq
             | Self::RpbCounterGetReq
@@ -495,6 +504,7 @@ impl MessageCode {
             | Self::RpbSearchQueryResp
             | Self::RpbResetBucketResp
             | Self::RpbGetBucketKeyPreflistResp
+            | Self::RpbCloneResp
             | Self::RpbCSBucketResp
             | Self::RpbIndexBodyResp
             | Self::RpbCounterUpdateResp
@@ -577,6 +587,9 @@ impl MessageCode {
             }
             Self::RpbGetBucketKeyPreflistReq => {
                 Some(<super::riak_kv::RpbGetBucketKeyPreflistReq as Request>::OPERATION)
+            }
+            Self::RpbCloneReq => {
+                Some(<super::riak_kv::RpbCloneReq as Request>::OPERATION)
             }
             Self::RpbCSBucketReq => {
                 Some(<super::riak_kv::RpbCSBucketReq as Request>::OPERATION)
@@ -748,6 +761,8 @@ impl ::core::convert::TryFrom<u8> for MessageCode {
             32 => Ok(Self::RpbSetBucketTypeReq),
             33 => Ok(Self::RpbGetBucketKeyPreflistReq),
             34 => Ok(Self::RpbGetBucketKeyPreflistResp),
+            35 => Ok(Self::RpbCloneReq),
+            36 => Ok(Self::RpbCloneResp),
             40 => Ok(Self::RpbCSBucketReq),
             41 => Ok(Self::RpbCSBucketResp),
             42 => Ok(Self::RpbIndexBodyResp),

@@ -92,9 +92,8 @@ _allow_lints! {
     ///
     /// Two codes in Riak's own list are missing here, because their messages are not
     /// frames: 102 (TsCoverageEntry) and 103 (TsRange) only occur in TsCoverageResp.
-    /// Four other codes must not be reused: 35 and 36 clone objects in an
-    /// experimental fork, and 110 and 111 switched the encoding in one release of
-    /// 2015.
+    /// Two other codes must not be reused: 110 and 111 switched the encoding in one
+    /// release of 2015.
     pub mod riak_services;
 
     /// Messages, enums and services of `riak_ts.proto`.
@@ -186,6 +185,8 @@ _allow_lints! {
             table::table::<riak_kv::RpbMembershipReq>,
             table::table::<riak_kv::RpbMembershipResp>,
             table::table::<riak_kv::RpbClusterMemberEntry>,
+            table::table::<riak_kv::RpbCloneReq>,
+            table::table::<riak_kv::RpbCloneResp>,
             table::table::<riak_kv::RpbRTEReq>,
             table::table::<riak_kv::RpbFetchReq>,
             table::table::<riak_kv::RpbFetchResp>,

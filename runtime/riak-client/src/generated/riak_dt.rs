@@ -2522,8 +2522,8 @@ pub struct DtUpdateReq {
     /// Primary replicas that must take the write: a quorum value. 0 asks for
     /// none.
     pub pw: Option<Quorum>,
-    /// Whether the new value comes back. Not for grow-only sets: the server
-    /// carries out the update, sends no response, and closes the connection.
+    /// Whether the new value comes back. For a grow-only set, releases before
+    /// 3.4.2 carry out the update, crash, and close the connection.
     pub return_body: Option<bool>,
     /// Milliseconds that the server may take. 0 and absent mean 60,000.
     pub timeout: Option<u32>,

@@ -7492,6 +7492,890 @@ impl View for RpbClusterMemberEntryRef<'_> {
     }
 }
 
+/// Copies or moves an object within the cluster. The code is assigned, but no
+/// released server serves it.
+///
+/// The response is `RpbCloneResp`.
+#[derive(Clone, Debug, Default, PartialEq)]
+#[cfg_attr(feature = "serde-messages", derive(serde::Deserialize, serde::Serialize))]
+#[cfg_attr(feature = "serde-messages", serde(default))]
+pub struct RpbCloneReq {
+    /// The bucket of the original.
+    pub src_bucket: Blob,
+    /// The bucket type of the original; absent means `default`.
+    pub src_bucket_type: Option<Blob>,
+    /// The key of the original.
+    pub src_key: Blob,
+    /// The vector clock that the original has to have; absent accepts any.
+    pub src_vclock: Option<Blob>,
+    /// The bucket of the copy.
+    pub dst_bucket: Blob,
+    /// The bucket type of the copy; absent means `default`.
+    pub dst_bucket_type: Option<Blob>,
+    /// The key of the copy; absent makes the server generate one.
+    pub dst_key: Option<Blob>,
+    /// `store` records the origin in the metadata of the copy, and `strip` removes
+    /// such a record. Experimental.
+    pub dst_prov_meta: Option<Blob>,
+    /// Whether the values of the copy come back, besides its metadata.
+    pub return_body: Option<bool>,
+    /// Whether the original is deleted afterwards.
+    pub delete_src: Option<bool>,
+    /// Replicas that must respond to the read: a quorum value.
+    pub r: Option<Quorum>,
+    /// Primary replicas that must respond to the read: a quorum value.
+    pub pr: Option<Quorum>,
+    /// Replicas that must take the write: a quorum value.
+    pub w: Option<Quorum>,
+    /// Primary replicas that must take the write: a quorum value.
+    pub pw: Option<Quorum>,
+    /// Replicas that must have stored the write durably: a quorum value.
+    pub dw: Option<Quorum>,
+    /// Replicas that the delete of the original must reach: a quorum value.
+    pub rw: Option<Quorum>,
+    /// How many replicas to use, at most the bucket's `n_val`. For experts.
+    pub n_val: Option<u32>,
+    /// Milliseconds that the server may take.
+    pub timeout: Option<u32>,
+    /// A second time limit of the server, whose meaning is not published.
+    pub recv_timeout: Option<u32>,
+    /// Whether a read of a missing object fails as soon as its quorum is out
+    /// of reach, instead of waiting for every replica.
+    pub basic_quorum: Option<bool>,
+    /// Whether fallbacks may stand in for primary replicas that are down.
+    pub sloppy_quorum: Option<bool>,
+    /// Whether a replica that has no such object counts as a response.
+    pub notfound_ok: Option<bool>,
+    /// Whether to store the copy without a new entry in its vector clock.
+    pub asis: Option<bool>,
+    /// Which replicas write the copy to disk before they confirm it. Bytes, unlike
+    /// the enum in `RpbPutReq`.
+    pub sync_on_write: Option<Blob>,
+    /// The names of the diagnostic values that the response should have.
+    pub details: Vec<Blob>,
+    /// Fields that the schema does not declare, kept byte for byte.
+    pub unknown_fields: wire::UnknownFields,
+}
+
+impl RpbCloneReq {
+    /// Creates a message with its required fields set, and no others.
+    #[must_use]
+    pub fn new(
+        src_bucket: impl Into<Blob>,
+        src_key: impl Into<Blob>,
+        dst_bucket: impl Into<Blob>,
+    ) -> Self {
+        Self {
+            src_bucket: src_bucket.into(),
+            src_key: src_key.into(),
+            dst_bucket: dst_bucket.into(),
+            ..Self::default()
+        }
+    }
+
+    /// Sets [`src_bucket_type`](field@Self::src_bucket_type).
+    #[inline]
+    #[must_use]
+    pub fn with_src_bucket_type(mut self, value: impl Into<Blob>) -> Self {
+        self.src_bucket_type = Some(value.into());
+        self
+    }
+
+    /// Sets [`src_vclock`](field@Self::src_vclock).
+    #[inline]
+    #[must_use]
+    pub fn with_src_vclock(mut self, value: impl Into<Blob>) -> Self {
+        self.src_vclock = Some(value.into());
+        self
+    }
+
+    /// Sets [`dst_bucket_type`](field@Self::dst_bucket_type).
+    #[inline]
+    #[must_use]
+    pub fn with_dst_bucket_type(mut self, value: impl Into<Blob>) -> Self {
+        self.dst_bucket_type = Some(value.into());
+        self
+    }
+
+    /// Sets [`dst_key`](field@Self::dst_key).
+    #[inline]
+    #[must_use]
+    pub fn with_dst_key(mut self, value: impl Into<Blob>) -> Self {
+        self.dst_key = Some(value.into());
+        self
+    }
+
+    /// Sets [`dst_prov_meta`](field@Self::dst_prov_meta).
+    #[inline]
+    #[must_use]
+    pub fn with_dst_prov_meta(mut self, value: impl Into<Blob>) -> Self {
+        self.dst_prov_meta = Some(value.into());
+        self
+    }
+
+    /// Sets [`return_body`](field@Self::return_body).
+    #[inline]
+    #[must_use]
+    pub fn with_return_body(mut self, value: bool) -> Self {
+        self.return_body = Some(value);
+        self
+    }
+
+    /// Sets [`delete_src`](field@Self::delete_src).
+    #[inline]
+    #[must_use]
+    pub fn with_delete_src(mut self, value: bool) -> Self {
+        self.delete_src = Some(value);
+        self
+    }
+
+    /// Sets [`r`](field@Self::r).
+    #[inline]
+    #[must_use]
+    pub fn with_r(mut self, value: impl Into<Quorum>) -> Self {
+        self.r = Some(value.into());
+        self
+    }
+
+    /// Sets [`pr`](field@Self::pr).
+    #[inline]
+    #[must_use]
+    pub fn with_pr(mut self, value: impl Into<Quorum>) -> Self {
+        self.pr = Some(value.into());
+        self
+    }
+
+    /// Sets [`w`](field@Self::w).
+    #[inline]
+    #[must_use]
+    pub fn with_w(mut self, value: impl Into<Quorum>) -> Self {
+        self.w = Some(value.into());
+        self
+    }
+
+    /// Sets [`pw`](field@Self::pw).
+    #[inline]
+    #[must_use]
+    pub fn with_pw(mut self, value: impl Into<Quorum>) -> Self {
+        self.pw = Some(value.into());
+        self
+    }
+
+    /// Sets [`dw`](field@Self::dw).
+    #[inline]
+    #[must_use]
+    pub fn with_dw(mut self, value: impl Into<Quorum>) -> Self {
+        self.dw = Some(value.into());
+        self
+    }
+
+    /// Sets [`rw`](field@Self::rw).
+    #[inline]
+    #[must_use]
+    pub fn with_rw(mut self, value: impl Into<Quorum>) -> Self {
+        self.rw = Some(value.into());
+        self
+    }
+
+    /// Sets [`n_val`](field@Self::n_val).
+    #[inline]
+    #[must_use]
+    pub fn with_n_val(mut self, value: u32) -> Self {
+        self.n_val = Some(value);
+        self
+    }
+
+    /// Sets [`timeout`](field@Self::timeout).
+    #[inline]
+    #[must_use]
+    pub fn with_timeout(mut self, value: u32) -> Self {
+        self.timeout = Some(value);
+        self
+    }
+
+    /// Sets [`recv_timeout`](field@Self::recv_timeout).
+    #[inline]
+    #[must_use]
+    pub fn with_recv_timeout(mut self, value: u32) -> Self {
+        self.recv_timeout = Some(value);
+        self
+    }
+
+    /// Sets [`basic_quorum`](field@Self::basic_quorum).
+    #[inline]
+    #[must_use]
+    pub fn with_basic_quorum(mut self, value: bool) -> Self {
+        self.basic_quorum = Some(value);
+        self
+    }
+
+    /// Sets [`sloppy_quorum`](field@Self::sloppy_quorum).
+    #[inline]
+    #[must_use]
+    pub fn with_sloppy_quorum(mut self, value: bool) -> Self {
+        self.sloppy_quorum = Some(value);
+        self
+    }
+
+    /// Sets [`notfound_ok`](field@Self::notfound_ok).
+    #[inline]
+    #[must_use]
+    pub fn with_notfound_ok(mut self, value: bool) -> Self {
+        self.notfound_ok = Some(value);
+        self
+    }
+
+    /// Sets [`asis`](field@Self::asis).
+    #[inline]
+    #[must_use]
+    pub fn with_asis(mut self, value: bool) -> Self {
+        self.asis = Some(value);
+        self
+    }
+
+    /// Sets [`sync_on_write`](field@Self::sync_on_write).
+    #[inline]
+    #[must_use]
+    pub fn with_sync_on_write(mut self, value: impl Into<Blob>) -> Self {
+        self.sync_on_write = Some(value.into());
+        self
+    }
+
+    /// Replaces the values of [`details`](field@Self::details).
+    #[inline]
+    #[must_use]
+    pub fn with_details(
+        mut self,
+        values: impl IntoIterator<Item = impl Into<Blob>>,
+    ) -> Self {
+        self.details = values.into_iter().map(Into::into).collect();
+        self
+    }
+}
+
+impl Message for RpbCloneReq {
+    const NAME: &'static str = "RpbCloneReq";
+    #[cfg(feature = "json")]
+    const TABLE: &'static table::Table = &table::Table::new(
+        <Self as Message>::NAME,
+        &super::TYPES,
+        &[
+            table::Field::new(1, "src_bucket", table::Type::Bytes).json("srcBucket"),
+            table::Field::new(2, "src_bucket_type", table::Type::Bytes)
+                .json("srcBucketType"),
+            table::Field::new(3, "src_key", table::Type::Bytes).json("srcKey"),
+            table::Field::new(4, "src_vclock", table::Type::Bytes).json("srcVclock"),
+            table::Field::new(5, "dst_bucket", table::Type::Bytes).json("dstBucket"),
+            table::Field::new(6, "dst_bucket_type", table::Type::Bytes)
+                .json("dstBucketType"),
+            table::Field::new(7, "dst_key", table::Type::Bytes).json("dstKey"),
+            table::Field::new(8, "dst_prov_meta", table::Type::Bytes)
+                .json("dstProvMeta"),
+            table::Field::new(9, "return_body", table::Type::Bool).json("returnBody"),
+            table::Field::new(10, "delete_src", table::Type::Bool).json("deleteSrc"),
+            table::Field::new(11, "r", table::Type::Uint32),
+            table::Field::new(12, "pr", table::Type::Uint32),
+            table::Field::new(13, "w", table::Type::Uint32),
+            table::Field::new(14, "pw", table::Type::Uint32),
+            table::Field::new(15, "dw", table::Type::Uint32),
+            table::Field::new(16, "rw", table::Type::Uint32),
+            table::Field::new(17, "n_val", table::Type::Uint32).json("nVal"),
+            table::Field::new(18, "timeout", table::Type::Uint32),
+            table::Field::new(19, "recv_timeout", table::Type::Uint32)
+                .json("recvTimeout"),
+            table::Field::new(20, "basic_quorum", table::Type::Bool).json("basicQuorum"),
+            table::Field::new(21, "sloppy_quorum", table::Type::Bool)
+                .json("sloppyQuorum"),
+            table::Field::new(22, "notfound_ok", table::Type::Bool).json("notfoundOk"),
+            table::Field::new(23, "asis", table::Type::Bool),
+            table::Field::new(24, "sync_on_write", table::Type::Bytes)
+                .json("syncOnWrite"),
+            table::Field::new(25, "details", table::Type::Bytes).repeated(),
+        ],
+    );
+
+    #[inline]
+    fn encode<'w>(&self, out: wire::Writer<'w>) -> wire::Writer<'w> {
+        let out = wire::Bytes::put(0x0a, &self.src_bucket, out);
+        let out = wire::Bytes::put_optional(0x12, &self.src_bucket_type, out);
+        let out = wire::Bytes::put(0x1a, &self.src_key, out);
+        let out = wire::Bytes::put_optional(0x22, &self.src_vclock, out);
+        let out = wire::Bytes::put(0x2a, &self.dst_bucket, out);
+        let out = wire::Bytes::put_optional(0x32, &self.dst_bucket_type, out);
+        let out = wire::Bytes::put_optional(0x3a, &self.dst_key, out);
+        let out = wire::Bytes::put_optional(0x42, &self.dst_prov_meta, out);
+        let out = wire::Bool::put_optional(0x48, &self.return_body, out);
+        let out = wire::Bool::put_optional(0x50, &self.delete_src, out);
+        let out = wire::Uint32::put_optional(0x58, &self.r, out);
+        let out = wire::Uint32::put_optional(0x60, &self.pr, out);
+        let out = wire::Uint32::put_optional(0x68, &self.w, out);
+        let out = wire::Uint32::put_optional(0x70, &self.pw, out);
+        let out = wire::Uint32::put_optional(0x78, &self.dw, out);
+        let out = wire::Uint32::put_optional(0x80, &self.rw, out);
+        let out = wire::Uint32::put_optional(0x88, &self.n_val, out);
+        let out = wire::Uint32::put_optional(0x90, &self.timeout, out);
+        let out = wire::Uint32::put_optional(0x98, &self.recv_timeout, out);
+        let out = wire::Bool::put_optional(0xa0, &self.basic_quorum, out);
+        let out = wire::Bool::put_optional(0xa8, &self.sloppy_quorum, out);
+        let out = wire::Bool::put_optional(0xb0, &self.notfound_ok, out);
+        let out = wire::Bool::put_optional(0xb8, &self.asis, out);
+        let out = wire::Bytes::put_optional(0xc2, &self.sync_on_write, out);
+        let out = wire::Bytes::put_repeated(0xca, &self.details, out);
+        self.unknown_fields.put(out)
+    }
+}
+
+impl<'a> Decode<'a> for RpbCloneReq {
+    #[inline]
+    fn merge(
+        &mut self,
+        mut input: wire::Reader<'a>,
+        ctx: &mut wire::Context<'a>,
+    ) -> Result<(), DecodeError> {
+        let mut missing = ctx.missing(0b111);
+        while let Some(tag) = input.tag(ctx)? {
+            match tag {
+                0x0a => {
+                    wire::Bytes::set(&mut self.src_bucket, &mut input, ctx)?;
+                    missing &= !1;
+                }
+                0x12 => {
+                    wire::Bytes::set_optional(
+                        &mut self.src_bucket_type,
+                        &mut input,
+                        ctx,
+                    )?
+                }
+                0x1a => {
+                    wire::Bytes::set(&mut self.src_key, &mut input, ctx)?;
+                    missing &= !2;
+                }
+                0x22 => wire::Bytes::set_optional(&mut self.src_vclock, &mut input, ctx)?,
+                0x2a => {
+                    wire::Bytes::set(&mut self.dst_bucket, &mut input, ctx)?;
+                    missing &= !4;
+                }
+                0x32 => {
+                    wire::Bytes::set_optional(
+                        &mut self.dst_bucket_type,
+                        &mut input,
+                        ctx,
+                    )?
+                }
+                0x3a => wire::Bytes::set_optional(&mut self.dst_key, &mut input, ctx)?,
+                0x42 => {
+                    wire::Bytes::set_optional(&mut self.dst_prov_meta, &mut input, ctx)?
+                }
+                0x48 => self.return_body = Some(wire::Bool::read(&mut input, ctx)?),
+                0x50 => self.delete_src = Some(wire::Bool::read(&mut input, ctx)?),
+                0x58 => self.r = Some(wire::Uint32::read(&mut input, ctx)?),
+                0x60 => self.pr = Some(wire::Uint32::read(&mut input, ctx)?),
+                0x68 => self.w = Some(wire::Uint32::read(&mut input, ctx)?),
+                0x70 => self.pw = Some(wire::Uint32::read(&mut input, ctx)?),
+                0x78 => self.dw = Some(wire::Uint32::read(&mut input, ctx)?),
+                0x80 => self.rw = Some(wire::Uint32::read(&mut input, ctx)?),
+                0x88 => self.n_val = Some(wire::Uint32::read(&mut input, ctx)?),
+                0x90 => self.timeout = Some(wire::Uint32::read(&mut input, ctx)?),
+                0x98 => self.recv_timeout = Some(wire::Uint32::read(&mut input, ctx)?),
+                0xa0 => self.basic_quorum = Some(wire::Bool::read(&mut input, ctx)?),
+                0xa8 => self.sloppy_quorum = Some(wire::Bool::read(&mut input, ctx)?),
+                0xb0 => self.notfound_ok = Some(wire::Bool::read(&mut input, ctx)?),
+                0xb8 => self.asis = Some(wire::Bool::read(&mut input, ctx)?),
+                0xc2 => {
+                    wire::Bytes::set_optional(&mut self.sync_on_write, &mut input, ctx)?
+                }
+                0xca => {
+                    wire::Bytes::read_repeated(0xca, &mut self.details, &mut input, ctx)?
+                }
+                _ => wire::read_unknown(tag, &mut self.unknown_fields, &mut input, ctx)?,
+            }
+        }
+        if missing != 0 {
+            ctx.lacks(
+                0,
+                "RpbCloneReq",
+                &["src_bucket", "src_key", "dst_bucket"],
+                missing,
+            )?;
+        }
+        Ok(())
+    }
+}
+
+impl Owned for RpbCloneReq {
+    type Ref<'a> = RpbCloneReqRef<'a>;
+
+    fn shorten<'s, 'l: 's>(view: &'s Self::Ref<'l>) -> &'s Self::Ref<'s> {
+        view
+    }
+}
+
+impl Coded for RpbCloneReq {
+    const CODE: u8 = 35;
+}
+
+/// The form of [`RpbCloneReq`] that borrows from the bytes it was decoded from.
+#[derive(Clone, Default, PartialEq)]
+pub struct RpbCloneReqRef<'a> {
+    pub src_bucket: &'a [u8],
+    pub src_bucket_type: Option<&'a [u8]>,
+    pub src_key: &'a [u8],
+    pub src_vclock: Option<&'a [u8]>,
+    pub dst_bucket: &'a [u8],
+    pub dst_bucket_type: Option<&'a [u8]>,
+    pub dst_key: Option<&'a [u8]>,
+    pub dst_prov_meta: Option<&'a [u8]>,
+    pub return_body: Option<bool>,
+    pub delete_src: Option<bool>,
+    pub r: Option<Quorum>,
+    pub pr: Option<Quorum>,
+    pub w: Option<Quorum>,
+    pub pw: Option<Quorum>,
+    pub dw: Option<Quorum>,
+    pub rw: Option<Quorum>,
+    pub n_val: Option<u32>,
+    pub timeout: Option<u32>,
+    pub recv_timeout: Option<u32>,
+    pub basic_quorum: Option<bool>,
+    pub sloppy_quorum: Option<bool>,
+    pub notfound_ok: Option<bool>,
+    pub asis: Option<bool>,
+    pub sync_on_write: Option<&'a [u8]>,
+    pub details: Vec<&'a [u8]>,
+    pub unknown_fields: wire::UnknownFieldsRef<'a>,
+}
+
+impl fmt::Debug for RpbCloneReqRef<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("RpbCloneReqRef")
+            .field("src_bucket", &Shown(&self.src_bucket))
+            .field("src_bucket_type", &Shown(&self.src_bucket_type))
+            .field("src_key", &Shown(&self.src_key))
+            .field("src_vclock", &Shown(&self.src_vclock))
+            .field("dst_bucket", &Shown(&self.dst_bucket))
+            .field("dst_bucket_type", &Shown(&self.dst_bucket_type))
+            .field("dst_key", &Shown(&self.dst_key))
+            .field("dst_prov_meta", &Shown(&self.dst_prov_meta))
+            .field("return_body", &self.return_body)
+            .field("delete_src", &self.delete_src)
+            .field("r", &self.r)
+            .field("pr", &self.pr)
+            .field("w", &self.w)
+            .field("pw", &self.pw)
+            .field("dw", &self.dw)
+            .field("rw", &self.rw)
+            .field("n_val", &self.n_val)
+            .field("timeout", &self.timeout)
+            .field("recv_timeout", &self.recv_timeout)
+            .field("basic_quorum", &self.basic_quorum)
+            .field("sloppy_quorum", &self.sloppy_quorum)
+            .field("notfound_ok", &self.notfound_ok)
+            .field("asis", &self.asis)
+            .field("sync_on_write", &Shown(&self.sync_on_write))
+            .field("details", &Shown(&self.details))
+            .field("unknown_fields", &self.unknown_fields)
+            .finish()
+    }
+}
+
+impl Message for RpbCloneReqRef<'_> {
+    const NAME: &'static str = "RpbCloneReq";
+    #[cfg(feature = "json")]
+    const TABLE: &'static table::Table = table::table::<RpbCloneReq>();
+
+    #[inline]
+    fn encode<'w>(&self, out: wire::Writer<'w>) -> wire::Writer<'w> {
+        let out = wire::Bytes::put(0x0a, &self.src_bucket, out);
+        let out = wire::Bytes::put_optional(0x12, &self.src_bucket_type, out);
+        let out = wire::Bytes::put(0x1a, &self.src_key, out);
+        let out = wire::Bytes::put_optional(0x22, &self.src_vclock, out);
+        let out = wire::Bytes::put(0x2a, &self.dst_bucket, out);
+        let out = wire::Bytes::put_optional(0x32, &self.dst_bucket_type, out);
+        let out = wire::Bytes::put_optional(0x3a, &self.dst_key, out);
+        let out = wire::Bytes::put_optional(0x42, &self.dst_prov_meta, out);
+        let out = wire::Bool::put_optional(0x48, &self.return_body, out);
+        let out = wire::Bool::put_optional(0x50, &self.delete_src, out);
+        let out = wire::Uint32::put_optional(0x58, &self.r, out);
+        let out = wire::Uint32::put_optional(0x60, &self.pr, out);
+        let out = wire::Uint32::put_optional(0x68, &self.w, out);
+        let out = wire::Uint32::put_optional(0x70, &self.pw, out);
+        let out = wire::Uint32::put_optional(0x78, &self.dw, out);
+        let out = wire::Uint32::put_optional(0x80, &self.rw, out);
+        let out = wire::Uint32::put_optional(0x88, &self.n_val, out);
+        let out = wire::Uint32::put_optional(0x90, &self.timeout, out);
+        let out = wire::Uint32::put_optional(0x98, &self.recv_timeout, out);
+        let out = wire::Bool::put_optional(0xa0, &self.basic_quorum, out);
+        let out = wire::Bool::put_optional(0xa8, &self.sloppy_quorum, out);
+        let out = wire::Bool::put_optional(0xb0, &self.notfound_ok, out);
+        let out = wire::Bool::put_optional(0xb8, &self.asis, out);
+        let out = wire::Bytes::put_optional(0xc2, &self.sync_on_write, out);
+        let out = wire::Bytes::put_repeated(0xca, &self.details, out);
+        self.unknown_fields.put(out)
+    }
+}
+
+impl<'a> Decode<'a> for RpbCloneReqRef<'a> {
+    #[inline]
+    fn merge(
+        &mut self,
+        mut input: wire::Reader<'a>,
+        ctx: &mut wire::Context<'a>,
+    ) -> Result<(), DecodeError> {
+        let mut missing = ctx.missing(0b111);
+        while let Some(tag) = input.tag(ctx)? {
+            match tag {
+                0x0a => {
+                    self.src_bucket = wire::Bytes::read(&mut input, ctx)?;
+                    missing &= !1;
+                }
+                0x12 => self.src_bucket_type = Some(wire::Bytes::read(&mut input, ctx)?),
+                0x1a => {
+                    self.src_key = wire::Bytes::read(&mut input, ctx)?;
+                    missing &= !2;
+                }
+                0x22 => self.src_vclock = Some(wire::Bytes::read(&mut input, ctx)?),
+                0x2a => {
+                    self.dst_bucket = wire::Bytes::read(&mut input, ctx)?;
+                    missing &= !4;
+                }
+                0x32 => self.dst_bucket_type = Some(wire::Bytes::read(&mut input, ctx)?),
+                0x3a => self.dst_key = Some(wire::Bytes::read(&mut input, ctx)?),
+                0x42 => self.dst_prov_meta = Some(wire::Bytes::read(&mut input, ctx)?),
+                0x48 => self.return_body = Some(wire::Bool::read(&mut input, ctx)?),
+                0x50 => self.delete_src = Some(wire::Bool::read(&mut input, ctx)?),
+                0x58 => self.r = Some(wire::Uint32::read(&mut input, ctx)?),
+                0x60 => self.pr = Some(wire::Uint32::read(&mut input, ctx)?),
+                0x68 => self.w = Some(wire::Uint32::read(&mut input, ctx)?),
+                0x70 => self.pw = Some(wire::Uint32::read(&mut input, ctx)?),
+                0x78 => self.dw = Some(wire::Uint32::read(&mut input, ctx)?),
+                0x80 => self.rw = Some(wire::Uint32::read(&mut input, ctx)?),
+                0x88 => self.n_val = Some(wire::Uint32::read(&mut input, ctx)?),
+                0x90 => self.timeout = Some(wire::Uint32::read(&mut input, ctx)?),
+                0x98 => self.recv_timeout = Some(wire::Uint32::read(&mut input, ctx)?),
+                0xa0 => self.basic_quorum = Some(wire::Bool::read(&mut input, ctx)?),
+                0xa8 => self.sloppy_quorum = Some(wire::Bool::read(&mut input, ctx)?),
+                0xb0 => self.notfound_ok = Some(wire::Bool::read(&mut input, ctx)?),
+                0xb8 => self.asis = Some(wire::Bool::read(&mut input, ctx)?),
+                0xc2 => self.sync_on_write = Some(wire::Bytes::read(&mut input, ctx)?),
+                0xca => {
+                    wire::Bytes::read_repeated(0xca, &mut self.details, &mut input, ctx)?
+                }
+                _ => wire::read_unknown(tag, &mut self.unknown_fields, &mut input, ctx)?,
+            }
+        }
+        if missing != 0 {
+            ctx.lacks(
+                0,
+                "RpbCloneReq",
+                &["src_bucket", "src_key", "dst_bucket"],
+                missing,
+            )?;
+        }
+        Ok(())
+    }
+}
+
+impl View for RpbCloneReqRef<'_> {
+    type Owned = RpbCloneReq;
+
+    fn owned(&self) -> RpbCloneReq {
+        RpbCloneReq {
+            src_bucket: self.src_bucket.into(),
+            src_bucket_type: self.src_bucket_type.map(Into::into),
+            src_key: self.src_key.into(),
+            src_vclock: self.src_vclock.map(Into::into),
+            dst_bucket: self.dst_bucket.into(),
+            dst_bucket_type: self.dst_bucket_type.map(Into::into),
+            dst_key: self.dst_key.map(Into::into),
+            dst_prov_meta: self.dst_prov_meta.map(Into::into),
+            return_body: self.return_body,
+            delete_src: self.delete_src,
+            r: self.r,
+            pr: self.pr,
+            w: self.w,
+            pw: self.pw,
+            dw: self.dw,
+            rw: self.rw,
+            n_val: self.n_val,
+            timeout: self.timeout,
+            recv_timeout: self.recv_timeout,
+            basic_quorum: self.basic_quorum,
+            sloppy_quorum: self.sloppy_quorum,
+            notfound_ok: self.notfound_ok,
+            asis: self.asis,
+            sync_on_write: self.sync_on_write.map(Into::into),
+            details: self.details.iter().copied().map(Into::into).collect(),
+            unknown_fields: self.unknown_fields.owned(),
+        }
+    }
+}
+
+impl Coded for RpbCloneReqRef<'_> {
+    const CODE: u8 = 35;
+}
+
+/// The copy, or the reason why there is none: with `error`, this response
+/// reports a failure.
+///
+/// The response to `RpbCloneReq`.
+#[derive(Clone, Debug, Default, PartialEq)]
+#[cfg_attr(feature = "serde-messages", derive(serde::Deserialize, serde::Serialize))]
+#[cfg_attr(feature = "serde-messages", serde(default))]
+pub struct RpbCloneResp {
+    /// The versions of the copy, with values only where `return_body` asked for
+    /// them.
+    pub content: Vec<RpbContent>,
+    /// The opaque vector clock of the copy.
+    pub vclock: Option<Blob>,
+    /// The key that the server generated. Absent where the request gave one.
+    pub key: Option<Blob>,
+    /// Diagnostic values by their names, each as an Erlang term in the external
+    /// term format.
+    pub details: Vec<RpbPair>,
+    /// The error of the delete, as such a term. The copy exists, and the original
+    /// may have been deleted nevertheless.
+    pub del_fail: Option<Blob>,
+    /// Why the request has failed, as such a term.
+    pub error: Option<Blob>,
+    /// Fields that the schema does not declare, kept byte for byte.
+    pub unknown_fields: wire::UnknownFields,
+}
+
+impl RpbCloneResp {
+    /// Replaces the values of [`content`](field@Self::content).
+    #[inline]
+    #[must_use]
+    pub fn with_content(mut self, values: impl IntoIterator<Item = RpbContent>) -> Self {
+        self.content = values.into_iter().collect();
+        self
+    }
+
+    /// Sets [`vclock`](field@Self::vclock).
+    #[inline]
+    #[must_use]
+    pub fn with_vclock(mut self, value: impl Into<Blob>) -> Self {
+        self.vclock = Some(value.into());
+        self
+    }
+
+    /// Sets [`key`](field@Self::key).
+    #[inline]
+    #[must_use]
+    pub fn with_key(mut self, value: impl Into<Blob>) -> Self {
+        self.key = Some(value.into());
+        self
+    }
+
+    /// Replaces the values of [`details`](field@Self::details).
+    #[inline]
+    #[must_use]
+    pub fn with_details(mut self, values: impl IntoIterator<Item = RpbPair>) -> Self {
+        self.details = values.into_iter().collect();
+        self
+    }
+
+    /// Sets [`del_fail`](field@Self::del_fail).
+    #[inline]
+    #[must_use]
+    pub fn with_del_fail(mut self, value: impl Into<Blob>) -> Self {
+        self.del_fail = Some(value.into());
+        self
+    }
+
+    /// Sets [`error`](field@Self::error).
+    #[inline]
+    #[must_use]
+    pub fn with_error(mut self, value: impl Into<Blob>) -> Self {
+        self.error = Some(value.into());
+        self
+    }
+}
+
+impl Message for RpbCloneResp {
+    const NAME: &'static str = "RpbCloneResp";
+    #[cfg(feature = "json")]
+    const TABLE: &'static table::Table = &table::Table::new(
+        <Self as Message>::NAME,
+        &super::TYPES,
+        &[
+            table::Field::new(
+                    1,
+                    "content",
+                    table::Type::Message(table::table::<RpbContent>),
+                )
+                .repeated(),
+            table::Field::new(2, "vclock", table::Type::Bytes),
+            table::Field::new(3, "key", table::Type::Bytes),
+            table::Field::new(
+                    4,
+                    "details",
+                    table::Type::Message(table::table::<RpbPair>),
+                )
+                .repeated(),
+            table::Field::new(5, "del_fail", table::Type::Bytes).json("delFail"),
+            table::Field::new(6, "error", table::Type::Bytes),
+        ],
+    );
+
+    #[inline]
+    fn encode<'w>(&self, out: wire::Writer<'w>) -> wire::Writer<'w> {
+        let out = wire::put_repeated_message(0x0a, &self.content, out);
+        let out = wire::Bytes::put_optional(0x12, &self.vclock, out);
+        let out = wire::Bytes::put_optional(0x1a, &self.key, out);
+        let out = wire::put_repeated_message(0x22, &self.details, out);
+        let out = wire::Bytes::put_optional(0x2a, &self.del_fail, out);
+        let out = wire::Bytes::put_optional(0x32, &self.error, out);
+        self.unknown_fields.put(out)
+    }
+}
+
+impl<'a> Decode<'a> for RpbCloneResp {
+    #[inline]
+    fn merge(
+        &mut self,
+        mut input: wire::Reader<'a>,
+        ctx: &mut wire::Context<'a>,
+    ) -> Result<(), DecodeError> {
+        while let Some(tag) = input.tag(ctx)? {
+            match tag {
+                0x0a => {
+                    wire::read_repeated_message(
+                        0x0a,
+                        &mut self.content,
+                        &mut input,
+                        ctx,
+                    )?
+                }
+                0x12 => wire::Bytes::set_optional(&mut self.vclock, &mut input, ctx)?,
+                0x1a => wire::Bytes::set_optional(&mut self.key, &mut input, ctx)?,
+                0x22 => {
+                    wire::read_repeated_message(
+                        0x22,
+                        &mut self.details,
+                        &mut input,
+                        ctx,
+                    )?
+                }
+                0x2a => wire::Bytes::set_optional(&mut self.del_fail, &mut input, ctx)?,
+                0x32 => wire::Bytes::set_optional(&mut self.error, &mut input, ctx)?,
+                _ => wire::read_unknown(tag, &mut self.unknown_fields, &mut input, ctx)?,
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Owned for RpbCloneResp {
+    type Ref<'a> = RpbCloneRespRef<'a>;
+
+    fn shorten<'s, 'l: 's>(view: &'s Self::Ref<'l>) -> &'s Self::Ref<'s> {
+        view
+    }
+}
+
+impl Coded for RpbCloneResp {
+    const CODE: u8 = 36;
+}
+
+/// The form of [`RpbCloneResp`] that borrows from the bytes it was decoded from.
+#[derive(Clone, Default, PartialEq)]
+pub struct RpbCloneRespRef<'a> {
+    pub content: Vec<RpbContentRef<'a>>,
+    pub vclock: Option<&'a [u8]>,
+    pub key: Option<&'a [u8]>,
+    pub details: Vec<RpbPairRef<'a>>,
+    pub del_fail: Option<&'a [u8]>,
+    pub error: Option<&'a [u8]>,
+    pub unknown_fields: wire::UnknownFieldsRef<'a>,
+}
+
+impl fmt::Debug for RpbCloneRespRef<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("RpbCloneRespRef")
+            .field("content", &self.content)
+            .field("vclock", &Shown(&self.vclock))
+            .field("key", &Shown(&self.key))
+            .field("details", &self.details)
+            .field("del_fail", &Shown(&self.del_fail))
+            .field("error", &Shown(&self.error))
+            .field("unknown_fields", &self.unknown_fields)
+            .finish()
+    }
+}
+
+impl Message for RpbCloneRespRef<'_> {
+    const NAME: &'static str = "RpbCloneResp";
+    #[cfg(feature = "json")]
+    const TABLE: &'static table::Table = table::table::<RpbCloneResp>();
+
+    #[inline]
+    fn encode<'w>(&self, out: wire::Writer<'w>) -> wire::Writer<'w> {
+        let out = wire::put_repeated_message(0x0a, &self.content, out);
+        let out = wire::Bytes::put_optional(0x12, &self.vclock, out);
+        let out = wire::Bytes::put_optional(0x1a, &self.key, out);
+        let out = wire::put_repeated_message(0x22, &self.details, out);
+        let out = wire::Bytes::put_optional(0x2a, &self.del_fail, out);
+        let out = wire::Bytes::put_optional(0x32, &self.error, out);
+        self.unknown_fields.put(out)
+    }
+}
+
+impl<'a> Decode<'a> for RpbCloneRespRef<'a> {
+    #[inline]
+    fn merge(
+        &mut self,
+        mut input: wire::Reader<'a>,
+        ctx: &mut wire::Context<'a>,
+    ) -> Result<(), DecodeError> {
+        while let Some(tag) = input.tag(ctx)? {
+            match tag {
+                0x0a => {
+                    wire::read_repeated_message(
+                        0x0a,
+                        &mut self.content,
+                        &mut input,
+                        ctx,
+                    )?
+                }
+                0x12 => self.vclock = Some(wire::Bytes::read(&mut input, ctx)?),
+                0x1a => self.key = Some(wire::Bytes::read(&mut input, ctx)?),
+                0x22 => {
+                    wire::read_repeated_message(
+                        0x22,
+                        &mut self.details,
+                        &mut input,
+                        ctx,
+                    )?
+                }
+                0x2a => self.del_fail = Some(wire::Bytes::read(&mut input, ctx)?),
+                0x32 => self.error = Some(wire::Bytes::read(&mut input, ctx)?),
+                _ => wire::read_unknown(tag, &mut self.unknown_fields, &mut input, ctx)?,
+            }
+        }
+        Ok(())
+    }
+}
+
+impl View for RpbCloneRespRef<'_> {
+    type Owned = RpbCloneResp;
+
+    fn owned(&self) -> RpbCloneResp {
+        RpbCloneResp {
+            content: self.content.iter().map(View::owned).collect(),
+            vclock: self.vclock.map(Into::into),
+            key: self.key.map(Into::into),
+            details: self.details.iter().map(View::owned).collect(),
+            del_fail: self.del_fail.map(Into::into),
+            error: self.error.map(Into::into),
+            unknown_fields: self.unknown_fields.owned(),
+        }
+    }
+}
+
+impl Coded for RpbCloneRespRef<'_> {
+    const CODE: u8 = 36;
+}
+
 /// Requests real-time replication of an object. The code is assigned, but no
 /// released server serves it.
 ///

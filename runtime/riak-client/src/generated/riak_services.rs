@@ -32,10 +32,10 @@ use super::riak_kv::{
     RpbAaeFoldObjectStatsReqRef, RpbAaeFoldReapTombsReq, RpbAaeFoldReapTombsReqRef,
     RpbAaeFoldRepairKeysReq, RpbAaeFoldRepairKeysReqRef, RpbAaeFoldReplKeysReq,
     RpbAaeFoldReplKeysReqRef, RpbAaeFoldTreeResp, RpbCSBucketReq, RpbCSBucketReqRef,
-    RpbCSBucketResp, RpbCounterGetReq, RpbCounterGetReqRef, RpbCounterGetResp,
-    RpbCounterUpdateReq, RpbCounterUpdateReqRef, RpbCounterUpdateResp, RpbCoverageReq,
-    RpbCoverageReqRef, RpbCoverageResp, RpbDelReq, RpbDelReqRef, RpbFetchReq,
-    RpbFetchReqRef, RpbFetchResp, RpbGetBucketKeyPreflistReq,
+    RpbCSBucketResp, RpbCloneReq, RpbCloneReqRef, RpbCloneResp, RpbCounterGetReq,
+    RpbCounterGetReqRef, RpbCounterGetResp, RpbCounterUpdateReq, RpbCounterUpdateReqRef,
+    RpbCounterUpdateResp, RpbCoverageReq, RpbCoverageReqRef, RpbCoverageResp, RpbDelReq,
+    RpbDelReqRef, RpbFetchReq, RpbFetchReqRef, RpbFetchResp, RpbGetBucketKeyPreflistReq,
     RpbGetBucketKeyPreflistReqRef, RpbGetBucketKeyPreflistResp, RpbGetClientIdResp,
     RpbGetReq, RpbGetReqRef, RpbGetResp, RpbIndexBodyResp, RpbIndexReq, RpbIndexReqRef,
     RpbIndexResp, RpbListBucketsReq, RpbListBucketsReqRef, RpbListBucketsResp,
@@ -2577,6 +2577,35 @@ impl Request for RpbCoverageReqRef<'_> {
     }
 }
 
+impl Request for RpbCloneReq {
+    type Owned = Self;
+    type Response = RpbCloneResp;
+    const OPERATION: &'static Operation = &Operation {
+        error: Some(ErrorFrame::RIAK),
+        retry: Retry::IfUnsent,
+        since: Some("3.4.2"),
+        ..Operation::new("RiakKv.CloneObject", 35, 36)
+    };
+
+    fn as_owned(&self) -> Option<&Self> {
+        Some(self)
+    }
+
+    fn bucket_type(&self) -> Option<&[u8]> {
+        self.src_bucket_type.as_deref()
+    }
+}
+
+impl Request for RpbCloneReqRef<'_> {
+    type Owned = RpbCloneReq;
+    type Response = RpbCloneResp;
+    const OPERATION: &'static Operation = <RpbCloneReq as Request>::OPERATION;
+
+    fn bucket_type(&self) -> Option<&[u8]> {
+        self.src_bucket_type
+    }
+}
+
 impl Request for RpbRTEReq {
     type Owned = Self;
     type Response = RpbRTEResp;
@@ -2975,6 +3004,25 @@ impl<C: Call + Clone> RiakKv<C> {
         client::unary(self.call.clone(), request)
     }
 
+    /// Copies or moves an object. The code is assigned, but no released server
+    /// serves it. The response can report a failure in its field `error`.
+    ///
+    /// A retry could make a second copy.
+    ///
+    /// Sends [`RpbCloneReq`] (code 35) and receives [`RpbCloneResp`] (code 36).
+    /// Retried automatically only if it cannot have been applied: it was not sent,
+    /// or the server refused it. Since 3.4.2.
+    ///
+    /// # Errors
+    ///
+    /// Returns an error if the call fails or the server responds with one.
+    pub fn clone_object<R: Request<Owned = RpbCloneReq>>(
+        &self,
+        request: R,
+    ) -> impl Future<Output = Result<RpbCloneResp, CallError>> + use<C, R> {
+        client::unary(self.call.clone(), request)
+    }
+
     /// Requests real-time replication of an object. The code is assigned, but no
     /// released server serves it.
     ///
@@ -3189,6 +3237,18 @@ pub trait RiakKvServer: Send + Sync + 'static {
         unserved(70)
     }
 
+    /// Copies or moves an object. The code is assigned, but no released server
+    /// serves it. The response can report a failure in its field `error`.
+    ///
+    /// A retry could make a second copy.
+    fn clone_object(
+        &self,
+        request: RpbCloneReq,
+    ) -> impl Future<Output = Result<RpbCloneResp, Failure>> + Send {
+        let _ = &request;
+        unserved(35)
+    }
+
     /// Requests real-time replication of an object. The code is assigned, but no
     /// released server serves it.
     ///
@@ -3209,7 +3269,7 @@ pub struct RiakKvService<S>(pub S);
 #[cfg(feature = "server")]
 impl<S: RiakKvServer> Service for RiakKvService<S> {
     fn serves(&self, code: u8) -> bool {
-        [9, 11, 13, 15, 17, 25, 40, 50, 52, 33, 70, 200].contains(&code)
+        [9, 11, 13, 15, 17, 25, 40, 50, 52, 33, 70, 35, 200].contains(&code)
     }
 
     fn error_frame(&self, _: Option<u8>) -> Option<ErrorFrame> {
@@ -3286,6 +3346,11 @@ impl<S: RiakKvServer> Service for RiakKvService<S> {
             70 => {
                 let request = outbox.decode::<RpbCoverageReq>(&request)?;
                 let response = RiakKvServer::coverage(&self.0, request).await?;
+                outbox.answer(&response)
+            }
+            35 => {
+                let request = outbox.decode::<RpbCloneReq>(&request)?;
+                let response = RiakKvServer::clone_object(&self.0, request).await?;
                 outbox.answer(&response)
             }
             200 => {

@@ -161,8 +161,19 @@ impl<S: Service> ClusterBuilder<S> {
     ///
     /// Outside of a tokio runtime with I/O and timers.
     pub async fn start(self) -> io::Result<Cluster> {
-        let NodeBuilder { settings, store, transport, bind, advertised, name, version, server, service, .. } =
-            self.node;
+        let NodeBuilder {
+            settings,
+            store,
+            transport,
+            bind,
+            advertised,
+            name,
+            version,
+            block_list,
+            server,
+            service,
+            ..
+        } = self.node;
         let store = store.unwrap_or_else(|| Store::new_cluster(settings, self.nodes));
         #[cfg(feature = "command")]
         if let Some(path) = &self.node.data_file {
@@ -182,7 +193,12 @@ impl<S: Service> ClusterBuilder<S> {
         }
         let peers: Arc<[Peer]> = peers.into();
         let launch = |(number, (listener, reserved_addr))| {
-            let node_info = NodeInfo { version: version.clone(), nodes: Arc::clone(&peers), number };
+            let node_info = NodeInfo {
+                version: version.clone(),
+                block_list: Arc::clone(&block_list),
+                nodes: Arc::clone(&peers),
+                number,
+            };
             Node::launch(
                 transport.clone(),
                 listener,

@@ -84,6 +84,8 @@
 //! - Security is off, unless a `SecuredNode` (feature `tls` or `tls-ring`) stands in front of the node. The users of a
 //!   `SecuredNode` may do everything until they are granted something (`Security::grant`). Commit hooks are stored as
 //!   properties, but never run.
+//! - It blocks no requests unless a test sets [`NodeBuilder::api_block_list`], while `OpenRiak` 3.4.2 blocks map-reduce by
+//!   default. The list also applies behind a `SecuredNode`; Riak ignores it while security is enabled.
 //! - The time between the check and the write of a conditional put is fixed: see
 //!   [`NodeBuilder::conditional_put_mode`]. Strongly consistent objects refuse `if_not_modified`, as on `OpenRiak` 3.4.
 //!
@@ -127,6 +129,7 @@
 #![cfg_attr(docsrs, feature(doc_cfg))]
 #![forbid(unsafe_code)]
 
+mod block_list;
 mod bucket;
 mod bucket_props;
 mod bucket_types;
@@ -162,6 +165,7 @@ mod store;
 mod tombstone;
 mod vclock;
 
+pub use block_list::Api;
 pub use clock::Clock;
 pub use cluster::{Cluster, ClusterBuilder};
 pub use conditional::ConditionalPutMode;

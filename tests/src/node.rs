@@ -15,6 +15,7 @@ use riak_runtime::Blob;
 use riak_runtime::operation::ErrorFrame;
 use riak_runtime::server::{Failure, Outbox, ServerConfig, Service, unserved};
 
+use crate::block_list::Api;
 use crate::clock::Clock;
 use crate::cluster::ClusterBuilder;
 use crate::conditional::ConditionalPutMode;
@@ -137,6 +138,7 @@ impl Node {
             advertised: None,
             name: Blob::from_static(b"riak@127.0.0.1"),
             version: Blob::from_static(b"3.2.3"),
+            block_list: Arc::default(),
             server: ServerConfig::default().max_frame(MAX_FRAME_LEN),
             #[cfg(feature = "command")]
             data_file: None,
@@ -348,6 +350,7 @@ pub struct NodeBuilder<S = NoService> {
     pub(crate) advertised: Option<SocketAddr>,
     pub(crate) name: Blob,
     pub(crate) version: Blob,
+    pub(crate) block_list: Arc<[Api]>,
     pub(crate) server: ServerConfig,
     #[cfg(feature = "command")]
     pub(crate) data_file: Option<PathBuf>,
@@ -390,6 +393,28 @@ impl<S: Service> NodeBuilder<S> {
     #[must_use]
     pub fn version(mut self, version: impl Into<Blob>) -> Self {
         self.version = version.into();
+        self
+    }
+
+    /// Sets the requests that the node refuses, like the setting `api_block_list` of `OpenRiak` 3.4.2. Default: none.
+    ///
+    /// ```
+    /// use riak_client::riak_kv::RpbListKeysReq;
+    /// use riak_client::{Riak, ServerErrorKind};
+    /// use riak_testkit::{Api, Node};
+    ///
+    /// # #[tokio::main(flavor = "current_thread")]
+    /// # async fn main() -> Result<(), Box<dyn std::error::Error>> {
+    /// let node = Node::builder().api_block_list([Api::MapReduce, Api::List]).start().await?;
+    /// let riak = Riak::connect(node.addr()).await?;
+    /// let error = riak.kv().list_keys(RpbListKeysReq::new("users")).await.unwrap_err();
+    /// assert!(error.is(ServerErrorKind::Disabled));
+    /// # Ok(())
+    /// # }
+    /// ```
+    #[must_use]
+    pub fn api_block_list(mut self, apis: impl IntoIterator<Item = Api>) -> Self {
+        self.block_list = apis.into_iter().collect();
         self
     }
 
@@ -581,6 +606,7 @@ impl<S: Service> NodeBuilder<S> {
             advertised: self.advertised,
             name: self.name,
             version: self.version,
+            block_list: self.block_list,
             server: self.server,
             #[cfg(feature = "command")]
             data_file: self.data_file,
@@ -622,7 +648,7 @@ impl<S: Service> NodeBuilder<S> {
         let (listener, reserved_addr) = self.transport.listen_and_reserve(self.bind).await?;
         let addr = self.advertised.map_or_else(|| listener.local_addr(), Ok)?;
         let nodes = [Peer { name: self.name, addr }].into();
-        let node_info = NodeInfo { version: self.version, nodes, number: 0 };
+        let node_info = NodeInfo { version: self.version, block_list: self.block_list, nodes, number: 0 };
         Node::launch(self.transport, listener, reserved_addr, store, node_info, self.server, Arc::new(self.service))
     }
 }

@@ -32,15 +32,16 @@ const RECORDED_PROPS: [(&str, &str); 15] = [
     ("write_once", "false"),
 ];
 
-/// What to do about the properties that no export records. `riak admin` takes functions in another form than `call`, and
+/// What to do about the properties that no export records. Riak takes functions in another form than `call`, and
 /// fails with `badarg` if the module of `chash_keyfun` is not loaded.
 const UNRECORDED_PROPS_ADVICE: &str = r#"The command below lacks the type's hooks and chash_keyfun, its backend,
 and other properties, such as node_confirms, sync_on_write and small_vclock.
 `riak admin bucket-type status TYPE` shows them in the other cluster. If the type has its own, set them before the import,
 because a later change of chash_keyfun or backend hides objects. On all nodes, define the backend in riak.conf, install the
-modules of the functions, and load them with `riak eval 'code:load_file(MODULE).'`. Then add the missing properties to "props".
-The backend and the functions have this form, with "postcommit" like "precommit":
-  "backend":"NAME","chash_keyfun":{"mod":"MODULE","fun":"FUNCTION"},"precommit":[{"mod":"MODULE","fun":"FUNCTION"}]"#;
+modules of the functions, and load them with `riak eval 'code:load_file(MODULE).'`. Then add the missing properties to the list.
+The backend and the functions have this form, with postcommit like precommit:
+  {backend, <<"NAME">>}, {chash_keyfun, {MODULE, FUNCTION}},
+  {precommit, [{struct, [{<<"mod">>, <<"MODULE">>}, {<<"fun">>, <<"FUNCTION">>}]}]}"#;
 
 /// Reports whether the bucket type of a location has the property `datatype`.
 pub(crate) async fn is_for_data_types(riak: &Riak, location: &Location) -> Result<bool, CallError> {
@@ -72,7 +73,6 @@ pub(crate) async fn recorded_props(riak: &Riak, name: &Blob) -> Result<Map<Strin
 
 /// Says how to create a bucket type with the properties that an export has recorded, for objects of this data type.
 pub(crate) fn how_to_create(name: &Blob, props: &Map<String, Json>, datatype: Option<&str>) -> String {
-    let name = excerpt(&shell_word(&text::to_line(name))).into_owned();
     let mut props = props.clone();
     let mut hint = "";
     if let Some(datatype) = datatype {
@@ -83,7 +83,7 @@ pub(crate) fn how_to_create(name: &Blob, props: &Map<String, Json>, datatype: Op
             _ => "",
         };
     } else if props.is_empty() {
-        hint = "\nAdd the properties that the type has in the other cluster, such as \"allow_mult\":false.";
+        hint = "\nAdd the properties that the type has in the other cluster, such as {allow_mult, false}.";
     } else {
         // In an export whose first line has properties but no `allow_mult`, it is false. In a new type, it is true.
         props.entry("allow_mult").or_insert(Json::Bool(false));
@@ -94,15 +94,39 @@ pub(crate) fn how_to_create(name: &Blob, props: &Map<String, Json>, datatype: Op
         // Otherwise, Riak refuses to create the type. No response contains this property.
         props.insert("dvv_enabled".to_owned(), Json::Bool(false));
     }
+    let option = format!("{}{separator}{}", text::to_line(name), assignments.join(","));
+    let pair = |(prop, value): (&String, _)| format!("{{{}, {}}}", erlang_word(prop), erlang_word(&value_text(value)));
+    let pairs = props.iter().map(pair).collect::<Vec<_>>().join(", ");
+    let name = erlang_binary(name);
+    // In `OpenRiak` 3.4.2, `riak admin bucket-type create` refuses each type without a `datatype`.
     format!(
         "{UNRECORDED_PROPS_ADVICE}\n\
          On one node, create the type:\n  \
-         riak admin bucket-type create {name} '{}'\n  \
-         riak admin bucket-type activate {name}\n\
-         In Riak 2, the command is riak-admin. A riak-node has it with --bucket-type {name}{separator}{}{hint}",
-        excerpt(&json!({ "props": props }).to_string()),
-        excerpt(&assignments.join(","))
+         riak eval 'riak_core_bucket_type:create({name}, [{}]).'\n  \
+         riak eval 'riak_core_bucket_type:activate({name}).'\n\
+         In Riak 2, enter the quoted expressions in `riak attach`. A riak-node has it with --bucket-type {}{hint}",
+        excerpt(&pairs),
+        shell_word(&excerpt(&escape::control_characters(&option))),
+        name = excerpt(&name),
     )
+}
+
+/// Returns a number or an atom as Erlang writes it, and any other text as a binary.
+fn erlang_word(text: &str) -> String {
+    let is_atom = text.starts_with(|first: char| first.is_ascii_lowercase())
+        && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || byte == b'_');
+    if is_atom || text.parse::<u32>().is_ok() { text.to_owned() } else { erlang_binary(text.as_bytes()) }
+}
+
+/// Returns bytes as a binary of Erlang, with no character that a shell interprets between single quotes.
+///
+/// Unusual names are written as numbers, which depend on no locale. So are long names, so that an excerpt is a syntax
+/// error instead of another name.
+fn erlang_binary(bytes: &[u8]) -> String {
+    if bytes.len() <= 255 && bytes.iter().all(|byte| byte.is_ascii_alphanumeric() || b"-_.".contains(byte)) {
+        return format!("<<\"{}\">>", bytes.escape_ascii());
+    }
+    format!("<<{}>>", bytes.iter().map(u8::to_string).collect::<Vec<_>>().join(","))
 }
 
 /// Returns bucket properties as JSON, by their names.

@@ -1,4 +1,4 @@
-//! Finds the keys of a bucket: with an index, or with a scan of the cluster if the storage backend has no indexes.
+//! Finds the keys of a bucket: with an index, or with a scan of the cluster if no index can be queried.
 //!
 //! Invariant: a slow reader of the keys does not keep a query running on the nodes. An index is read in pages, and the
 //! keys that a scan finds are first written to a temporary file, so that they take no memory.
@@ -31,7 +31,7 @@ pub(crate) type NameStream = BoxStream<'static, Result<Blob, Failure>>;
 /// Whether a scan of the cluster is allowed.
 #[derive(Clone, Copy, clap::Args)]
 pub(crate) struct ScanArg {
-    /// Allow that Riak reads the keys of all buckets, where the storage backend has no indexes
+    /// Allow that Riak reads the keys of all buckets, where the storage backend has no indexes, or queries are forbidden
     #[arg(long)]
     scan: bool,
 }
@@ -48,7 +48,7 @@ pub(crate) async fn all_keys(
     let mut keys = index_keys(riak, request).peekable();
     match Pin::new(&mut keys).peek().await {
         Some(Err(error)) if scan.replaces_query(error) => {
-            scan.confirm()?;
+            scan.confirm(error)?;
             scanned_keys(riak, bucket, visibility).await
         }
         _ => Ok(keys.err_into().boxed()),
@@ -101,17 +101,27 @@ pub(crate) fn index_request(bucket: &BucketArgs, index: impl Into<Blob>, [first,
 }
 
 impl ScanArg {
-    /// Reports whether a scan finds what the query of an index has not, because there are no indexes. The user may also
-    /// lack the permission for the query, and have the permission for the scan.
+    /// Reports whether a scan finds what the query of an index has not, because there are no indexes, or the node blocks
+    /// queries. The user may also lack the permission for the query, and have the permission for the scan.
     pub(crate) fn replaces_query(self, error: &CallError) -> bool {
-        error.is(ServerErrorKind::NoIndexes) || self.scan && error.is(ServerErrorKind::PermissionDenied)
+        error.is(ServerErrorKind::NoIndexes)
+            || error.is(ServerErrorKind::Disabled)
+            || self.scan && error.is(ServerErrorKind::PermissionDenied)
     }
 
-    /// Asks the user whether Riak may read all keys.
-    pub(crate) fn confirm(self) -> Result<(), Failure> {
-        const REASON: &str = "the storage backend has no indexes, so Riak has to read the keys of all buckets, which \
-                              slows the whole cluster down";
-        if self.scan { Ok(()) } else { confirm(REASON, "--scan") }
+    /// Asks the user whether Riak may read all keys, after the query of an index has failed with `error`.
+    pub(crate) fn confirm(self, error: &CallError) -> Result<(), Failure> {
+        if self.scan {
+            return Ok(());
+        }
+        let cause = if error.is(ServerErrorKind::NoIndexes) {
+            "the storage backend has no indexes, so Riak has to"
+        } else if error.is(ServerErrorKind::PermissionDenied) {
+            "the user lacks the permission riak_kv.index, so Riak may have to"
+        } else {
+            "the node's configuration, such as api_block_list, forbids queries of indexes, so Riak may have to"
+        };
+        confirm(&format!("{cause} read the keys of all buckets, which slows the whole cluster down"), "--scan")
     }
 }
 

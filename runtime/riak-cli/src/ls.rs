@@ -4,7 +4,7 @@ use std::io::{self, BufWriter, Write};
 
 use futures_util::stream::{self, StreamExt, TryStreamExt};
 use riak_client::riak_kv::RpbListBucketsReq;
-use riak_client::{Blob, CallError, Riak};
+use riak_client::{Blob, CallError, Riak, ServerErrorKind};
 use riak_dynamic::quote;
 
 use crate::cluster::ClusterArgs;
@@ -180,7 +180,10 @@ async fn buckets(riak: &Riak, bucket_type: TypeArg, scan: ScanArg) -> Result<Nam
     let any = BucketArgs { bucket: "any".into(), bucket_type: bucket_type.clone() };
     let probe = index_request(&any, "$key", ["any".into(), "any".into()]);
     match index_keys(riak, probe).next().await {
-        Some(Err(error)) if scan.replaces_query(&error) => scan.confirm()?,
+        // A permission for this bucket would not help the user, who has not asked for it.
+        Some(Err(error)) if scan.replaces_query(&error) || error.is(ServerErrorKind::PermissionDenied) => {
+            scan.confirm(&error)?;
+        }
         Some(Err(error)) => return Err(error.into()),
         _ => {}
     }

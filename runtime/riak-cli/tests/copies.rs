@@ -101,7 +101,7 @@ async fn an_export_is_restored_under_another_name() {
     let line = br#"{"type":"accounts","bucket":"b","key":"k","values":[{"value":"v"}]}"#;
     riak_with_input(&node, &["import", "-t", "default"], line).text();
     assert_eq!(riak(&node, &["get", "b", "k"]).text(), "v");
-    riak_with_input(&node, &["import", "-t", "new"], &exported.stdout).assert_fails(1, "bucket-type create new '");
+    riak_with_input(&node, &["import", "-t", "new"], &exported.stdout).assert_fails(1, r#"create(<<"new">>, ["#);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -333,11 +333,14 @@ async fn a_missing_bucket_type_is_reported_before_anything_is_written() {
     exported.text();
     let copy = Node::start().await.unwrap();
     let imported = riak_with_input(&copy, &["import"], &exported.stdout);
-    imported.assert_fails(1, "riak admin bucket-type create accounts '{\"props\":{\"allow_mult\":true,\"n_val\":3}}'");
-    assert!(imported.stderr.contains("--bucket-type accounts:allow_mult=true,n_val=3"), "{}", imported.stderr);
+    imported.assert_fails(
+        1,
+        r#"  riak eval 'riak_core_bucket_type:create(<<"accounts">>, [{allow_mult, true}, {n_val, 3}]).'
+  riak eval 'riak_core_bucket_type:activate(<<"accounts">>).'"#,
+    );
+    assert!(imported.stderr.contains("--bucket-type 'accounts:allow_mult=true,n_val=3'"), "{}", imported.stderr);
     let counter = br#"{"type":"visits","bucket":"b","key":"k","data":{"counter":4}}"#;
-    riak_with_input(&copy, &["import"], counter)
-        .assert_fails(1, "create visits '{\"props\":{\"datatype\":\"counter\"}}'");
+    riak_with_input(&copy, &["import"], counter).assert_fails(1, r#"create(<<"visits">>, [{datatype, counter}])"#);
     let gset = br#"{"type":"seen","bucket":"b","key":"k","data":{"gset":["a"]}}"#;
     riak_with_input(&copy, &["import"], gset).assert_fails(1, "Grow-only sets exist since Riak 2.2.5");
     let object = br#"{"type":"plain","bucket":"b","key":"k","values":[{"value":"v"}]}"#;
@@ -353,13 +356,13 @@ async fn the_command_for_a_missing_bucket_type_has_all_properties() {
     let exported = riak(&node, &["export", "-t", "plain", "b"]);
     let copy = crate::node().await;
     riak_with_input(&copy, &["import"], exported.text().as_bytes())
-        .assert_fails(1, "create plain '{\"props\":{\"allow_mult\":false,\"n_val\":3,\"r\":\"one\"}}'");
+        .assert_fails(1, r#"create(<<"plain">>, [{allow_mult, false}, {n_val, 3}, {r, one}])"#);
     for (recorded, expected) in [
         // Without `allow_mult`, the recorded properties mean that it is false.
-        (r#"{"n_val":3}"#, r#"{"allow_mult":false,"n_val":3}"#),
+        (r#"{"n_val":3}"#, "{allow_mult, false}, {n_val, 3}"),
         (
             r#"{"allow_mult":true,"last_write_wins":true,"n_val":3}"#,
-            r#"{"allow_mult":true,"dvv_enabled":false,"last_write_wins":true,"n_val":3}"#,
+            "{allow_mult, true}, {dvv_enabled, false}, {last_write_wins, true}, {n_val, 3}",
         ),
     ] {
         let lines = format!(
@@ -367,7 +370,24 @@ async fn the_command_for_a_missing_bucket_type_has_all_properties() {
              {{\"type\":\"old\",\"bucket\":\"b\",\"key\":\"k\",\"values\":[{{\"value\":\"v\"}}]}}"
         );
         let imported = riak_with_input(&copy, &["import"], lines.as_bytes());
-        imported.assert_fails(1, &format!("create old '{{\"props\":{expected}}}'"));
+        imported.assert_fails(1, &format!(r#"create(<<"old">>, [{expected}])"#));
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn names_and_properties_stay_text_in_the_command_for_a_missing_bucket_type() {
+    let lines = r#"{"export":{"bucket":"b","type":"'\"$é","props":{"r":"';x","a()":1}}}
+        {"type":"'\"$é","bucket":"b","key":"k","values":[{"value":"v"}]}"#;
+    let refused = riak_with_input(&node().await, &["import"], lines.as_bytes());
+    for expected in [
+        "create(<<39,34,36,195,169>>, [",
+        "{r, <<39,59,120>>}",
+        "{<<97,40,41>>, 1}",
+        "activate(<<39,34,36,195,169>>).'\n",
+        r#"--bucket-type ''\''"$é:"#,
+        r"r='\'';x",
+    ] {
+        refused.assert_fails(1, expected);
     }
 }
 
@@ -540,7 +560,7 @@ async fn the_lines_of_exports_can_be_sorted() {
     // The default bucket type has no recorded properties, and its `export` line comes last.
     let without_types = Node::start().await.unwrap();
     riak_with_input(&without_types, &["import"], lines.join("\n").as_bytes())
-        .assert_fails(1, "create accounts '{\"props\":{\"allow_mult\":true,\"n_val\":3}}'");
+        .assert_fails(1, r#"create(<<"accounts">>, [{allow_mult, true}, {n_val, 3}])"#);
 
     for (missing, error) in [("{\"end\"", "was cut off"), ("{\"type\"", "the input has 2 of 3 exported objects")] {
         let missing = lines.iter().position(|line| line.starts_with(missing)).unwrap();

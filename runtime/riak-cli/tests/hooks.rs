@@ -81,5 +81,5 @@ async fn the_command_for_a_missing_bucket_type_says_what_it_lacks() {
         refused.assert_fails(1, text);
     }
     refused.assert_fails(1, "a later change of chash_keyfun or backend hides objects");
-    refused.assert_fails(1, r#""backend":"NAME""#);
+    refused.assert_fails(1, r#"{backend, <<"NAME">>}"#);
 }

@@ -5,7 +5,7 @@ use riak_client::riak_kv::{RpbContent, RpbPutReq};
 use riak_client::riak_services::{RiakBucketServer, RiakBucketService, RpbSetBucketResp};
 use riak_client::server::Failure;
 use riak_client::{MessageCode, Riak};
-use riak_testkit::Node;
+use riak_testkit::{Api, Node};
 
 use crate::{node, riak, riak_with_input, without_indexes};
 
@@ -61,6 +61,37 @@ async fn a_scan_of_the_cluster_needs_the_option_scan() {
     let query = riak(&node, &["ls", "users", "--index", "age_int=1"]);
     query.assert_fails(1, "storage backend with indexes");
     query.assert_fails(1, "Riak does not move existing objects");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_scan_replaces_a_blocked_query() {
+    let node = Node::builder().api_block_list([Api::Index]).start().await.unwrap();
+    riak(&node, &["put", "users", "ada", "x"]).text();
+    for (args, expected) in [(&["ls"][..], "users\n"), (&["ls", "users"], "ada\n"), (&["export", "users"], r#""ada""#)]
+    {
+        let refused = riak(&node, args);
+        refused.assert_fails(2, "api_block_list");
+        refused.assert_fails(2, "add --scan");
+        assert!(riak(&node, &[args, &["--scan"]].concat()).text().contains(expected), "{args:?}");
+    }
+    riak(&node, &["ls", "users", "--index", "age_int=1", "--scan"]).assert_fails(1, "take `index` out of");
+
+    let node = Node::builder().api_block_list([Api::Index, Api::List]).start().await.unwrap();
+    riak(&node, &["ls", "users", "--scan"]).assert_fails(1, "take `list` out of");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_refused_listing_of_buckets_does_not_name_the_bucket_of_its_probe() {
+    let node = node().await;
+    for refusal in [
+        "Security not enabled; service riak_kv_pb_index blocked.",
+        "Permission denied: User 'ada' does not have 'riak_kv.index' on default/any",
+    ] {
+        node.fail_next(MessageCode::RpbIndexReq, refusal, 1);
+        let refused = riak(&node, &["ls"]);
+        refused.assert_fails(2, "add --scan");
+        assert!(!refused.stderr.contains("/any"), "{}", refused.stderr);
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -5,7 +5,7 @@ use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
 use riak_client::riak::RpbGetBucketTypeReq;
-use riak_client::riak_kv::{RpbContent, RpbGetReq, RpbPutReq};
+use riak_client::riak_kv::{RpbContent, RpbGetReq, RpbListKeysReq, RpbPutReq};
 use riak_client::{Location, Riak, ServerErrorKind};
 use riak_testkit::ReservedAddr;
 use tokio::net::TcpStream;
@@ -214,4 +214,19 @@ fn a_build_without_tls_says_how_to_install_tls() {
     let (code, text) = outcome(&["--port", "0", "--tls"]);
     assert_eq!(code, 1);
     assert!(text.contains("cargo install --path tests --locked --features tls"), "{text}");
+}
+
+#[tokio::test]
+async fn the_block_list_is_written_as_in_riak_conf() {
+    let node = ServerProcess::start_node(&["--api-block-list", "mapreduce, list"]);
+    let riak = Riak::connect(node.addr).await.unwrap();
+    let error = riak.kv().list_keys(RpbListKeysReq::new("b")).await.unwrap_err();
+    assert!(error.is(ServerErrorKind::Disabled), "{error}");
+    for (args, expected) in [
+        (&["--api-block-list", "mapred"][..], "write mapreduce, list, index or aaefold"),
+        (&["--api-block-list", "list", "--tls"], "--tls"),
+    ] {
+        let (code, text) = outcome(args);
+        assert!(code == 2 && text.contains(expected), "{text}");
+    }
 }

@@ -10,7 +10,7 @@ use std::{fs, future, io, iter, slice};
 use riak_dynamic::quote::excerpt;
 use riak_runtime::server::ServerConfig;
 use riak_testkit::{
-    Cluster, ConditionalPutMode, DataFileError, DeleteMode, Faults, Network, Node, NodeBuilder, Proxy, Store,
+    Api, Cluster, ConditionalPutMode, DataFileError, DeleteMode, Faults, Network, Node, NodeBuilder, Proxy, Store,
 };
 use tokio::net::{TcpListener, TcpSocket};
 use tokio::time::timeout;
@@ -65,6 +65,10 @@ pub(crate) struct ServeArgs {
     /// The time that each part of a listing counts towards the request's timeout, such as 1ms
     #[arg(long, value_name = "TIME", default_value = "0ms", value_parser = units::duration)]
     part_time: Duration,
+    /// Refuse these requests, as OpenRiak 3.4.2 does without security: mapreduce, which is its default, list, index, aaefold
+    #[expect(clippy::doc_markdown, reason = "the text of `--help`")]
+    #[arg(long, value_name = "API,…", value_delimiter = ',', conflicts_with = "tls")]
+    api_block_list: Vec<Api>,
     #[command(flatten)]
     security: security::SecurityArgs,
     #[command(flatten)]
@@ -88,6 +92,7 @@ pub(crate) async fn run(args: ServeArgs) -> Result<ExitCode, String> {
         .delete_mode(args.delete_mode)
         .conditional_put_mode(ConditionalPutMode::ApiOnly { gap: args.put_gap })
         .part_time(args.part_time)
+        .api_block_list(args.api_block_list.iter().copied())
         // Outstanding requests get their responses within this time. Only idle clients may keep their connections open
         // for longer.
         .server_config(ServerConfig::new().max_frame(MAX_FRAME_LEN).grace(Duration::from_millis(300)));

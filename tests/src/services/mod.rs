@@ -21,6 +21,7 @@ use riak_client::riak_services::{
 use riak_runtime::Blob;
 use riak_runtime::server::{ErrorReply, Failure, Service};
 
+use crate::block_list::Api;
 use crate::refusal::Refusal;
 use crate::store::Store;
 
@@ -34,6 +35,7 @@ pub(crate) use request_filter::with_value;
 pub(crate) struct NodeInfo {
     /// The release that the node reports.
     pub(crate) version: Blob,
+    pub(crate) block_list: Arc<[Api]>,
     /// The nodes of its cluster, by their numbers.
     pub(crate) nodes: Arc<[Peer]>,
     /// The node's own number.
@@ -82,7 +84,11 @@ pub(crate) fn connection(store: &Store, node_info: &NodeInfo) -> impl Service + 
         RiakDtService(service.clone()),
         RiakReplService(service),
     );
-    request_filter::RequestFilter { services, is_riak_2: node_info.version.starts_with(b"2.") }
+    request_filter::RequestFilter {
+        services,
+        block_list: Arc::clone(&node_info.block_list),
+        is_riak_2: node_info.version.starts_with(b"2."),
+    }
 }
 
 impl From<Refusal> for ErrorReply {

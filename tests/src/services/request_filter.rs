@@ -2,6 +2,8 @@
 //!
 //! Invariant: every other frame passes through unchanged.
 
+use std::sync::Arc;
+
 use riak_client::MessageCode;
 use riak_client::riak::RpbAuthReq;
 use riak_client::riak_dt::{DtFetchReq, DtUpdateReq};
@@ -14,6 +16,7 @@ use riak_runtime::operation::{Direction, ErrorFrame, Operation};
 use riak_runtime::server::{ErrorReply, Failure, Outbox, Service};
 use riak_runtime::{Coded, DecodeErrorKind, Frame, Message, Owned};
 
+use crate::block_list::Api;
 use crate::refusal::Refusal;
 
 /// Empty fields of data type requests, as they are encoded on the wire.
@@ -30,8 +33,16 @@ const EMPTY_CONTENT: [u8; 4] = [0x22, 2, 0x0a, 0];
 #[derive(Debug)]
 pub(super) struct RequestFilter<S> {
     pub(super) services: S,
+    pub(super) block_list: Arc<[Api]>,
     /// Whether the node reports a release of Riak 2.
     pub(super) is_riak_2: bool,
+}
+
+impl<S> RequestFilter<S> {
+    /// Returns the error for a request that the block list refuses.
+    fn blocked(&self, code: u8) -> Option<ErrorReply> {
+        self.block_list.iter().find_map(|api| api.refusal(code))
+    }
 }
 
 impl<S: Service> Service for RequestFilter<S> {
@@ -41,7 +52,9 @@ impl<S: Service> Service for RequestFilter<S> {
         let operation = MessageCode::try_from(code).ok().and_then(MessageCode::operation);
         // Current releases serve this request of the enterprise edition.
         let is_served = code == RpbReplGetClusterIdReq::CODE || operation.is_some_and(is_served);
-        (self.services.serves(code) && is_served) || response_sent_as_request(code).is_some()
+        (self.services.serves(code) && is_served)
+            || response_sent_as_request(code).is_some()
+            || self.blocked(code).is_some()
     }
 
     fn error_frame(&self, code: Option<u8>) -> Option<ErrorFrame> {
@@ -49,6 +62,9 @@ impl<S: Service> Service for RequestFilter<S> {
     }
 
     async fn call(&self, request: Frame, outbox: &mut Outbox) -> Result<(), Failure> {
+        if let Some(error) = self.blocked(request.code) {
+            return Err(error.into());
+        }
         if let Some(response) = response_sent_as_request(request.code) {
             let name = response.name().to_ascii_lowercase();
             return Err(Refusal::no_clause("riak_api_pb_service", "process", &name).into());

@@ -19,7 +19,7 @@ impl RiakServerHandler for ConnectionService {
     }
 
     async fn get_server_info(&self, _: RpbGetServerInfoReq) -> Result<RpbGetServerInfoResp, Failure> {
-        let NodeInfo { version, nodes, number } = &self.node_info;
+        let NodeInfo { version, nodes, number, .. } = &self.node_info;
         Ok(RpbGetServerInfoResp {
             node: Some(nodes[*number].name.clone()),
             server_version: Some(version.clone()),

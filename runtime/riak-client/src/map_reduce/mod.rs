@@ -77,7 +77,8 @@ impl PhaseKind {
 
 impl<C: Call> Riak<C> {
     /// Begins a map-reduce job over these inputs. Riak runs its Erlang functions on the nodes that store the objects.
-    /// `OpenRiak` 4.0 is to remove map-reduce: see "Releases of Riak" in `docs/operating.md`.
+    /// `OpenRiak` 3.4.2 blocks map-reduce by default, and 4.0 is to remove it: see "Releases of Riak" in
+    /// `docs/operating.md`.
     ///
     /// ```
     /// # riak_rustdoc::run(async |riak| {

@@ -178,9 +178,10 @@ fn unchecked_bucket(location: &Location, error: CallError) -> CallError {
 fn unsafe_bucket(location: &Location, opt_out: &str) -> CallError {
     let text = format!(
         "{} was not changed, because its bucket keeps no siblings, so Riak could drop one of two concurrent writes without \
-         an error. Use a bucket type that keeps siblings, which an operator creates with `riak admin bucket-type create \
-         siblings '{{\"props\":{{\"allow_mult\":true}}}}'` and `riak admin bucket-type activate siblings`; objects that \
-         are stored already have to be copied there. Or, if the last write may win, {opt_out}",
+         an error. Use a bucket type that keeps siblings, which an operator creates with `riak eval \
+         'riak_core_bucket_type:create(<<\"siblings\">>, [{{allow_mult, true}}]).'` and `riak admin bucket-type activate \
+         siblings`, or with `riak-admin bucket-type` in Riak 2; objects that are stored already have to be copied there. \
+         Or, if the last write may win, {opt_out}",
         Excerpt(location)
     );
     CallError::Misconfigured { reason: "the bucket keeps no siblings" }.of_operation(text)

@@ -106,8 +106,8 @@ impl ServerError {
     /// Reports whether the server has crashed on the request. It then closes the connection, and the text of the error
     /// may quote the request.
     pub(crate) fn is_crash(&self) -> bool {
-        // These two crashes have the kind of their cause, such as `PermissionDenied`.
-        matches!(self.detail(), Some(Detail::CrashedOnRefusal | Detail::CrashedOnStart))
+        // These crashes have the kind of their cause, such as `PermissionDenied`.
+        matches!(self.detail(), Some(Detail::CrashedOnRefusal | Detail::CrashedOnClock | Detail::CrashedOnStart))
             || self.trusted_kind() == ServerErrorKind::Crashed
     }
 

@@ -47,6 +47,7 @@ impl ServerError {
             // Only the first words of the crash report are printed, because the rest may contain data of earlier
             // requests.
             Some(Detail::CrashedOnStart) => "Error processing incoming message".into(),
+            Some(Detail::CrashedOnClock) => "bad_vclock_encoding_validation".into(),
             Some(Detail::CrashedOnLargeCounter) => "a counter has more than 64 bits".into(),
             Some(Detail::InJobError) => error_of_job(self.reason()).map_or_else(|| self.text.clone(), Blob::from),
             _ => self.text.clone(),

@@ -74,7 +74,8 @@ pub enum ServerErrorKind {
     InvalidRequest,
     /// The object, or the whole request, is larger than the server accepts.
     TooLarge,
-    /// The operator has disabled this kind of request.
+    /// The node's configuration forbids this kind of request, as `api_block_list` does for map-reduce by default since
+    /// `OpenRiak` 3.4.2.
     Disabled,
     /// The node does not serve this kind of request: it runs another release, or it is starting or stopping.
     NotServed,
@@ -165,7 +166,8 @@ impl ServerErrorKind {
             }
             Self::NotServed => "wait until the server has started, or check that its release serves this request",
             Self::NoSuchBucketType => {
-                "create and activate the bucket type with `riak admin bucket-type`, or `riak-admin bucket-type` in Riak 2"
+                "create the bucket type with `riak eval 'riak_core_bucket_type:create(<<\"NAME\">>, [{allow_mult, true}]).'` \
+                 and `riak admin bucket-type activate NAME`, or with `riak-admin bucket-type` in Riak 2"
             }
             Self::SecurityRequired => "connect with TLS and a user",
             Self::SecurityOff => {

@@ -27,6 +27,8 @@ pub(super) enum Detail {
     NoReplica,
     /// The node has refused the request, but crashed on the text of the error, and closes the connection.
     CrashedOnRefusal,
+    /// The node has refused the request's vector clock by crashing, and closes the connection.
+    CrashedOnClock,
     /// The node has crashed because it has not registered the service yet, and closes the connection. This happens to
     /// requests of any service.
     CrashedOnStart,
@@ -72,6 +74,23 @@ const fn crashed_denial(pattern: &'static str) -> KnownText {
 /// Returns the text of a crash in the lookup of a service, which comes before the request is decoded.
 const fn crashed_on_start(pattern: &'static str) -> KnownText {
     known(pattern, Kind::NotServed, "").with(Detail::CrashedOnStart)
+}
+
+/// Returns the text of a service that an entry of `api_block_list` blocks. A macro, because `concat!` takes only literals.
+macro_rules! blocked {
+    ($service:literal, $entry:literal, $warning:literal) => {
+        known(
+            concat!("Security not enabled; service ", $service, " blocked."),
+            Kind::Disabled,
+            concat!(
+                "enable security, or take `",
+                $entry,
+                "` out of `api_block_list` in riak.conf and restart the nodes; an empty list works only in \
+                 advanced.config, as `{riak_kv, [{api_block_list, []}]}`",
+                $warning
+            ),
+        )
+    };
 }
 
 const KNOWN_TEXTS: &[KnownText] = &[
@@ -199,6 +218,23 @@ const KNOWN_TEXTS: &[KnownText] = &[
     crashed_on_start("Error processing incoming message: error:{badkey,riak_kv_pb_object}:*"),
     crashed_on_start("Error processing incoming message: error:{badkey,riak_repl_pb_get}:*"),
     known("Operation '{*}' is not enabled", Kind::Disabled, "the operator has disabled this kind of request"),
+    blocked!("riak_kv_pb_mapred", "mapreduce", "; map-reduce lets every client run any code on the nodes"),
+    blocked!("riak_kv_pb_bucket", "list", ""),
+    blocked!("riak_kv_pb_index", "index", ""),
+    blocked!("riak_kv_pb_aaefold", "aaefold", ""),
+    known(
+        "Security not enabled; service * blocked.",
+        Kind::Disabled,
+        "`api_block_list` in riak.conf blocks the request",
+    ),
+    // Sent since 3.4.2, which checks a vector clock before it reads or writes the object.
+    known(
+        "Error processing incoming message: throw:bad_vclock_encoding_validation:*",
+        Kind::InvalidRequest,
+        "send the vector clock of a read unchanged; if it has 1,024 entries or more, the nodes need \
+         `{riak_kv, [{unsafe_vclock_decoding, true}]}` in advanced.config until a write has pruned it",
+    )
+    .with(Detail::CrashedOnClock),
     known(
         "Error processing *decode_continuation*",
         Kind::Crashed,

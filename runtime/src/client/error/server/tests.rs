@@ -111,6 +111,7 @@ fn an_error_advises_how_to_change_the_request() {
         ("{precommit_fail,\n    [{field_parsing_failed,{<<\"age_int\">>,<<\"old\">>}}]}", "decimal number"),
         ("`undefined` is not a supported type", "the property `datatype`"),
         ("no_type", "`riak-admin bucket-type` in Riak 2"),
+        ("no_type", r#"`riak eval 'riak_core_bucket_type:create(<<"NAME">>, [{allow_mult, true}]).'`"#),
         ("Security not enabled; STARTTLS not allowed.", "`riak-admin` in Riak 2"),
         ("{too_many_siblings,101}", "objects().update"),
         ("{indexes_not_supported,riak_kv_bitcask_backend}", "leveled, or before Riak 2.9 leveldb"),
@@ -317,6 +318,8 @@ fn every_text_has_a_kind_that_says_whether_to_retry() {
         (Kind::WrongDataType, r#""non-counter operation on default bucket""#),
         (Kind::EmptyName, "Bucket cannot be zero-length|Key cannot be zero-length|Type cannot be zero-length"),
         (Kind::Disabled, "Operation '{riak_kv,list_keys}' is not enabled"),
+        (Kind::Disabled, "Security not enabled; service riak_kv_pb_mapred blocked."),
+        (Kind::Disabled, "Security not enabled; service of_a_later_release blocked."),
         (
             Kind::NotServed,
             "Unknown message code: 11|Unknown message code.|Bucket datatype `counter` is not a supported type",
@@ -355,6 +358,17 @@ fn a_refused_permission_whose_text_crashes_riak_is_a_refusal() {
     let quoted = "[{riak_object,apply,[<<\"io_lib,format,[<<\"Permission denied: User 'shop'\">>]}]";
     let error = CallError::Server(ServerError::new(format!("{crash}{quoted}"), 0));
     assert!(error.is(Kind::Crashed) && error.may_have_been_applied());
+}
+
+/// The text was captured from `OpenRiak` 3.4.2, for a put with a clock of 1,024 entries. The node closes the connection.
+#[test]
+fn a_refused_vector_clock_is_a_refusal() {
+    let text = "Error processing incoming message: throw:bad_vclock_encoding_validation:[{riak_object,\n    decode_binary_clock,";
+    let error = CallError::Server(ServerError::new(text, 0));
+    assert!(error.is(Kind::InvalidRequest) && error.server_error().unwrap().is_crash(), "{error}");
+    assert!(!error.may_have_been_applied() && !error.is_retryable(), "{error}");
+    let text = error.to_string();
+    assert!(text.contains(": bad_vclock_encoding_validation (") && text.contains("unsafe_vclock_decoding"), "{text}");
 }
 
 /// A cluster makes the call again if the server is restarting, whatever the operation's retry class is.

@@ -19,12 +19,18 @@ use crate::targets::Target;
 pub(super) fn impl_items(data: &DataEnum, rule: RenameRule, client: &TokenStream, errors: &mut Errors) -> TokenStream {
     let variants: Vec<&Ident> = data.variants.iter().map(|variant| &variant.ident).collect();
     let terms = read_terms(data, rule, errors);
-    let order_function = order_function(&variants, &terms, client);
+    let mut sorted_by_term: Vec<_> = terms.iter().map(LitStr::value).zip(variants.iter().copied()).collect();
+    sorted_by_term.sort_unstable_by(|(one, _), (other, _)| one.cmp(other));
+    let sorted_by_term: Vec<_> = sorted_by_term.into_iter().map(|(_, variant)| variant).collect();
+    let order_function = order_function(&variants, &sorted_by_term, client);
     let term_list = terms.iter().map(|term| format!("`{}`", term.value())).collect::<Vec<_>>().join(", ");
     let reason = format!("the stored text is none of {term_list}");
     quote! {
         const DEFAULT_IS_NOTHING: bool = true;
-        const SHAPE: #client::typed::TermShape = #client::typed::TermShape::Variant;
+        const SHAPE: #client::typed::TermShape = {
+            use #client::typed::value_order::{NoOrder as _, ValueOrder, shape_of};
+            shape_of(&[#(Self::#sorted_by_term as ::core::primitive::i128),*], ValueOrder::<Self>::ORDER)
+        };
 
         #order_function
 
@@ -71,10 +77,7 @@ fn read_terms(data: &DataEnum, rule: RenameRule, errors: &mut Errors) -> Vec<Lit
 ///
 /// - `ValueOrder::<Self>::ORDER` is `Some` if the enum has `PartialOrd`. Otherwise, it is the `None` of the trait `NoOrder`.
 /// - `order_of` gets the variants sorted by their terms, and checks whether their values are then ascending too.
-fn order_function(variants: &[&Ident], terms: &[LitStr], client: &TokenStream) -> TokenStream {
-    let mut sorted_by_term: Vec<_> = terms.iter().map(LitStr::value).zip(variants).collect();
-    sorted_by_term.sort_unstable_by(|(one, _), (other, _)| one.cmp(other));
-    let sorted_by_term = sorted_by_term.iter().map(|(_, variant)| variant);
+fn order_function(variants: &[&Ident], sorted_by_term: &[&Ident], client: &TokenStream) -> TokenStream {
     let positions = 0..variants.len();
     quote! {
         fn order() -> ::std::option::Option<#client::typed::Order<Self>> {

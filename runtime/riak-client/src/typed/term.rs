@@ -106,6 +106,8 @@ impl TermKind {
 pub enum TermShape {
     /// The names of an enum's variants.
     Variant,
+    /// The same, if the enum has an order in which its variants, as they are declared, differ from their terms.
+    MissortedVariant,
     /// Times or dates in ISO 8601.
     Time,
     /// Anything else.

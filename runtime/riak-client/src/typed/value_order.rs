@@ -7,7 +7,7 @@
 use std::cmp::Ordering;
 use std::marker::PhantomData;
 
-use super::Order;
+use super::{Order, TermShape};
 
 /// The order of the values of the type `T`.
 #[derive(Debug)]
@@ -25,6 +25,17 @@ pub trait NoOrder<T> {
 }
 
 impl<T> NoOrder<T> for ValueOrder<T> {}
+
+/// Returns the shape of an enum. `by_term` has the discriminants of its variants, sorted by their terms. They stand for the
+/// enum's `order`, which a constant cannot call.
+#[must_use]
+pub const fn shape_of<T>(by_term: &[i128], order: Option<Order<T>>) -> TermShape {
+    let mut next = 1;
+    while next < by_term.len() && by_term[next - 1] < by_term[next] {
+        next += 1;
+    }
+    if order.is_some() && next < by_term.len() { TermShape::MissortedVariant } else { TermShape::Variant }
+}
 
 /// Compares the order of an enum's variants with the order of their terms. `by_term` has the variants, sorted by their
 /// terms. Returns `order` if it sorts them differently, and `None` if the two orders are the same.

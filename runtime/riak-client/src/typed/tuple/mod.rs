@@ -13,7 +13,7 @@ use riak_runtime::Blob;
 
 use self::encoding::{Encoding, SEPARATOR};
 pub use self::query::{PartRange, Parts};
-use super::term::{Order, RiakTerm};
+use super::term::{Order, RiakTerm, TermShape};
 use super::{Latest, ValueFault};
 
 /// An element of a tuple that is a term: a [`RiakTerm`], an `Option` of one, or either in a [`Reverse`].
@@ -27,6 +27,17 @@ use super::{Latest, ValueFault};
 /// use riak_client::RiakTerm;
 ///
 /// assert_eq!(("New York".to_owned(), 36, Reverse(7)).to_term(), "New%20York#02:36#-98:2#");
+/// ```
+///
+/// `Reverse` of an enum with `PartialOrd` does not compile unless the terms of its variants sort in their declared order. The
+/// error appears in `cargo build`, and not in `cargo check`:
+///
+/// ```compile_fail,E0080
+/// # use riak_client::RiakTerm;
+/// #[derive(PartialEq, PartialOrd, RiakTerm)]
+/// enum Priority { Low, Medium, High }
+///
+/// (std::cmp::Reverse(Priority::Low),).to_term();
 /// ```
 ///
 /// # The stored form
@@ -136,6 +147,13 @@ impl<P: TermPart + Clone> IndexedMember for Latest<P> {
 }
 
 const fn encoding<P: TermPart>() -> Encoding {
+    const {
+        assert!(
+            !(P::IS_DESCENDING && matches!(P::Value::SHAPE, TermShape::MissortedVariant)),
+            "`Reverse` would sort this enum by its names, and not by its `Ord`: compute the index with a function that returns \
+             `Reverse(variant as u8)`, or give the variants terms that sort, such as `#[riak(rename = \"1-low\")]`"
+        );
+    }
     Encoding { kind: P::Value::KIND, shape: P::Value::SHAPE, is_descending: P::IS_DESCENDING }
 }
 

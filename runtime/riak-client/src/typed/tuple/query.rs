@@ -11,7 +11,7 @@ use crate::typed::term::TermShape;
 use crate::typed::{RiakTerm, TermRange};
 
 /// Selects tuples by their first parts. The methods `by_…` of an index of tuples wrap their argument in this type, so
-/// only [`Typed::by_key`](crate::Typed::by_key) and [`Typed::index`](crate::Typed::index) need it.
+/// only [`Typed::by_key`](crate::Typed::by_key), [`Typed::index`](crate::Typed::index), and an index whose type is an alias need it.
 ///
 /// The last of these parts can be a range. For the index `(team, status, Reverse(updated_at))`:
 ///
@@ -114,9 +114,13 @@ fn ends_of(parts: impl IntoIterator<Item = SelectedPart>) -> [Blob; 2] {
     [first.into(), last.into()]
 }
 
+const fn is_enum<P: TermPart>() -> bool {
+    matches!(P::Value::SHAPE, TermShape::Variant | TermShape::MissortedVariant)
+}
+
 /// Reports whether Riak would sort the results by a part in another order than that of its values.
 fn is_missorted<P: TermPart>() -> bool {
-    P::Value::SHAPE != TermShape::Variant && own_order::<P>().is_some()
+    !is_enum::<P>() && own_order::<P>().is_some()
 }
 
 const MISSORTED: &str = "Riak sorts a part of this index differently from its type: give the query one value for that \
@@ -136,8 +140,7 @@ macro_rules! prefixes {
             fn ends(self) -> [Blob; 2] {
                 const {
                     $(assert!($Value::IS_ONE_VALUE, "only the last part of a query can be a range");)*
-                    let is_enum = matches!($Last::Value::SHAPE, TermShape::Variant);
-                    assert!($Range::IS_ONE_VALUE || !is_enum, "an enum has no ranges here: query each variant");
+                    assert!($Range::IS_ONE_VALUE || !is_enum::<$Last>(), "an enum has no ranges here: query each variant");
                 }
                 ends_of([
                     $(SelectedPart { encoding: encoding::<$Given>(), ends: self.0.$index.part_ends() },)*

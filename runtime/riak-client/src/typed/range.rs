@@ -22,7 +22,8 @@ use super::term::{IntoTerm, RiakTerm, TermKind};
     note = "only ranges of primitive integers, dates and times can exclude their end; all other types, such as text or \
             a derived `RiakTerm`, need `..=`, which includes the end",
     note = "for an index of tuples, write a tuple of its first parts, in their order and without `Reverse`, such as \
-            `(\"billing\",)` or `(\"billing\", 1..=5)`; the part for an `Option` is `Some(…)` or `None::<String>`"
+            `(\"billing\",)` or `(\"billing\", 1..=5)`; the part for an `Option` is `Some(…)` or `None::<String>`",
+    note = "if a type alias hides that the terms are tuples, write `riak_client::typed::Parts((\"billing\",))`"
 )]
 pub trait TermRange<T> {
     /// Whether the type always selects a single term.

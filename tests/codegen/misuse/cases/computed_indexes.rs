@@ -17,6 +17,7 @@ pub fn query(tickets: &TicketObjects) {
     _ = tickets.by_queue((7, "billing"));
     //~^ ERROR: cannot be queried for
     //~| NOTE: write a tuple of its first parts, in their order and without `Reverse`
+    //~| NOTE: if a type alias hides that the terms are tuples
     _ = tickets.by_queue(("billing", Reverse(7)));
     //~^ ERROR: cannot be queried for
     _ = tickets.by_queue("billing");

@@ -13,6 +13,7 @@ pub struct Account {
 pub fn save(accounts: &AccountObjects, account: &Account) {
     _ = accounts.save(account);
     //~^ ERROR: `save` could overwrite changes of a `Account` that this program has not seen
+    //~| NOTE: fail at run time in the default type
     //~| NOTE: `replace` overwrites the stored object
 }
 

@@ -28,6 +28,8 @@ struct App {
 async fn count(riak: &Riak, app: &App) -> Result<usize, ObjectError> {
     let users = riak.typed::<User>();
     users.update("ada", |user| user.name.clear()).await?;
+    users.get("ada").await?;
+    app.users.get("ada").await?;
     app.users.save(&User { name: "ada".into() }).await?;
     let lines = riak.typed_map::<Lines>("lines", Point(1, 2)).get().await?;
     // The type is named, because after any error in its operand, the compiler gives `?` the type `!`, which has no methods.

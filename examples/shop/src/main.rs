@@ -291,9 +291,9 @@ fn status(error: &ObjectError) -> StatusCode {
         Some(ServerErrorKind::EmptyName) => StatusCode::BAD_REQUEST,
         Some(ServerErrorKind::ConditionFailed | ServerErrorKind::Conflict) => StatusCode::CONFLICT,
         Some(ServerErrorKind::TooLarge) => StatusCode::PAYLOAD_TOO_LARGE,
+        _ if error.may_have_been_applied() => StatusCode::INTERNAL_SERVER_ERROR,
         // The client refuses invalid requests, such as a damaged position of a page.
         None if matches!(error.cause(), CallError::NotSent(NotSent::Refused { .. })) => StatusCode::BAD_REQUEST,
-        _ if error.may_have_been_applied() => StatusCode::INTERNAL_SERVER_ERROR,
         _ if error.is_timeout() => StatusCode::GATEWAY_TIMEOUT,
         _ if error.is_retryable() => StatusCode::SERVICE_UNAVAILABLE,
         _ => StatusCode::INTERNAL_SERVER_ERROR,

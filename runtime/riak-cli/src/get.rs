@@ -33,6 +33,9 @@ pub(crate) async fn run(cluster: &ClusterArgs, args: GetArgs) -> Result<(), Fail
     if args.json {
         return print(&json_line(&object));
     }
+    if object.values.iter().any(object::Sibling::is_erasure_marker) {
+        return Err(Failure::NotFound(format!("{}: the object is erased", object_name(&location))));
+    }
     if object.is_mixed() {
         return Err(Failure::Failed(format!("{}: {}", object_name(&location), object::MIXED)));
     }

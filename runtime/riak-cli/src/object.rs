@@ -149,6 +149,11 @@ impl Sibling {
         self.content_type.as_ref().is_some_and(|Text(name)| DATA_TYPE_CONTENT_TYPES.contains(&name.as_slice()))
     }
 
+    /// Reports whether this is the marker that `erase` of `riak-client` has left, which hides all other siblings.
+    pub(crate) fn is_erasure_marker(&self) -> bool {
+        !self.deleted && self.content_type.as_ref().is_some_and(|Text(name)| *name == *"application/x-riak-erased")
+    }
+
     /// Reports whether this is neither a data type nor a tombstone.
     pub(crate) fn is_plain_value(&self) -> bool {
         !self.is_data_type() && !self.deleted

@@ -4,6 +4,7 @@
 mod backups;
 mod clocks;
 mod copies;
+mod erased_objects;
 mod existing_objects;
 mod gate;
 mod hooks;

@@ -4,14 +4,17 @@ use std::assert_matches;
 use std::cmp::Reverse;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
+use riak_client::riak::{RpbBucketProps, RpbPair};
 use riak_client::riak_kv::RpbContent;
 use riak_client::typed::Parts;
 use riak_client::{Fetched, Latest, MergeSet, Newest, ObjectError, Riak, RiakObject, RiakTerm, VClock};
+use riak_testkit::{ConditionalPutMode, Node};
 use rust_decimal::Decimal;
 use serde::{Deserialize, Serialize};
 
 use super::lost_updates::Recorded;
 use super::sorted_terms;
+use crate::in_memory::start_in_memory;
 use crate::{another_client, connect};
 
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize, RiakTerm)]
@@ -199,6 +202,101 @@ async fn a_write_succeeds_although_its_siblings_cannot_be_merged() {
     riak.objects().store_blindly(&tickets.location(1), RpbContent::new("no JSON")).await.unwrap();
     tickets.save_blindly(&ticket(1, "sales", Status::Open)).await.unwrap();
     assert_matches!(riak.objects().fetch(&tickets.location(1)).await.unwrap(), Fetched::Siblings(_));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_write_without_time_for_its_merge_says_that_it_was_applied() {
+    let mode = ConditionalPutMode::ApiOnly { gap: Duration::from_millis(10) };
+    let node = Node::builder().bucket_type("siblings", &RpbBucketProps::default()).conditional_put_mode(mode);
+    let (node, riak) = start_in_memory(node, "timeout=500ms").await;
+    let (tickets, others) = (riak.typed::<Ticket>(), another_client(&riak).typed::<Ticket>());
+    tickets.create(&ticket(1, "sales", Status::Closed)).await.unwrap();
+    others.update(1, |_| ()).await.unwrap();
+    node.set_delay(Duration::from_millis(200));
+    let reopen = tickets.update(1, |ticket| ticket.status.set(Status::Open));
+    let (reopened, moved) = tokio::join!(reopen, others.update(1, |ticket| ticket.team = "billing".into()));
+    let error = reopened.and(moved).unwrap_err();
+    assert!(error.may_have_been_applied() && error.is_timeout(), "{error}");
+    assert!(
+        error.to_string().contains("was written") && error.to_string().contains("`update(key, |_| ())`"),
+        "{error}"
+    );
+
+    node.set_delay(Duration::ZERO);
+    assert_eq!(ids(tickets.by_queue(("billing", Status::Open)).await), [0; 0]);
+    tickets.update(1, |_| ()).await.unwrap();
+    assert_eq!(ids(tickets.by_queue(("billing", Status::Open)).await), [1]);
+}
+
+#[tokio::test]
+async fn a_write_whose_merge_is_refused_says_that_it_was_applied() {
+    let riak = connect().await;
+    let tickets = riak.typed::<Ticket>();
+    partition(&riak, 1).await;
+    for source in ["web", "mail"] {
+        let mut content = riak.objects().fetch(&tickets.location(1)).await.unwrap().resolve(&Newest).0.unwrap();
+        content.usermeta = vec![RpbPair { value: Some(source.into()), ..RpbPair::new("source") }];
+        riak.objects().store_blindly(&tickets.location(1), content).await.unwrap();
+    }
+    let error = tickets.save_blindly(&ticket(1, "sales", Status::Closed)).await.unwrap_err();
+    assert!(error.may_have_been_applied() && !error.is_retryable(), "{error}");
+    assert!(error.to_string().contains("was written") && error.to_string().contains("`source`"), "{error}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn merge_siblings_writes_several_objects_at_a_time() {
+    let (node, riak) = start_in_memory(Node::builder().bucket_type("siblings", &RpbBucketProps::default()), "").await;
+    let tickets = riak.typed::<Ticket>();
+    for id in (0..300).chain(0..300) {
+        tickets.save_blindly(&ticket(id, "sales", Status::Open)).await.unwrap();
+    }
+    node.set_delay(Duration::from_millis(20));
+    let start = tokio::time::Instant::now();
+    assert_eq!(tickets.merge_siblings().await.unwrap(), 300);
+    println!("TOOK {:?}", start.elapsed());
+    // One object at a time takes 12 s for its reads and puts alone.
+    assert!(start.elapsed() < Duration::from_secs(3), "{:?}", start.elapsed());
+}
+
+#[tokio::test]
+async fn the_advice_for_a_reversed_enum_and_for_an_alias_is_right() {
+    #[derive(Clone, Copy, Debug, PartialEq, PartialOrd, Serialize, Deserialize, RiakTerm)]
+    enum Priority {
+        #[riak(rename = "1-low")]
+        Low,
+        #[riak(rename = "2-medium")]
+        Medium,
+        #[riak(rename = "3-high")]
+        High,
+    }
+
+    type Slot = (String, u32);
+
+    #[derive(Serialize, Deserialize, RiakObject)]
+    #[riak(bucket = "tasks", bucket_type = "siblings", index(urgent = Reverse(priority), by_name = Reverse(status)))]
+    #[riak(index(numbered: (Reverse<u8>,) = Self::number))]
+    struct Task {
+        #[riak(key)]
+        id: u32,
+        priority: Priority,
+        status: Status,
+        #[riak(index)]
+        slot: Slot,
+    }
+
+    impl Task {
+        fn number(&self) -> (Reverse<u8>,) {
+            (Reverse(self.priority as u8),)
+        }
+    }
+
+    let tasks = connect().await.typed::<Task>();
+    for (id, priority) in (0..).zip([Priority::Low, Priority::Medium, Priority::High]) {
+        tasks.create(&Task { id, priority, status: Status::Open, slot: ("ada".into(), id) }).await.unwrap();
+    }
+    assert_eq!(tasks.by_numbered(..).keys().all().await.unwrap(), [2, 1, 0]);
+    assert_eq!(tasks.index::<(Reverse<Priority>,)>("urgent", ..).keys().all().await.unwrap(), [2, 1, 0]);
+    assert_eq!(tasks.by_slot(Parts(("ada",))).keys().all().await.unwrap(), [0, 1, 2]);
 }
 
 /// The environment variable `PAGED_OBJECTS` sets the number of objects.

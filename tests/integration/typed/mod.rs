@@ -3,6 +3,7 @@
 mod computed_indexes;
 mod documents;
 mod encodings;
+mod erased_objects;
 mod flattened_fields;
 mod index_and_meta;
 mod indexes;

@@ -5,22 +5,31 @@
 
 use std::collections::HashSet;
 use std::future::ready;
+use std::pin::pin;
 
-use futures_util::TryStreamExt;
-use riak_runtime::client::Call;
+use futures_util::{StreamExt, TryStreamExt, stream};
+use riak_runtime::Message;
+use riak_runtime::client::{Call, CallError, Excerpt, NotSent, ServerError};
 
+use super::erase::{is_erased, marker_replacing};
 use super::index_range::IndexRange;
-use super::object::comparable_name;
+use super::object::{Purpose, comparable_name};
 use super::{MergeRule, ObjectError, RiakObject, Typed, has_several_values};
+use crate::bulk::DEFAULT_CONCURRENCY;
+use crate::jobs::{Job, ResultOrder, run_jobs};
 use crate::object::time_limit::TimeLimit;
-use crate::object::{BucketCheck, Changed, PutRules, Stored};
+use crate::object::{BucketCheck, Changed, PutRules, Stored, is_conflict};
 use crate::riak::RpbPair;
 use crate::riak_kv::RpbContent;
 use crate::{Fetched, Location};
 
-/// How often the merge is stored if each attempt meets another concurrent write. That write stores the merge too, if it finds
-/// the siblings, so few attempts are enough.
-const MAX_WRITES: usize = 4;
+/// How often siblings are replaced if each attempt meets another concurrent write.
+pub(super) const MAX_WRITES: usize = 16;
+
+/// Returns the error after [`MAX_WRITES`] attempts, which is that of any other lost race.
+pub(super) fn too_many_writers() -> CallError {
+    CallError::Server(ServerError::new("modified", 0)).of_operation("other writers kept adding siblings".into())
+}
 
 /// When the merge of siblings is stored.
 #[derive(Clone, Copy, PartialEq)]
@@ -33,19 +42,29 @@ impl<T: RiakObject, C: Call> Typed<T, C> {
     /// Whether merged siblings can have a term that none of them has.
     pub(super) const MERGES_TERMS: bool = T::HAS_COMPUTED_INDEX && matches!(T::MERGE, MergeRule::Function(_));
 
-    /// Makes a write. If it makes siblings whose merge no query would find, stores that merge in the time that is left.
+    /// Makes a write, and then replaces the siblings that must not stay, in the time that is left: those whose merge no query
+    /// would find, or those of an erased object. `write` returns `None` if it has found the object erased.
     ///
     /// `write` is a function, because an `async fn` would store a future twice (rust-lang/rust#62958).
-    pub(super) async fn write_and_store_merge<R, E, F: Future<Output = Result<(R, Stored), E>>>(
+    pub(super) async fn write_and_store_merge<R, E, F>(
         &self,
         location: &Location,
         write: impl FnOnce() -> F,
-    ) -> Result<R, E> {
-        let limit = Self::MERGES_TERMS.then(|| TimeLimit::of(self.bucket.riak.carrier()));
-        let (result, stored) = write().await?;
-        if let Some(limit) = limit.filter(|_| stored.has_siblings) {
-            // The write has succeeded, so no error is returned. Boxed, to keep the future of the common case small.
-            _ = Box::pin(self.store_merged(location, Need::IfTermIsMissing, limit)).await;
+    ) -> Result<R, E>
+    where
+        E: From<ObjectError>,
+        F: Future<Output = Result<Option<(R, Stored)>, E>>,
+    {
+        let limit = TimeLimit::of(self.bucket.riak.carrier());
+        // Boxed, to keep the future of the common case small.
+        let store_merged = |need| Box::pin(self.store_merged(location, need, limit));
+        let Some((result, stored)) = write().await? else {
+            // If this fails, the data stays hidden, and the write is refused all the same.
+            _ = store_merged(Need::Always).await;
+            return Err(ObjectError::Erased(location.clone()).into());
+        };
+        if stored.has_siblings {
+            store_merged(Need::IfTermIsMissing).await.map_err(|error| unlisted(location, &error))?;
         }
         Ok(result)
     }
@@ -56,22 +75,20 @@ impl<T: RiakObject, C: Call> Typed<T, C> {
     }
 
     /// Replaces the siblings of an object with their merge. Reports whether it has written.
-    async fn store_merged(&self, location: &Location, need: Need, limit: TimeLimit) -> Result<bool, ObjectError> {
-        let round = |found: Fetched| {
-            Ok::<_, ObjectError>(Changed { content: self.merged_content(location, &found, need)?, result: () })
-        };
+    async fn store_merged(&self, location: &Location, mut need: Need, limit: TimeLimit) -> Result<bool, ObjectError> {
         // Only a bucket that keeps siblings returns any, so the bucket needs no check.
         let rules = Self::put_rules(BucketCheck::LastWriteMayWin);
-        let mut has_written = false;
-        for _ in 0..MAX_WRITES {
+        for writes in 0..MAX_WRITES {
+            let round =
+                move |found| self.merged_content(location, &found, need).map(|content| Changed { content, result: () });
             let (changed, stored) =
                 limit.apply_to(&self.bucket.riak).objects().update_fetched(location, rules, round).await?;
-            has_written |= changed.content.is_some();
             if !stored.has_siblings {
-                break;
+                return Ok(writes > 0 || changed.content.is_some());
             }
+            need = Need::IfTermIsMissing;
         }
-        Ok(has_written)
+        Err(too_many_writers().into())
     }
 
     /// Returns the content to store in place of the siblings; `None` if they can stay.
@@ -82,21 +99,41 @@ impl<T: RiakObject, C: Call> Typed<T, C> {
         need: Need,
     ) -> Result<Option<RpbContent>, ObjectError> {
         let siblings = found.contents();
+        if is_erased(siblings) {
+            return Ok(marker_replacing(siblings));
+        }
         if !has_several_values(siblings) {
             return Ok(None);
         }
-        let Some(merged) = self.merge_read(location.key(), siblings, None)? else { return Ok(None) };
-        let content = self.encode(&merged, siblings)?;
+        let merged = match self.merge_read(location.key(), siblings, None) {
+            Ok(Some(merged)) => merged,
+            Err(error) if need == Need::Always => return Err(error),
+            // Siblings that cannot be read have no merge that a query could miss. Each read reports them.
+            _ => return Ok(None),
+        };
         let entry = |pair: &RpbPair| (comparable_name(&pair.key), pair.value.clone());
         let listed: HashSet<_> = siblings.iter().flat_map(|sibling| &sibling.indexes).map(entry).collect();
-        let is_needed = need == Need::Always || content.indexes.iter().any(|pair| !listed.contains(&entry(pair)));
-        Ok(is_needed.then_some(content))
+        let is_listed = self.serialize(&merged, Purpose::Terms)?.indexes.iter().all(|it| listed.contains(&entry(it)));
+        (need == Need::Always || !is_listed).then(|| self.encode(&merged, siblings)).transpose()
     }
 }
 
+/// Returns the error of a write that was applied, but whose merge was not stored because of `error`.
+fn unlisted(location: &Location, error: &ObjectError) -> ObjectError {
+    let text = format!(
+        "{} was written, so do not repeat the change. But its merge with a concurrent write was not stored, so a computed \
+         index may miss it until you call `update(key, |_| ())` or `merge_siblings()`: {error}",
+        Excerpt(location)
+    );
+    // A conflict must not be the cause, because programs take that for an update that has written nothing.
+    let cause = error.call_error().filter(|cause| !is_conflict(cause)).cloned();
+    let refused = || NotSent::Refused { reason: "the merge of the siblings cannot be stored" }.into();
+    cause.unwrap_or_else(refused).after_applied_write(text).into()
+}
+
 impl<T: RiakObject, C: Call + Clone> Typed<T, C> {
-    /// Merges and stores each object of the bucket that has siblings, and returns their number. Reads all objects, and needs a
-    /// storage backend with indexes.
+    /// Merges and stores each object of the bucket that has siblings, and returns their number. Of an
+    /// [erased](Self::erase) object, only the marker stays. Reads all objects, and needs a storage backend with indexes.
     ///
     /// Call this after a partition or another outage, when the nodes have no more transfers. No writer has seen the siblings
     /// that were made meanwhile, so a computed index can lack the terms of their merge.
@@ -122,19 +159,51 @@ impl<T: RiakObject, C: Call + Clone> Typed<T, C> {
     pub async fn merge_siblings(&self) -> Result<u64, ObjectError> {
         let range = IndexRange::of_bucket(&self.bucket.name);
         let reads = self.bucket.read_all(self.bucket.entries(&range, self.all().request()));
-        let keys = reads
-            .try_filter_map(|read| ready(Ok(has_several_values(&read.response.content).then_some(read.entry.key))));
+        let jobs = reads.try_filter_map(|read| {
+            let (location, len) = (self.bucket.location_of(read.entry.key), read.response.encoded_len());
+            ready(Ok(has_several_values(&read.response.content).then_some(MergeJob { objects: self, location, len })))
+        });
         // The keys are collected first, so that no read is left waiting during a write.
-        let keys: Vec<_> = keys.try_collect().await?;
+        let jobs = stream::iter(jobs.try_collect::<Vec<_>>().await?);
+        let mut results = pin!(run_jobs(self.bucket.riak.carrier(), jobs, DEFAULT_CONCURRENCY, ResultOrder::OfJobs));
         let (mut count, mut first_error) = (0, None);
-        for key in keys {
-            let limit = TimeLimit::of(self.bucket.riak.carrier());
-            match self.store_merged(&self.bucket.location_of(key), Need::Always, limit).await {
+        while let Some((_, _, result)) = results.next().await {
+            match result? {
                 Ok(has_written) => count += u64::from(has_written),
-                Err(error @ ObjectError::Call(_)) => return Err(error),
                 Err(error) => _ = first_error.get_or_insert(error),
             }
         }
         first_error.map_or(Ok(count), Err)
+    }
+}
+
+/// Stores the merge of one object.
+struct MergeJob<'o, T, C> {
+    objects: &'o Typed<T, C>,
+    location: Location,
+    /// The size of the siblings in bytes, which the job reads again.
+    len: usize,
+}
+
+impl<T: RiakObject, C: Call> Job for MergeJob<'_, T, C> {
+    /// Whether the job has written, or why the object cannot be merged, which says nothing about the load.
+    type Output = Result<bool, ObjectError>;
+
+    const IS_READ: bool = false;
+
+    async fn run(&self) -> Result<Self::Output, CallError> {
+        let limit = TimeLimit::of(self.objects.bucket.riak.carrier());
+        match self.objects.store_merged(&self.location, Need::Always, limit).await {
+            Err(ObjectError::Call(error)) => Err(error),
+            result => Ok(result),
+        }
+    }
+
+    fn request_len(&self) -> usize {
+        self.len
+    }
+
+    fn response_len(_: &Self::Output) -> usize {
+        0
     }
 }

@@ -1,0 +1,213 @@
+//! `erase`: no write brings an erased object back, and nothing of it stays stored.
+
+use std::assert_matches;
+
+use riak_client::riak::{RpbBucketProps, RpbPair};
+use riak_client::riak_kv::{RpbContent, RpbLink, RpbPutReq};
+use riak_client::{Coded, Fetched, Latest, MergeSet, ObjectError, Riak, RiakObject, VClock};
+use riak_testkit::{Network, Node};
+use serde::{Deserialize, Serialize};
+
+use super::lost_updates::Recorded;
+use crate::{another_client, connect, in_network, start_and_connect};
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, RiakObject)]
+#[riak(bucket = "patients", bucket_type = "siblings")]
+pub(super) struct Patient {
+    #[riak(key)]
+    id: u32,
+    #[riak(index, merge)]
+    ward: Latest<u32>,
+    #[riak(merge)]
+    allergies: MergeSet<String>,
+    #[serde(skip)]
+    #[riak(vclock)]
+    clock: Option<VClock>,
+}
+
+pub(super) fn patient(id: u32) -> Patient {
+    Patient { id, ward: 1.into(), allergies: ["efavirenz".into()].into(), clock: None }
+}
+
+pub(super) fn move_to_next_ward(patient: &mut Patient) {
+    *patient.ward += 1;
+}
+
+/// This form is in users' buckets, so every later release has to read it.
+fn marker() -> RpbContent {
+    RpbContent::new("").with_content_type("application/x-riak-erased")
+}
+
+/// Returns the siblings of a patient, without what Riak sets.
+async fn stored(riak: &Riak, id: u32) -> Vec<RpbContent> {
+    let response = riak.kv().get(riak.typed::<Patient>().location(id).get()).await.unwrap();
+    let as_written = |content| RpbContent { vtag: None, last_mod: None, last_mod_usecs: None, ..content };
+    response.content.into_iter().map(as_written).collect()
+}
+
+pub(super) async fn assert_only_markers(riak: &Riak, id: u32) {
+    let mut siblings = stored(riak, id).await;
+    siblings.dedup();
+    assert_eq!(siblings, [marker()]);
+}
+
+#[tokio::test]
+async fn only_the_marker_stays_even_of_unreadable_siblings() {
+    let riak = connect().await;
+    let patients = riak.typed::<Patient>();
+    patients.create(&patient(1)).await.unwrap();
+    patients.update(1, |patient| patient.allergies.clear()).await.unwrap();
+    let pair = |name: &'static str| RpbPair { value: Some("efavirenz".into()), ..RpbPair::new(name) };
+    let links =
+        vec![RpbLink { bucket: Some("b".into()), key: Some("k".into()), tag: Some("t".into()), ..RpbLink::default() }];
+    let unreadable =
+        RpbContent { indexes: vec![pair("drug_bin")], usermeta: vec![pair("drug")], links, ..RpbContent::new("?") };
+    riak.objects().store_blindly(&patients.location(1), unreadable).await.unwrap();
+    // The first write of the second patient may be late.
+    for id in [1, 2] {
+        patients.erase(id).await.unwrap();
+        assert_eq!(stored(&riak, id).await, [marker()]);
+    }
+}
+
+#[tokio::test]
+async fn a_late_write_stays_hidden_until_it_is_removed() {
+    let riak = connect().await;
+    let patients = riak.typed::<Patient>();
+    for id in 0..4 {
+        patients.create(&patient(id)).await.unwrap();
+        let read = patients.get(id).await.unwrap().unwrap();
+        patients.erase(id).await.unwrap();
+        patients.save(&read).await.unwrap();
+        patients.save_blindly(&patient(id)).await.unwrap();
+        assert_eq!(stored(&riak, id).await.len(), 3);
+        assert_eq!((patients.get(id).await.unwrap(), patients.fetch(id).await.unwrap()), (None, Fetched::NotFound));
+    }
+    assert_eq!(patients.get_many(0..4).all().await.unwrap(), []);
+    assert_eq!(patients.all().await.unwrap(), []);
+    assert_eq!(patients.by_ward(..).page(9).await.unwrap().objects, []);
+    assert_eq!(patients.by_ward(1).with_terms().all().await.unwrap(), []);
+
+    patients.erase(0).await.unwrap();
+    assert_eq!(patients.merge_siblings().await.unwrap(), 3);
+    for id in 0..4 {
+        assert_eq!(stored(&riak, id).await, [marker()]);
+    }
+}
+
+#[tokio::test]
+async fn each_write_that_reads_first_is_refused_and_removes_late_data() {
+    let riak = connect().await;
+    let patients = riak.typed::<Patient>();
+    patients.erase(1).await.unwrap();
+    for write in 0..7 {
+        patients.save_blindly(&patient(1)).await.unwrap();
+        let clock = riak.objects().fetch(&patients.location(1)).await.unwrap().vclock().cloned();
+        let result = match write {
+            0 => patients.create(&patient(1)).await,
+            1 => patients.replace(&patient(1)).await,
+            2 => patients.save(&patient(1)).await,
+            3 => patients.save(&Patient { clock, ..patient(1) }).await,
+            4 => patients.update(1, move_to_next_ward).await.map(drop),
+            5 => patients.update_or_create(&patient(1), move_to_next_ward).await.map(drop),
+            _ => patients.resolve(1, |_| patient(1)).await.map(drop),
+        };
+        let error = result.unwrap_err();
+        assert_matches!(&error, ObjectError::Erased(location) if *location == patients.location(1), "write {write}");
+        assert!(!error.may_have_been_applied() && !error.is_retryable() && error.to_string().contains("`delete`"));
+        assert_eq!(stored(&riak, 1).await, [marker()]);
+    }
+    patients.delete(1).await.unwrap();
+    patients.create(&patient(1)).await.unwrap();
+    assert_eq!(patients.update(1, move_to_next_ward).await.unwrap().ward, 2);
+}
+
+#[tokio::test]
+async fn the_marker_wins_whatever_the_merge_is() {
+    #[derive(Debug, PartialEq, Serialize, Deserialize, RiakObject)]
+    #[riak(bucket = "patients", bucket_type = "siblings", merge = newest)]
+    struct NewestWins {
+        #[riak(key)]
+        id: u32,
+    }
+
+    #[derive(Debug, PartialEq, Serialize, Deserialize, RiakObject)]
+    #[riak(bucket = "patients", bucket_type = "siblings")]
+    struct Unmerged {
+        #[riak(key)]
+        id: u32,
+    }
+
+    let riak = connect().await;
+    let (newest, unmerged) = (riak.typed::<NewestWins>(), riak.typed::<Unmerged>());
+    newest.erase(1).await.unwrap();
+    newest.save_blindly(&NewestWins { id: 1 }).await.unwrap();
+    assert_eq!((newest.get(1).await.unwrap(), unmerged.get(1).await.unwrap()), (None, None));
+    assert_eq!(unmerged.merge_siblings().await.unwrap(), 1);
+    assert_matches!(newest.save(&NewestWins { id: 1 }).await, Err(ObjectError::Erased(_)));
+
+    let error = newest.of_type("plain").erase(1).await.unwrap_err().to_string();
+    assert!(error.contains("keeps no siblings") && error.contains("call `delete`"), "{error}");
+}
+
+#[tokio::test]
+async fn other_writes_cost_no_further_request() {
+    let riak = Recorded::client(&connect().await);
+    let patients = riak.typed::<Patient>();
+    patients.create(&patient(1)).await.unwrap();
+    riak.carrier().take_counts();
+    patients.update(1, move_to_next_ward).await.unwrap();
+    assert_matches!(patients.create(&patient(1)).await, Err(ObjectError::Exists(_)));
+    assert_eq!(riak.carrier().take_counts(), [2, 1, 0]);
+    patients.erase(1).await.unwrap();
+    assert_eq!(riak.carrier().take_counts(), [2, 1, 0], "the second read confirms the marker");
+}
+
+#[tokio::test]
+async fn an_erase_that_has_failed_says_whether_it_may_have_been_applied() {
+    let (node, riak) = start_and_connect(Node::builder().bucket_type("siblings", &RpbBucketProps::default())).await;
+    node.fail_at_random(RpbPutReq::CODE, "modified", 1);
+    let error = riak.typed::<Patient>().erase(1).await.unwrap_err();
+    assert!(error.is_retryable() && !error.may_have_been_applied(), "{error}");
+}
+
+#[tokio::test]
+async fn objects_that_are_erased_beside_edits_stay_hidden() {
+    let riak = connect().await;
+    let (patients, others) = (riak.typed::<Patient>(), another_client(&riak).typed::<Patient>());
+    for id in 0..50 {
+        patients.create(&patient(id)).await.unwrap();
+        let (erased, edited) = tokio::join!(patients.erase(id), others.update(id, move_to_next_ward));
+        assert_matches!((erased, edited), (Ok(()), Ok(_) | Err(ObjectError::Erased(_))));
+    }
+    assert_eq!(patients.get_many(0..50).all().await.unwrap(), []);
+    patients.merge_siblings().await.unwrap();
+    for id in 0..50 {
+        assert_only_markers(&riak, id).await;
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn objects_that_are_erased_on_one_side_of_a_partition_stay_hidden() {
+    let network = Network::new();
+    let nodes = Node::builder().bucket_type("siblings", &RpbBucketProps::default()).network(&network).nodes(4);
+    let cluster = nodes.start().await.unwrap();
+    let side = async |node: usize| Riak::connect(in_network(&network, [cluster[node].addr()], "")).await.unwrap();
+    let (riak, other_side) = (side(0).await, side(3).await);
+    let (patients, others) = (riak.typed::<Patient>(), other_side.typed::<Patient>());
+    for id in 0..50 {
+        patients.create(&patient(id)).await.unwrap();
+    }
+    cluster.cut_off(&[0, 1]);
+    for id in 0..50 {
+        patients.erase(id).await.unwrap();
+        others.update_or_create(&patient(id), move_to_next_ward).await.unwrap();
+    }
+    cluster.heal();
+    tokio::time::sleep(std::time::Duration::from_secs(600)).await;
+    assert_eq!(others.get_many(0..50).all().await.unwrap(), []);
+    assert_eq!(others.merge_siblings().await.unwrap(), 50);
+    for id in 0..50 {
+        assert_only_markers(&riak, id).await;
+    }
+}

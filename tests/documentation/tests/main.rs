@@ -8,6 +8,7 @@ mod extending;
 mod in_memory;
 mod links;
 mod metrics;
+mod other_languages;
 mod programs;
 mod proxy;
 mod readme;

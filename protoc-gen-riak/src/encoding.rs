@@ -3,15 +3,19 @@
 //! Invalid bytes become U+FFFD. In a comment, that causes a warning. Where it would change what the generated code
 //! does, as in a default, it is an error.
 
-use protobuf::descriptor::FileDescriptorProto;
-use protobuf::plugin::CodeGeneratorRequest;
-use protobuf::reflect::{MessageDescriptor, RuntimeFieldType, RuntimeType};
-use protobuf::rt::WireType;
-use protobuf::{CodedInputStream, CodedOutputStream, Message as _, MessageFull, UnknownValue};
+use std::collections::HashMap;
+use std::sync::LazyLock;
+
+use riak_wire::wire::raw::{self, Cursor, Raw};
+use riak_wire::{Decode, DecodeError, DecodeErrorKind};
 
 use crate::Diagnostic;
+use crate::descriptor::FileDescriptorProto;
+use crate::descriptor::plugin::CodeGeneratorRequest;
+use crate::lookup::last_part;
 use crate::resolve::options::foreign::fields;
 use crate::resolve::options::wire::{self, Entry};
+use crate::source::field_types_in_descriptors;
 
 /// The number of the field `proto_file` in `CodeGeneratorRequest`.
 const PROTO_FILE_FIELD: u32 = 15;
@@ -56,17 +60,19 @@ pub(crate) fn decode_file(bytes: &[u8]) -> Result<Decoded, &'static str> {
 /// # Errors
 ///
 /// Returns an error if the bytes are not a message of this type.
-pub(crate) fn parse<M: MessageFull>(bytes: &[u8]) -> protobuf::Result<M> {
-    M::parse_from_bytes(bytes).or_else(|error| match reencode_as_utf8(bytes, &M::descriptor()) {
-        Some(reencoded) => M::parse_from_bytes(&reencoded),
-        None => Err(error),
-    })
+pub(crate) fn parse<M: for<'a> Decode<'a>>(bytes: &[u8]) -> Result<M, DecodeError> {
+    match M::decode(bytes) {
+        Err(error) if *error.kind() == DecodeErrorKind::InvalidUtf8 => {
+            M::decode(&reencode_as_utf8(bytes, last_part(M::NAME)))
+        }
+        result => result,
+    }
 }
 
 /// Returns the files in a request whose texts were not UTF-8.
 pub(crate) fn non_utf8_files<'p>(request: &[u8], parsed: &'p CodeGeneratorRequest) -> Vec<&'p FileDescriptorProto> {
     let encoded = wire::entries(request).filter(|entry| entry.number == PROTO_FILE_FIELD);
-    let is_utf_8 = |file: &Entry| FileDescriptorProto::parse_from_bytes(file.bytes().unwrap_or_default()).is_ok();
+    let is_utf_8 = |file: &Entry<'_>| FileDescriptorProto::decode(file.bytes().unwrap_or_default()).is_ok();
     encoded.zip(&parsed.proto_file).filter(|(encoded, _)| !is_utf_8(encoded)).map(|(_, file)| file).collect()
 }
 
@@ -81,64 +87,65 @@ pub(crate) fn damaged_fields(file: &FileDescriptorProto) -> impl Iterator<Item =
     })
 }
 
-/// Returns an encoded message with all of its texts converted to UTF-8. Returns `None` if the message is malformed.
-fn reencode_as_utf8(bytes: &[u8], message: &MessageDescriptor) -> Option<Vec<u8>> {
-    let mut input = CodedInputStream::from_bytes(bytes);
-    let mut reencoded = Vec::with_capacity(bytes.len());
-    let mut output = CodedOutputStream::vec(&mut reencoded);
-    while let Some(tag) = input.read_raw_tag_or_eof().ok()? {
-        // `write_unknown` panics if the number is 0.
-        let number = Some(tag >> 3).filter(|number| *number != 0)?;
-        let mut value = input.read_unknown(WireType::new(tag & 7)?).ok()?;
-        if let UnknownValue::LengthDelimited(body) = &mut value {
-            let field = message.field_by_number(number).map(|field| field.runtime_field_type());
-            if let Some(RuntimeFieldType::Singular(ty) | RuntimeFieldType::Repeated(ty)) = field {
-                match ty {
-                    RuntimeType::String => *body = String::from_utf8_lossy(body).into_owned().into_bytes(),
-                    RuntimeType::Message(nested) => *body = reencode_as_utf8(body, &nested)?,
-                    _ => {}
-                }
-            }
+/// Returns an encoded message with all of its texts converted to UTF-8. `message` is the short name of its type.
+/// Malformed bytes stay, so that the decoder reports them.
+fn reencode_as_utf8(bytes: &[u8], message: &str) -> Vec<u8> {
+    static FIELD_TYPES: LazyLock<HashMap<String, HashMap<i64, String>>> = LazyLock::new(field_types_in_descriptors);
+
+    let Some(types) = FIELD_TYPES.get(message) else { return bytes.to_vec() };
+    let (mut input, mut reencoded) = (Cursor { rest: bytes }, Vec::with_capacity(bytes.len()));
+    while let Some(field) = input.field().transpose() {
+        let Ok((tag, value)) = field else { return bytes.to_vec() };
+        let number = tag >> 3;
+        if let (Raw::Delimited(body), Some(ty)) = (value, types.get(&i64::from(number))) {
+            let body = if ty == "string" {
+                String::from_utf8_lossy(body).into_owned().into()
+            } else {
+                reencode_as_utf8(body, ty)
+            };
+            raw::put(number, Raw::Delimited(&body), &mut reencoded);
+        } else {
+            raw::put(number, value, &mut reencoded);
         }
-        output.write_unknown(number, value.get_ref()).ok()?;
     }
-    output.flush().ok()?;
-    drop(output);
-    Some(reencoded)
+    reencoded
 }
 
 #[cfg(test)]
 mod tests {
-    use protobuf::descriptor::source_code_info::Location;
+    use riak_wire::Message as _;
 
     use super::*;
+    use crate::descriptor::SourceCodeInfo;
+    use crate::descriptor::source_code_info::Location;
+
+    fn request_with_comment(comment: String) -> CodeGeneratorRequest {
+        let location = Location { path: vec![4, 200], leading_comments: Some(comment), ..Default::default() };
+        let source_code_info = Some(Box::new(SourceCodeInfo { location: vec![location], ..Default::default() }));
+        let file = FileDescriptorProto { name: Some("a.proto".to_owned()), source_code_info, ..Default::default() };
+        CodeGeneratorRequest {
+            file_to_generate: vec!["a.proto".to_owned()],
+            proto_file: vec![file],
+            ..Default::default()
+        }
+    }
 
     #[test]
     fn texts_of_a_request_are_converted_to_utf_8() {
         // The letters take three times as many bytes in UTF-8, so the lengths of all enclosing messages change.
-        let (mut file, mut location) = (FileDescriptorProto::new(), Location::new());
-        location.set_leading_comments("~".repeat(127));
-        file.source_code_info.mut_or_insert_default().location.push(location);
-        let mut request = CodeGeneratorRequest::new();
-        request.file_to_generate.push("a.proto".to_owned());
-        file.set_name("a.proto".to_owned());
-        request.proto_file.push(file);
-        let mut bytes = request.write_to_bytes().unwrap();
+        let mut bytes = request_with_comment("~".repeat(127)).encode_to_vec();
         bytes.iter_mut().filter(|byte| **byte == b'~').for_each(|byte| *byte = 0xe9);
-        assert!(CodeGeneratorRequest::parse_from_bytes(&bytes).is_err());
-        let info = &mut request.proto_file[0].source_code_info;
-        info.mut_or_insert_default().location[0].set_leading_comments("\u{fffd}".repeat(127));
+        assert!(CodeGeneratorRequest::decode(&bytes).is_err());
         let parsed = parse::<CodeGeneratorRequest>(&bytes).unwrap();
-        assert_eq!(parsed, request);
+        assert_eq!(parsed, request_with_comment("\u{fffd}".repeat(127)));
         assert_eq!(non_utf8_files(&bytes, &parsed), [&parsed.proto_file[0]]);
-        let bytes = request.write_to_bytes().unwrap();
-        assert_eq!(non_utf8_files(&bytes, &request).len(), 0);
+        assert_eq!(non_utf8_files(&parsed.encode_to_vec(), &parsed).len(), 0);
     }
 
     #[test]
     fn malformed_requests_are_rejected() {
         let too_long = [0xff; 11];
-        for request in [&b"\x7a\x05\x4a\xff"[..], b"\x7a", b"\x7b\xff", b"\x00\x01", &too_long] {
+        for request in [&b"\x7a\x05\x4a\xff"[..], b"\x7a", b"\x7b\xff", b"\x00\x01", b"\x0a\x01\xe9\x7a", &too_long] {
             assert!(parse::<CodeGeneratorRequest>(request).is_err());
         }
     }

@@ -2,11 +2,11 @@
 //!
 //! Invariant: the same descriptors and settings give the same text, byte for byte.
 
-use protobuf::descriptor::FileDescriptorSet;
 use riak_codegen::emit;
 use riak_codegen::model::Schema;
 
 use crate::builtin::is_riak_schema;
+use crate::descriptor::FileDescriptorSet;
 use crate::output::{self, OutputFile};
 use crate::settings::Settings;
 use crate::source::Loaded;
@@ -121,7 +121,7 @@ fn renamed_schema_warnings(
 /// Generates the code for files. Drops their descriptors before the code is printed, to save memory.
 pub(crate) fn generate(loaded: &mut Loaded, settings: &Settings) -> Result<GeneratorOutput, Error> {
     let (schema, options, warnings) = resolve(loaded, settings)?;
-    loaded.set = FileDescriptorSet::new();
+    loaded.set = FileDescriptorSet::default();
     let files = output::render(&schema, &options)?;
     Ok(GeneratorOutput { files, warnings })
 }

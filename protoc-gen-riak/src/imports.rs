@@ -2,11 +2,7 @@
 
 use std::collections::{BTreeMap, HashSet};
 
-use protobuf::Message as _;
-use protobuf::descriptor::FileDescriptorProto;
-
-use crate::new_fields::FILE_OPTION_DEPENDENCY;
-use crate::resolve::options::wire;
+use crate::descriptor::FileDescriptorProto;
 
 /// Returns the names in a file's `import public` statements. A descriptor has them as indexes into all its imports.
 pub(crate) fn public_imports(file: &FileDescriptorProto) -> impl Iterator<Item = &String> {
@@ -18,10 +14,7 @@ pub(crate) fn visible_files<'a>(
     file: &'a FileDescriptorProto,
     files: &BTreeMap<&str, &'a FileDescriptorProto>,
 ) -> HashSet<&'a str> {
-    // The names in `import option` statements. Strings are length-delimited, like messages.
-    let option_imports = wire::messages(file.unknown_fields(), FILE_OPTION_DEPENDENCY);
-    let option_imports = option_imports.into_iter().filter_map(|name| str::from_utf8(name).ok());
-    let mut pending: Vec<&str> = file.dependency.iter().map(String::as_str).chain(option_imports).collect();
+    let mut pending: Vec<&str> = file.dependency.iter().chain(&file.option_dependency).map(String::as_str).collect();
     let mut visible = HashSet::from([file.name()]);
     while let Some(name) = pending.pop() {
         if let Some(import) = files.get(name)

@@ -56,6 +56,9 @@ mod build_script;
 pub mod builtin;
 pub mod cli;
 mod config;
+// `descriptor`, `resolve` and `source` are public only for `riak-dynamic` and for tests. They can change in any release.
+#[doc(hidden)]
+pub mod descriptor;
 mod diagnostic;
 mod encoding;
 mod error;
@@ -67,13 +70,10 @@ mod imports;
 mod lints;
 mod lookup;
 mod missing_codes;
-mod new_fields;
 mod output;
 mod path;
 pub mod plugin;
 mod printable;
-// `resolve` and `source` are public only for `riak-dynamic` and for tests. They can change in any release, because
-// their interface contains types of the crate `protobuf`.
 #[doc(hidden)]
 pub mod resolve;
 mod riak_schema;

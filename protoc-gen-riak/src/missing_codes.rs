@@ -8,11 +8,11 @@
 
 use std::collections::HashSet;
 
-use protobuf::descriptor::FileDescriptorSet;
 use riak_codegen::model::{File, Frame, Schema};
 
 use crate::Diagnostic;
 use crate::builtin::{SERVICES_FILE, is_riak_schema};
+use crate::descriptor::FileDescriptorSet;
 use crate::lookup::without_dot;
 use crate::resolve::is_generated;
 use crate::riak_schema::{RIAK_SCHEMA, is_in_riaks_table};

@@ -5,24 +5,18 @@
 
 use std::io::{Read, Write};
 
-use protobuf::descriptor::{FileDescriptorProto, FileDescriptorSet};
-use protobuf::plugin::{CodeGeneratorRequest, CodeGeneratorResponse, code_generator_response};
-use protobuf::{Message as _, UnknownValue};
+use riak_wire::Message as _;
+use riak_wire::wire::Enumeration as _;
 
 use crate::builtin::SERVICES_FILE;
+use crate::descriptor::plugin::code_generator_response::{self, Feature};
+use crate::descriptor::plugin::{CodeGeneratorRequest, CodeGeneratorResponse};
+use crate::descriptor::{Edition, FileDescriptorSet};
 use crate::generate::{self, GeneratorOutput};
-use crate::resolve::options::{foreign, wire};
+use crate::resolve::options::foreign;
 use crate::settings::Settings;
 use crate::source::{Loaded, riaks_overlay};
-use crate::{Diagnostic, Diagnostics, Error, encoding, new_fields};
-
-/// `FEATURE_PROTO3_OPTIONAL` and `FEATURE_SUPPORTS_EDITIONS` of plugin.proto.
-const SUPPORTED_FEATURES: u64 = 1 | 2;
-/// The fields `minimum_edition` and `maximum_edition` of the response, with their values. The descriptors of the crate
-/// `protobuf` do not have these fields.
-const SUPPORTED_EDITIONS: [(u32, u64); 2] = [(3, new_fields::EDITION_PROTO2), (4, new_fields::EDITION_2026)];
-/// The field `source_file_descriptors` of the request, which the crate `protobuf` lacks, too.
-const SOURCE_FILE_DESCRIPTORS: u32 = 17;
+use crate::{Diagnostic, Diagnostics, Error, encoding};
 
 /// Reads a request of `protoc` from `input`, writes the response to `output`, and passes warnings to `notice`. Errors
 /// in the schema are reported in the response.
@@ -47,26 +41,26 @@ pub fn run(mut input: impl Read, mut output: impl Write, notice: impl FnMut(&Dia
 ///
 /// Returns an error if the bytes are not a request.
 pub fn respond(request: &[u8], mut notice: impl FnMut(&Diagnostic)) -> Result<Vec<u8>, Error> {
-    let request_error = |error: protobuf::Error| Error::Request { message: error.to_string() };
     if request.is_empty() {
         // An empty request is valid protobuf, but `protoc` never sends an empty request.
         return Err(Error::Request { message: "it is empty".to_owned() });
     }
     let bytes = request;
-    let mut request = encoding::parse(bytes).map_err(request_error)?;
+    let mut request = encoding::parse(bytes).map_err(|error| Error::Request { message: error.to_string() })?;
     let mut errors = Vec::new();
     for file in encoding::non_utf8_files(bytes, &request) {
         notice(&Diagnostic::new(file.name(), 0, 0, encoding::NOT_UTF_8_WARNING));
         errors.extend(encoding::damaged_fields(file));
     }
     if foreign::has_number_conflict(&request.proto_file) {
-        restore_options(&mut request).map_err(request_error)?;
+        restore_options(&mut request);
     }
-    let mut response = CodeGeneratorResponse::new();
-    response.set_supported_features(SUPPORTED_FEATURES);
-    for (field, edition) in SUPPORTED_EDITIONS {
-        response.special_fields.mut_unknown_fields().add_value(field, UnknownValue::Varint(edition));
-    }
+    let mut response = CodeGeneratorResponse {
+        supported_features: Some(Feature::Proto3Optional as u64 | Feature::SupportsEditions as u64),
+        minimum_edition: Some(Edition::Proto2.number()),
+        maximum_edition: Some(Edition::Edition2026.number()),
+        ..Default::default()
+    };
     let result = if errors.is_empty() { generate(request) } else { Err(Diagnostics::sorted(errors, []).into()) };
     match result {
         Ok(generated) => {
@@ -77,20 +71,18 @@ pub fn respond(request: &[u8], mut notice: impl FnMut(&Diagnostic)) -> Result<Ve
                 ..Default::default()
             }));
         }
-        Err(error) => response.set_error(error.to_string()),
+        Err(error) => response.error = Some(error.to_string()),
     }
-    response.write_to_bytes().map_err(request_error)
+    Ok(response.encode_to_vec())
 }
 
 /// Replaces the descriptors of the input files by those in `source_file_descriptors`, whose options are unchanged.
-fn restore_options(request: &mut CodeGeneratorRequest) -> protobuf::Result<()> {
-    for encoded in wire::messages(request.special_fields.unknown_fields(), SOURCE_FILE_DESCRIPTORS) {
-        let original: FileDescriptorProto = encoding::parse(encoded)?;
+fn restore_options(request: &mut CodeGeneratorRequest) {
+    for original in std::mem::take(&mut request.source_file_descriptors) {
         if let Some(file) = request.proto_file.iter_mut().find(|file| file.name == original.name) {
             *file = original;
         }
     }
-    Ok(())
 }
 
 fn generate(request: CodeGeneratorRequest) -> Result<GeneratorOutput, Error> {
@@ -171,6 +163,8 @@ fn split_at_commas(text: &str) -> impl Iterator<Item = &str> {
 mod tests {
     use std::assert_matches;
 
+    use riak_wire::Decode as _;
+
     use super::*;
 
     #[test]
@@ -190,13 +184,13 @@ mod tests {
 
     #[test]
     fn responses_report_invalid_parameters_but_not_malformed_requests() {
-        let mut request = CodeGeneratorRequest::new();
-        request.set_parameter("no_such=1".to_owned());
-        let bytes = request.write_to_bytes().unwrap();
+        let bytes =
+            CodeGeneratorRequest { parameter: Some("no_such=1".to_owned()), ..Default::default() }.encode_to_vec();
         let response = respond(&bytes, |_| ()).unwrap();
-        let response = CodeGeneratorResponse::parse_from_bytes(&response).unwrap();
-        assert!(response.error().starts_with("no_such: there is no such setting"));
-        assert_eq!(response.supported_features(), 3);
+        let response = CodeGeneratorResponse::decode(&response).unwrap();
+        assert!(response.error.unwrap().starts_with("no_such: there is no such setting"));
+        assert_eq!(response.supported_features, Some(3));
+        assert_eq!((response.minimum_edition, response.maximum_edition), (Some(998), Some(1002)));
         assert_matches!(respond(&[0xff; 8], |_| ()), Err(Error::Request { .. }));
         assert_matches!(respond(&[], |_| ()), Err(Error::Request { .. }));
     }

@@ -12,7 +12,7 @@ pub(crate) static RIAK_SCHEMA: LazyLock<Schema> = LazyLock::new(|| {
     let resolved = riaks_overlay::parse_built_in_schemas().and_then(|mut loaded| {
         // Converting the comments would take a third of the time.
         for file in &mut loaded.set.file {
-            file.source_code_info.clear();
+            file.source_code_info = None;
         }
         resolve::resolve(&loaded.set, &loaded.to_generate, &Options::default())
     });

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use protobuf::descriptor::FileDescriptorSet;
+use protoc_gen_riak::descriptor::FileDescriptorSet;
 use protoc_gen_riak::resolve::{Options, resolve};
 use protoc_gen_riak::source::{Sources, load};
 use riak_codegen::model::{Operation, Schema};

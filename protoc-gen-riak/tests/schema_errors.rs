@@ -8,9 +8,12 @@
 
 use std::assert_matches;
 
-use protobuf::descriptor::field_descriptor_proto::Type;
+use protoc_gen_riak::descriptor::field_descriptor_proto::Type;
 use protoc_gen_riak::resolve::{Options, resolve};
 use protoc_gen_riak::source::{Sources, load};
+use riak_wire::Decode as _;
+use riak_wire::wire::UnknownFields;
+use riak_wire::wire::raw::{Raw, put};
 
 use crate::generating::{self, texts};
 use crate::resolving::{descriptors, resolved_one};
@@ -141,12 +144,13 @@ message Resp { optional bytes value = 1; }"#;
     let mut set = descriptors(files.dir(), &["a.proto"]);
     let file = set.file.iter_mut().find(|file| file.name() == "a.proto").unwrap();
     let at_field = file.message_type.iter_mut().find(|message| message.name() == "M").unwrap();
-    let at_field = at_field.field[0].options.mut_or_insert_default().special_fields.mut_unknown_fields();
-    at_field.remove(50104);
-    at_field.add_varint(50104, 99);
-    let by_path = file.options.mut_or_insert_default().special_fields.mut_unknown_fields();
-    by_path.remove(50102);
-    by_path.add_length_delimited(50102, b"\x0a\x0aResp.value\x10\x63".to_vec());
+    let option = |number, value| {
+        let mut encoded = Vec::new();
+        put(number, value, &mut encoded);
+        UnknownFields::decode(&encoded).unwrap()
+    };
+    at_field.field[0].options.as_mut().unwrap().unknown_fields = option(50104, Raw::Varint(99));
+    file.options.as_mut().unwrap().unknown_fields = option(50102, Raw::Delimited(b"\x0a\x0aResp.value\x10\x63"));
     let errors = resolve(&set, &["a.proto".to_owned()], &Options::default()).unwrap_err().to_string();
     assert_eq!(
         errors.lines().collect::<Vec<_>>(),
@@ -169,8 +173,8 @@ fn a_map_with_an_invalid_key_or_value_type_is_an_error() {
         for key_or_value in 0..2 {
             let mut set = valid.clone();
             let field = &mut set.file[0].message_type[0].nested_type[0].field[key_or_value];
-            field.set_type(Type::TYPE_MESSAGE);
-            field.set_type_name(type_name.to_owned());
+            field.r#type = Some(Type::Message);
+            field.type_name = Some(type_name.to_owned());
             let errors = resolve(&set, &["a.proto".to_owned()], &Options::default()).err();
             assert_eq!(errors.map(|errors| errors.to_string()).as_deref(), Some(expected));
         }

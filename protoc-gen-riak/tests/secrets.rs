@@ -233,6 +233,16 @@ fn a_redacted_enum_value_anywhere_in_the_options_of_a_field_hides_it() {
 }
 
 #[test]
+fn a_redacted_enum_value_in_an_option_that_is_a_group_hides_the_field() {
+    let option = "optional group Policy = 50000 { optional Level level = 1; }";
+    let fields = "string pin = 1 [(policy).level = PRIVATE]; string name = 2 [(policy).level = PUBLIC];";
+    for program in [command, protoc] {
+        let (code, _) = run(program, &with_levels(option, fields).schemas(), &[]);
+        assert!(hides(&code, "login.rs", "pin") && !hides(&code, "login.rs", "name"));
+    }
+}
+
+#[test]
 fn a_redacting_option_that_descriptors_may_lack_causes_a_warning() {
     for (option, count) in [
         ("optional group Policy = 50000 { optional Rule rule = 1; }", 1),

@@ -4,10 +4,10 @@ use std::ffi::OsStr;
 use std::path::{MAIN_SEPARATOR, MAIN_SEPARATOR_STR, Path, PathBuf};
 use std::process::{Command, Output};
 
-use protobuf::Message as _;
-use protobuf::descriptor::FileDescriptorSet;
+use protoc_gen_riak::descriptor::FileDescriptorSet;
 use protoc_gen_riak::source::{Loaded, Sources, load};
 use protoc_gen_riak::{Config, Diagnostic, Diagnostics, Error};
+use riak_wire::Decode as _;
 
 use crate::generating::Schemas;
 
@@ -24,7 +24,7 @@ pub(crate) fn protoc_descriptors(include: &[&Path], args: &[&str], files: &[impl
     let args = [&["--include_imports", "--include_source_info", &into], args].concat();
     let output = protoc(include, &args, files);
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
-    FileDescriptorSet::parse_from_bytes(&std::fs::read(set).unwrap()).unwrap()
+    FileDescriptorSet::decode(&std::fs::read(set).unwrap()).unwrap()
 }
 
 /// An output file that discards its content. Without the prefix, `protoc` would create a real file called `NUL`.

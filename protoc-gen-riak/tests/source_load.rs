@@ -10,7 +10,7 @@ const SCHEMA_A: &str = "syntax = \"proto3\";\nimport \"sub/b.proto\";\nmessage A
 const SCHEMA_B: &str =
     "syntax = \"proto3\";\nimport \"google/protobuf/empty.proto\";\nmessage B { google.protobuf.Empty e = 1; }";
 
-fn names(set: &protobuf::descriptor::FileDescriptorSet) -> Vec<String> {
+fn names(set: &protoc_gen_riak::descriptor::FileDescriptorSet) -> Vec<String> {
     set.file.iter().map(|file| file.name().to_owned()).collect()
 }
 

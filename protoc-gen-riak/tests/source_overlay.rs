@@ -6,9 +6,11 @@
 
 use std::path::PathBuf;
 
-use protobuf::descriptor::FileDescriptorProto;
+use protoc_gen_riak::descriptor::FileDescriptorProto;
 use protoc_gen_riak::source::{Loaded, Sources, load};
 use protoc_gen_riak::{Config, Diagnostic, Diagnostics, builtin};
+use riak_wire::wire::UnknownFields;
+use riak_wire::wire::raw::{Cursor, Raw};
 
 use crate::source::{Files, fixtures, split_expected_errors};
 
@@ -34,16 +36,23 @@ fn read_with_overlay(overlay: &str) -> Result<Loaded, Diagnostics> {
     loaded
 }
 
+/// Returns the encoded values of the message option with this number.
+fn option_values(options: &UnknownFields, number: u32) -> Vec<&[u8]> {
+    let mut cursor = Cursor { rest: options.as_bytes() };
+    let values = std::iter::from_fn(|| cursor.field().unwrap()).filter_map(|(tag, value)| match value {
+        Raw::Delimited(bytes) if tag >> 3 == number => Some(bytes),
+        _ => None,
+    });
+    values.collect()
+}
+
 /// Returns the remaining part of an overlay, and its methods with their encoded operation options.
 fn remaining_overlay(overlay: &str) -> (FileDescriptorProto, Vec<(String, Vec<u8>)>) {
     let loaded = read_with_overlay(overlay).unwrap();
     assert_eq!(loaded.to_generate, ["old.proto", "over.proto"]);
     let file = loaded.set.file.into_iter().find(|file| file.name() == "over.proto").unwrap();
     let methods = file.service.iter().flat_map(|service| &service.method).map(|method| {
-        let operation = match method.options.special_fields.unknown_fields().get(50100) {
-            Some(protobuf::UnknownValueRef::LengthDelimited(bytes)) => bytes.to_vec(),
-            _ => Vec::new(),
-        };
+        let operation = option_values(&method.options().unknown_fields, 50100).concat();
         (method.name().to_owned(), operation)
     });
     let methods = methods.collect();
@@ -64,7 +73,7 @@ fn a_matching_overlay_is_unchanged() {
 fn methods_with_missing_messages_are_left_out() {
     let (file, methods) = remaining_overlay("methods.proto");
     assert_eq!(methods.iter().map(|(name, _)| name).collect::<Vec<_>>(), ["Get"]);
-    let location = file.source_code_info.location.iter().find(|location| location.path == [6, 0, 2, 0]).unwrap();
+    let location = file.source_code_info().location.iter().find(|location| location.path == [6, 0, 2, 0]).unwrap();
     assert_eq!((location.leading_comments(), location.span[0]), (" Stays.\n", 9));
     assert_eq!(location.leading_detached_comments.len(), 0);
 }
@@ -85,8 +94,7 @@ fn parts_of_a_method_are_left_out_separately() {
 #[test]
 fn kinds_and_error_frames_with_missing_fields_are_left_out() {
     let (file, _) = remaining_overlay("facts.proto");
-    let facts = file.options.special_fields.unknown_fields().iter();
-    assert_eq!(facts.filter(|(number, _)| *number == 50102).count(), 1);
+    assert_eq!(option_values(&file.options().unknown_fields, 50102).len(), 1);
 }
 
 #[test]
@@ -124,7 +132,7 @@ message RpbIndexResp { repeated bytes keys = 1; }",
         builtin: builtin::FILES,
     };
     let loaded = load(&sources("riak_services.proto")).unwrap_or_else(|errors| panic!("{errors}"));
-    let names: Vec<&str> = loaded.set.file.iter().map(protobuf::descriptor::FileDescriptorProto::name).collect();
+    let names: Vec<&str> = loaded.set.file.iter().map(protoc_gen_riak::descriptor::FileDescriptorProto::name).collect();
     assert_eq!(
         names,
         [

@@ -3,8 +3,10 @@
 use std::path::{Path, PathBuf};
 
 use fastrand::Rng;
-use protobuf::descriptor::{FileDescriptorProto, FileDescriptorSet};
+use protobuf::Message as _;
+use protoc_gen_riak::descriptor::{FileDescriptorProto, FileDescriptorSet};
 use protoc_gen_riak::source::{Sources, load};
+use riak_wire::Message as _;
 
 use crate::generating::{Schemas, riak_schemas};
 use crate::source::{Files, NULL_DEVICE, fixtures, protoc, protoc_descriptors, rounds};
@@ -16,8 +18,8 @@ fn load_without_protoc(include: &Path, files: &[PathBuf]) -> FileDescriptorSet {
 
 /// Returns a descriptor as text, without positions. The text does not depend on the order of unknown fields.
 fn descriptor_text(file: &FileDescriptorProto) -> String {
-    let mut file = file.clone();
-    file.source_code_info = protobuf::MessageField::none();
+    let mut file = protobuf::descriptor::FileDescriptorProto::parse_from_bytes(&file.encode_to_vec()).unwrap();
+    file.source_code_info.clear();
     protobuf::text_format::print_to_string_pretty(&file)
 }
 
@@ -26,7 +28,7 @@ fn descriptor_text(file: &FileDescriptorProto) -> String {
 fn assert_same(ours: &FileDescriptorProto, theirs: &FileDescriptorProto) {
     let name = ours.name();
     let locations = |file: &FileDescriptorProto| -> Vec<String> {
-        let locations = file.source_code_info.location.iter();
+        let locations = file.source_code_info().location.iter();
         locations.map(|location| format!("{location:?}")).collect()
     };
     let (our_locations, their_locations) = (locations(ours), locations(theirs));

@@ -6,10 +6,10 @@ use std::fmt::Write as _;
 use std::process::Command;
 
 use fastrand::Rng;
-use protobuf::Message as _;
-use protobuf::plugin::{CodeGeneratorRequest, CodeGeneratorResponse};
 use protoc_gen_riak::Config;
+use protoc_gen_riak::descriptor::plugin::{CodeGeneratorRequest, CodeGeneratorResponse};
 use protoc_gen_riak::source::{Sources, load};
+use riak_wire::{Decode as _, Message as _};
 use rustdoc_markdown::{CodeBlockKind, Event, LinkType, Options, Parser, Tag, TagEnd};
 
 use crate::generating::{Schemas, by_library, root};
@@ -268,16 +268,18 @@ fn random_texts_in_all_places_are_inert() {
             Sources { include: vec![files.dir().into()], files: files.paths(), builtin, ..Sources::default() };
 
         // The plugin accepts names that the file system would not.
-        let mut request = CodeGeneratorRequest::new();
-        request.set_parameter(format!("setters=true,codes={}", table.paths()[0].display()));
-        request.proto_file = load(&sources).unwrap_or_else(|errors| panic!("seed {seed}: {errors}")).set.file;
+        let mut request = CodeGeneratorRequest {
+            parameter: Some(format!("setters=true,codes={}", table.paths()[0].display())),
+            proto_file: load(&sources).unwrap_or_else(|errors| panic!("seed {seed}: {errors}")).set.file,
+            ..Default::default()
+        };
         for file in request.proto_file.iter_mut().filter(|file| schemas.iter().any(|(name, _)| *name == file.name())) {
-            file.set_name(format!("{}{}", random_text(&mut rng).replace('/', ""), file.name()));
+            file.name = Some(format!("{}{}", random_text(&mut rng).replace('/', ""), file.name()));
             request.file_to_generate.push(file.name().to_owned());
         }
-        let response = protoc_gen_riak::plugin::respond(&request.write_to_bytes().unwrap(), |_| ()).unwrap();
-        let response = CodeGeneratorResponse::parse_from_bytes(&response).unwrap();
-        assert_eq!(response.error(), "", "seed {seed}");
+        let response = protoc_gen_riak::plugin::respond(&request.encode_to_vec(), |_| ()).unwrap();
+        let response = CodeGeneratorResponse::decode(&response).unwrap();
+        assert_eq!(response.error, None, "seed {seed}");
         let code: String = response.file.into_iter().filter_map(|file| file.content).collect();
         assert!(code.contains("Served") && code.contains("inferred from the names"), "seed {seed}: {code}");
         assert!(assert_inert(&code) > 20, "seed {seed}");

@@ -22,7 +22,6 @@ mod report;
 
 use std::collections::BTreeSet;
 
-use protobuf::descriptor::FileDescriptorSet;
 use riak_codegen::emit;
 use riak_codegen::model::{File, Schema};
 
@@ -32,6 +31,7 @@ pub use options::Options;
 pub use options::codes::CodeTable;
 pub(crate) use options::is_rust_path;
 
+use crate::descriptor::FileDescriptorSet;
 use crate::diagnostic::{Diagnostic, Diagnostics};
 use declarations::fields::FieldResolver;
 use declarations::names::Names;

@@ -9,13 +9,13 @@ use std::ffi::OsStr;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use protobuf::descriptor::{FileDescriptorProto, FileDescriptorSet};
 use riak_codegen::emit;
 use riak_codegen::model::{Attribute, BytesType};
 use riak_codegen::suggest::nearest;
 
 use self::single_values::SingleValues;
 use crate::builtin::is_riak_schema;
+use crate::descriptor::{FileDescriptorProto, FileDescriptorSet};
 use crate::resolve::{self, CodeTable, is_rust_path, parse_attributes};
 use crate::{Diagnostic, Error, encoding};
 

@@ -27,11 +27,9 @@ fn riak_client_maps_the_riak_schemas_in_the_set() {
     let mut settings = Settings::default();
     settings.set("riak_client", "::riak_client").unwrap();
     settings.set("extern_path", "riak_kv.proto=::mine").unwrap();
-    let mut set = FileDescriptorSet::new();
+    let mut set = FileDescriptorSet::default();
     for name in ["riak.proto", "riak_options.proto", "shop.proto"] {
-        let mut file = FileDescriptorProto::new();
-        file.set_name(name.to_owned());
-        set.file.push(file);
+        set.file.push(FileDescriptorProto { name: Some(name.to_owned()), ..Default::default() });
     }
     let paths = settings.resolve_options(&set).unwrap().extern_paths;
     let expected = [("riak.proto", "::riak_client"), ("riak_kv.proto", "::mine")];
@@ -44,7 +42,7 @@ fn a_binary_file_is_rejected_as_a_code_table() {
     let path = dir.path().join("codes.csv");
     fs::write(&path, b"\x00\xffab\n\xfe").unwrap();
     let settings = Settings { codes: vec![path], ..Settings::default() };
-    let error = settings.resolve_options(&FileDescriptorSet::new()).unwrap_err().to_string();
+    let error = settings.resolve_options(&FileDescriptorSet::default()).unwrap_err().to_string();
     assert!(error.contains("codes.csv: the file is not UTF-8 text"), "{error}");
 }
 
@@ -56,7 +54,7 @@ fn a_code_table_is_read_in_the_encodings_of_spreadsheets() {
     for bytes in [&b"\xff\xfe1\0,\0A\0"[..], b"\xfe\xff\x001\0,\0A", b"1,A,,Gr\xf6\xdfe"] {
         fs::write(&path, bytes).unwrap();
         let settings = Settings { codes: vec![path.clone()], ..Settings::default() };
-        assert_eq!(settings.resolve_options(&FileDescriptorSet::new()).unwrap().codes, Some(clean.clone()));
+        assert_eq!(settings.resolve_options(&FileDescriptorSet::default()).unwrap().codes, Some(clean.clone()));
     }
 }
 
@@ -79,7 +77,7 @@ fn feature_names_must_be_valid_in_cargo() {
     let set = |setting, name| {
         let mut settings = Settings::default();
         settings.set(setting, name).unwrap();
-        settings.resolve_options(&FileDescriptorSet::new()).map(drop).map_err(|error| error.to_string())
+        settings.resolve_options(&FileDescriptorSet::default()).map(drop).map_err(|error| error.to_string())
     };
     for setting in ["client_feature", "server_feature"] {
         for name in ["client", "_x", "2024", "serde-1.0+x", "größe"] {

@@ -3,14 +3,14 @@
 //! Lists are in the same order as in `FileDescriptorProto`. A group is a field and a nested message. A map field is a
 //! field and a nested message without content. The fields of a oneof are among the fields of its message.
 
-use protobuf::descriptor::field_descriptor_proto::Type;
 pub(crate) use riak_codegen::ident::json_name;
 
 use super::text::Span;
 use crate::builtin::is_options_or_feature_set;
+use crate::descriptor::Edition;
+use crate::descriptor::field_descriptor_proto::Type;
 use crate::features::Features;
 use crate::lookup::without_dot;
-use crate::new_fields::{EDITION_2023, EDITION_2024, EDITION_2026};
 
 /// An identifier, or several identifiers joined by dots, as written.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
@@ -31,13 +31,13 @@ pub(crate) enum Syntax {
 }
 
 impl Syntax {
-    /// Returns the number of an edition in `google.protobuf.Edition`.
-    pub(crate) fn edition(self) -> Option<u64> {
+    /// Returns the edition, or `None` for proto2 and proto3.
+    pub(crate) fn edition(self) -> Option<Edition> {
         match self {
             Self::Proto2 | Self::Proto3 => None,
-            Self::Edition2023 => Some(EDITION_2023),
-            Self::Edition2024 => Some(EDITION_2024),
-            Self::Edition2026 => Some(EDITION_2026),
+            Self::Edition2023 => Some(Edition::Edition2023),
+            Self::Edition2024 => Some(Edition::Edition2024),
+            Self::Edition2026 => Some(Edition::Edition2026),
         }
     }
 
@@ -159,21 +159,21 @@ impl FieldType {
 
 /// The name of each scalar type, and the constant for it in descriptors.
 pub(crate) const SCALARS: [(&str, Type); 15] = [
-    ("double", Type::TYPE_DOUBLE),
-    ("float", Type::TYPE_FLOAT),
-    ("int32", Type::TYPE_INT32),
-    ("int64", Type::TYPE_INT64),
-    ("uint32", Type::TYPE_UINT32),
-    ("uint64", Type::TYPE_UINT64),
-    ("sint32", Type::TYPE_SINT32),
-    ("sint64", Type::TYPE_SINT64),
-    ("fixed32", Type::TYPE_FIXED32),
-    ("fixed64", Type::TYPE_FIXED64),
-    ("sfixed32", Type::TYPE_SFIXED32),
-    ("sfixed64", Type::TYPE_SFIXED64),
-    ("bool", Type::TYPE_BOOL),
-    ("string", Type::TYPE_STRING),
-    ("bytes", Type::TYPE_BYTES),
+    ("double", Type::Double),
+    ("float", Type::Float),
+    ("int32", Type::Int32),
+    ("int64", Type::Int64),
+    ("uint32", Type::Uint32),
+    ("uint64", Type::Uint64),
+    ("sint32", Type::Sint32),
+    ("sint64", Type::Sint64),
+    ("fixed32", Type::Fixed32),
+    ("fixed64", Type::Fixed64),
+    ("sfixed32", Type::Sfixed32),
+    ("sfixed64", Type::Sfixed64),
+    ("bool", Type::Bool),
+    ("string", Type::String),
+    ("bytes", Type::Bytes),
 ];
 
 /// Returns the scalar type with this name.

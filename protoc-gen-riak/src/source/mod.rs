@@ -28,13 +28,13 @@ pub(crate) mod riaks_overlay;
 mod text;
 mod types;
 
-use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::path::PathBuf;
 
-use protobuf::descriptor::FileDescriptorSet;
-
-use crate::lookup::join;
+use crate::descriptor::FileDescriptorSet;
+use crate::lookup::{join, last_part};
 use crate::{Diagnostic, Diagnostics, builtin};
+use ast::{FieldType, scalar_name};
 use graph::{Graph, Unit};
 use types::Types;
 
@@ -92,13 +92,35 @@ pub fn load(sources: &Sources<'_>) -> Result<Loaded, Diagnostics> {
 
 /// Returns the numbers in the built-in `riak_options.proto`: of each field as `Message.field`, and of each enum value.
 pub(crate) fn numbers_in_riaks_options() -> BTreeMap<String, i64> {
-    let text = files::built_in_text(builtin::FILES, builtin::OPTIONS_FILE).expect("the options are built in");
-    let file = parser::parse(&text::SourceText::new("", "", text)).0.expect("the built-in schemas are valid").file;
+    let file = parse_built_in(builtin::FILES, builtin::OPTIONS_FILE);
     let fields = file.messages.iter().flat_map(|message| {
         message.fields.iter().map(|field| (join(&message.name.text, &field.name.text), field.number.value))
     });
     let values = file.enums.iter().flat_map(|declared| &declared.values);
     fields.chain(values.map(|value| (value.name.text.clone(), value.number.value))).collect()
+}
+
+/// Returns the types of the fields of [`crate::descriptor`], by message and number. All names are short, such as `Location`.
+pub(crate) fn field_types_in_descriptors() -> HashMap<String, HashMap<i64, String>> {
+    let names = ["google/protobuf/descriptor.proto", "google/protobuf/compiler/plugin.proto"];
+    let mut pending: Vec<_> =
+        names.iter().flat_map(|name| parse_built_in(builtin::STANDARD_FILES, name).messages).collect();
+    let mut types = HashMap::new();
+    while let Some(message) = pending.pop() {
+        let fields = message.fields.iter().filter_map(|field| match &field.ty {
+            FieldType::Scalar(scalar) => Some((field.number.value, scalar_name(*scalar).to_owned())),
+            FieldType::Named(name) => Some((field.number.value, last_part(&name.text).to_owned())),
+            FieldType::Group(_) | FieldType::Map(..) => None,
+        });
+        types.insert(message.name.text, fields.collect());
+        pending.extend(message.messages);
+    }
+    types
+}
+
+fn parse_built_in(texts: &[(&str, &str)], name: &str) -> ast::File {
+    let text = files::built_in_text(texts, name).expect("the file is built in");
+    parser::parse(&text::SourceText::new("", "", text)).0.expect("the built-in schemas are valid").file
 }
 
 /// Reads `files` and their imports from the directories `include`, together with Riak's schemas and

@@ -7,9 +7,11 @@ use std::fs;
 use std::io;
 use std::path::Path;
 
+use protobuf::Message as _;
+
 use super::{Loaded, Sources, files, riaks_overlay};
 use crate::resolve::options::foreign;
-use crate::{Diagnostic, Diagnostics};
+use crate::{Diagnostic, Diagnostics, encoding};
 
 /// Reads files and their imports with the `protoc` at a path.
 ///
@@ -42,8 +44,8 @@ fn run(protoc: &Path, sources: &Sources<'_>) -> Result<Loaded, Diagnostics> {
     let find = |name: &Path| include.iter().map(|dir| dir.join(name)).find(|path| path.is_file());
     let inputs = sources.files.iter().chain(&sources.overlays);
     let inputs = inputs.map(|path| if path.is_file() { path.clone() } else { find(path).unwrap_or(path.clone()) });
-    let parse = |flags: &[&str]| {
-        protobuf_parse::Parser::new()
+    let parse = |flags: &[&str]| -> Result<Loaded, String> {
+        let parsed = protobuf_parse::Parser::new()
             .protoc()
             .protoc_path(protoc)
             .protoc_extra_args(flags.iter().chain(&["--include_source_info"]))
@@ -51,23 +53,30 @@ fn run(protoc: &Path, sources: &Sources<'_>) -> Result<Loaded, Diagnostics> {
             .includes(&include)
             .inputs(inputs.clone())
             .parse_and_typecheck()
-            .map_err(|error| format!("{error:#}"))
+            .map_err(|error| format!("{error:#}"))?;
+        let mut loaded = Loaded {
+            to_generate: parsed.relative_paths.iter().map(ToString::to_string).collect(),
+            ..Loaded::default()
+        };
+        // `protobuf-parse` has its own types for descriptors.
+        for file in parsed.file_descriptors {
+            let encoded = file.write_to_bytes().map_err(|error| error.to_string())?;
+            loaded.set.file.push(encoding::parse(&encoded).map_err(|error| error.to_string())?);
+        }
+        Ok(loaded)
     };
     let mut parsed = parse(&[]);
-    if parsed.as_ref().is_ok_and(|parsed| foreign::has_number_conflict(&parsed.file_descriptors)) {
+    if parsed.as_ref().is_ok_and(|parsed| foreign::has_number_conflict(&parsed.set.file)) {
         match parse(&["--retain_options"]) {
             // Old versions of `protoc` lack the flag, because they retain all options.
             Err(text) if text.contains("flag: --retain_options") => {}
             retained => parsed = retained,
         }
     }
-    let parsed = parsed.map_err(|text| {
+    let mut loaded = parsed.map_err(|text| {
         let errors: Vec<Diagnostic> = text.lines().filter_map(parse_error).collect();
         if errors.is_empty() { plain(text) } else { Diagnostics::sorted(errors, []) }
     })?;
-    let mut loaded =
-        Loaded { to_generate: parsed.relative_paths.iter().map(ToString::to_string).collect(), ..Loaded::default() };
-    loaded.set.file = parsed.file_descriptors;
     for file in &loaded.set.file {
         let path = find(Path::new(file.name())).filter(|path| !path.starts_with(builtin.path()));
         let shown = path.as_deref().map_or_else(|| file.name().to_owned(), files::display_path);

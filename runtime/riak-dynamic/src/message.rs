@@ -9,7 +9,7 @@ use std::borrow::Cow;
 
 use riak_codegen::model::{Kind, MessageId, Presence, Type};
 use riak_runtime::operation::{ErrorFlags, StreamEnd};
-use riak_runtime::table::Cursor;
+use riak_runtime::wire::raw::Cursor;
 use riak_runtime::{DecodeLimits, Frame, Quorum, varint};
 
 use crate::protocol::Protocol;

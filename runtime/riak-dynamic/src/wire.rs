@@ -3,8 +3,8 @@
 //! The codec reads the fields. This module says what is wrong with malformed bytes. Invariant: no bytes are skipped,
 //! except after an error.
 
-use riak_runtime::table::Cursor;
-pub use riak_runtime::table::{Raw, put};
+use riak_runtime::wire::raw::Cursor;
+pub use riak_runtime::wire::raw::{Raw, put};
 
 /// Why a field cannot be read.
 #[derive(Debug, PartialEq, Eq)]

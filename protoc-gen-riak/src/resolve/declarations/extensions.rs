@@ -12,8 +12,6 @@
 
 use std::collections::HashSet;
 
-use protobuf::descriptor::FieldDescriptorProto;
-use protobuf::descriptor::field_descriptor_proto::Type;
 use riak_codegen::ident::{self, screaming_snake_case};
 use riak_codegen::model::{EnumId, Extension, FileId, Message, MessageId, Presence, RustPath};
 
@@ -22,8 +20,9 @@ use super::names::Names;
 use super::redaction::FIELD_OPTIONS;
 use super::{DeclScope, Decls, TypeDecl};
 use crate::builtin::is_options_or_feature_set;
+use crate::descriptor::FieldDescriptorProto;
+use crate::descriptor::field_descriptor_proto::Type;
 use crate::features::Features;
-use crate::new_fields;
 use crate::path::{self, step};
 use crate::resolve::report::Report;
 
@@ -99,10 +98,9 @@ fn extensions_in<'a>(
 fn record_utf8_extensions(scopes: &[ExtensionScope<'_>], resolver: &FieldResolver<'_>, messages: &mut [Message]) {
     for scope in scopes {
         for ExtensionDecl { extendee, field } in &scope.extensions {
-            let options = field.proto.options.special_fields.unknown_fields();
-            let features = scope.decl.features.overridden_in(options, new_fields::FIELD_FEATURES);
+            let features = scope.decl.features.overridden_in(field.proto.options().features());
             // As for other fields, the user can turn a `string` into arbitrary bytes with the setting `bytes`.
-            let is_string = field.proto.type_() == Type::TYPE_STRING && !resolver.has_own_bytes_rule(&field.full_name);
+            let is_string = field.proto.r#type() == Type::String && !resolver.has_own_bytes_rule(&field.full_name);
             if is_string && features.utf8_strings {
                 messages[extendee.0].text_extensions.push(field.proto.number().unsigned_abs());
             }
@@ -117,8 +115,8 @@ fn record_utf8_extensions(scopes: &[ExtensionScope<'_>], resolver: &FieldResolve
 /// Warns about each custom option that can make a field a secret, if its values may be missing from the descriptors.
 fn warn_about_unreadable_options(scopes: &[ExtensionScope<'_>], resolver: &FieldResolver<'_>, report: &mut Report) {
     for ExtensionDecl { field, .. } in scopes.iter().flat_map(|scope| &scope.extensions) {
-        let (proto, ty) = (field.proto, field.proto.type_());
-        let is_group = ty == Type::TYPE_GROUP || ty == Type::TYPE_MESSAGE && field.features.delimited;
+        let (proto, ty) = (field.proto, field.proto.r#type());
+        let is_group = ty == Type::Group || ty == Type::Message && field.features.delimited;
         if proto.extendee() == FIELD_OPTIONS && resolver.redaction.may_be_lost_in(proto, is_group) {
             let text = "fields with this option can be printed in spite of `debug_redact`, because the option is encoded \
                         as a group, or it or a field in it has RETENTION_SOURCE: change that, or set \
@@ -150,7 +148,7 @@ fn constants(scope: &ExtensionScope<'_>, resolver: &mut FieldResolver<'_>, repor
     let mut constants = Vec::new();
     for extension in &scope.extensions {
         let Some(mut field) = resolver.resolve(&extension.field, None, report) else { continue };
-        if resolver.decls.messages[extension.extendee.0].proto.options.message_set_wire_format() {
+        if resolver.decls.messages[extension.extendee.0].proto.options().message_set_wire_format() {
             let text = "`message_set_wire_format` is not supported, so this extension gets no constant, and JSON and \
                         the text format leave it out: its value is an unknown field";
             report.warn(&extension.field.name_location(), text);
@@ -172,7 +170,7 @@ fn constants(scope: &ExtensionScope<'_>, resolver: &mut FieldResolver<'_>, repor
 fn mark_extensible_messages(decls: &Decls<'_>, messages: &mut [Message]) {
     for (decl, message) in decls.messages.iter().zip(messages) {
         // A message set encodes its extensions in a legacy format, and not as fields with their numbers.
-        let is_message_set = decl.proto.options.message_set_wire_format();
+        let is_message_set = decl.proto.options().message_set_wire_format();
         message.extensible = !decl.proto.extension_range.is_empty() && !is_message_set && message.unknown.is_some();
     }
 }

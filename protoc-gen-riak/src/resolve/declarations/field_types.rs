@@ -11,12 +11,12 @@
 //!
 //! In a descriptor, a map is a repeated field whose type is an *entry*: a message with the key and the value.
 
-use protobuf::descriptor::FieldDescriptorProto;
-use protobuf::descriptor::field_descriptor_proto::{Label, Type as ProtoType};
 use riak_codegen::model::{Presence, Type};
 
 use super::fields::FieldDecl;
 use super::{Decls, TypeDecl};
+use crate::descriptor::FieldDescriptorProto;
+use crate::descriptor::field_descriptor_proto::{Label, Type as ProtoType};
 use crate::features::FieldPresence;
 
 /// Returns the type and the presence of a field, or the text of an error. `oneof` is the index of the field's oneof.
@@ -38,26 +38,25 @@ pub(super) fn of(decls: &Decls<'_>, field: &FieldDecl<'_>, oneof: Option<usize>)
 
 /// Returns the type of a field that is not a map, or of the key or the value of a map. `full_name` is for errors.
 fn declared_type(decls: &Decls<'_>, proto: &FieldDescriptorProto, full_name: &str) -> Result<Type, String> {
-    Ok(match proto.type_() {
-        ProtoType::TYPE_INT32 => Type::Int32,
-        ProtoType::TYPE_INT64 => Type::Int64,
-        ProtoType::TYPE_UINT32 => Type::Uint32,
-        ProtoType::TYPE_UINT64 => Type::Uint64,
-        ProtoType::TYPE_SINT32 => Type::Sint32,
-        ProtoType::TYPE_SINT64 => Type::Sint64,
-        ProtoType::TYPE_FIXED32 => Type::Fixed32,
-        ProtoType::TYPE_FIXED64 => Type::Fixed64,
-        ProtoType::TYPE_SFIXED32 => Type::Sfixed32,
-        ProtoType::TYPE_SFIXED64 => Type::Sfixed64,
-        ProtoType::TYPE_FLOAT => Type::Float,
-        ProtoType::TYPE_DOUBLE => Type::Double,
-        ProtoType::TYPE_BOOL => Type::Bool,
-        ProtoType::TYPE_STRING => Type::String,
-        ProtoType::TYPE_BYTES => Type::Bytes,
-        ProtoType::TYPE_ENUM | ProtoType::TYPE_MESSAGE | ProtoType::TYPE_GROUP => match decls.symbol(proto.type_name())
-        {
+    Ok(match proto.r#type() {
+        ProtoType::Int32 => Type::Int32,
+        ProtoType::Int64 => Type::Int64,
+        ProtoType::Uint32 => Type::Uint32,
+        ProtoType::Uint64 => Type::Uint64,
+        ProtoType::Sint32 => Type::Sint32,
+        ProtoType::Sint64 => Type::Sint64,
+        ProtoType::Fixed32 => Type::Fixed32,
+        ProtoType::Fixed64 => Type::Fixed64,
+        ProtoType::Sfixed32 => Type::Sfixed32,
+        ProtoType::Sfixed64 => Type::Sfixed64,
+        ProtoType::Float => Type::Float,
+        ProtoType::Double => Type::Double,
+        ProtoType::Bool => Type::Bool,
+        ProtoType::String => Type::String,
+        ProtoType::Bytes => Type::Bytes,
+        ProtoType::Enum | ProtoType::Message | ProtoType::Group => match decls.symbol(proto.type_name()) {
             Some(TypeDecl::Enum(id)) => Type::Enum(id),
-            Some(TypeDecl::Message(id)) if proto.type_() == ProtoType::TYPE_GROUP => Type::Group(id),
+            Some(TypeDecl::Message(id)) if proto.r#type() == ProtoType::Group => Type::Group(id),
             Some(TypeDecl::Message(id)) => Type::Message(id),
             Some(TypeDecl::MapEntry(_)) => return Err(format!("{full_name} is a map whose key or value is a map")),
             None => return Err(format!("the type \"{}\" of {full_name} is not known", proto.type_name())),
@@ -69,15 +68,15 @@ fn declared_type(decls: &Decls<'_>, proto: &FieldDescriptorProto, full_name: &st
 fn presence(field: &FieldDecl<'_>, ty: Type, oneof: Option<usize>) -> Presence {
     let FieldDecl { proto, features, .. } = field;
     let is_message = matches!(ty, Type::Message(_) | Type::Group(_));
-    if proto.label() == Label::LABEL_REPEATED {
+    if proto.label() == Label::Repeated {
         let packable = !is_message && !matches!(ty, Type::String | Type::Bytes);
-        let packed = proto.options.packed.unwrap_or(features.packed);
+        let packed = proto.options().packed.unwrap_or(features.packed);
         return Presence::Repeated { packed: packable && packed };
     }
     if let Some(oneof) = oneof {
         return Presence::Oneof(oneof);
     }
-    if proto.label() == Label::LABEL_REQUIRED || features.presence == FieldPresence::LegacyRequired {
+    if proto.label() == Label::Required || features.presence == FieldPresence::LegacyRequired {
         Presence::Required
     } else if proto.proto3_optional() || is_message || features.presence == FieldPresence::Explicit {
         Presence::Explicit

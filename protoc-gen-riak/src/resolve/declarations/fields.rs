@@ -14,7 +14,6 @@
 
 use std::collections::HashSet;
 
-use protobuf::descriptor::{EnumValueDescriptorProto, FieldDescriptorProto as Descriptor};
 use riak_codegen::model::{Field, FileId, Kind, Literal, Message, Presence, Type};
 use riak_codegen::suggest::did_you_mean;
 
@@ -22,9 +21,9 @@ use super::locations::Locations;
 use super::names::Names;
 use super::redaction::Redaction;
 use super::{DeclScope, Decls, default_value, field_types};
+use crate::descriptor::{EnumValueDescriptorProto, FieldDescriptorProto as Descriptor};
 use crate::features::Features;
 use crate::lookup::without_dot;
-use crate::new_fields;
 use crate::path::{self, child, step};
 use crate::resolve::options::foreign::ForeignOptions;
 use crate::resolve::options::{self, Options, annotations};
@@ -46,12 +45,10 @@ impl<'a> FieldDecl<'a> {
     /// `scope` is the message or file that declares the field. `steps` lead from its descriptor to `proto`.
     pub(super) fn new(decls: &'a Decls<'a>, scope: &DeclScope<'_>, proto: &'a Descriptor, steps: [i32; 2]) -> Self {
         let mut features = scope.features;
-        // The crate `protobuf` does not know the option `features`, so it is among the unknown fields of the options.
         if let Some(oneof) = proto.oneof_index.and_then(|index| scope.oneofs.get(usize::try_from(index).ok()?)) {
-            let options = oneof.options.special_fields.unknown_fields();
-            features = features.overridden_in(options, new_fields::ONEOF_FEATURES);
+            features = features.overridden_in(oneof.options().features());
         }
-        features = features.overridden_in(proto.options.special_fields.unknown_fields(), new_fields::FIELD_FEATURES);
+        features = features.overridden_in(proto.options().features());
         let (file, locations) = (scope.file, &decls.files[scope.file.0].locations);
         Self {
             proto,
@@ -110,12 +107,12 @@ impl<'r> FieldResolver<'r> {
         if let Some(json_name) = &decl.proto.json_name {
             field.json_name.clone_from(json_name);
         }
-        Ok(Field { docs: decl.locations.docs(&decl.path), deprecated: decl.proto.options.deprecated(), ..field })
+        Ok(Field { docs: decl.locations.docs(&decl.path), deprecated: decl.proto.options().deprecated(), ..field })
     }
 
     /// Reads the option `riak.kind`, which says what the field means, such as a key or a quorum.
     fn kind(decl: &FieldDecl<'_>, foreign_options: &ForeignOptions<'_>, report: &mut Report) -> Kind {
-        match annotations::read_kind(decl.proto.options.special_fields.unknown_fields(), foreign_options) {
+        match annotations::read_kind(&decl.proto.options().unknown_fields, foreign_options) {
             Ok(kind) => kind.unwrap_or_default(),
             Err(error) => {
                 let option_path = child(&decl.path, &[path::field::OPTIONS, step(annotations::number::KIND)]);

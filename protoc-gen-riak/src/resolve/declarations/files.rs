@@ -8,11 +8,10 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-use protobuf::descriptor::{DescriptorProto, FieldDescriptorProto, FileDescriptorProto, FileDescriptorSet};
-
 use super::FileDecl;
 use super::locations::Locations;
 use crate::builtin::{DESCRIPTOR_FILE, is_options_or_feature_set};
+use crate::descriptor::{DescriptorProto, FieldDescriptorProto, FileDescriptorProto, FileDescriptorSet};
 use crate::lookup::{with_enclosing_names, without_dot};
 use crate::resolve::options::Options;
 use crate::resolve::options::foreign::{ForeignOptions, OptionDecl, check_copy_of_options};

@@ -5,10 +5,13 @@ use std::collections::HashMap;
 use riak_codegen::model::{Enum, Message};
 
 use super::Decls;
-use crate::new_fields::{ENUM_VALUE_JSON, ENUM_VALUE_JSON_STRING};
 use crate::path::{child, enumeration, message, step};
 use crate::resolve::options::wire::{self, Entry};
 use crate::resolve::report::Report;
+
+/// The extension `pb.enumvalue.json` of `EnumValueOptions`, and its field `string`.
+const ENUM_VALUE_JSON: u32 = 998;
+const ENUM_VALUE_JSON_STRING: u32 = 1;
 
 /// Warns about each field that has the JSON name of an earlier field.
 pub(crate) fn report_shared_names(decls: &Decls<'_>, messages: &[Message], report: &mut Report) {
@@ -36,8 +39,7 @@ pub(crate) fn name_enum_values(decls: &Decls<'_>, enums: &mut [Enum], emits_json
         let file = &decls.files[decl.file.0];
         let mut numbers: HashMap<_, _> = item.values.iter().map(|value| (value.name.clone(), value.number)).collect();
         for (index, (proto, value)) in decl.proto.value.iter().zip(&mut item.values).enumerate() {
-            let option =
-                wire::message(proto.options.special_fields.unknown_fields(), ENUM_VALUE_JSON).unwrap_or_default();
+            let option = wire::message(&proto.options().unknown_fields, ENUM_VALUE_JSON).unwrap_or_default();
             let string = option.iter().rfind(|entry| entry.number == ENUM_VALUE_JSON_STRING);
             let Some(name) = string.and_then(Entry::text) else { continue };
             if *numbers.entry(name.clone()).or_insert(value.number) == value.number {

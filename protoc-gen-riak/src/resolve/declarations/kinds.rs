@@ -19,7 +19,7 @@ use crate::riak_schema::RIAK_SCHEMA;
 pub(crate) fn apply(decls: &Decls<'_>, schema: &mut Schema, options: &Options, report: &mut Report) {
     check_kinds_at_fields(decls, schema, report);
     for (file_index, file) in decls.files.iter().enumerate() {
-        let facts = annotations::read_facts(file.proto.options.special_fields.unknown_fields(), &file.foreign_options);
+        let facts = annotations::read_facts(&file.proto.options().unknown_fields, &file.foreign_options);
         for (index, fact) in facts.into_iter().enumerate() {
             let location = || file.locations.find(&[file::OPTIONS, step(number::FIELD), step(index)]);
             match set_kind(decls, schema, file.proto.package(), fact) {

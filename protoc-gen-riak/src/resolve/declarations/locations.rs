@@ -5,10 +5,9 @@
 
 use std::collections::HashMap;
 
-use protobuf::descriptor::FileDescriptorProto;
-use protobuf::descriptor::source_code_info::Location;
-
 use super::docs;
+use crate::descriptor::FileDescriptorProto;
+use crate::descriptor::source_code_info::Location;
 use crate::path::{NAME, child, file};
 use crate::resolve::report::SourceLocation;
 use riak_codegen::model::Docs;
@@ -24,11 +23,11 @@ pub(crate) struct Locations<'a> {
 impl<'a> Locations<'a> {
     pub(crate) fn new(file: &'a FileDescriptorProto) -> Self {
         let mut by_path = HashMap::new();
-        for location in &file.source_code_info.location {
+        for location in &file.source_code_info().location {
             // An option that is set in several statements has the position of the first statement.
             by_path.entry(location.path.as_slice()).or_insert(location);
         }
-        let statements = file.source_code_info.location.iter().filter(|location| !location.path.is_empty());
+        let statements = file.source_code_info().location.iter().filter(|location| !location.path.is_empty());
         let first_statement = statements.min_by_key(|location| (location.span.first(), location.span.get(1)));
         Self { file: file.name(), by_path, first_statement }
     }
@@ -104,9 +103,8 @@ mod tests {
     }
 
     fn file(locations: Vec<Location>) -> FileDescriptorProto {
-        let mut file = FileDescriptorProto::new();
-        file.set_name("a.proto".to_owned());
-        file.source_code_info.mut_or_insert_default().location = locations;
+        let mut file = FileDescriptorProto { name: Some("a.proto".to_owned()), ..Default::default() };
+        file.source_code_info.get_or_insert_default().location = locations;
         file
     }
 

@@ -17,12 +17,12 @@
 
 use std::collections::BTreeSet;
 
-use protobuf::descriptor::{DescriptorProto, FieldDescriptorProto};
 use riak_codegen::ident::{Scope, snake_case, upper_camel_case};
 use riak_codegen::model::{Field, MessageId, Oneof, Presence};
 
 use super::fields::{FieldDecl, FieldResolver};
 use super::messages::UNKNOWN_FIELDS;
+use crate::descriptor::{DescriptorProto, FieldDescriptorProto};
 use crate::path::{self, child, step};
 use crate::resolve::report::Report;
 

@@ -4,7 +4,6 @@
 
 use std::collections::HashSet;
 
-use protobuf::descriptor::EnumValueDescriptorProto;
 use riak_codegen::ident::{Scope, screaming_snake_case, strip_enum_prefix, variant};
 use riak_codegen::model::{Docs, Enum, EnumId, EnumValue, FileId, Message, MessageId, Presence};
 
@@ -12,6 +11,7 @@ use super::fields::FieldResolver;
 use super::locations::Locations;
 use super::names::{MessageNames, Names};
 use super::{Decls, EnumDecl, cycles, members, unused};
+use crate::descriptor::EnumValueDescriptorProto;
 use crate::path::{child, enumeration, step};
 use crate::resolve::options;
 use crate::resolve::report::Report;
@@ -63,7 +63,7 @@ fn message(decls: &Decls<'_>, names: &Names, id: MessageId) -> Message {
     let decl = &decls.messages[id.0];
     let docs = decls.files[decl.file.0].locations.docs(&decl.path);
     Message {
-        deprecated: decl.proto.options.deprecated(),
+        deprecated: decl.proto.options().deprecated(),
         reserved_names: decl.proto.reserved_name.clone(),
         messages: emitted_messages(&decl.messages, names),
         enums: emitted_enums(&decl.enums, names),
@@ -106,7 +106,7 @@ fn enumeration(decls: &Decls<'_>, names: &Names, id: EnumId) -> Enum {
         closed: decl.closed,
         values: values(decl, locations),
         docs: locations.docs(&decl.path),
-        deprecated: decl.proto.options.deprecated(),
+        deprecated: decl.proto.options().deprecated(),
     }
 }
 
@@ -125,7 +125,7 @@ fn values(decl: &EnumDecl<'_>, locations: &Locations<'_>) -> Vec<EnumValue> {
                 json_name: None,
                 number: proto.number(),
                 docs: locations.docs(&path),
-                deprecated: proto.options.deprecated(),
+                deprecated: proto.options().deprecated(),
             }
         })
         .collect()

@@ -33,13 +33,12 @@ pub(crate) mod unused;
 
 use std::collections::{HashMap, HashSet};
 
-use protobuf::descriptor::{DescriptorProto, EnumDescriptorProto, FileDescriptorProto, OneofDescriptorProto};
 use riak_codegen::model::{EnumId, FileId, MessageId};
 use riak_codegen::suggest::nearest;
 
+use crate::descriptor::{DescriptorProto, EnumDescriptorProto, FileDescriptorProto, OneofDescriptorProto};
 use crate::features::Features;
 use crate::lookup::{join, last_part, look_up, scopes, without_dot};
-use crate::new_fields;
 use crate::path::{child, file, message, step};
 use crate::resolve::options::foreign::ForeignOptions;
 use crate::resolve::report::Report;
@@ -158,7 +157,6 @@ impl<'a> Decls<'a> {
         let mut enum_ids = Vec::new();
         for (index, proto) in enums.iter().enumerate() {
             let id = EnumId(self.enums.len());
-            let options = proto.options.special_fields.unknown_fields();
             let full_name = scope.member(proto.name());
             self.symbols.insert(full_name.clone(), TypeDecl::Enum(id));
             self.enums.push(EnumDecl {
@@ -166,7 +164,7 @@ impl<'a> Decls<'a> {
                 full_name,
                 file: scope.file,
                 path: child(scope.path, &[enums_number, step(index)]),
-                closed: scope.features.overridden_in(options, new_fields::ENUM_FEATURES).closed_enums,
+                closed: scope.features.overridden_in(proto.options().features()).closed_enums,
             });
             enum_ids.push(id);
         }
@@ -175,13 +173,12 @@ impl<'a> Decls<'a> {
 
     fn message(&mut self, scope: &DeclScope<'_>, proto: &'a DescriptorProto, path: &[i32]) -> Option<MessageId> {
         let full_name = scope.member(proto.name());
-        if proto.options.map_entry() {
+        if proto.options().map_entry() {
             self.symbols.insert(full_name, TypeDecl::MapEntry(proto));
             return None;
         }
         let id = MessageId(self.messages.len());
-        let options = proto.options.special_fields.unknown_fields();
-        let features = scope.features.overridden_in(options, new_fields::MESSAGE_FEATURES);
+        let features = scope.features.overridden_in(proto.options().features());
         self.symbols.insert(full_name.clone(), TypeDecl::Message(id));
         self.messages.push(MessageDecl {
             proto,

@@ -5,13 +5,13 @@
 
 use std::collections::HashMap;
 
-use protobuf::descriptor::{FieldDescriptorProto, ServiceDescriptorProto};
 use riak_codegen::emit::{self, accessors};
 use riak_codegen::ident::{snake_case, upper_camel_case};
 use riak_codegen::model::{EnumId, Field, Message, MessageId, Presence, Schema};
 
 use super::names::{Names, derived, server_trait};
 use super::{Decls, FileDecl, MessageDecl};
+use crate::descriptor::{FieldDescriptorProto, ServiceDescriptorProto};
 use crate::lookup::join;
 use crate::path::{self, child, file, step};
 use crate::resolve::report::{Report, SourceLocation};
@@ -186,7 +186,7 @@ impl ConflictFinder<'_> {
 
 /// Reports whether a message has a module for the types inside it.
 fn has_module(decl: &MessageDecl<'_>) -> bool {
-    let is_in_oneof = |field: &FieldDescriptorProto| field.has_oneof_index() && !field.proto3_optional();
+    let is_in_oneof = |field: &FieldDescriptorProto| field.oneof_index.is_some() && !field.proto3_optional();
     !decl.messages.is_empty()
         || !decl.enums.is_empty()
         || !decl.proto.extension.is_empty()

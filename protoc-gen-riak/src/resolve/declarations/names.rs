@@ -6,11 +6,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use protobuf::descriptor::{OneofDescriptorProto, ServiceDescriptorProto};
 use riak_codegen::ident::{Scope, escape, snake_case, upper_camel_case};
 use riak_codegen::model::{EnumId, FileId, MessageId, RustPath};
 
 use super::{Decls, FileDecl};
+use crate::descriptor::{OneofDescriptorProto, ServiceDescriptorProto};
 use crate::resolve::options::{ExternTarget, Options};
 
 /// Names of one message.
@@ -291,7 +291,7 @@ fn module_segment(part: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use protobuf::descriptor::FileDescriptorProto;
+    use crate::descriptor::FileDescriptorProto;
 
     use super::*;
     use crate::resolve::declarations::locations::Locations;

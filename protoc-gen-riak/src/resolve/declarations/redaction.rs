@@ -12,10 +12,9 @@
 
 use std::collections::{HashMap, HashSet};
 
-use protobuf::descriptor::{EnumValueDescriptorProto, FieldDescriptorProto};
-
 use super::{Decls, TypeDecl};
-use crate::new_fields::{ENUM_VALUE_DEBUG_REDACT, FIELD_DEBUG_REDACT, FIELD_RETENTION, RETENTION_SOURCE};
+use crate::descriptor::field_options::OptionRetention;
+use crate::descriptor::{EnumValueDescriptorProto, FieldDescriptorProto};
 use crate::resolve::options::foreign::ForeignOptions;
 use crate::resolve::options::wire;
 
@@ -41,30 +40,29 @@ impl<'a> Redaction<'a> {
 
     /// Reports whether the options of a field make it a secret. `foreign_options` are those of the field's file.
     pub(super) fn applies_to(&self, field: &FieldDescriptorProto, foreign_options: &ForeignOptions<'_>) -> bool {
-        let options = field.options.special_fields.unknown_fields();
         // The messages that have yet to be searched: the name of each type, and the encoded value.
-        let mut pending = vec![(FIELD_OPTIONS, options.write_to_bytes())];
+        let mut pending = vec![(FIELD_OPTIONS, field.options().unknown_fields.as_bytes())];
         while let Some((type_name, encoded)) = pending.pop() {
-            for entry in wire::entries(&encoded) {
+            for entry in wire::entries(encoded) {
                 let mut candidates = self.fields_of(type_name).filter(|it| it.number().cast_unsigned() == entry.number);
                 let declared = candidates.find(|it| foreign_options.selects(it));
                 let Some(ty) = declared.and_then(|declared| declared.type_name.as_deref()) else { continue };
                 if self.redacted_values(ty).any(|value| entry.has_enum_number(value.number())) {
                     return true;
                 }
-                pending.extend(entry.bytes().map(|bytes| (ty, bytes.to_vec())));
+                pending.extend(entry.bytes().map(|bytes| (ty, bytes)));
             }
         }
-        wire::integer(options, FIELD_DEBUG_REDACT) == Some(1)
+        field.options().debug_redact()
     }
 
-    /// Reports whether a custom option can contain a value with `debug_redact` that is missing from the descriptors. The
-    /// crate `protobuf` drops an option that is a group, and `protoc` drops every field with `RETENTION_SOURCE`.
+    /// Reports whether a custom option can contain a value with `debug_redact` that is missing from the descriptors.
+    /// `protoc` drops every field with `RETENTION_SOURCE`. With the setting `protoc`, the crate `protobuf-parse` also drops
+    /// an option that is a group.
     pub(super) fn may_be_lost_in(&self, option: &FieldDescriptorProto, is_group: bool) -> bool {
         let (mut pending, mut reached) = (vec![(option, is_group)], HashSet::new());
         while let Some((field, is_dropped)) = pending.pop() {
-            let retention = wire::integer(field.options.special_fields.unknown_fields(), FIELD_RETENTION);
-            let is_dropped = is_dropped || retention == Some(RETENTION_SOURCE);
+            let is_dropped = is_dropped || field.options().retention == Some(OptionRetention::RetentionSource);
             if reached.insert((field.type_name(), is_dropped)) {
                 pending.extend(self.fields_of(field.type_name()).map(|inner| (inner, is_dropped)));
             }
@@ -88,7 +86,6 @@ impl<'a> Redaction<'a> {
             Some(TypeDecl::Enum(id)) => self.decls.enums[id.0].proto.value.iter(),
             _ => [].iter(),
         };
-        values
-            .filter(|it| wire::integer(it.options.special_fields.unknown_fields(), ENUM_VALUE_DEBUG_REDACT) == Some(1))
+        values.filter(|it| it.options().debug_redact())
     }
 }

@@ -153,7 +153,7 @@ impl CodeRegistry {
 /// Claims the codes that messages declare with `(riak.code)`.
 pub(crate) fn claim_declared(decls: &Decls<'_>, schema: &Schema, registry: &mut CodeRegistry, report: &mut Report) {
     for (index, decl) in decls.messages.iter().enumerate() {
-        let options = decl.proto.options.special_fields.unknown_fields();
+        let options = &decl.proto.options().unknown_fields;
         let file = &decls.files[decl.file.0];
         let Some(number) = annotations::read_code(options, &file.foreign_options) else { continue };
         let option = [message::OPTIONS, step(annotations::number::CODE)];

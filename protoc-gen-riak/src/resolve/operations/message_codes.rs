@@ -34,7 +34,7 @@ pub(super) fn message_codes(
     let in_option = |number| MessageCode { number, source: CodeSource::Option };
     let codes = decls.messages.iter().enumerate().filter_map(|(index, decl)| {
         let foreign_options = &decls.files[decl.file.0].foreign_options;
-        let code = annotations::read_code(decl.proto.options.special_fields.unknown_fields(), foreign_options)?;
+        let code = annotations::read_code(&decl.proto.options().unknown_fields, foreign_options)?;
         Some((MessageId(index), in_option(code)))
     });
     let mut codes: HashMap<MessageId, MessageCode> = codes.collect();

@@ -2,12 +2,12 @@
 //!
 //! Invariant: the fields in an operation exist and have the right type, and its codes are the codes of its messages.
 
-use protobuf::descriptor::MethodDescriptorProto;
-use protobuf::descriptor::method_options::IdempotencyLevel;
 use riak_codegen::model::{Field, Kind, MessageId, Mode, Operation, Presence, Retry, Type};
 
 use super::frames::{Claim, Role};
 use super::services::{DeclSite, Resolved, ServiceResolver};
+use crate::descriptor::MethodDescriptorProto;
+use crate::descriptor::method_options::IdempotencyLevel;
 use crate::resolve::declarations::TypeDecl;
 use crate::resolve::options::annotations::{self, EndFlag, operation};
 
@@ -79,7 +79,7 @@ impl ServiceResolver<'_, '_> {
             timeout,
             rules,
             docs: site.file.locations.docs(&site.path),
-            deprecated: proto.options.deprecated(),
+            deprecated: proto.options().deprecated(),
         })
     }
 
@@ -259,9 +259,9 @@ fn is_context(field: &Field) -> bool {
 
 /// Returns the retry class for protobuf's `idempotency_level`.
 fn retry_of(method: &MethodDescriptorProto) -> Retry {
-    match method.options.idempotency_level() {
-        IdempotencyLevel::NO_SIDE_EFFECTS => Retry::ReadOnly,
-        IdempotencyLevel::IDEMPOTENT => Retry::Safe,
-        IdempotencyLevel::IDEMPOTENCY_UNKNOWN => Retry::Never,
+    match method.options().idempotency_level() {
+        IdempotencyLevel::NoSideEffects => Retry::ReadOnly,
+        IdempotencyLevel::Idempotent => Retry::Safe,
+        IdempotencyLevel::IdempotencyUnknown => Retry::Never,
     }
 }

@@ -5,11 +5,11 @@
 
 use std::collections::HashSet;
 
-use protobuf::descriptor::ServiceDescriptorProto;
 use riak_codegen::model::MessageId;
 
 use super::services::{DeclSite, ServiceResolver};
 use crate::builtin::SERVICES_FILE;
+use crate::descriptor::ServiceDescriptorProto;
 use crate::resolve::declarations::TypeDecl;
 use crate::resolve::report::{Report, SourceLocation};
 

@@ -6,11 +6,11 @@
 
 use std::collections::{HashMap, HashSet};
 
-use protobuf::descriptor::FileDescriptorProto;
 use riak_codegen::model::{FileId, Operation, Schema};
 
 use super::frames::CodeRegistry;
 use crate::builtin::is_riak_schema;
+use crate::descriptor::FileDescriptorProto;
 use crate::lookup::last_part;
 use crate::resolve::declarations::{Decls, FileDecl};
 use crate::resolve::report::Report;

@@ -18,13 +18,13 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use protobuf::descriptor::MethodDescriptorProto;
 use riak_codegen::model::{MessageId, Operation, Schema, Service, Type};
 
 use super::frames::{self, Claim, CodeRegistry};
 use super::message_codes::{MessageCode, message_codes};
 use super::method::DeclaredMethod;
 use super::omitted_services::OmittedService;
+use crate::descriptor::MethodDescriptorProto;
 use crate::lookup::join;
 use crate::path::{self, child, step};
 use crate::resolve::declarations::fields::field_named;
@@ -97,8 +97,7 @@ impl<'r, 'd> ServiceResolver<'r, 'd> {
             self.omit(site, proto, reason);
             return None;
         }
-        let error_option =
-            annotations::read_error(proto.options.special_fields.unknown_fields(), &file.foreign_options);
+        let error_option = annotations::read_error(&proto.options().unknown_fields, &file.foreign_options);
         let error = error_option.and_then(|option| self.error_frame(&site, &option).ok());
         let operations = self.operations(&site, &proto.method);
         self.check_requests_are_local(&site, &operations);
@@ -110,7 +109,7 @@ impl<'r, 'd> ServiceResolver<'r, 'd> {
             // Chosen later, when all services are known.
             dispatcher_name: String::new(),
             docs: file.locations.docs(&site.path),
-            deprecated: proto.options.deprecated(),
+            deprecated: proto.options().deprecated(),
             error,
             operations,
         })
@@ -230,12 +229,12 @@ impl DeclSite<'_> {
 
 /// Returns the option `riak.operation` of a method.
 pub(super) fn operation_options(file: &FileDecl<'_>, method: &MethodDescriptorProto) -> Option<annotations::Operation> {
-    annotations::read_operation(method.options.special_fields.unknown_fields(), &file.foreign_options)
+    annotations::read_operation(&method.options().unknown_fields, &file.foreign_options)
 }
 
 /// Reports whether the service with this index, or one of its methods, has one of Riak's options.
 fn has_riak_options(file: &FileDecl<'_>, index: usize) -> bool {
     let service = &file.proto.service[index];
-    annotations::read_error(service.options.special_fields.unknown_fields(), &file.foreign_options).is_some()
+    annotations::read_error(&service.options().unknown_fields, &file.foreign_options).is_some()
         || service.method.iter().any(|method| operation_options(file, method).is_some())
 }

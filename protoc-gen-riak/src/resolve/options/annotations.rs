@@ -5,8 +5,8 @@
 //!
 //! The argument `foreign` belongs to the file that contains `options`. Values of these [`ForeignOptions`] are ignored.
 
-use protobuf::UnknownFields;
 use riak_codegen::model::{Absent, Cost, Kind, Retry};
+use riak_wire::wire::UnknownFields;
 
 use super::foreign::ForeignOptions;
 use super::wire::{self, Entry};
@@ -220,7 +220,7 @@ pub(crate) fn read_kind(options: &UnknownFields, foreign: &ForeignOptions<'_>) -
     wire::integer(options, number::KIND).map(kind).transpose()
 }
 
-fn end_flag(entry: &Entry) -> EndFlag {
+fn end_flag(entry: &Entry<'_>) -> EndFlag {
     match entry.text() {
         None => EndFlag::Unset,
         Some(name) if name.is_empty() => EndFlag::NoField,
@@ -228,7 +228,7 @@ fn end_flag(entry: &Entry) -> EndFlag {
     }
 }
 
-fn read_alternative(entry: &Entry) -> Alternative {
+fn read_alternative(entry: &Entry<'_>) -> Alternative {
     let mut read = Alternative::default();
     for entry in wire::entries(entry.bytes().unwrap_or_default()) {
         match entry.number {
@@ -240,7 +240,7 @@ fn read_alternative(entry: &Entry) -> Alternative {
     read
 }
 
-fn read_rule(entry: &Entry) -> FieldRule {
+fn read_rule(entry: &Entry<'_>) -> FieldRule {
     let mut read = FieldRule::default();
     for entry in wire::entries(entry.bytes().unwrap_or_default()) {
         // A name that is not text becomes empty, and is reported because no field has it.
@@ -255,7 +255,7 @@ fn read_rule(entry: &Entry) -> FieldRule {
     read
 }
 
-fn absent(entry: &Entry) -> Absent {
+fn absent(entry: &Entry<'_>) -> Absent {
     match entry.integer() {
         Some(1) => Absent::NotFound,
         Some(2) => Absent::Ok,
@@ -264,12 +264,12 @@ fn absent(entry: &Entry) -> Absent {
     }
 }
 
-fn cost(entry: &Entry) -> Cost {
+fn cost(entry: &Entry<'_>) -> Cost {
     if entry.integer() == Some(1) { Cost::Long } else { Cost::Unary }
 }
 
 /// Reads a retry class. An unknown class is read as `Never`, which is always safe.
-fn retry(entry: &Entry) -> Retry {
+fn retry(entry: &Entry<'_>) -> Retry {
     match entry.integer() {
         Some(1) => Retry::Safe,
         Some(2) => Retry::IfUnsent,

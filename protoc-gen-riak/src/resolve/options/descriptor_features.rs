@@ -3,12 +3,14 @@
 //! All later steps use these features, and not the syntax. Features are inherited from file to message to field or
 //! enum, and each level can override them.
 
-use protobuf::UnknownFields;
-use protobuf::descriptor::FileDescriptorProto;
+use riak_wire::Message as _;
 
 use super::wire;
+use crate::descriptor::{Edition, FeatureSet, FileDescriptorProto};
 use crate::features::Features;
-use crate::new_fields;
+
+/// The number of `FileDescriptorProto.edition`. An edition that [`Edition`] lacks is decoded as an unknown field.
+const EDITION_FIELD: u32 = 14;
 
 impl Features {
     /// Returns the features of a file.
@@ -21,44 +23,49 @@ impl Features {
         let preset = match file.syntax() {
             "" | "proto2" => Self::PROTO2,
             "proto3" => Self::PROTO3,
-            "editions" => match wire::integer(file.special_fields.unknown_fields(), new_fields::FILE_EDITION) {
-                Some(new_fields::EDITION_2023 | new_fields::EDITION_2024 | new_fields::EDITION_2026) => Self::EDITION,
-                Some(other) => {
-                    return Err(format!(
-                        "edition number {other} is not known: use edition \"2023\", \"2024\" or \"2026\""
-                    ));
-                }
-                None => return Err("the edition is missing".to_owned()),
-            },
+            "editions"
+                if matches!(file.edition, Some(Edition::Edition2023 | Edition::Edition2024 | Edition::Edition2026)) =>
+            {
+                Self::EDITION
+            }
+            "editions" => {
+                let declared = file.edition.map(|edition| edition as u64);
+                let number =
+                    declared.or(wire::integer(&file.unknown_fields, EDITION_FIELD)).ok_or("the edition is missing")?;
+                return Err(format!(
+                    "edition number {number} is not known: use edition \"2023\", \"2024\" or \"2026\""
+                ));
+            }
             other => return Err(format!("syntax \"{other}\" is not known")),
         };
-        Ok(preset.overridden_in(file.options.special_fields.unknown_fields(), new_fields::FILE_FEATURES))
+        Ok(preset.overridden_in(file.options().features()))
     }
 
-    /// Returns these features, changed by the field `features` of an options message. The parameter `features` is the
-    /// number of that field.
+    /// Returns these features, changed by the option `features` of a declaration.
     #[must_use]
-    pub(crate) fn overridden_in(self, options: &UnknownFields, features: u32) -> Self {
-        let entries = wire::message(options, features).unwrap_or_default();
-        self.with(entries.iter().filter_map(|entry| Some((entry.number, entry.integer()?))))
+    pub(crate) fn overridden_in(self, features: &FeatureSet) -> Self {
+        // By number, as the parser has the features before their descriptors exist.
+        let encoded = features.encode_to_vec();
+        self.with(wire::entries(&encoded).filter_map(|entry| Some((entry.number, entry.integer()?))))
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use riak_wire::Decode as _;
+    use riak_wire::wire::raw::{Raw, put};
+
     use super::*;
+    use crate::descriptor::feature_set;
     use crate::features::FieldPresence;
 
     fn file(syntax: &str, edition: Option<u64>) -> FileDescriptorProto {
-        let mut file = FileDescriptorProto::new();
-        if !syntax.is_empty() {
-            file.set_syntax(syntax.to_owned());
-        }
+        let mut encoded = Vec::new();
         if let Some(edition) = edition {
-            let unknown = file.special_fields.mut_unknown_fields();
-            unknown.add_varint(new_fields::FILE_EDITION, edition);
+            put(EDITION_FIELD, Raw::Varint(edition), &mut encoded);
         }
-        file
+        let syntax = (!syntax.is_empty()).then(|| syntax.to_owned());
+        FileDescriptorProto { syntax, ..FileDescriptorProto::decode(&encoded).unwrap() }
     }
 
     #[test]
@@ -69,18 +76,18 @@ mod tests {
         assert_eq!(features_of("editions", Some(1000)), Ok(Features::EDITION));
         assert_eq!(features_of("editions", Some(1002)), Ok(Features::EDITION));
         assert!(features_of("editions", Some(9999)).unwrap_err().contains("9999"));
+        assert!(features_of("editions", Some(1003)).unwrap_err().contains("1003"));
         assert!(features_of("editions", None).is_err());
         assert!(features_of("proto4", None).is_err());
     }
 
     #[test]
     fn a_level_overrides_single_features() {
-        let mut options = UnknownFields::new();
-        // field_presence = IMPLICIT, message_encoding = DELIMITED
-        options.add_length_delimited(new_fields::FIELD_FEATURES, vec![0x08, 2, 0x28, 2]);
-        let merged = Features::EDITION.overridden_in(&options, new_fields::FIELD_FEATURES);
+        let merged = Features::EDITION.overridden_in(&FeatureSet {
+            field_presence: Some(feature_set::FieldPresence::Implicit),
+            message_encoding: Some(feature_set::MessageEncoding::Delimited),
+            ..FeatureSet::default()
+        });
         assert_eq!(merged, Features { presence: FieldPresence::Implicit, delimited: true, ..Features::EDITION });
-        // Field numbers of other options messages are ignored.
-        assert_eq!(Features::EDITION.overridden_in(&options, new_fields::FILE_FEATURES), Features::EDITION);
     }
 }

@@ -14,12 +14,13 @@ use std::collections::{BTreeMap, HashSet};
 use std::path::Path;
 use std::ptr;
 
-use protobuf::descriptor::field_descriptor_proto::{Label, Type};
-use protobuf::descriptor::{DescriptorProto, FieldDescriptorProto, FileDescriptorProto};
-use protobuf::{Message, UnknownFields};
+use riak_wire::wire::UnknownFields;
 
 use super::annotations::number;
+use super::wire;
 use crate::builtin::OPTIONS_FILE;
+use crate::descriptor::field_descriptor_proto::{Label, Type};
+use crate::descriptor::{DescriptorProto, FieldDescriptorProto, FileDescriptorProto};
 use crate::imports::visible_files;
 use crate::lookup::{join, last_part};
 use crate::resolve::report::{Report, SourceLocation};
@@ -150,30 +151,25 @@ impl RiakOption {
     /// never read as Riak's.
     fn shares_wire_type_with(&self, extension: &FieldDescriptorProto) -> bool {
         let riak_uses_varint = matches!(self.number, number::CODE | number::KIND);
-        match extension.type_() {
-            Type::TYPE_STRING | Type::TYPE_BYTES | Type::TYPE_MESSAGE | Type::TYPE_GROUP => !riak_uses_varint,
+        match extension.r#type() {
+            Type::String | Type::Bytes | Type::Message | Type::Group => !riak_uses_varint,
             // Repeated numbers can be packed, which makes them length-delimited.
-            _ if !riak_uses_varint => extension.label() == Label::LABEL_REPEATED,
-            Type::TYPE_FLOAT
-            | Type::TYPE_DOUBLE
-            | Type::TYPE_FIXED32
-            | Type::TYPE_FIXED64
-            | Type::TYPE_SFIXED32
-            | Type::TYPE_SFIXED64 => false,
+            _ if !riak_uses_varint => extension.label() == Label::Repeated,
+            Type::Float | Type::Double | Type::Fixed32 | Type::Fixed64 | Type::Sfixed32 | Type::Sfixed64 => false,
             _ => true,
         }
     }
 
     /// Reports whether a file sets an option with the number and the extendee of this option.
     fn is_number_set_in(&self, file: &FileDescriptorProto) -> bool {
-        let is_set = |options: &UnknownFields| options.get(self.number).is_some();
+        let is_set = |options: &UnknownFields| wire::values(options, self.number).next().is_some();
         let mut services = file.service.iter();
         match self.number {
-            number::OPERATION => services.flat_map(|it| &it.method).any(|it| is_set(it.options.unknown_fields())),
-            number::ERROR => services.any(|it| is_set(it.options.unknown_fields())),
-            number::FIELD => is_set(file.options.unknown_fields()),
-            number::CODE => messages(file).any(|it| is_set(it.options.unknown_fields())),
-            _ => fields(file).any(|it| is_set(it.options.unknown_fields())),
+            number::OPERATION => services.flat_map(|it| &it.method).any(|it| is_set(&it.options().unknown_fields)),
+            number::ERROR => services.any(|it| is_set(&it.options().unknown_fields)),
+            number::FIELD => is_set(&file.options().unknown_fields),
+            number::CODE => messages(file).any(|it| is_set(&it.options().unknown_fields)),
+            _ => fields(file).any(|it| is_set(&it.options().unknown_fields)),
         }
     }
 }

@@ -1,9 +1,9 @@
 //! Checks the defaults of fields, and converts them to text, because descriptors store all defaults as text.
 
-use protobuf::descriptor::field_descriptor_proto::Type;
 use riak_codegen::suggest::nearest;
 
 use super::Describer;
+use crate::descriptor::field_descriptor_proto::Type;
 use crate::escapes::escape_bytes;
 use crate::features::FieldPresence;
 use crate::source::ast::{Field, Label, Syntax, Value, ValueKind, scalar_name};
@@ -35,7 +35,7 @@ impl Describer<'_> {
                 format!("`{name}` is a message and has no default: leave it out")
             }
             ValueType::Enum(id) => return self.check_enum_default(name, id, value),
-            ValueType::Scalar(Type::TYPE_STRING) if is_invalid_text => {
+            ValueType::Scalar(Type::String) if is_invalid_text => {
                 format!("the default of `{name}` is not UTF-8 text, as a string has to be: correct it, or use `bytes`")
             }
             ValueType::Scalar(scalar) => {
@@ -85,23 +85,19 @@ pub(super) fn expected_values(scalar: Type, value: &Value) -> Option<&'static st
     // Like `protoc`, rejects `-0` as well.
     let unsigned = |high: i128| !matches!(value.kind, ValueKind::Int { negative: true, .. }) && integer(0, high);
     let (fits, requirement) = match scalar {
-        Type::TYPE_INT32 | Type::TYPE_SINT32 | Type::TYPE_SFIXED32 => {
+        Type::Int32 | Type::Sint32 | Type::Sfixed32 => {
             (integer(i32::MIN.into(), i32::MAX.into()), "an integer of 32 bits")
         }
-        Type::TYPE_INT64 | Type::TYPE_SINT64 | Type::TYPE_SFIXED64 => {
+        Type::Int64 | Type::Sint64 | Type::Sfixed64 => {
             (integer(i64::MIN.into(), i64::MAX.into()), "an integer of 64 bits")
         }
-        Type::TYPE_UINT32 | Type::TYPE_FIXED32 => {
-            (unsigned(u32::MAX.into()), "an integer of 32 bits that is not negative")
-        }
-        Type::TYPE_UINT64 | Type::TYPE_FIXED64 => {
-            (unsigned(u64::MAX.into()), "an integer of 64 bits that is not negative")
-        }
-        Type::TYPE_BOOL => {
+        Type::Uint32 | Type::Fixed32 => (unsigned(u32::MAX.into()), "an integer of 32 bits that is not negative"),
+        Type::Uint64 | Type::Fixed64 => (unsigned(u64::MAX.into()), "an integer of 64 bits that is not negative"),
+        Type::Bool => {
             let fits = matches!(&value.kind, ValueKind::Ident { text, .. } if text == "true" || text == "false");
             (fits, "`true` or `false`")
         }
-        Type::TYPE_FLOAT | Type::TYPE_DOUBLE => {
+        Type::Float | Type::Double => {
             let fits = match &value.kind {
                 ValueKind::Int { .. } | ValueKind::Float(_) => true,
                 ValueKind::Ident { text, .. } => text == "inf" || text == "nan",
@@ -117,13 +113,13 @@ pub(super) fn expected_values(scalar: Type, value: &Value) -> Option<&'static st
 /// Returns the text of a default. The default must fit its type.
 pub(super) fn default_text(ty: ValueType, value: &Value) -> String {
     match (&value.kind, ty) {
-        (ValueKind::Text(bytes), ValueType::Scalar(Type::TYPE_BYTES)) => escape_bytes(bytes),
+        (ValueKind::Text(bytes), ValueType::Scalar(Type::Bytes)) => escape_bytes(bytes),
         (ValueKind::Text(bytes), _) => String::from_utf8_lossy(bytes).into_owned(),
-        (_, ValueType::Scalar(Type::TYPE_DOUBLE)) => {
+        (_, ValueType::Scalar(Type::Double)) => {
             let value = value.as_f64();
             format_shortest(value, [15, 17], |text| text.parse() == Ok(value))
         }
-        (_, ValueType::Scalar(Type::TYPE_FLOAT)) => {
+        (_, ValueType::Scalar(Type::Float)) => {
             let value = value.as_f32();
             format_shortest(f64::from(value), [6, 9], |text| text.parse() == Ok(value))
         }

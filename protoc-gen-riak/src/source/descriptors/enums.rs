@@ -2,12 +2,10 @@
 
 use std::collections::HashMap;
 
-use protobuf::descriptor::enum_descriptor_proto::EnumReservedRange;
-use protobuf::descriptor::{EnumDescriptorProto, EnumValueDescriptorProto};
-
 use super::ranges::{NumberRange, Purpose};
-use super::{Describer, names, set_visibility, to_i32};
-use crate::new_fields;
+use super::{Describer, names, to_i32, visibility};
+use crate::descriptor::enum_descriptor_proto::EnumReservedRange;
+use crate::descriptor::{EnumDescriptorProto, EnumValueDescriptorProto};
 use crate::source::ast::{Enum, Syntax, built_in_option, is_true};
 use crate::source::types::SymbolKind;
 
@@ -21,23 +19,23 @@ impl Describer<'_> {
             from.reserved.ranges.iter().map(|range| NumberRange::new(range, MAX_ENUM_NUMBER, Purpose::Reserved));
         let ranges = self.check_ranges(reserved.collect(), i64::from(i32::MIN), "enum values");
         self.check_reserved(&ranges, &from.reserved.names, from.values.iter().map(|value| (&value.name, value.number)));
-        let mut to = EnumDescriptorProto::new();
-        to.set_name(from.name.text.clone());
-        set_visibility(&mut to, new_fields::ENUM_VISIBILITY, from.visibility);
-        to.options = self.options(scope, &from.options);
-        let values = from.values.iter().map(|from| {
-            let mut value = EnumValueDescriptorProto::new();
-            value.set_name(from.name.text.clone());
-            value.set_number(to_i32(from.number.value));
-            value.options = self.options(scope, &from.options);
-            value
+        let mut to = EnumDescriptorProto {
+            name: Some(from.name.text.clone()),
+            visibility: from.visibility.map(visibility),
+            options: self.options(scope, &from.options),
+            ..Default::default()
+        };
+        let values = from.values.iter().map(|from| EnumValueDescriptorProto {
+            name: Some(from.name.text.clone()),
+            number: Some(to_i32(from.number.value)),
+            options: self.options(scope, &from.options),
+            ..Default::default()
         });
         to.value = values.collect();
-        let ranges = from.reserved.ranges.iter().map(|from| {
-            let mut range = EnumReservedRange::new();
-            range.set_start(to_i32(from.start.value));
-            range.set_end(to_i32(from.last(MAX_ENUM_NUMBER)));
-            range
+        let ranges = from.reserved.ranges.iter().map(|from| EnumReservedRange {
+            start: Some(to_i32(from.start.value)),
+            end: Some(to_i32(from.last(MAX_ENUM_NUMBER))),
+            ..Default::default()
         });
         to.reserved_range = ranges.collect();
         to.reserved_name = names(&from.reserved.names);

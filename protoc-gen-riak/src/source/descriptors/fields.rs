@@ -1,10 +1,9 @@
 //! Creates the descriptors of fields and extensions, and checks their numbers, labels, types and options.
 
-use protobuf::descriptor::FieldDescriptorProto;
-use protobuf::descriptor::field_descriptor_proto::{Label as ProtoLabel, Type};
-
 use super::{Describer, MAX_FIELD_NUMBER, default_text, to_i32};
 use crate::builtin::is_options_message;
+use crate::descriptor::FieldDescriptorProto;
+use crate::descriptor::field_descriptor_proto::{Label as ProtoLabel, Type};
 use crate::path::step;
 use crate::resolve::options::foreign::is_riak_option;
 use crate::source::ast::{Field, FieldType, Label, Name, Syntax, is_true, json_name, scalar_name};
@@ -19,14 +18,14 @@ impl Describer<'_> {
         self.check_field(from, info);
         let mut to = self.plain_field(info);
         if let Some((name, _)) = &from.json_name {
-            to.set_json_name(name.text.clone());
+            to.json_name = Some(name.text.clone());
         }
         if let Some((value, _)) = &from.default {
             to.default_value = Some(default_text::default_text(info.ty, value));
         }
         to.oneof_index = from.oneof.map(step);
         if self.syntax == Syntax::Proto3 && matches!(from.label, Some((Label::Optional, _))) {
-            to.set_proto3_optional(true);
+            to.proto3_optional = Some(true);
         }
         to.options = self.options(scope, &from.options);
         to
@@ -34,26 +33,26 @@ impl Describer<'_> {
 
     /// Creates a descriptor with the properties that all fields have, including the fields of map entries.
     pub(super) fn plain_field(&self, info: &FieldInfo<'_>) -> FieldDescriptorProto {
-        let mut to = FieldDescriptorProto::new();
-        to.set_name(info.name.to_owned());
-        to.set_json_name(json_name(info.name));
-        to.set_number(to_i32(info.number));
-        to.set_label(match info.label {
-            Label::Optional => ProtoLabel::LABEL_OPTIONAL,
-            Label::Required => ProtoLabel::LABEL_REQUIRED,
-            Label::Repeated => ProtoLabel::LABEL_REPEATED,
+        let mut to = FieldDescriptorProto {
+            name: Some(info.name.to_owned()),
+            json_name: Some(json_name(info.name)),
+            number: Some(to_i32(info.number)),
+            ..Default::default()
+        };
+        to.label = Some(match info.label {
+            Label::Optional => ProtoLabel::Optional,
+            Label::Required => ProtoLabel::Required,
+            Label::Repeated => ProtoLabel::Repeated,
         });
         let (ty, referenced_type) = match info.ty {
             ValueType::Scalar(scalar) => (scalar, None),
-            ValueType::Group(id) if self.syntax.edition().is_none() => {
-                (Type::TYPE_GROUP, Some(SymbolKind::Message(id)))
-            }
-            ValueType::Message(id) | ValueType::Group(id) => (Type::TYPE_MESSAGE, Some(SymbolKind::Message(id))),
-            ValueType::Enum(id) => (Type::TYPE_ENUM, Some(SymbolKind::Enum(id))),
+            ValueType::Group(id) if self.syntax.edition().is_none() => (Type::Group, Some(SymbolKind::Message(id))),
+            ValueType::Message(id) | ValueType::Group(id) => (Type::Message, Some(SymbolKind::Message(id))),
+            ValueType::Enum(id) => (Type::Enum, Some(SymbolKind::Enum(id))),
             // The unknown type has already been reported.
-            ValueType::Unknown => (Type::TYPE_MESSAGE, None),
+            ValueType::Unknown => (Type::Message, None),
         };
-        to.set_type(ty);
+        to.r#type = Some(ty);
         to.type_name = referenced_type.map(|kind| format!(".{}", self.types.full_name(kind)));
         to
     }
@@ -61,7 +60,7 @@ impl Describer<'_> {
     pub(super) fn extension(&mut self, scope: &str, from: &Field) -> FieldDescriptorProto {
         let types = self.types;
         let Some(SymbolKind::Extension(id)) = types.declared_at(self.unit, from.span.start) else {
-            return FieldDescriptorProto::new();
+            return FieldDescriptorProto::default();
         };
         let info = &types.extensions[id];
         let mut to = self.field(scope, from, &info.field);
@@ -222,9 +221,7 @@ impl Describer<'_> {
             self.error(span, format!("the map `{name}` cannot be an extension"));
         }
         let invalid_key = match key {
-            FieldType::Scalar(scalar @ (Type::TYPE_FLOAT | Type::TYPE_DOUBLE | Type::TYPE_BYTES)) => {
-                Some(scalar_name(*scalar))
-            }
+            FieldType::Scalar(scalar @ (Type::Float | Type::Double | Type::Bytes)) => Some(scalar_name(*scalar)),
             FieldType::Scalar(_) => None,
             FieldType::Named(name) => Some(name.text.as_str()),
             FieldType::Group(_) | FieldType::Map(..) => Some("map"),

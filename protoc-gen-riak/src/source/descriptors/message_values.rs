@@ -3,7 +3,6 @@
 //! As in the text format, a group may be named like its message, and a value of `google.protobuf.Any` may be written as
 //! a type name with the fields of that type.
 
-use protobuf::UnknownValue;
 use riak_codegen::suggest::nearest;
 
 use super::Describer;
@@ -154,7 +153,7 @@ impl<'a> Describer<'a> {
         };
         let field = FieldInfo::singular(&part.name.text, 2, ValueType::Message(id), Features::PROTO2);
         let value = self.message_value(owner, &field, id, &part.value)?;
-        let url = UnknownValue::LengthDelimited(part.name.text.clone().into_bytes());
-        Some(vec![(1, Encoded::Scalar(url)), (2, Encoded::Message(value))])
+        let url = Encoded::Bytes(part.name.text.clone().into_bytes());
+        Some(vec![(1, url), (2, Encoded::Message(value))])
     }
 }

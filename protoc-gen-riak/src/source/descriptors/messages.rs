@@ -2,21 +2,17 @@
 
 use std::collections::{HashMap, HashSet};
 
-use protobuf::descriptor::descriptor_proto::{ExtensionRange, ReservedRange};
-use protobuf::descriptor::{DescriptorProto, FieldDescriptorProto, OneofDescriptorProto};
-use protobuf::{Message as _, UnknownValueRef};
-
 use super::ranges::{NumberRange, Purpose};
-use super::{Describer, MAX_FIELD_NUMBER, names, set_visibility, to_i32};
-use crate::new_fields;
+use super::{Describer, MAX_FIELD_NUMBER, names, to_i32, visibility};
+use crate::descriptor::descriptor_proto::{ExtensionRange, ReservedRange};
+use crate::descriptor::{DescriptorProto, FieldDescriptorProto, OneofDescriptorProto};
 use crate::path::step;
 use crate::source::ast::{Field, FieldType, Message, Name, Syntax, is_true, json_name};
 use crate::source::types::{MessageInfo, SymbolKind};
 
 impl Describer<'_> {
     pub(super) fn message(&mut self, scope: &str, from: &Message) -> DescriptorProto {
-        let mut to = DescriptorProto::new();
-        to.set_name(from.name.text.clone());
+        let mut to = DescriptorProto { name: Some(from.name.text.clone()), ..Default::default() };
         let types = self.types;
         let Some(SymbolKind::Message(id)) = types.declared_at(self.unit, from.name.span.start) else {
             return to;
@@ -24,7 +20,7 @@ impl Describer<'_> {
         let info = &types.messages[id];
         if from.is_map_entry {
             to.field = info.fields.iter().map(|field| self.plain_field(field)).collect();
-            to.options.mut_or_insert_default().set_map_entry(true);
+            to.options.get_or_insert_default().map_entry = Some(true);
             return to;
         }
         self.check_message_options(from);
@@ -33,7 +29,7 @@ impl Describer<'_> {
             self.check_json_names(&from.fields, info.features.unique_json_names);
         }
         let full_name = &info.full_name;
-        set_visibility(&mut to, new_fields::MESSAGE_VISIBILITY, from.visibility);
+        to.visibility = from.visibility.map(visibility);
         to.options = self.options(scope, &from.options);
         to.nested_type = from.messages.iter().map(|message| self.message(full_name, message)).collect();
         to.enum_type = from.enums.iter().map(|declared| self.enumeration(full_name, declared)).collect();
@@ -41,19 +37,18 @@ impl Describer<'_> {
         to.field = from.fields.iter().zip(&info.fields).map(|(from, info)| self.field(full_name, from, info)).collect();
         copy_map_features(&mut to, &from.fields);
         self.oneofs(&mut to, from, full_name);
-        let ranges = from.extension_ranges.iter().zip(info.extension_ranges()).map(|(from, (start, end))| {
-            let mut range = ExtensionRange::new();
-            range.set_start(to_i32(start));
-            range.set_end(to_i32(end.saturating_add(1)));
-            range.options = self.options(full_name, &from.options);
-            range
-        });
+        let ranges =
+            from.extension_ranges.iter().zip(info.extension_ranges()).map(|(from, (start, end))| ExtensionRange {
+                start: Some(to_i32(start)),
+                end: Some(to_i32(end.saturating_add(1))),
+                options: self.options(full_name, &from.options),
+                ..Default::default()
+            });
         to.extension_range = ranges.collect();
-        let ranges = from.reserved.ranges.iter().map(|from| {
-            let mut range = ReservedRange::new();
-            range.set_start(to_i32(from.start.value));
-            range.set_end(to_i32(from.last(MAX_FIELD_NUMBER).saturating_add(1)));
-            range
+        let ranges = from.reserved.ranges.iter().map(|from| ReservedRange {
+            start: Some(to_i32(from.start.value)),
+            end: Some(to_i32(from.last(MAX_FIELD_NUMBER).saturating_add(1))),
+            ..Default::default()
         });
         to.reserved_range = ranges.collect();
         to.reserved_name = names(&from.reserved.names);
@@ -63,11 +58,10 @@ impl Describer<'_> {
     /// Creates the descriptors of oneofs: first the declared oneofs, then the synthetic oneofs of proto3 `optional`
     /// fields.
     fn oneofs(&mut self, to: &mut DescriptorProto, from: &Message, full_name: &str) {
-        let declared = from.oneofs.iter().map(|from| {
-            let mut oneof = OneofDescriptorProto::new();
-            oneof.set_name(from.name.text.clone());
-            oneof.options = self.options(full_name, &from.options);
-            oneof
+        let declared = from.oneofs.iter().map(|from| OneofDescriptorProto {
+            name: Some(from.name.text.clone()),
+            options: self.options(full_name, &from.options),
+            ..Default::default()
         });
         to.oneof_decl = declared.collect();
         if !to.field.iter().any(FieldDescriptorProto::proto3_optional) {
@@ -85,9 +79,7 @@ impl Describer<'_> {
                 name.insert(0, 'X');
             }
             field.oneof_index = Some(step(to.oneof_decl.len()));
-            let mut oneof = OneofDescriptorProto::new();
-            oneof.set_name(name);
-            to.oneof_decl.push(oneof);
+            to.oneof_decl.push(OneofDescriptorProto { name: Some(name), ..Default::default() });
         }
     }
 
@@ -159,13 +151,11 @@ impl Describer<'_> {
 /// Copies the features of each map field to the key and the value of the map.
 fn copy_map_features(message: &mut DescriptorProto, fields: &[Field]) {
     let maps = fields.iter().zip(&message.field).filter(|(from, _)| matches!(from.ty, FieldType::Map(..)));
-    let entries = message.nested_type.iter_mut().filter(|nested| nested.options.map_entry());
+    let entries = message.nested_type.iter_mut().filter(|nested| nested.options().map_entry());
     for ((_, map), entry) in maps.zip(entries) {
-        let options = map.options.special_fields.unknown_fields();
-        if let Some(UnknownValueRef::LengthDelimited(features)) = options.get(new_fields::FIELD_FEATURES) {
+        if let Some(features) = &map.options().features {
             for part in &mut entry.field {
-                let options = part.options.mut_or_insert_default().mut_unknown_fields();
-                options.add_length_delimited(new_fields::FIELD_FEATURES, features.to_vec());
+                part.options.get_or_insert_default().features = Some(features.clone());
             }
         }
     }

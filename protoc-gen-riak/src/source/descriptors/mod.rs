@@ -19,21 +19,20 @@ mod wire;
 
 use std::collections::{HashMap, HashSet};
 
-use protobuf::descriptor::source_code_info::Location as ProtoLocation;
-use protobuf::descriptor::{
-    FileDescriptorProto, FileDescriptorSet, MethodDescriptorProto, ServiceDescriptorProto, SourceCodeInfo,
-};
-use protobuf::{Message, MessageField};
-
 use super::ast::{File, Import, ImportKind, Method, Name, Service, Syntax, Visibility};
 use super::comments::Comment;
 use super::graph::{Graph, UnitRole};
 use super::parser::Location;
 use super::text::{SourceText, Span};
 use super::types::{Lookup, SymbolKind, Types};
+use crate::Diagnostic;
+use crate::descriptor::source_code_info::Location as ProtoLocation;
+use crate::descriptor::{
+    FileDescriptorProto, FileDescriptorSet, MethodDescriptorProto, ServiceDescriptorProto, SourceCodeInfo,
+    SymbolVisibility,
+};
 use crate::lookup::join;
 use crate::path::step;
-use crate::{Diagnostic, new_fields};
 
 /// The highest field number.
 pub(crate) const MAX_FIELD_NUMBER: i64 = (1 << 29) - 1;
@@ -45,7 +44,7 @@ pub(crate) fn describe(
     locations: &mut [Vec<Location>],
     errors: &mut Vec<Diagnostic>,
 ) -> FileDescriptorSet {
-    let mut set = FileDescriptorSet::new();
+    let mut set = FileDescriptorSet::default();
     let mut extension_numbers = HashMap::new();
     for &unit in &types.graph.imports_first {
         let Some(file) = types.graph.units[unit].file() else { continue };
@@ -72,17 +71,15 @@ pub(crate) fn add_locations(set: &mut FileDescriptorSet, graph: &mut Graph, mut 
         // Standard files get no positions, because the user's copy of such a file may be from another release.
         if unit.role != UnitRole::Standard {
             let locations = std::mem::take(&mut locations[index]);
-            file.source_code_info = MessageField::some(source_code_info(&unit.source, locations));
+            file.source_code_info = Some(Box::new(source_code_info(&unit.source, locations)));
         }
     }
 }
 
 fn source_code_info(source: &SourceText, locations: Vec<Location>) -> SourceCodeInfo {
-    let mut info = SourceCodeInfo::new();
     let locations = locations.into_iter().map(|from| {
-        let mut location = ProtoLocation::new();
-        location.path = from.path;
-        location.span = source.span_numbers(from.span);
+        let mut location =
+            ProtoLocation { path: from.path, span: source.span_numbers(from.span), ..Default::default() };
         if let Some(comments) = from.comments {
             let text = |comment: Option<Comment>| Some(comment?.text).filter(|text| !text.is_empty());
             location.leading_comments = text(comments.leading);
@@ -91,8 +88,7 @@ fn source_code_info(source: &SourceText, locations: Vec<Location>) -> SourceCode
         }
         location
     });
-    info.location = locations.collect();
-    info
+    SourceCodeInfo { location: locations.collect(), ..Default::default() }
 }
 
 /// The state while the descriptor of one file is created.
@@ -117,19 +113,19 @@ impl Describer<'_> {
     }
 
     fn file(&mut self, from: &File) -> FileDescriptorProto {
-        let mut to = FileDescriptorProto::new();
-        let unit = &self.types.graph.units[self.unit];
-        to.set_name(unit.source.name.clone());
-        match (self.syntax, self.syntax.edition()) {
-            (_, Some(edition)) => {
-                to.set_syntax("editions".to_owned());
-                to.mut_unknown_fields().add_varint(new_fields::FILE_EDITION, edition);
-            }
-            (Syntax::Proto3, _) => to.set_syntax("proto3".to_owned()),
+        let syntax = match self.syntax {
             // In descriptors of proto2 files, `syntax` is not set.
-            _ => {}
-        }
-        to.package = from.package.as_ref().map(|name| name.text.clone());
+            Syntax::Proto2 => None,
+            Syntax::Proto3 => Some("proto3"),
+            Syntax::Edition2023 | Syntax::Edition2024 | Syntax::Edition2026 => Some("editions"),
+        };
+        let mut to = FileDescriptorProto {
+            name: Some(self.types.graph.units[self.unit].source.name.clone()),
+            package: from.package.as_ref().map(|name| name.text.clone()),
+            syntax: syntax.map(str::to_owned),
+            edition: self.syntax.edition(),
+            ..Default::default()
+        };
         self.imports(&mut to, &from.imports);
         let package = from.package();
         to.options = self.options(package, &from.options);
@@ -158,7 +154,7 @@ impl Describer<'_> {
                 ImportKind::Public => to.public_dependency.push(index),
                 ImportKind::Weak => to.weak_dependency.push(index),
                 ImportKind::Option => {
-                    to.mut_unknown_fields().add_length_delimited(new_fields::FILE_OPTION_DEPENDENCY, name.into_bytes());
+                    to.option_dependency.push(name);
                     continue;
                 }
             }
@@ -167,24 +163,28 @@ impl Describer<'_> {
     }
 
     fn service(&mut self, package: &str, from: &Service) -> ServiceDescriptorProto {
-        let mut to = ServiceDescriptorProto::new();
-        to.set_name(from.name.text.clone());
-        to.options = self.options(package, &from.options);
+        let mut to = ServiceDescriptorProto {
+            name: Some(from.name.text.clone()),
+            options: self.options(package, &from.options),
+            ..Default::default()
+        };
         let scope = join(package, &from.name.text);
         to.method = from.methods.iter().map(|method| self.method(&scope, method)).collect();
         to
     }
 
     fn method(&mut self, scope: &str, from: &Method) -> MethodDescriptorProto {
-        let mut to = MethodDescriptorProto::new();
-        to.set_name(from.name.text.clone());
-        to.input_type = self.message_name(scope, &from.input);
-        to.output_type = self.message_name(scope, &from.output);
-        to.client_streaming = from.client_streams.then_some(true);
-        to.server_streaming = from.server_streams.then_some(true);
-        to.options = self.options(scope, &from.options);
+        let mut to = MethodDescriptorProto {
+            name: Some(from.name.text.clone()),
+            input_type: self.message_name(scope, &from.input),
+            output_type: self.message_name(scope, &from.output),
+            client_streaming: from.client_streams.then_some(true),
+            server_streaming: from.server_streams.then_some(true),
+            options: self.options(scope, &from.options),
+            ..Default::default()
+        };
         if from.has_block {
-            to.options.mut_or_insert_default();
+            to.options.get_or_insert_default();
         }
         to
     }
@@ -199,11 +199,10 @@ impl Describer<'_> {
     }
 }
 
-fn set_visibility(to: &mut impl Message, number: u32, visibility: Option<Visibility>) {
-    match visibility {
-        Some(Visibility::Local) => to.mut_unknown_fields().add_varint(number, 1),
-        Some(Visibility::Export) => to.mut_unknown_fields().add_varint(number, 2),
-        None => {}
+fn visibility(keyword: Visibility) -> SymbolVisibility {
+    match keyword {
+        Visibility::Local => SymbolVisibility::VisibilityLocal,
+        Visibility::Export => SymbolVisibility::VisibilityExport,
     }
 }
 

@@ -2,13 +2,14 @@
 
 use std::collections::HashMap;
 
-use protobuf::descriptor::field_descriptor_proto::Type;
-use protobuf::{MessageField, MessageFull, UnknownValue};
 use riak_codegen::suggest::nearest;
+use riak_wire::Decode;
+use riak_wire::wire::raw::Raw;
 
 use super::Describer;
 use super::default_text::{expected_values, unknown_value};
 use super::wire::{self, Encoded, Record};
+use crate::descriptor::field_descriptor_proto::Type;
 use crate::encoding;
 use crate::lookup::last_part;
 use crate::resolve::options::foreign::is_riak_option_name;
@@ -46,21 +47,23 @@ pub(super) struct Owner<'s> {
 
 impl<'a> Describer<'a> {
     /// Returns the options of an element as a message. `scope` is the scope of the element.
-    pub(super) fn options<M: MessageFull>(&mut self, scope: &str, options: &[OptionAssignment]) -> MessageField<M> {
-        let Some(first) = options.first() else { return MessageField::none() };
-        let Some((_, noun, target)) = OPTION_OWNERS.iter().find(|(options, ..)| *options == M::NAME) else {
-            return MessageField::none();
-        };
+    pub(super) fn options<M: for<'b> Decode<'b>>(
+        &mut self,
+        scope: &str,
+        options: &[OptionAssignment],
+    ) -> Option<Box<M>> {
+        let first = options.first()?;
+        let (_, noun, target) = OPTION_OWNERS.iter().find(|(options, ..)| *options == last_part(M::NAME))?;
         let owner = Owner { scope, noun, target };
-        let Some(SymbolKind::Message(message)) = self.types.kind_of(&format!("google.protobuf.{}", M::NAME)) else {
+        let Some(SymbolKind::Message(message)) = self.types.kind_of(M::NAME) else {
             // The user may have a `descriptor.proto` without this message.
             let message = "`google/protobuf/descriptor.proto` in the include directories declares \
                            no such options: remove that file";
             self.error(first.name_span(), message);
-            return MessageField::none();
+            return None;
         };
         if self.syntax.edition().is_some() {
-            self.check_feature_values(M::NAME == "FileOptions", options);
+            self.check_feature_values(last_part(M::NAME) == "FileOptions", options);
         }
         let mut all: Vec<Record> = Vec::new();
         // The paths of singular options that are set, including options with an invalid value.
@@ -98,7 +101,7 @@ impl<'a> Describer<'a> {
             }
         }
         // The bytes were encoded for this message, so they can be parsed.
-        MessageField::from_option(encoding::parse(&wire::encode_message(all)).ok())
+        encoding::parse(&wire::encode_message(all)).ok().map(Box::new)
     }
 
     /// Resolves the parts of an option's name to fields. The first part is a field of the message `id`.
@@ -280,7 +283,10 @@ impl<'a> Describer<'a> {
             }
             return is_valid.then_some(records);
         }
-        let in_field = if field.packed { Encoded::Packed } else { Encoded::Scalar };
+        let in_field = |value| match value {
+            Encoded::Number(number) if field.packed => Encoded::Packed(number),
+            value => value,
+        };
         let encoded = match field.ty {
             ValueType::Scalar(scalar) => in_field(self.scalar(field, scalar, value, in_message)?),
             ValueType::Enum(id) => in_field(self.enum_value(id, value, in_message)?),
@@ -291,7 +297,7 @@ impl<'a> Describer<'a> {
         Some(vec![(number(field), encoded)])
     }
 
-    fn scalar(&mut self, field: &FieldInfo<'_>, scalar: Type, value: &Value, in_message: bool) -> Option<UnknownValue> {
+    fn scalar(&mut self, field: &FieldInfo<'_>, scalar: Type, value: &Value, in_message: bool) -> Option<Encoded> {
         let plain = if in_message { usual_spelling(scalar, value) } else { None };
         let value = plain.as_ref().unwrap_or(value);
         if let Some(expected) = expected_values(scalar, value) {
@@ -303,7 +309,7 @@ impl<'a> Describer<'a> {
         Some(wire::encode_scalar(scalar, value))
     }
 
-    fn enum_value(&mut self, id: usize, value: &Value, in_message: bool) -> Option<UnknownValue> {
+    fn enum_value(&mut self, id: usize, value: &Value, in_message: bool) -> Option<Encoded> {
         let declared = &self.types.enums[id];
         let number = match &value.kind {
             ValueKind::Ident { negative: false, text } => declared.number(text),
@@ -315,7 +321,7 @@ impl<'a> Describer<'a> {
             _ => None,
         };
         if let Some(number) = number {
-            return Some(UnknownValue::Varint(number.cast_unsigned()));
+            return Some(Encoded::Number(Raw::Varint(number.cast_unsigned())));
         }
         let message = match &value.kind {
             ValueKind::Ident { text, .. } if self.types.may_be_unparsed(self.unit, text) => return None,
@@ -343,10 +349,10 @@ fn usual_spelling(scalar: Type, value: &Value) -> Option<Value> {
     };
     let is = |word: &str| text.eq_ignore_ascii_case(word);
     let word = match scalar {
-        Type::TYPE_BOOL if text == "t" || text == "True" => "true",
-        Type::TYPE_BOOL if text == "f" || text == "False" => "false",
-        Type::TYPE_FLOAT | Type::TYPE_DOUBLE if is("nan") => "nan",
-        Type::TYPE_FLOAT | Type::TYPE_DOUBLE if is("inf") || is("infinity") => "inf",
+        Type::Bool if text == "t" || text == "True" => "true",
+        Type::Bool if text == "f" || text == "False" => "false",
+        Type::Float | Type::Double if is("nan") => "nan",
+        Type::Float | Type::Double if is("inf") || is("infinity") => "inf",
         _ => return None,
     };
     Some(Value { kind: ValueKind::Ident { negative, text: word.to_owned() }, span: value.span })

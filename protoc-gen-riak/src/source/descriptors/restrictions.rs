@@ -2,17 +2,15 @@
 //!
 //! The existence and the value of each option have already been checked.
 
-use protobuf::descriptor::field_descriptor_proto::Type;
-
 use super::Describer;
+use crate::descriptor::field_descriptor_proto::Type;
 use crate::features::{FieldPresence, number};
 use crate::source::ast::{Field, FieldType, Label, Message, OptionAssignment, Syntax, built_in_option, is_true};
 use crate::source::feature_options::overridden;
 use crate::source::types::{FieldInfo, MessageInfo, ValueType};
 
 /// The 64-bit integer types, which JavaScript's numbers cannot represent.
-const INTEGERS_OF_64_BITS: [Type; 5] =
-    [Type::TYPE_INT64, Type::TYPE_UINT64, Type::TYPE_SINT64, Type::TYPE_FIXED64, Type::TYPE_SFIXED64];
+const INTEGERS_OF_64_BITS: [Type; 5] = [Type::Int64, Type::Uint64, Type::Sint64, Type::Fixed64, Type::Sfixed64];
 
 /// The value of `field_presence` that can be set for a field, but not for a whole file.
 const LEGACY_REQUIRED: u64 = 3;
@@ -60,7 +58,7 @@ impl Describer<'_> {
         let is_message = matches!(info.ty, ValueType::Message(_) | ValueType::Group(_));
         let is_map = matches!(field.ty, FieldType::Map(..));
         let repeated = info.label == Label::Repeated;
-        let is_text = |ty| matches!(ty, ValueType::Scalar(Type::TYPE_STRING) | ValueType::Unknown);
+        let is_text = |ty| matches!(ty, ValueType::Scalar(Type::String) | ValueType::Unknown);
         let holds_text = match info.ty {
             ValueType::Message(entry) if is_map => {
                 self.types.messages[entry].fields.iter().any(|part| is_text(part.ty))

@@ -14,11 +14,10 @@
 //! `protoc` passes on *descriptors*, which are parsed schemas, but the parser needs text. A [`Stub`] is a text that is
 //! made from a descriptor, and has only the names of its messages and fields.
 
-use protobuf::descriptor::FileDescriptorProto;
-
 use super::stub::Stub;
 use crate::Diagnostics;
 use crate::builtin::{self, OPTIONS_FILE, SERVICES_FILE, STANDARD_FILES, is_riak_schema};
+use crate::descriptor::FileDescriptorProto;
 use crate::source::graph::{Graph, UnitRole};
 use crate::source::{Loaded, describe};
 

@@ -12,8 +12,7 @@
 
 use std::fmt::Write as _;
 
-use protobuf::descriptor::FileDescriptorProto;
-
+use crate::descriptor::FileDescriptorProto;
 use crate::imports::public_imports;
 
 #[derive(PartialEq)]

@@ -14,12 +14,11 @@ mod resolve;
 use std::cell::OnceCell;
 use std::collections::{BTreeSet, HashMap, HashSet};
 
-use protobuf::descriptor::field_descriptor_proto::Type;
-
 use super::ast::{Enum, Field, Label, Message, Name, Syntax, is_true};
 use super::descriptors::MAX_FIELD_NUMBER;
 use super::graph::{Graph, Unit};
 use crate::Diagnostic;
+use crate::descriptor::field_descriptor_proto::Type;
 use crate::features::{Features, FieldPresence};
 use crate::resolve::options::foreign::is_options_file;
 use crate::suggestions::SuggestionBudget;
@@ -108,7 +107,7 @@ impl<'g> FieldInfo<'g> {
     pub(crate) fn can_pack(&self) -> bool {
         self.label == Label::Repeated
             && match self.ty {
-                ValueType::Scalar(scalar) => !matches!(scalar, Type::TYPE_STRING | Type::TYPE_BYTES),
+                ValueType::Scalar(scalar) => !matches!(scalar, Type::String | Type::Bytes),
                 ValueType::Enum(_) | ValueType::Unknown => true,
                 ValueType::Message(_) | ValueType::Group(_) => false,
             }

@@ -4,8 +4,8 @@ use std::borrow::Cow;
 use std::fmt;
 use std::mem::replace;
 
-use super::{Field, ProtoOptions, Raw, Table, TypeRegistry, canonical};
-use crate::wire::{DELIMITED, END_GROUP};
+use super::{Field, ProtoOptions, Raw, Table, TypeRegistry, canonical, put, put_varint};
+use crate::wire::DELIMITED;
 use crate::{Message, varint};
 
 pub(crate) struct BinaryBuilder<'o> {
@@ -129,43 +129,5 @@ impl fmt::Display for BinaryBuilder<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (table, field) = self.current;
         f.write_str(&field.map_or_else(|| table.name.to_owned(), |field| table.full_name(field)))
-    }
-}
-
-/// Writes a varint.
-#[inline]
-pub(crate) fn put_varint(value: u64, out: &mut Vec<u8>) {
-    if value < 0x80 {
-        return out.push(value.to_le_bytes()[0]);
-    }
-    let mut buffer = [0; varint::MAX_LEN];
-    let end = out.len() + varint::encode(value, &mut buffer).len();
-    // A copy of constant length needs no call of `memcpy`.
-    out.extend_from_slice(&buffer);
-    out.truncate(end);
-}
-
-/// Writes a field.
-pub fn put(number: u32, raw: Raw<'_>, out: &mut Vec<u8>) {
-    put_varint(u64::from(number << 3 | raw.wire_type()), out);
-    put_value(raw, out);
-    if let Raw::Group(_) = raw {
-        put_varint(u64::from(number << 3 | END_GROUP), out);
-    }
-}
-
-/// Writes a value without its tag.
-#[expect(clippy::inline_always, reason = "most callers know the kind of the value")]
-#[inline(always)]
-pub(crate) fn put_value(raw: Raw<'_>, out: &mut Vec<u8>) {
-    match raw {
-        Raw::Varint(value) => put_varint(value, out),
-        Raw::Fixed64(value) => out.extend_from_slice(&value.to_le_bytes()),
-        Raw::Fixed32(value) => out.extend_from_slice(&value.to_le_bytes()),
-        Raw::Delimited(bytes) => {
-            put_varint(bytes.len() as u64, out);
-            out.extend_from_slice(bytes);
-        }
-        Raw::Group(bytes) => out.extend_from_slice(bytes),
     }
 }

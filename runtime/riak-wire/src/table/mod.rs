@@ -11,7 +11,6 @@
 mod ambiguity;
 mod build;
 mod canonical;
-mod cursor;
 mod names;
 mod nested_types;
 mod numeric;
@@ -22,22 +21,18 @@ mod walk;
 
 use std::fmt;
 
-pub(crate) use build::{BinaryBuilder, put_value, put_varint};
+pub(crate) use build::BinaryBuilder;
 pub(crate) use canonical::canonical;
 pub(crate) use numeric::MIN_INEXACT_INTEGER;
 pub use options::{FromWire, MessageReader, MessageWriter, ProtoOptions};
 pub(crate) use slot_set::SlotSet;
 pub(crate) use special::SpecialJson;
 pub(crate) use walk::{MapEntry, WireField, fields, split_at_malformed_field};
-// For programs that read schemas at run time: riak-dynamic.
-#[doc(hidden)]
-pub use build::put;
-#[doc(hidden)]
-pub use cursor::{Cursor, Malformed, Raw};
 
 use crate::Excerpt;
 use crate::Message;
 use crate::wire::DELIMITED;
+pub(crate) use crate::wire::raw::{Cursor, Malformed, Raw, put, put_value, put_varint};
 
 /// The maximum nesting of messages, as in other implementations. An `Any` of a few kilobytes could have thousands of
 /// levels, and overflow the stack.

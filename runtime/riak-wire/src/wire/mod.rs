@@ -46,6 +46,9 @@ mod missing_fields;
 mod nested;
 mod oneof;
 mod process_memory;
+// For code that reads schemas at run time: the generator and riak-dynamic.
+#[doc(hidden)]
+pub mod raw;
 mod reader;
 #[cfg(test)]
 mod reference;

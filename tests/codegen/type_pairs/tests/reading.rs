@@ -6,13 +6,13 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use protobuf::Message as _;
-use protobuf::descriptor::FileDescriptorSet;
-use protobuf::descriptor::field_descriptor_proto::{Label, Type};
+use protoc_gen_riak::descriptor::FileDescriptorSet;
+use protoc_gen_riak::descriptor::field_descriptor_proto::{Label, Type};
 use protoc_gen_riak::resolve::{Options, resolve};
 use protoc_gen_riak::{Config, Diagnostic};
 use riak_agreement::peer::DescriptorPool;
 use riak_codegen::model::{self, Presence, Schema};
+use riak_runtime::{Decode as _, Message as _};
 
 /// Returns the directory of Riak's schemas.
 pub(crate) fn proto() -> PathBuf {
@@ -31,21 +31,21 @@ pub(crate) fn through_protoc(name: &str, text: &str) -> Schema {
 pub(crate) fn descriptors(name: &str, text: &str) -> DescriptorPool {
     let (mut set, schema) = read(name, text);
     for file in set.file.iter_mut().filter(|file| file.syntax() == "editions") {
-        file.set_syntax("proto2".to_owned());
+        file.syntax = Some("proto2".to_owned());
         for message in &mut file.message_type {
             let full_name = format!("{}.{}", file.package.as_deref().unwrap_or_default(), message.name());
             let resolved = schema.messages.iter().find(|message| message.full_name == full_name).unwrap();
             for (field, resolved) in message.field.iter_mut().zip(&resolved.fields) {
                 if resolved.presence == Presence::Required {
-                    field.set_label(Label::LABEL_REQUIRED);
+                    field.label = Some(Label::Required);
                 }
                 if matches!(resolved.ty, model::Type::Group(_)) {
-                    field.set_type(Type::TYPE_GROUP);
+                    field.r#type = Some(Type::Group);
                 }
             }
         }
     }
-    DescriptorPool::decode(&set.write_to_bytes().unwrap()[..]).unwrap()
+    DescriptorPool::decode(&set.encode_to_vec()[..]).unwrap()
 }
 
 /// Returns the descriptors that `protoc` makes of a schema, and the generator's model.
@@ -68,7 +68,7 @@ fn read(name: &str, text: &str) -> (FileDescriptorSet, Schema) {
         .unwrap();
     assert!(output.status.success(), "{}\n{text}", String::from_utf8_lossy(&output.stderr));
     assert_eq!(String::from_utf8_lossy(&output.stderr), "", "{text}");
-    let set = FileDescriptorSet::parse_from_bytes(&fs::read(set).unwrap()).unwrap();
+    let set = FileDescriptorSet::decode(&fs::read(set).unwrap()).unwrap();
     let (schema, warnings) = resolve(&set, &[name.to_owned()], &Options::default()).unwrap();
     // This warning is expected, because most fields of derived types are required.
     let is_other = |warning: &&Diagnostic| !warning.message.contains("is required, and the last frame of");

@@ -1,4 +1,4 @@
-//! [`Cursor`]: splits protobuf's binary form into tags and values, without knowing the type of the message.
+//! Reads and writes fields without knowing the type of their message: [`Cursor`] and [`put`].
 //!
 //! Each field is a *tag* and a value. The tag is the varint `number << 3 | wire_type`, and the wire type determines
 //! where the value ends:
@@ -8,9 +8,10 @@
 //! | `08 96 01`    | 1      | `VARINT`    | `Raw::Varint(150)`          |
 //! | `12 02 68 69` | 2      | `DELIMITED` | `Raw::Delimited(b"hi")`     |
 //! | `1b 08 01 1c` | 3      | `GROUP`     | `Raw::Group(&[0x08, 0x01])` |
+#![cfg_attr(not(feature = "json"), expect(dead_code, reason = "JSON and the text format use the rest"))]
 
+use super::{DELIMITED, END_GROUP, FIXED32, FIXED64, GROUP, VARINT};
 use crate::varint;
-use crate::wire::{DELIMITED, END_GROUP, FIXED32, FIXED64, GROUP, VARINT};
 
 /// A value as its wire type describes it. Only the schema tells whether a `Varint` is an `int32` or a `bool`, for
 /// example.
@@ -183,6 +184,44 @@ impl<'a> Cursor<'a> {
     fn fail<T>(&mut self) -> Result<T, Malformed> {
         self.rest = &[];
         Err(Malformed)
+    }
+}
+
+/// Writes a varint.
+#[inline]
+pub(crate) fn put_varint(value: u64, out: &mut Vec<u8>) {
+    if value < 0x80 {
+        return out.push(value.to_le_bytes()[0]);
+    }
+    let mut buffer = [0; varint::MAX_LEN];
+    let end = out.len() + varint::encode(value, &mut buffer).len();
+    // A copy of constant length needs no call of `memcpy`.
+    out.extend_from_slice(&buffer);
+    out.truncate(end);
+}
+
+/// Writes a field.
+pub fn put(number: u32, raw: Raw<'_>, out: &mut Vec<u8>) {
+    put_varint(u64::from(number << 3 | raw.wire_type()), out);
+    put_value(raw, out);
+    if let Raw::Group(_) = raw {
+        put_varint(u64::from(number << 3 | END_GROUP), out);
+    }
+}
+
+/// Writes a value without its tag.
+#[expect(clippy::inline_always, reason = "most callers know the kind of the value")]
+#[inline(always)]
+pub fn put_value(raw: Raw<'_>, out: &mut Vec<u8>) {
+    match raw {
+        Raw::Varint(value) => put_varint(value, out),
+        Raw::Fixed64(value) => out.extend_from_slice(&value.to_le_bytes()),
+        Raw::Fixed32(value) => out.extend_from_slice(&value.to_le_bytes()),
+        Raw::Delimited(bytes) => {
+            put_varint(bytes.len() as u64, out);
+            out.extend_from_slice(bytes);
+        }
+        Raw::Group(bytes) => out.extend_from_slice(bytes),
     }
 }
 

@@ -253,7 +253,6 @@ async fn merge_siblings_writes_several_objects_at_a_time() {
     node.set_delay(Duration::from_millis(20));
     let start = tokio::time::Instant::now();
     assert_eq!(tickets.merge_siblings().await.unwrap(), 300);
-    println!("TOOK {:?}", start.elapsed());
     // One object at a time takes 12 s for its reads and puts alone.
     assert!(start.elapsed() < Duration::from_secs(3), "{:?}", start.elapsed());
 }
@@ -273,7 +272,7 @@ async fn the_advice_for_a_reversed_enum_and_for_an_alias_is_right() {
     type Slot = (String, u32);
 
     #[derive(Serialize, Deserialize, RiakObject)]
-    #[riak(bucket = "tasks", bucket_type = "siblings", index(urgent = Reverse(priority), by_name = Reverse(status)))]
+    #[riak(bucket = "tasks", bucket_type = "siblings", index(urgent = Reverse(priority), closed_last = Reverse(status)))]
     #[riak(index(numbered: (Reverse<u8>,) = Self::number))]
     struct Task {
         #[riak(key)]

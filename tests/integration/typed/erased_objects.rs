@@ -1,6 +1,7 @@
 //! `erase`: no write brings an erased object back, and nothing of it stays stored.
 
 use std::assert_matches;
+use std::time::Duration;
 
 use riak_client::riak::{RpbBucketProps, RpbPair};
 use riak_client::riak_kv::{RpbContent, RpbLink, RpbPutReq};
@@ -9,11 +10,12 @@ use riak_testkit::{Network, Node};
 use serde::{Deserialize, Serialize};
 
 use super::lost_updates::Recorded;
-use crate::{another_client, connect, in_network, start_and_connect};
+use crate::in_memory::start_in_memory;
+use crate::{another_client, connect, in_network};
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, RiakObject)]
 #[riak(bucket = "patients", bucket_type = "siblings")]
-pub(super) struct Patient {
+struct Patient {
     #[riak(key)]
     id: u32,
     #[riak(index, merge)]
@@ -25,11 +27,11 @@ pub(super) struct Patient {
     clock: Option<VClock>,
 }
 
-pub(super) fn patient(id: u32) -> Patient {
+fn patient(id: u32) -> Patient {
     Patient { id, ward: 1.into(), allergies: ["efavirenz".into()].into(), clock: None }
 }
 
-pub(super) fn move_to_next_ward(patient: &mut Patient) {
+fn move_to_next_ward(patient: &mut Patient) {
     *patient.ward += 1;
 }
 
@@ -45,7 +47,7 @@ async fn stored(riak: &Riak, id: u32) -> Vec<RpbContent> {
     response.content.into_iter().map(as_written).collect()
 }
 
-pub(super) async fn assert_only_markers(riak: &Riak, id: u32) {
+async fn assert_only_markers(riak: &Riak, id: u32) {
     let mut siblings = stored(riak, id).await;
     siblings.dedup();
     assert_eq!(siblings, [marker()]);
@@ -163,12 +165,19 @@ async fn other_writes_cost_no_further_request() {
     assert_eq!(riak.carrier().take_counts(), [2, 1, 0], "the second read confirms the marker");
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn an_erase_that_has_failed_says_whether_it_may_have_been_applied() {
-    let (node, riak) = start_and_connect(Node::builder().bucket_type("siblings", &RpbBucketProps::default())).await;
-    node.fail_at_random(RpbPutReq::CODE, "modified", 1);
+    let start = |options| start_in_memory(Node::builder().bucket_type("siblings", &RpbBucketProps::default()), options);
+    let (node, riak) = start("").await;
+    node.fail_next(RpbPutReq::CODE, "modified", 32);
     let error = riak.typed::<Patient>().erase(1).await.unwrap_err();
     assert!(error.is_retryable() && !error.may_have_been_applied(), "{error}");
+
+    // The time ends during the read that would confirm the marker.
+    let (node, riak) = start("timeout=500ms").await;
+    node.set_delay(Duration::from_millis(200));
+    let error = riak.typed::<Patient>().erase(1).await.unwrap_err();
+    assert!(error.may_have_been_applied() && error.to_string().contains("call `erase` again"), "{error}");
 }
 
 #[tokio::test]
@@ -204,7 +213,7 @@ async fn objects_that_are_erased_on_one_side_of_a_partition_stay_hidden() {
         others.update_or_create(&patient(id), move_to_next_ward).await.unwrap();
     }
     cluster.heal();
-    tokio::time::sleep(std::time::Duration::from_secs(600)).await;
+    tokio::time::sleep(Duration::from_secs(600)).await;
     assert_eq!(others.get_many(0..50).all().await.unwrap(), []);
     assert_eq!(others.merge_siblings().await.unwrap(), 50);
     for id in 0..50 {

@@ -22,7 +22,7 @@ use riak_client::frame::{FrameReader, WriteBuffer};
 use riak_client::riak::{RpbBucketProps, RpbGetBucketReq, RpbGetBucketResp, RpbPair};
 use riak_client::riak_kv::{RpbContent, RpbGetReq, RpbGetResp, RpbPutReq};
 use riak_client::typed::{Format, Json, ValueFault};
-use riak_client::{Blob, Coded, Latest, Location, MergeMap, MergeSet, Riak, RiakObject, Typed};
+use riak_client::{Blob, Coded, Latest, Location, Merge, MergeMap, MergeSet, Riak, RiakObject, Typed, VClock};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use tokio::task::JoinSet;
@@ -385,6 +385,82 @@ async fn compare_tickets() {
     }
 }
 
+#[derive(Serialize, Deserialize, Merge)]
+struct Member {
+    name: Latest<String>,
+    role: Latest<String>,
+    is_muted: Latest<bool>,
+}
+
+#[derive(Serialize, Deserialize, RiakObject)]
+#[riak(bucket = "teams")]
+struct Team {
+    #[riak(key)]
+    #[serde(skip)]
+    id: usize,
+    #[riak(merge)]
+    members: MergeMap<u32, Member>,
+    #[serde(skip)]
+    #[riak(vclock)]
+    clock: Option<VClock>,
+}
+
+fn mute_first(team: &mut Team) {
+    team.members.get_mut(&0).expect("a member").is_muted.set(true);
+}
+
+/// Makes one write of a team in each of four ways. Returns their CPU times, in nanoseconds.
+async fn team_round(riak: &Riak<Connection>) -> [u64; 4] {
+    let teams = riak.typed::<Team>();
+    let before_hand = cpu_time();
+    let found = riak.kv().get(RpbGetReq::new("teams", "0")).await.expect("a response");
+    let mut team: Team = serde_json::from_slice(&found.content[0].value).expect("a team");
+    mute_first(&mut team);
+    let content = RpbContent::new(serde_json::to_vec(&team).expect("it can be written"));
+    let put = RpbPutReq { key: Some("0".into()), vclock: found.vclock, ..RpbPutReq::new("teams", content) };
+    riak.kv().put(&put).await.expect("a response");
+    drop(team);
+    let before_update = cpu_time();
+    teams.update(0, mute_first).await.expect("an update");
+    let before_save = cpu_time();
+    let mut team = teams.get(0).await.expect("a response").expect("a team");
+    mute_first(&mut team);
+    teams.save(&team).await.expect("a save");
+    let before_replace = cpu_time();
+    teams.replace(&team).await.expect("a replace");
+    [
+        before_update - before_hand,
+        before_save - before_update,
+        before_replace - before_save,
+        cpu_time() - before_replace,
+    ]
+}
+
+async fn compare_teams() {
+    println!(
+        "\n{:<46} {:>12} {:>8} {:>14} {:>8}",
+        "map of derived structs", "by hand", "update", "get and save", "replace"
+    );
+    for (members, undeclared) in [(10, ""), (1000, ""), (10_000, ""), (1000, r#","language":"de""#)] {
+        let member = |id| {
+            let role = r#"{"$at":1799152415123456,"$value":"editor"}"#;
+            format!(r#""{id}":{{"name":"user{id}@example.com","role":{role},"is_muted":false{undeclared}}}"#)
+        };
+        let stored = format!(r#"{{"members":{{{}}}}}"#, (0..members).map(member).collect::<Vec<_>>().join(","));
+        let address = serve(RpbContent::new(stored).with_content_type("application/json"));
+        let riak = Riak::connect_one(address, ConnectionConfig::new()).await.expect("a server");
+        let mut rounds = Vec::new();
+        for _ in 0..ROUNDS {
+            rounds.push(team_round(&riak).await);
+        }
+        let [by_hand, times @ ..] = [0, 1, 2, 3].map(|way| median(rounds.iter().map(|round| round[way]).collect()));
+        let [update, save, replace] = times.map(|time| ratio(time, by_hand));
+        let name =
+            format!("{members} structs{}", if undeclared.is_empty() { "" } else { ", each with an undeclared field" });
+        println!("{name:<46} {by_hand:>9} ns {update:>8.2} {save:>14.2} {replace:>8.2}");
+    }
+}
+
 fn median(mut times: Vec<u64>) -> u64 {
     times.sort_unstable();
     times[times.len() / 2]
@@ -436,4 +512,5 @@ fn main() {
     runtime.block_on(compare_waiters());
     runtime.block_on(compare_updates());
     runtime.block_on(compare_tickets());
+    runtime.block_on(compare_teams());
 }

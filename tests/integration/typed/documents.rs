@@ -297,11 +297,13 @@ async fn a_write_of_a_copy_refuses_a_value_that_the_type_does_not_read() {
     struct Summary {
         #[serde(skip_deserializing)]
         total: u32,
+        count: u32,
     }
 
     let riak = connect().await;
     let (reports, merged) = (riak.typed::<Report>(), riak.typed::<MergedReport>());
-    let report = |total| Report { id: 1, summary: Summary { total }.into(), session: "secret".into(), clock: None };
+    let report =
+        |total| Report { id: 1, summary: Summary { total, count: 1 }.into(), session: "secret".into(), clock: None };
     let assert_refused = |result: Result<(), riak_client::ObjectError>| {
         let error = result.unwrap_err().to_string();
         assert!(error.contains("`summary.total`") && error.contains("remove `skip_deserializing`"), "{error}");
@@ -311,8 +313,8 @@ async fn a_write_of_a_copy_refuses_a_value_that_the_type_does_not_read() {
     reports.update_or_create(&report(0), |_| ()).await.unwrap();
     assert_refused(reports.replace(&report(7)).await);
     assert_refused(reports.save(&Report { clock: reports.get(1).await.unwrap().unwrap().clock, ..report(7) }).await);
-    assert_refused(merged.save(&MergedReport { id: 1, summary: Summary { total: 7 } }).await);
-    assert_eq!(stored(&riak, 1).await, json!({"id": 1, "summary": {"total": 0}, "session": ""}));
+    assert_refused(merged.save(&MergedReport { id: 1, summary: Summary { total: 7, count: 1 } }).await);
+    assert_eq!(stored(&riak, 1).await, json!({"id": 1, "summary": {"total": 0, "count": 1}, "session": ""}));
 
     // The copy gets its key from the key of the object.
     merged.update_or_create(&MergedReport { id: 2, ..MergedReport::default() }, |_| ()).await.unwrap();
@@ -326,7 +328,7 @@ async fn a_save_does_not_take_its_rounding_for_a_change() {
     struct Rated {
         #[riak(key)]
         id: u32,
-        #[riak(merge)]
+        #[riak(converts, merge)]
         rating: Latest<Rating>,
         #[serde(skip)]
         #[riak(vclock)]
@@ -496,7 +498,7 @@ async fn an_entry_with_hidden_data_can_be_removed_but_not_edited() {
 }
 
 #[tokio::test]
-async fn hidden_data_does_not_end_up_beside_the_stamp_of_a_whole_value() {
+async fn an_undeclared_field_stays_inside_the_stamped_form_of_a_whole_value() {
     #[derive(Debug, RiakObject)]
     #[riak(bucket = "tickets", bucket_type = "siblings")]
     struct Whole(#[riak(key)] u32, #[riak(value, merge)] Latest<Comment>);
@@ -504,7 +506,8 @@ async fn hidden_data_does_not_end_up_beside_the_stamp_of_a_whole_value() {
     let riak = connect().await;
     let edit = async |id| riak.typed::<Whole>().update(id, |whole| whole.1.text += "!").await;
     add_sibling(&riak, 1, &json!({"id": 1, "text": "one", "views": 7})).await;
-    assert!(edit(1).await.unwrap_err().to_string().contains("views"));
+    edit(1).await.unwrap();
+    assert_eq!(stored(&riak, 1).await["$value"], json!({"id": 1, "text": "one!", "views": 7}));
     add_sibling(&riak, 2, &json!({"id": 2, "text": "two"})).await;
     assert_eq!(edit(2).await.unwrap().1.text, "two!");
 }
@@ -605,7 +608,7 @@ struct SecondStep {
     #[riak(merge)]
     fields: MergeMap<u8, Latest<u8>>,
     #[serde(deserialize_with = "comments_by_id")]
-    #[riak(merge)]
+    #[riak(converts, merge)]
     comments: MergeMap<u32, Latest<Comment>>,
 }
 

@@ -158,7 +158,7 @@ async fn a_value_is_converted_to_another_format_only_without_undeclared_fields()
     let content = riak.objects().fetch(&pages.location("a")).await.unwrap().resolve(&Newest).0.unwrap();
     assert_eq!(content.value.as_slice(), b"\xa2\x64path\x61a\x65views\x01");
     let error = pages.update("b", |_| ()).await.unwrap_err().to_string();
-    assert!(error.contains("(`note`), and it cannot be copied into another format"), "{error}");
+    assert!(error.contains("`note`") && error.contains("cannot be copied into another format"), "{error}");
 }
 
 #[tokio::test]

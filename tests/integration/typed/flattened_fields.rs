@@ -69,7 +69,7 @@ async fn a_flattened_struct_of_options_keeps_its_fields_or_fails_the_update() {
 
     let riak = connect_with(&json!({"visits": 1, "street": "Elm", "phone": "555"})).await;
     riak.typed::<User<Address>>().update("ada", |user| user.visits += 1).await.unwrap();
-    assert_eq!(stored(&riak).await, json!({"visits": 2, "street": "Elm", "phone": "555"}));
+    assert_eq!(stored(&riak).await, json!({"visits": 2, "street": "Elm", "city": null, "phone": "555"}));
 
     let unreadable = json!({"visits": 1, "street": "Elm", "city": 7});
     let riak = connect_with(&unreadable).await;
@@ -139,8 +139,8 @@ async fn others_make_an_update_fail_beside_a_tagged_enum_or_a_nested_flatten() {
     let value = json!({"visits": 1, "kind": "A", "a": 1});
     let riak = connect_with(&value).await;
     let errors = [
-        riak.typed::<User<Tagged>>().update("ada", |user| user.visits += 1).await.unwrap_err(),
-        riak.typed::<User<Outer>>().update("ada", |user| user.visits += 1).await.unwrap_err(),
+        riak.typed::<User<Tagged>>().update("ada", |user| user.flattened = Tagged::A { a: 2 }).await.unwrap_err(),
+        riak.typed::<User<Outer>>().update("ada", |user| user.flattened.inner.a = 2).await.unwrap_err(),
     ];
     for error in errors {
         assert!(error.to_string().contains("duplicate field"), "{error}");

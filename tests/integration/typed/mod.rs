@@ -18,6 +18,7 @@ mod pairs_of_writes;
 mod ranges;
 mod removed_fields;
 mod rename_rules;
+mod rolling_deploy;
 mod rolling_upgrades;
 mod siblings;
 mod tallies;

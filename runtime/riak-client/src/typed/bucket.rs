@@ -6,7 +6,7 @@
 
 use riak_runtime::Blob;
 
-use super::{ObjectError, ValueError, ValueFault};
+use super::{ObjectError, ValueError, ValueErrorKind, ValueFault};
 use crate::riak_kv::RpbGetReq;
 use crate::{Location, Riak};
 
@@ -29,8 +29,15 @@ impl<C> Bucket<C> {
         RpbGetReq { r#type, deletedvclock: Some(true), ..RpbGetReq::new(self.name.clone(), key) }
     }
 
+    /// Returns the error for an object that cannot be read.
     pub(super) fn fault(&self, key: &Blob, content_type: Option<&Blob>, fault: ValueFault) -> ObjectError {
         let (location, content_type) = (self.location_of(key.clone()), content_type.cloned());
-        ObjectError::Value(Box::new(ValueError { location, content_type, fault }))
+        ObjectError::Value(Box::new(ValueError { location, content_type, fault, kind: ValueErrorKind::Unreadable }))
+    }
+
+    /// Returns the error for a write that is refused.
+    pub(super) fn refusal(&self, key: &Blob, content_type: Option<&Blob>, fault: ValueFault) -> ObjectError {
+        let (location, content_type) = (self.location_of(key.clone()), content_type.cloned());
+        ObjectError::Value(Box::new(ValueError { location, content_type, fault, kind: ValueErrorKind::Refused }))
     }
 }

@@ -104,7 +104,7 @@ impl<'r> Candidate<'r> {
         // An object without siblings belongs at its first entry, so it need not be decoded. The error for siblings that
         // cannot be decoded belongs there too.
         let merged_terms = if self.has_siblings()
-            && let Ok(Some(merged)) = objects.merge(self.key, self.siblings, None)
+            && let Ok(Some(merged)) = objects.merge(self.key, self.siblings, None, None)
         {
             self.terms_of_merged(objects, &merged).unwrap_or_default().into_iter().collect()
         } else {

@@ -14,6 +14,7 @@ use riak_runtime::client::{Call, CallError, Excerpt, NotSent, ServerError};
 use super::erase::{is_erased, marker_replacing};
 use super::index_range::IndexRange;
 use super::object::{Purpose, comparable_name};
+use super::read_notes::ReadNotes;
 use super::{MergeRule, ObjectError, RiakObject, Typed, has_several_values};
 use crate::bulk::DEFAULT_CONCURRENCY;
 use crate::jobs::{Job, ResultOrder, run_jobs};
@@ -105,7 +106,8 @@ impl<T: RiakObject, C: Call> Typed<T, C> {
         if !has_several_values(siblings) {
             return Ok(None);
         }
-        let merged = match self.merge_read(location.key(), siblings, None) {
+        let notes = ReadNotes::default();
+        let merged = match self.merge_read(location.key(), siblings, None, Some(&notes)) {
             Ok(Some(merged)) => merged,
             Err(error) if need == Need::Always => return Err(error),
             // Siblings that cannot be read have no merge that a query could miss. Each read reports them.
@@ -114,7 +116,9 @@ impl<T: RiakObject, C: Call> Typed<T, C> {
         let entry = |pair: &RpbPair| (comparable_name(&pair.key), pair.value.clone());
         let listed: HashSet<_> = siblings.iter().flat_map(|sibling| &sibling.indexes).map(entry).collect();
         let is_listed = self.serialize(&merged, Purpose::Terms)?.indexes.iter().all(|it| listed.contains(&entry(it)));
-        (need == Need::Always || !is_listed).then(|| self.encode(&merged, siblings)).transpose()
+        (need == Need::Always || !is_listed)
+            .then(|| self.encode_merged(location.key(), merged, siblings, &notes))
+            .transpose()
     }
 }
 

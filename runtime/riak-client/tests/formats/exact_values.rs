@@ -68,12 +68,31 @@ fn a_tuple_whose_elements_would_shift_is_refused() {
 }
 
 #[test]
-fn the_last_element_of_a_tuple_may_be_unread_in_cbor() {
+fn an_unread_element_of_a_tuple_is_refused_unless_it_has_its_default() {
     #[derive(Serialize, Deserialize)]
     struct Size(u8, u8, #[serde(skip_deserializing)] u8);
 
-    assert_eq!(Cbor::encode(&[Size(1, 2, 3), Size(3, 3, 3)]), Ok(hex("828301020383030303")));
+    assert_eq!(Cbor::encode(&[Size(1, 2, 0)]), Ok(hex("8183010200")));
+    assert_eq!(Cbor::encode(&[Size(1, 2, 3)]).unwrap_err().field.as_deref(), Some("[0][2]"));
     assert_eq!(refused_fields(&(1, Some(None::<u8>))), in_all_formats("[1]"));
+}
+
+#[test]
+fn a_field_of_a_struct_that_is_read_through_a_map_does_not_count_as_ignored() {
+    #[derive(Serialize, Deserialize)]
+    #[serde(from = "Value")]
+    struct Limits {
+        name: String,
+        max: Option<Option<u8>>,
+    }
+
+    impl From<Value> for Limits {
+        fn from(stored: Value) -> Self {
+            Self { name: stored["name"].as_str().unwrap_or_default().into(), max: None }
+        }
+    }
+
+    assert_eq!(refused_fields(&Limits { name: "a".into(), max: Some(None) }), in_all_formats("max"));
 }
 
 #[test]

@@ -9,6 +9,7 @@ mod objects;
 mod order;
 mod paging_job;
 mod queries;
+mod two_versions;
 
 use std::time::{Duration, Instant};
 

@@ -25,7 +25,7 @@ use super::cursor::{
 };
 use super::item::Notation;
 use super::partial_reads::{Container, PartialRead, PartialReads, Target};
-use super::{Format, ValueFault, read_back};
+use super::{Format, ValueFault, read_back, undeclared};
 
 /// CBOR, by `serde`: `application/cbor`.
 ///
@@ -60,7 +60,12 @@ impl<T: Serialize + DeserializeOwned> Format<T> for Cbor {
         read_back::check::<Self, T>(value, Self::encode_unchecked(value)?, Notation::Cbor)
     }
 
+    fn trace(value: &T) -> Result<u64, ValueFault> {
+        read_back::trace(value, Notation::Cbor)
+    }
+
     fn encode_unchecked(value: &T) -> Result<Blob, ValueFault> {
+        undeclared::report_outline(value, Notation::Cbor);
         let mut bytes = Vec::new();
         match ciborium::into_writer(value, &mut bytes) {
             Ok(()) => Ok(bytes.into()),

@@ -16,7 +16,7 @@ use super::cursor::{
     unread_elements, visit_each_byte,
 };
 use super::item::Notation;
-use super::{Format, ValueFault, explain, is_one_of, locate, read_back};
+use super::{Format, ValueFault, explain, is_one_of, locate, read_back, undeclared};
 
 /// `MessagePack`, by `serde`: `application/vnd.msgpack`. Structs are maps with the names of their fields, so that other
 /// programs can read them, and fields can be added.
@@ -45,7 +45,12 @@ impl<T: Serialize + DeserializeOwned> Format<T> for MessagePack {
         read_back::check::<Self, T>(value, Self::encode_unchecked(value)?, Notation::MessagePack)
     }
 
+    fn trace(value: &T) -> Result<u64, ValueFault> {
+        read_back::trace(value, Notation::MessagePack)
+    }
+
     fn encode_unchecked(value: &T) -> Result<Blob, ValueFault> {
+        undeclared::report_outline(value, Notation::MessagePack);
         rmp_serde::to_vec_named(value).map(Blob::from).map_err(|error| {
             let mut serializer = rmp_serde::Serializer::new(std::io::sink()).with_struct_map();
             explain(locate(serde_path_to_error::serialize(value, &mut serializer)), error)

@@ -32,18 +32,18 @@ pub(super) fn without_stored_values(message: String, notation: Notation, stored:
     // The `Deserialize` impl of any type can quote its input, in any words, and also around a message of `serde`.
     let mut values = Vec::new();
     if let Some(root) = Item::parse(notation, stored) {
-        collect_values(item_at(&root, path), &mut values);
+        collect_values(item_at(root, path), &mut values);
     }
     let message = without_values(&message, &values);
     without_quoted_value(&message).unwrap_or(message)
 }
 
 /// Returns the item at `path`, or the last item on the way that exists.
-fn item_at<'v>(root: &'v Item<'v>, path: &Path) -> &'v Item<'v> {
+fn item_at<'v>(root: Item<'v>, path: &Path) -> Item<'v> {
     let mut item = root;
     for segment in path {
         let child = match segment {
-            Segment::Seq { index } => item.children().get(*index),
+            Segment::Seq { index } => item.children().nth(*index),
             Segment::Map { key } | Segment::Enum { variant: key } => {
                 item.entries().find(|entry| entry.key.text().as_ref() == Some(key)).map(|entry| entry.value)
             }
@@ -56,7 +56,7 @@ fn item_at<'v>(root: &'v Item<'v>, path: &Path) -> &'v Item<'v> {
 }
 
 /// Adds the strings and numbers in `item` to `values`, both plain and escaped as by `{:?}`.
-fn collect_values<'v>(item: &'v Item<'v>, values: &mut Vec<String>) {
+fn collect_values(item: Item<'_>, values: &mut Vec<String>) {
     if let Some(text) = item.text().filter(|text| text.len() >= MIN_REDACTED_LEN) {
         let quoted = format!("{text:?}");
         values.extend([quoted[1..quoted.len() - 1].to_owned(), text]);
@@ -65,7 +65,7 @@ fn collect_values<'v>(item: &'v Item<'v>, values: &mut Vec<String>) {
         // The keys are left, because they are the names of fields.
         item.entries().for_each(|entry| collect_values(entry.value, values));
     } else {
-        item.children().iter().for_each(|element| collect_values(element, values));
+        item.children().for_each(|element| collect_values(element, values));
     }
 }
 

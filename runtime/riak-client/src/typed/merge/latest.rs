@@ -7,6 +7,7 @@ use std::ops::{Deref, DerefMut};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::digest::digest;
+use super::identity::Identity;
 use super::place::{MemberCounts, Place};
 use super::plain_form::{Form, Marked};
 use super::stamp::Stamp;
@@ -54,6 +55,7 @@ pub struct Latest<T> {
     origin: Origin,
     /// `None` unless the value was decoded.
     place: Option<Place>,
+    identity: Identity,
 }
 
 /// Where a value comes from. If nothing is stored in its place, the origin decides whether the value is a change.
@@ -70,7 +72,7 @@ enum Origin {
 impl<T> Latest<T> {
     /// Wraps a value.
     pub const fn new(value: T) -> Self {
-        Self { value, changed_at: Stamp::NONE, origin: Origin::Program, place: None }
+        Self { value, changed_at: Stamp::NONE, origin: Origin::Program, place: None, identity: Identity::New }
     }
 
     /// Replaces the value.
@@ -97,6 +99,7 @@ impl<T: PartialEq + Serialize> MergeMember for Latest<T> {
     }
 
     fn record_changes(&mut self, stored: Option<&Self>, recording: Recording) -> Result<(), ValueFault> {
+        self.identity.record(stored.map(|stored| stored.identity), recording);
         let previous = stored.map_or(Stamp::NONE, |stored| stored.changed_at);
         if recording.comparison == Comparison::ReadBack {
             (self.origin, self.place) = stored.map_or((self.origin, self.place), |it| (it.origin, it.place));
@@ -152,8 +155,8 @@ fn tie_breaker(value: &impl Serialize) -> [Vec<u8>; 2] {
     [sorted, json]
 }
 
-/// The stored form of a value that was changed. If it is the outermost struct, a write would keep the undeclared fields of the
-/// plain value beside `$value`, where no program looks for them. `deny_unknown_fields` makes that write fail.
+/// The stored form of a value that was changed. `deny_unknown_fields` refuses a field beside `$value`, where no program looks
+/// for it.
 #[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Stamped<T> {
@@ -170,6 +173,7 @@ impl<T> Marked for Stamped<T> {
 impl<T: Serialize> Serialize for Latest<T> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let Self { value, changed_at, .. } = self;
+        self.identity.count_as_serialized();
         if changed_at.is_none() {
             value.serialize(serializer)
         } else {
@@ -184,7 +188,13 @@ impl<'de, T: Deserialize<'de>> Deserialize<'de> for Latest<T> {
             Form::Plain(value) => (value, Stamp::NONE),
             Form::Marked(Stamped { changed_at, value }) => (value, changed_at),
         };
-        Ok(Self { value, changed_at, origin: Origin::Decoded, place: Some(Place::current()) })
+        Ok(Self {
+            value,
+            changed_at,
+            origin: Origin::Decoded,
+            place: Some(Place::current()),
+            identity: Identity::next(),
+        })
     }
 }
 

@@ -47,14 +47,14 @@ use super::removals::{FORGOTTEN, REMOVED};
 ///     comments.retain(|comment| ids.insert(comment.id));
 /// }
 ///
-/// /// The second deploy.
+/// /// The second deploy. `converts` drops the undeclared data in the comments, so remove it when all objects have a map.
 /// #[derive(Serialize, Deserialize, RiakObject)]
 /// #[riak(bucket = "posts", bucket_type = "siblings")]
 /// struct Post {
 ///     #[riak(key)]
 ///     id: u64,
 ///     #[serde(deserialize_with = "comments_by_id")]
-///     #[riak(merge)]
+///     #[riak(converts, merge)]
 ///     comments: MergeMap<u64, Latest<Comment>>,
 /// }
 ///
@@ -66,8 +66,8 @@ use super::removals::{FORGOTTEN, REMOVED};
 /// # assert_eq!(post.comments[0].text, "Hi");
 /// ```
 ///
-/// During the second deploy, an instance of the first can only empty a list that is already stored as a map. Its other
-/// changes of that list fail.
+/// During the second deploy, an instance of the first cannot change a list that is already stored as a map. It must not have
+/// `converts`, which would replace the map and drop its stamps.
 ///
 /// # Errors
 ///

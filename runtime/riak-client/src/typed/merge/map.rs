@@ -10,6 +10,7 @@ use serde::ser::{self, SerializeMap};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::entry::{self, Arrival, Entry, EntryChange};
+use super::identity::Identity;
 use super::key::Key;
 use super::place::{MemberCounts, Place};
 use super::removals::{FORGOTTEN, REMOVED, Removals};
@@ -59,13 +60,20 @@ pub struct MergeMap<K, V> {
     arrivals: BTreeMap<K, Arrival>,
     /// `None` unless the map was decoded.
     place: Option<Place>,
+    identity: Identity,
 }
 
 impl<K, V> MergeMap<K, V> {
     /// Returns an empty map.
     #[must_use]
     pub const fn new() -> Self {
-        Self { entries: BTreeMap::new(), removals: Removals::new(), arrivals: BTreeMap::new(), place: None }
+        Self {
+            entries: BTreeMap::new(),
+            removals: Removals::new(),
+            arrivals: BTreeMap::new(),
+            place: None,
+            identity: Identity::New,
+        }
     }
 }
 
@@ -150,6 +158,7 @@ impl<K: Ord + Clone, V: MergeMember> MergeMember for MergeMap<K, V> {
     }
 
     fn record_changes(&mut self, stored: Option<&Self>, recording: Recording) -> Result<(), ValueFault> {
+        self.identity.record(stored.map(|stored| stored.identity), recording);
         let (empty, of_entries) = (Self::new(), recording.of_children());
         let stored = stored.unwrap_or(&empty);
         if recording.comparison == Comparison::Insertion {
@@ -200,6 +209,7 @@ impl<K: Ord + Clone, V: MergeMember> MergeMember for MergeMap<K, V> {
 impl<K: Ord + Serialize + DeserializeOwned, V: Serialize> Serialize for MergeMap<K, V> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let Self { entries, removals: Removals { removed_at, forgotten_until, .. }, .. } = self;
+        self.identity.count_as_serialized();
         for reserved in [REMOVED, FORGOTTEN] {
             if Key::parse::<K>(reserved).is_some_and(|key| entries.contains_key(&key)) {
                 return Err(ser::Error::custom(format!("a `MergeMap` cannot have the key {reserved}: choose another")));
@@ -259,12 +269,17 @@ impl<'de, K: Ord + Deserialize<'de>, V: Deserialize<'de>> Visitor<'de> for MapVi
                 }
             }
         }
-        Ok(MergeMap { removals, place: Some(Place::current()), ..entries.into_iter().collect() })
+        Ok(MergeMap {
+            removals,
+            place: Some(Place::current()),
+            identity: Identity::next(),
+            ..entries.into_iter().collect()
+        })
     }
 
     fn visit_seq<A: SeqAccess<'de>>(self, mut stored: A) -> Result<Self::Value, A::Error> {
         let key_of = self.key_of.ok_or_else(|| de::Error::invalid_type(de::Unexpected::Seq, &self))?;
-        let mut map = MergeMap { place: Some(Place::current()), ..MergeMap::new() };
+        let mut map = MergeMap { place: Some(Place::current()), identity: Identity::next(), ..MergeMap::new() };
         while let Some(element) = stored.next_element()? {
             if map.entries.insert(key_of(&element), element).is_some() {
                 return Err(de::Error::custom(

@@ -34,6 +34,7 @@ mod check;
 mod digest;
 mod entry;
 mod grow_only;
+mod identity;
 mod key;
 mod latest;
 mod list_migration;
@@ -46,6 +47,7 @@ mod rank;
 mod removals;
 mod set;
 mod stamp;
+pub(super) mod stored_form;
 #[cfg(test)]
 mod tests;
 
@@ -53,6 +55,7 @@ pub use self::check::{MergeFault, check_merge};
 pub use self::entry::Entry;
 #[doc(hidden)]
 pub use self::grow_only::GrowOnly;
+pub(super) use self::identity::{SerializedMembers, read_from_store};
 pub use self::latest::Latest;
 pub use self::list_migration::deserialize_list_or_map;
 pub use self::map::MergeMap;

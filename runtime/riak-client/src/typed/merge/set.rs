@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
+use super::identity::Identity;
 use super::place::{MemberCounts, Place};
 use super::plain_form::{Form, Marked};
 use super::removals::{FORGOTTEN, REMOVED, Removals};
@@ -46,13 +47,14 @@ pub struct MergeSet<T> {
     removals: Removals<T>,
     /// `None` unless the set was decoded.
     place: Option<Place>,
+    identity: Identity,
 }
 
 impl<T> MergeSet<T> {
     /// Returns an empty set.
     #[must_use]
     pub const fn new() -> Self {
-        Self { elements: BTreeSet::new(), removals: Removals::new(), place: None }
+        Self { elements: BTreeSet::new(), removals: Removals::new(), place: None, identity: Identity::New }
     }
 }
 
@@ -73,6 +75,7 @@ impl<T: Ord + Clone> MergeMember for MergeSet<T> {
     }
 
     fn record_changes(&mut self, stored: Option<&Self>, recording: Recording) -> Result<(), ValueFault> {
+        self.identity.record(stored.map(|stored| stored.identity), recording);
         let empty = Self::new();
         let stored = stored.unwrap_or(&empty);
         match recording.comparison {
@@ -94,7 +97,7 @@ impl<T: Ord + Clone> MergeMember for MergeSet<T> {
 }
 
 /// An element of the stored list that is not in the set. Each removal has a marker of its own, so that a merge only copies
-/// markers of its siblings. A combined marker would be a new struct, beside which a write may not remove hidden data.
+/// markers of its siblings. A combined marker would be a new struct, beside which a write may not remove undeclared data.
 #[derive(Serialize, Deserialize)]
 enum Marker<T> {
     #[serde(rename = "$removed")]
@@ -110,6 +113,7 @@ impl<T> Marked for Marker<T> {
 impl<T: Serialize> Serialize for MergeSet<T> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let Self { elements, removals: Removals { removed_at, forgotten_until, .. }, .. } = self;
+        self.identity.count_as_serialized();
         let removed = removed_at.iter().map(|(element, stamp)| Marker::Removed(element, *stamp));
         let forgotten = (!forgotten_until.is_none()).then_some(Marker::Forgotten(*forgotten_until));
         serializer.collect_seq(elements.iter().map(Form::Plain).chain(removed.chain(forgotten).map(Form::Marked)))
@@ -126,7 +130,12 @@ impl<'de, T: Ord + Deserialize<'de>> Deserialize<'de> for MergeSet<T> {
                 Form::Marked(Marker::Forgotten(stamp)) => removals.forgotten_until = stamp,
             }
         }
-        Ok(Self { elements: elements.into_iter().collect(), removals, place: Some(Place::current()) })
+        Ok(Self {
+            elements: elements.into_iter().collect(),
+            removals,
+            place: Some(Place::current()),
+            identity: Identity::next(),
+        })
     }
 }
 

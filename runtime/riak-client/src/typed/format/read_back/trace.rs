@@ -11,6 +11,7 @@ use serde::de::value::Error;
 use serde::ser::{self, Serialize, Serializer};
 
 use crate::typed::format::item::hash;
+use crate::typed::merge::SerializedMembers;
 
 /// Why a type is refused that only `serde_json` can serialize. Other formats would store it as a map with a private key.
 const PRIVATE_TO_JSON: &str = "not stored, since only JSON can hold a `RawValue`, or a number in a `serde_json::Value` while \
@@ -18,20 +19,39 @@ const PRIVATE_TO_JSON: &str = "not stored, since only JSON can hold a `RawValue`
 
 /// A part of a value. Its children have the order in which a format writes them.
 #[derive(Default)]
-pub(super) struct Node {
+pub(in crate::typed) struct Node {
     /// A hash of the whole part.
-    pub(super) hash: u64,
+    pub(in crate::typed) hash: u64,
     /// A hash of the part without its children: of its type, and of the name of its struct or variant. For a scalar other
     /// than a float, it also covers the value.
-    pub(super) label: u64,
+    pub(in crate::typed) label: u64,
     /// The value, if the part is a float.
-    pub(super) float: Option<Float>,
-    pub(super) role: Role,
-    pub(super) children: Vec<Self>,
+    pub(in crate::typed) float: Option<Float>,
+    pub(in crate::typed) role: Role,
+    /// Whether `serde` has named each field of the part. That is not so in a map, or in a struct with `flatten`.
+    pub(in crate::typed) is_struct: bool,
+    pub(in crate::typed) shape: Shape,
+    pub(in crate::typed) children: Vec<Self>,
+}
+
+/// How a part can change and still be the same thing.
+#[derive(Clone, Copy, Default, PartialEq)]
+pub(in crate::typed) enum Shape {
+    /// It changes only as a whole: a scalar, a tuple, a variant, or a struct without merging members.
+    #[default]
+    Whole,
+    /// Such a value in a `Some`.
+    Optional,
+    List,
+    Map,
+    /// A struct with a merging member that was read in this place.
+    ReadStruct,
+    /// A struct whose merging members have all taken the places of others that were read.
+    NewStruct,
 }
 
 #[derive(Clone, Copy)]
-pub(super) struct Float {
+pub(in crate::typed) struct Float {
     value: f64,
     /// The `EPSILON` of its type.
     epsilon: f64,
@@ -40,7 +60,7 @@ pub(super) struct Float {
 impl Float {
     /// Reports whether two floats differ only by rounding errors, as after a conversion to a `Decimal` or to another unit
     /// and back. The tolerance admits a conversion that keeps 15 digits of an `f64`.
-    pub(super) fn is_close_to(self, other: Self) -> bool {
+    pub(in crate::typed) fn is_close_to(self, other: Self) -> bool {
         (self.value - other.value).abs() <= 32.0 * self.epsilon * self.value.abs().min(other.value.abs())
     }
 }
@@ -53,7 +73,7 @@ fn text_label(text: &str) -> u64 {
 
 /// What a [`Node`] is in its parent.
 #[derive(Clone, Copy, Default, PartialEq, Hash)]
-pub(super) enum Role {
+pub(in crate::typed) enum Role {
     /// An element of a sequence, whose order is ignored.
     #[default]
     Element,
@@ -63,22 +83,32 @@ pub(super) enum Role {
     Skipped(u64),
 }
 
-pub(super) struct Tracer {
+pub(in crate::typed) struct Tracer {
     is_human_readable: bool,
     /// The nodes whose parents are not complete yet; `None` if only the hash is needed.
     nodes: Option<Vec<Node>>,
+    /// Whether the elements of sequences are left out.
+    is_outline: bool,
 }
 
 impl Tracer {
     /// Returns the hash of a value, without allocations.
-    pub(super) fn hash<T: Serialize + ?Sized>(value: &T, is_human_readable: bool) -> Result<u64, Error> {
-        value.serialize(&mut Self { is_human_readable, nodes: None })
+    pub(in crate::typed) fn hash<T: Serialize + ?Sized>(value: &T, is_human_readable: bool) -> Result<u64, Error> {
+        value.serialize(&mut Self { is_human_readable, nodes: None, is_outline: false })
     }
 
-    pub(super) fn tree<T: Serialize>(value: &T, is_human_readable: bool) -> Result<Node, Error> {
-        let mut tracer = Self { is_human_readable, nodes: Some(Vec::new()) };
-        value.serialize(&mut tracer)?;
-        Ok(tracer.last_node().map_or_default(std::mem::take))
+    pub(in crate::typed) fn tree<T: Serialize>(value: &T, is_human_readable: bool) -> Result<Node, Error> {
+        Self { is_human_readable, nodes: Some(Vec::new()), is_outline: false }.into_tree(value)
+    }
+
+    /// Returns a tree without the elements of sequences, for its [`Shape`]s.
+    pub(in crate::typed) fn outline<T: Serialize>(value: &T, is_human_readable: bool) -> Result<Node, Error> {
+        Self { is_human_readable, nodes: Some(Vec::new()), is_outline: true }.into_tree(value)
+    }
+
+    fn into_tree<T: Serialize>(mut self, value: &T) -> Result<Node, Error> {
+        value.serialize(&mut self)?;
+        Ok(self.last_node().map_or_default(std::mem::take))
     }
 
     #[inline]
@@ -118,16 +148,20 @@ impl Tracer {
 
     #[inline]
     fn container(&mut self, label: impl Hash, variant: Option<&'static str>) -> Container<'_> {
-        Container { tracer: self, label: hash(label), variant, len: 0, sum: 0, key: 0 }
+        let (label, shape, members_before) = (hash(label), Shape::Whole, SerializedMembers::so_far());
+        Container { tracer: self, label, variant, is_struct: false, shape, members_before, len: 0, sum: 0, key: 0 }
     }
 }
 
 /// A sequence, map, tuple or struct whose children are being traced.
-pub(super) struct Container<'t> {
+pub(in crate::typed) struct Container<'t> {
     tracer: &'t mut Tracer,
     label: u64,
     /// The variant whose data this is. Formats write a variant as a map with one entry.
     variant: Option<&'static str>,
+    is_struct: bool,
+    shape: Shape,
+    members_before: SerializedMembers,
     len: usize,
     /// The sum of the hashes of the children with their roles.
     sum: u64,
@@ -157,7 +191,13 @@ impl Container<'_> {
         let (label, whole) = (self.label, hash((self.label, self.sum)));
         if let Some(nodes) = &mut self.tracer.nodes {
             let children = nodes.split_off(nodes.len() - self.len);
-            nodes.push(Node { hash: whole, label, children, ..Node::default() });
+            let (before, after) = (self.members_before, SerializedMembers::so_far());
+            let shape = match self.shape {
+                Shape::Whole if after.in_place != before.in_place => Shape::ReadStruct,
+                Shape::Whole if after.foreign != before.foreign => Shape::NewStruct,
+                shape => shape,
+            };
+            nodes.push(Node { hash: whole, label, is_struct: self.is_struct, shape, children, ..Node::default() });
         }
         let Some(variant) = self.variant else { return whole };
         let mut parent = self.tracer.container((Type::Variant, variant), None);
@@ -240,7 +280,11 @@ impl<'t> Serializer for &'t mut Tracer {
 
     #[inline]
     fn serialize_some<T: Serialize + ?Sized>(self, value: &T) -> Result<u64, Error> {
-        self.wrapped(Type::Some, value)
+        let whole = self.wrapped(Type::Some, value)?;
+        if let Some(node @ Node { shape: Shape::Whole, .. }) = self.last_node() {
+            node.shape = Shape::Optional;
+        }
+        Ok(whole)
     }
 
     fn serialize_unit(self) -> Result<u64, Error> {
@@ -273,7 +317,7 @@ impl<'t> Serializer for &'t mut Tracer {
 
     #[inline]
     fn serialize_seq(self, _: Option<usize>) -> Result<Container<'t>, Error> {
-        Ok(self.container(Type::Sequence, None))
+        Ok(Container { shape: Shape::List, ..self.container(Type::Sequence, None) })
     }
 
     #[inline]
@@ -296,8 +340,9 @@ impl<'t> Serializer for &'t mut Tracer {
     }
 
     #[inline]
-    fn serialize_map(self, _: Option<usize>) -> Result<Container<'t>, Error> {
-        Ok(self.container(Type::Map, None))
+    fn serialize_map(self, len: Option<usize>) -> Result<Container<'t>, Error> {
+        // A struct with `flatten` is written as a map of unknown length.
+        Ok(Container { shape: len.map_or(Shape::Whole, |_| Shape::Map), ..self.container(Type::Map, None) })
     }
 
     #[inline]
@@ -345,7 +390,7 @@ macro_rules! serialize_container {
 
 serialize_container!(SerializeSeq => {
     fn serialize_element<T: Serialize + ?Sized>(&mut self, value: &T) -> Result<(), Error> {
-        self.child(Role::Element, value)
+        if self.tracer.is_outline { Ok(()) } else { self.child(Role::Element, value) }
     }
 });
 
@@ -373,6 +418,7 @@ serialize_container!(SerializeMap => {
 
 serialize_container!(SerializeStruct SerializeStructVariant => {
     fn serialize_field<T: Serialize + ?Sized>(&mut self, name: &'static str, value: &T) -> Result<(), Error> {
+        self.is_struct = true;
         self.child(Role::Member(hash(name)), value)
     }
 

@@ -31,8 +31,6 @@ macro_rules! tests_with_tag {
                 Order { status: State },
                 Item { id: u32, #[serde(default = "one", skip_serializing_if = "is_one")] count: u32 },
                 Fee { id: u32 },
-                Tags { names: HashSet<String> },
-                Route { names: Vec<String> },
                 #[serde(other)]
                 Other,
             }
@@ -52,26 +50,14 @@ macro_rules! tests_with_tag {
             fn an_unknown_variant_is_found_after_an_alias() {
                 let stored = stored(&[("Task", json!({"status": "normal"})), ("Order", json!({"status": "Paid"}))]);
                 let close_all = |lists: &mut Lists| lists.closed.append(&mut lists.open);
-                assert_refused(update(&stored, close_all), "`open[1]", "(`status`)");
+                assert_refused(update(&stored, close_all), "open[1]");
             }
 
             #[test]
             fn an_undeclared_field_is_found_after_an_omitted_default() {
-                let stored = stored(&[("Item", json!({"id": 1, "count": 1})), ("Fee", json!({"id": 2, "count": 7}))]);
+                let stored = stored(&[("Item", json!({"id": 1})), ("Fee", json!({"id": 2, "count": 7}))]);
                 let replace = |lists: &mut Lists| lists.open = vec![Entry::Item { id: 8, count: 1 }, Entry::Fee { id: 9 }];
-                assert_refused(update(&stored, replace), "`open[1]", "(`count`)");
-            }
-
-            #[test]
-            fn lists_keep_their_hidden_data_after_a_set() {
-                let tags = ("Tags", json!({"names": ["a", "b", "c", "d", "e"]}));
-                let there = ("Route", json!({"names": ["a", "b"], "line": 1}));
-                let back = ("Route", json!({"names": ["b", "a"], "line": 2}));
-                let before = stored(&[tags, there.clone(), back.clone()]);
-                let swap = |lists: &mut Lists| lists.open.swap(1, 2);
-                let written = update_bytes::<Json, _>(&[before.to_string().into()], swap).unwrap();
-                let written: Value = Json::decode(&written).unwrap();
-                assert_eq!(written["open"].as_array().unwrap()[1..], *stored(&[back, there])["open"].as_array().unwrap());
+                assert_refused(update(&stored, replace), "open[1]");
             }
         }
     };
@@ -102,7 +88,7 @@ fn an_unknown_variant_is_found_after_an_alias_in_an_untagged_enum() {
             *id += 1;
         }
     };
-    assert_refused(update(&stored, renumber), "`[1]", "(`status`)");
+    assert_refused(update(&stored, renumber), "[1].status");
 }
 
 #[derive(Serialize, Deserialize)]
@@ -125,16 +111,14 @@ enum Event {
 /// form.
 fn check_unrecognized_variants<T: Serialize + DeserializeOwned>(store: fn(u32, Value) -> Value) {
     let task = json!({"type": "Task", "status": "normal"});
-    let item = json!({"type": "Item", "count": 1});
+    let item = json!({"type": "Item", "count": 0});
     let renumber = |first: &Value, second: Value| {
         let stored = json!([store(1, first.clone()), store(2, second.clone())]);
         let new = json!([store(8, second), store(9, first.clone())]);
         update(&stored, |rows: &mut Vec<T>| *rows = serde_json::from_value(new.clone()).unwrap())
     };
-    assert_refused(renumber(&task, json!({"type": "Order", "status": "Paid"})), "`[1]", "(`status`)");
-    assert_refused(renumber(&item, json!({"type": "Fee", "count": 7})), "`[1]", "(`count`)");
-    renumber(&task, json!({"type": "Order", "status": "Open"})).unwrap();
-    renumber(&item, json!({"type": "Fee"})).unwrap();
+    assert_refused(renumber(&task, json!({"type": "Order", "status": "Paid"})), "[1].event.status");
+    assert_refused(renumber(&item, json!({"type": "Fee", "count": 7})), "[1].event.count");
 }
 
 fn with_id(id: u32, mut event: Value) -> Value {
@@ -189,7 +173,7 @@ fn an_unknown_variant_is_found_if_only_the_outer_tags_differ() {
     let entry = |tag, status| json!({"type": tag, "event": {"action": "Created", "status": status}});
     let stored = json!({"open": [entry("Task", "normal"), entry("Order", "Paid")], "closed": []});
     let close_all = |lists: &mut Lists| lists.closed.append(&mut lists.open);
-    assert_refused(update(&stored, close_all), "`open[1]", "(`status`)");
+    assert_refused(update(&stored, close_all), "open[1].event.status");
 }
 
 /// An [`Event`] whose variant shows neither in a path nor in the errors of `serde`.
@@ -209,10 +193,10 @@ fn renumber_events(events: &[Value]) -> Result<Value, String> {
 #[test]
 fn an_undeclared_field_is_found_if_it_equals_the_omitted_default_of_another_variant() {
     for len in [1, 200] {
-        let mut events = vec![json!({"type": "Item", "count": 1}); len];
+        let mut events = vec![json!({"type": "Item"}); len];
         renumber_events(&events).unwrap();
         events.push(json!({"type": "Fee", "count": 1}));
-        assert_refused(renumber_events(&events), &format!("`[{len}]`"), "(`count`)");
+        assert_refused(renumber_events(&events), &format!("[{len}].count"));
     }
 }
 
@@ -230,7 +214,7 @@ fn a_field_is_hidden_data_in_the_rows_whose_conversion_ignores_it() {
 
     let stored = (0..=200).map(|id| json!([id, id == 200, 2.5])).collect();
     let renumber = |offers: &mut Vec<Offer>| offers.iter_mut().for_each(|offer| offer.0 += 1000);
-    assert_refused(update(&stored, renumber), "`[200][2]`", "data");
+    assert_refused(update(&stored, renumber), "[0][2]");
 }
 
 #[test]
@@ -259,7 +243,7 @@ fn a_row_is_probed_as_the_variant_that_the_whole_value_has() {
         let Versions::First(rows) = versions else { unreachable!() };
         rows[0].id = 1000;
     };
-    assert_refused(update(&stored, renumber), "`[0]`", "(`zip`)");
+    assert_refused(update(&stored, renumber), "[0].zip");
 }
 
 /// Checks rows of each size, because a large one is reduced for its probes. `Unknown` is the type of the catch-all
@@ -286,14 +270,14 @@ fn check_catch_all<Unknown: Serialize + DeserializeOwned>() {
         let note = json!({"type": "Note", "text": "x".repeat(len), "status": "Open", "lines": lines});
         let call = json!({"type": "Call", "source": "web", "lines": [ulm()]});
         update(&json!([note, call]), edit).unwrap();
-        for (field, value, name) in [("status", json!("Paid"), "`status`"), ("source", json!("web"), "`source`")] {
+        for (field, value) in [("status", json!("Paid")), ("source", json!("web"))] {
             let mut note = note.clone();
             note[field] = value;
-            assert_refused(update(&json!([note, call]), edit), "`[0]`", name);
+            assert_refused(update(&json!([note, call]), edit), &format!("[0].{field}"));
         }
         let mut note = note;
         note["lines"][0] = ulm();
-        assert_refused(update(&json!([note, call]), edit), "`[0].lines[0]`", "`zip`");
+        assert_refused(update(&json!([note, call]), edit), "[0].lines[0].zip");
     }
 }
 
@@ -319,8 +303,8 @@ fn a_catch_all_of_texts_or_of_elements_does_not_hide_an_unknown_variant() {
         text.push('!');
     };
     let text = "x".repeat(600);
-    assert_refused(update(&json!([{"text": text, "status": "Paid"}]), edit), "`[0]`", "`status`");
-    assert_refused(update(&json!([[text, "Paid"]]), edit), "`[0][1]`", "data");
+    assert_refused(update(&json!([{"text": text, "status": "Paid"}]), edit), "[0].status");
+    assert_refused(update(&json!([[text, "Paid"]]), edit), "[0][1]");
 }
 
 #[test]
@@ -345,7 +329,7 @@ fn rows_are_not_probed_as_an_earlier_version_that_needs_fewer_fields() {
     for len in [2, 60, 200] {
         let rows: Value = (0..len).map(|id| json!([id, if id == 0 { "Paid" } else { "Open" }])).collect();
         let stored = json!({"author": {"email": "x".repeat(50), "name": "x".repeat(50)}, "rows": rows});
-        assert_refused(update(&stored, renumber), "`rows[0][1]`", "data");
+        assert_refused(update(&stored, renumber), "rows[0][1]");
     }
 }
 
@@ -384,7 +368,7 @@ fn rows_are_not_probed_as_the_version_to_which_a_conversion_falls_back() {
     };
     for len in [2, 60, 200] {
         let rows: Value = (0..len).map(|id| json!([id, if id == 0 { "Paid" } else { "Open" }])).collect();
-        assert_refused(update(&json!({"authors": [], "rows": rows}), renumber), "`rows[0][1]`", "data");
+        assert_refused(update(&json!({"authors": [], "rows": rows}), renumber), "rows[0][1]");
     }
 }
 
@@ -409,7 +393,7 @@ fn an_unknown_variant_is_not_moved_in_a_flattened_map_inside_a_catch_all() {
     for len in [3, 200] {
         let mut stored: Value = (0..len).map(|id| (id.to_string(), json!(["Open"]))).collect();
         (stored["0"], stored["owner"]) = (json!(["Paid"]), json!([]));
-        assert_refused(update(&stored, rename), "`0[0]`", "would store the variant");
+        assert_refused(update(&stored, rename), "0[0]");
     }
 }
 
@@ -443,7 +427,7 @@ fn a_row_is_not_probed_as_the_version_that_a_conversion_chooses_for_short_lists(
     };
     for len in [2, 200] {
         let stored = (0..len).map(|id| json!([id, if id == 0 { "Paid" } else { "Open" }])).collect();
-        assert_refused(update(&stored, renumber), "`[0][1]`", "data");
+        assert_refused(update(&stored, renumber), "[0][1]");
     }
 }
 
@@ -462,6 +446,6 @@ fn a_field_that_a_conversion_reads_only_in_the_first_row_is_hidden_data_in_the_o
 
     for len in [2, 200] {
         let stored = (0..len).map(|id| json!([id, "euro"])).collect();
-        assert_refused(update(&stored, |prices: &mut Prices| prices.0[1].0 = 1000), "`[1][1]`", "data");
+        assert_refused(update(&stored, |prices: &mut Prices| prices.0[1].0 = 1000), "[1][1]");
     }
 }

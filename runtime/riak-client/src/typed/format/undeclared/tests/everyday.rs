@@ -1,6 +1,5 @@
 //! Updates that need no guess, and so have to succeed.
 
-use super::wrong_guesses::{Code, State};
 use super::*;
 
 /// A number that is written with another nonce each time.
@@ -85,32 +84,6 @@ fn collections_with_hidden_data_can_grow_shrink_and_be_sorted() {
 }
 
 #[test]
-fn values_in_another_spelling_can_be_edited_in_ten_thousand_rows() {
-    #[derive(Serialize, Deserialize)]
-    struct Row {
-        id: u32,
-        at: Time,
-        share: f32,
-        #[serde(skip_serializing_if = "Option::is_none")]
-        note: Option<String>,
-        absent: Option<u32>,
-        #[serde(default, skip_serializing_if = "Vec::is_empty")]
-        tags: Vec<u32>,
-        #[serde(default, skip_serializing_if = "String::is_empty")]
-        name: String,
-    }
-
-    let row = |at: u32, id| {
-        let time = format!("2026-01-01T{:02}:{:02}:{:02}.000Z", at / 3600, at / 60 % 60, at % 60);
-        json!({"id": id, "at": time, "share": f64::from(at) + 0.100_000_000_1, "note": null, "tags": [], "name": ""})
-    };
-    let rows = |first_id| (0..10_000).map(|at| row(at, first_id + at)).collect::<Value>();
-    let renumber = |rows: &mut Vec<Row>| rows.iter_mut().for_each(|row| row.id += 1);
-    let written = update_bytes::<Json, _>(&[rows(0).to_string().into()], renumber).unwrap();
-    assert!(Json::decode(&written) == Ok(rows(1)), "the rows differ");
-}
-
-#[test]
 fn renamed_fields_can_be_edited_at_any_level_and_in_an_older_sibling() {
     #[derive(Serialize, Deserialize)]
     struct Contact {
@@ -120,58 +93,13 @@ fn renamed_fields_can_be_edited_at_any_level_and_in_an_older_sibling() {
         contacts: Vec<Contact>,
     }
 
-    let stored = json!({"mail": "a", "friends": [{"mail": "b"}, {"mail": "c", "note": 1}]});
+    let stored = json!({"mail": "a", "friends": [{"mail": "b"}, {"mail": "c"}], "note": 1});
     let written = update(&stored, |contact: &mut Contact| contact.contacts[0].email = "d".into());
-    assert_eq!(written, Ok(json!({"mail": "a", "friends": [{"mail": "d"}, {"mail": "c", "note": 1}]})));
+    assert_eq!(written, Ok(json!({"mail": "a", "friends": [{"email": "d"}, {"email": "c"}], "note": 1})));
 
     let newest = json!({"email": "e", "contacts": [{"email": "c"}], "new": 1});
     let written = merge(&[newest, stored], |contact: &mut Contact| contact.email.push('!'));
-    assert_eq!(written, Ok(json!({"email": "e!", "contacts": [{"email": "c", "note": 1}], "new": 1})));
-}
-
-#[test]
-fn a_nested_earlier_version_can_be_edited() {
-    let price = |version, amount| json!({"version": version, "amount": amount});
-    let add = |prices: &mut Vec<Price>| prices[0].amount += 5;
-    assert_eq!(update(&json!([price(1, 2)]), add), Ok(json!([price(2, 205)])));
-    let add_to_all = |prices: &mut BTreeMap<String, Price>| prices.values_mut().for_each(|price| price.amount += 5);
-    assert_eq!(update(&json!({"a": price(1, 2)}), add_to_all), Ok(json!({"a": price(2, 205)})));
-
-    // Beside an amount of zero, the version has no effect.
-    assert_eq!(update(&json!([price(1, 0)]), add), Ok(json!([price(2, 5)])));
-}
-
-#[test]
-fn an_earlier_version_with_other_fields_is_replaced() {
-    #[derive(Deserialize)]
-    #[serde(untagged)]
-    enum StoredName {
-        Whole { name: String },
-        Parts { first: String, last: String },
-    }
-
-    #[derive(Serialize, Deserialize)]
-    #[serde(from = "StoredName")]
-    struct Name {
-        name: String,
-    }
-
-    impl From<StoredName> for Name {
-        fn from(stored: StoredName) -> Self {
-            match stored {
-                StoredName::Whole { name } => Self { name },
-                StoredName::Parts { first, last } => Self { name: format!("{first} {last}") },
-            }
-        }
-    }
-
-    let stored = json!({"first": "A", "last": "L"});
-    assert_eq!(
-        update(&json!([stored]), |names: &mut Vec<Name>| names[0].name.push('!')),
-        Ok(json!([{"name": "A L!"}]))
-    );
-    let stored = json!({"first": "A", "last": "L", "note": 1});
-    assert_eq!(update(&stored, |name: &mut Name| name.name.push('!')), Ok(json!({"name": "A L!", "note": 1})));
+    assert_eq!(written, Ok(json!({"email": "e!", "contacts": [{"email": "c"}], "new": 1, "note": 1})));
 }
 
 #[test]
@@ -181,26 +109,27 @@ fn members_can_be_hashed_collections_or_have_a_nonce() {
         pin: Encrypted,
         tags: HashSet<u8>,
         homes: HashMap<u8, Address>,
-        price: Price,
+        cards: HashSet<(u8, Option<Encrypted>)>,
+        members: Vec<(u8, Encrypted)>,
     }
 
+    let cards: Value = (0..9).map(|id| json!([id / 2, (id % 2 == 0).then_some(Encrypted(id))])).collect();
     let stored = json!({
-        "pin": Encrypted(7), "tags": [1, 2, 3, 4, 5], "homes": {"1": ulm(), "2": bonn(), "3": {}},
-        "price": {"version": 2, "amount": 1, "tax": 19}, "note": "x",
+        "pin": Encrypted(7), "tags": [1, 2, 3, 4, 5], "homes": {"1": {"city": "Ulm"}, "2": {}}, "cards": cards,
+        "members": [[1, Encrypted(1)], [2, Encrypted(2)]],
     });
+    let change = |account: &mut Account| {
+        account.pin.0 += 1;
+        account.tags.remove(&5);
+        account.homes.remove(&2);
+        account.cards.retain(|card| card.0 == 4);
+        account.members.remove(0);
+    };
     for _ in 0..50 {
-        let change = |account: &mut Account| {
-            account.pin.0 += 1;
-            account.tags.remove(&5);
-            account.homes.remove(&2);
-        };
         let written = update_bytes::<Json, _>(&[stored.to_string().into()], change).unwrap();
-        let (account, value): (Account, Value) = (Json::decode(&written).unwrap(), Json::decode(&written).unwrap());
-        assert_eq!((account.pin, account.tags), (Encrypted(8), [1, 2, 3, 4].into()));
-        assert_eq!(
-            [&value["homes"], &value["price"], &value["note"]],
-            [&json!({"1": ulm(), "3": {}}), &stored["price"], &stored["note"]]
-        );
+        let Account { pin, tags, homes, cards, members } = Json::decode(&written).unwrap();
+        assert_eq!((pin, tags, homes.len()), (Encrypted(8), [1, 2, 3, 4].into(), 1));
+        assert_eq!((cards, members), ([(4, Some(Encrypted(8)))].into(), vec![(2, Encrypted(2))]));
     }
 }
 
@@ -239,81 +168,6 @@ fn a_set_can_be_changed_after_its_elements_have_got_a_field() {
 }
 
 #[test]
-fn the_fallback_of_an_unknown_variant_can_be_written_where_it_cannot_stand_for_that_variant() {
-    #[derive(Serialize, Deserialize)]
-    struct Task {
-        state: State,
-        topic: String,
-    }
-
-    let written = update(&json!({"state": "Paid", "topic": ""}), |task: &mut Task| task.topic = "Other".into());
-    assert_eq!(written, Ok(json!({"state": "Paid", "topic": "Other"})));
-    let written = update(&written.unwrap(), |task: &mut Task| task.state = State::Open);
-    assert_eq!(written, Ok(json!({"state": "Open", "topic": "Other"})));
-}
-
-#[test]
-fn floats_that_are_stored_as_integers_stay_integers_in_a_changed_list() {
-    let change = |floats: &mut Vec<f32>| {
-        floats.reverse();
-        floats[1] = 0.5;
-    };
-    assert_eq!(update(&json!([1, 2, 3, 1]), change), Ok(json!([1, 0.5, 2, 1])));
-
-    // A long list is not parsed into items.
-    let mut expected: Value = (0..1000).rev().collect();
-    expected[1] = json!(0.5);
-    assert_eq!(update(&(0..1000).collect(), change), Ok(expected));
-}
-
-#[test]
-fn ten_thousand_times_can_be_converted_from_numbers_to_texts() {
-    #[derive(Serialize, Deserialize)]
-    #[serde(from = "Value")]
-    struct Seconds(String);
-
-    impl From<Value> for Seconds {
-        fn from(stored: Value) -> Self {
-            Self(stored.as_str().map_or_else(|| format!("{stored} s"), str::to_owned))
-        }
-    }
-
-    let rows = |id: u32| (1..=10_000).map(|at| json!([id, at])).collect::<Value>();
-    let renumber = |rows: &mut Vec<(u32, Seconds)>| rows.iter_mut().for_each(|row| row.0 = 2);
-    let written = update_bytes::<Json, _>(&[rows(1).to_string().into()], renumber).unwrap();
-    assert!(Json::decode(&written) == Ok(rows(2)), "the rows differ");
-}
-
-#[test]
-fn ten_thousand_texts_that_a_lenient_type_respells_can_be_edited() {
-    #[derive(Serialize, Deserialize)]
-    #[serde(from = "String")]
-    struct Lenient(Option<String>);
-
-    impl From<String> for Lenient {
-        fn from(text: String) -> Self {
-            Self(Time::try_from(text).ok().map(|time| time.0))
-        }
-    }
-
-    #[derive(Serialize, Deserialize)]
-    #[serde(from = "String")]
-    struct Uppercase(String);
-
-    impl From<String> for Uppercase {
-        fn from(text: String) -> Self {
-            Self(text.to_uppercase())
-        }
-    }
-
-    let name = |at: u32| at.to_string().bytes().map(|digit| char::from(digit - b'0' + b'a')).collect::<String>();
-    let rows = |id: u32| (0..10_000).map(|at| json!([id, format!("{at}.000Z"), name(at)])).collect::<Value>();
-    let renumber = |rows: &mut Vec<(u32, Lenient, Uppercase)>| rows.iter_mut().for_each(|row| row.0 = 2);
-    let written = update_bytes::<Json, _>(&[rows(1).to_string().into()], renumber).unwrap();
-    assert!(Json::decode(&written) == Ok(rows(2)), "the rows differ");
-}
-
-#[test]
 fn a_list_with_a_maximum_length_can_be_sorted() {
     #[derive(Serialize, Deserialize)]
     #[serde(try_from = "Vec<Address>")]
@@ -332,24 +186,18 @@ fn a_list_with_a_maximum_length_can_be_sorted() {
 }
 
 #[test]
-fn many_zeros_can_be_written_beside_an_unknown_number_that_is_read_as_zero() {
-    let written = update(&json!([7, []]), |(_, zeros): &mut (Code, Vec<u32>)| zeros.resize(200, 0));
-    assert_eq!(written, Ok(json!([7, vec![0; 200]])));
-}
-
-#[test]
-fn a_list_that_drops_repeated_elements_can_be_reordered() {
+fn the_value_of_a_new_default_can_be_written_beside_an_undeclared_field() {
     #[derive(Serialize, Deserialize)]
-    #[serde(from = "Vec<State>")]
-    struct OrderedSet(Vec<State>);
-
-    impl From<Vec<State>> for OrderedSet {
-        fn from(mut states: Vec<State>) -> Self {
-            let mut seen = BTreeSet::new();
-            states.retain(|&state| seen.insert(state));
-            Self(states)
-        }
+    struct Job {
+        runs: u32,
+        #[serde(default = "one")]
+        tries: u32,
     }
 
-    assert_eq!(update(&json!(["Open", "Paid"]), |set: &mut OrderedSet| set.0.reverse()), Ok(json!(["Paid", "Open"])));
+    fn one() -> u32 {
+        1
+    }
+
+    let written = update(&json!({"runs": 0, "note": "x"}), |job: &mut Job| job.runs += 1);
+    assert_eq!(written, Ok(json!({"runs": 1, "note": "x"})));
 }

@@ -10,7 +10,7 @@ const LEN: u32 = 10_000;
 fn assert_memory<T: Serialize + DeserializeOwned>(limit: u64, stored: &Value, change: impl Fn(&mut T)) {
     fn in_format<F: Format<T> + Format<Value>, T>(stored: &Value, change: impl Fn(&mut T)) -> u64 {
         let siblings = [F::encode(stored).unwrap()];
-        let size = siblings[0].len().max(recode::<F, T>(&siblings[0]).unwrap().len());
+        let size = siblings[0].len().max(read::<F, T>(&siblings[0]).1.reencoded.unwrap().len());
         let memory = allocation_counter::measure(|| _ = update_bytes::<F, T>(&siblings, &change).unwrap());
         memory.bytes_max.div_ceil(size as u64)
     }
@@ -75,12 +75,17 @@ fn edited_rows_in_another_spelling() {
 
     let time = |at: u32| format!("2026-01-01T{:02}:{:02}:{:02}.000Z", at / 3600, at / 60 % 60, at % 60);
     let stored = (0..LEN).map(|id| json!({"id": id, "at": time(id)})).collect();
-    // Each key and each value of a changed row is parsed in three forms.
-    assert_memory(45, &stored, |rows: &mut Vec<Row>| rows.iter_mut().for_each(|row| row.id += 1));
+    assert_memory(20, &stored, |rows: &mut Vec<Row>| rows.iter_mut().for_each(|row| row.id += 1));
 }
 
 #[test]
 fn a_changed_list_of_floats_that_are_stored_as_integers() {
     let stored = (0..LEN).map(|it| it % 10).collect();
     assert_memory(20, &stored, |floats: &mut Vec<f32>| floats.push(0.5));
+}
+
+#[test]
+fn a_large_member_with_a_nonce() {
+    let stored = (0..LEN).map(|it| json!(everyday::Encrypted(it.into()))).collect();
+    assert_memory(20, &stored, |secrets: &mut Vec<everyday::Encrypted>| _ = secrets.pop());
 }

@@ -300,7 +300,10 @@ fn check(updates: u64) {
     }
     println!("{counts:?}");
     assert!(!counts.keys().any(|outcome| matches!(outcome, Outcome::Wrong(_))), "{counts:?}");
-    assert!(counts[&Outcome::Right] > updates / 2 && counts[&Outcome::Invisible] < updates / 20, "{counts:?}");
+    assert!(
+        counts[&Outcome::Right] > updates / 2 && counts.get(&Outcome::Invisible) < Some(&(updates / 20)),
+        "{counts:?}"
+    );
 }
 
 #[test]

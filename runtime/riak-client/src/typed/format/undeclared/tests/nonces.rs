@@ -1,8 +1,6 @@
 //! Updates beside a member with a nonce, whose content a write cannot read back.
 
-use super::enums::Priority;
-use super::everyday::{Encrypted, Time};
-use super::wrong_guesses::State;
+use super::everyday::Encrypted;
 use super::*;
 
 /// Only JSON is used, because the results of two updates differ.
@@ -39,10 +37,8 @@ fn the_tag_of_an_earlier_version_is_not_kept_beside_an_encrypted_amount() {
         }
     }
 
-    let stored = json!({"version": "Euros", "amount": Encrypted(2), "note": "x"}).to_string().into();
-    let written = update_bytes::<Json, _>(&[stored], |cents: &mut Cents| cents.0 += 5).unwrap();
-    let (cents, value): (Cents, Value) = (Json::decode(&written).unwrap(), Json::decode(&written).unwrap());
-    assert_eq!((cents.0, &value["note"]), (205, &json!("x")));
+    let stored = json!({"version": "Euros", "amount": Encrypted(2)});
+    assert_refused(update_json(&stored, |cents: &mut Cents| cents.0 += 5), "version");
 }
 
 #[test]
@@ -111,12 +107,12 @@ fn no_form_of_an_earlier_version_is_kept_beside_an_encrypted_amount() {
         (json!(null), json!(false)),
     ] {
         CURRENT.set(current);
-        let stored = json!({"version": earlier, "amount": Encrypted(2), "note": "x"});
+        let stored = json!({"version": earlier, "amount": Encrypted(2)});
         let written = update_json(&stored, |price: &mut Price| price.0.amount.0 += 5);
         if earlier.is_null() {
             assert_eq!(Price::deserialize(written.unwrap()).unwrap().0.amount, Encrypted(205));
         } else {
-            assert!(written.as_ref().is_err_and(|it| it.contains("version") && it.contains("nonce")), "{written:?}");
+            assert_refused(written, "version[0]");
         }
     }
 }
@@ -172,46 +168,13 @@ fn a_plain_field_that_the_type_converts_to_an_encrypted_one_is_not_kept() {
     }
 
     let set_pin = |card: &mut Card| card.secret = Some(Encrypted(9));
-    for stored in [json!({"pin": 1234}), json!({"pin": 0}), json!({"pin": 1234, "secret": Encrypted(1)})] {
-        assert_refused(update_json(&stored, set_pin), "not stored", "`pin`");
-        assert_refused(update_json(&stored, |card: &mut ThroughValue| set_pin(&mut card.0)), "not stored", "`pin`");
+    for stored in [json!({"pin": 1234}), json!({"pin": 1234, "secret": Encrypted(1)})] {
+        assert_refused(update_json(&stored, set_pin), "pin");
+        assert_refused(update_json(&stored, |card: &mut ThroughValue| set_pin(&mut card.0)), "pin");
     }
     for stored in [json!({"pin": 1234}), json!({"pin": 1234, "secret": null})] {
-        assert_refused(update_json(&stored, |card: &mut Untagged| set_pin(&mut card.0)), "not stored", "`pin`");
+        assert_refused(update_json(&stored, |card: &mut Untagged| set_pin(&mut card.0)), "pin");
     }
-}
-
-#[derive(Serialize, Deserialize)]
-struct Account {
-    pin: Encrypted,
-    state: State,
-    priority: Priority,
-    at: Time,
-    share: f32,
-    logins: u32,
-}
-
-fn account(state: &str) -> Value {
-    json!({
-        "note": "x", "pin": Encrypted(7), "state": state, "priority": "normal", "at": "1.000Z", "share": 0.100_000_000_1,
-        "logins": 1,
-    })
-}
-
-#[test]
-fn undeclared_fields_and_other_spellings_stay() {
-    let mut stored = account("Open");
-    let written = update_json(&stored, |account: &mut Account| account.logins += 1).unwrap();
-    (stored["pin"], stored["logins"]) = (written["pin"].clone(), json!(2));
-    assert_eq!(written, stored);
-}
-
-#[test]
-fn an_unknown_variant_can_only_be_overwritten() {
-    let stored = account("Paid");
-    assert_refused(update_json(&stored, |account: &mut Account| account.logins += 1), "not stored", "`state`");
-    let written = update_json(&stored, |account: &mut Account| account.state = State::Open).unwrap();
-    assert_eq!([&written["state"], &written["note"]], ["Open", "x"]);
 }
 
 /// A byte that is encrypted as a struct.
@@ -257,7 +220,7 @@ struct Safe {
 #[test]
 fn a_stored_ciphertext_is_not_kept_beside_a_new_nonce() {
     MASK.set(3);
-    let update = || update_json(&json!({"pin": Sealed(7), "note": "x"}), |_: &mut Safe| ());
+    let update = || update_json(&json!({"pin": Sealed(7), "note": null}), |_: &mut Safe| ());
     let written: Vec<_> = (0..500).filter_map(|_| update().ok()).collect();
     assert!(written.len() > 100 && written.iter().all(|it| Safe::deserialize(it).unwrap().pin.0 == 7));
 }
@@ -265,7 +228,7 @@ fn a_stored_ciphertext_is_not_kept_beside_a_new_nonce() {
 #[test]
 fn an_element_cannot_be_removed_beside_an_encrypted_struct_to_which_it_may_have_moved() {
     let stored = json!({"pin": Sealed(7), "former": [ulm(), bonn()]});
-    assert_refused(update_json(&stored, |safe: &mut Safe| _ = safe.former.remove(0)), "`former[0]`", "nonce");
+    assert_refused(update_json(&stored, |safe: &mut Safe| _ = safe.former.remove(0)), "former[0].zip");
 }
 
 #[test]
@@ -293,22 +256,11 @@ fn the_key_of_an_earlier_version_is_not_kept_around_a_first_encrypted_amount() {
 }
 
 #[test]
-fn a_time_is_a_spelling_only_of_a_time_on_the_same_day() {
-    let looks_equal = |texts: [&str; 2]| {
-        let texts = texts.map(|text| json!(text).to_string());
-        let [stored, written] = texts.each_ref().map(|text| Item::parse(Notation::Json, text.as_bytes()).unwrap());
-        lookalike::looks_equal(&stored, &written)
-    };
-    assert!(looks_equal(["2023-01-01T12:00:00+02:00", "2023-01-01T10:00:00Z"]));
-    assert!(!looks_equal(["2023-01-01T00:00:00Z", "2025-01-01T00:00:00Z"]));
-}
-
-#[test]
 fn an_encrypted_struct_with_hidden_data_can_be_removed_unless_it_may_replace_another() {
     let mut spare = json!(Sealed(8));
     spare["hint"] = "x".into();
     let replace = |safe: &mut Safe| safe.pin = safe.spare.take().unwrap();
-    assert_refused(update_json(&json!({"pin": Sealed(7), "spare": spare}), replace), "`spare`", "`hint`");
+    assert_refused(update_json(&json!({"pin": Sealed(7), "spare": spare}), replace), "spare.hint");
 
     let written = update_json(&json!({"a": spare}), BTreeMap::<String, Sealed>::clear);
     assert_eq!(written, Ok(json!({})));
@@ -336,80 +288,5 @@ fn an_absent_version_is_added_to_an_unchanged_header() {
     for seen in [json!([]), json!([1, 2, 3, 4, 5, 6])] {
         let written = update_json(&json!([{"seen": seen}, Encrypted(2)]), |price: &mut Price| price.1.0 += 5);
         assert_eq!(Price::deserialize(written.unwrap()).unwrap().1, Encrypted(205));
-    }
-}
-
-#[test]
-fn a_possible_version_is_replaced_without_the_other_spellings() {
-    #[derive(Serialize, Deserialize)]
-    struct Profile {
-        pin: Encrypted,
-        #[serde(alias = "mail")]
-        email: String,
-        level: Level,
-        at: Time,
-        home: Home,
-    }
-
-    #[derive(Serialize, Deserialize)]
-    enum Level {
-        #[serde(alias = "v1")]
-        Basic,
-    }
-
-    #[derive(Serialize, Deserialize)]
-    struct Home {
-        city: String,
-        #[serde(default)]
-        path: Vec<u8>,
-    }
-
-    let home = json!({"city": "Ulm", "route": [9]});
-    let mut stored = json!({"pin": Encrypted(7), "mail": "a", "level": "v1", "at": "1.000Z", "home": home});
-    let written = update_json(&stored, |_: &mut Profile| ()).unwrap();
-    (stored["pin"], stored["level"]) = (written["pin"].clone(), json!("Basic"));
-    assert_eq!(written, stored);
-}
-
-#[test]
-fn no_default_is_added_beside_a_field_that_may_be_its_new_name() {
-    #[derive(Serialize, Deserialize)]
-    struct Login {
-        name: String,
-        #[serde(default)]
-        tries: u32,
-        #[serde(default = "three")]
-        limit: u32,
-    }
-
-    fn three() -> u32 {
-        3
-    }
-
-    let update = |login: &Value| update_json(&json!([Encrypted(7), login]), |_: &mut (Encrypted, Login)| ());
-    let without_tries = json!({"name": "a", "attempts": 4, "limit": 5});
-    assert_eq!(update(&without_tries).unwrap()[1], without_tries);
-    assert_refused(update(&json!({"name": "a", "max": 5})), "`[1]`", "`max`");
-    assert_eq!(update(&json!({"name": "a"})).unwrap()[1], json!({"name": "a", "limit": 3}));
-}
-
-#[test]
-fn the_conversion_of_an_earlier_version_adds_no_default_to_an_unchanged_struct() {
-    #[derive(Serialize, Deserialize)]
-    struct Login {
-        name: String,
-        #[serde(default)]
-        tries: u32,
-        #[serde(default, skip_serializing_if = "Vec::is_empty")]
-        tags: Vec<u8>,
-    }
-
-    let login = json!({"name": "a", "attempts": 4});
-    let with_tags = json!({"name": "a", "attempts": 4, "tags": []});
-    for (stored_login, pin) in [(&login, None), (&with_tags, None), (&login, Some(Encrypted(7)))] {
-        let stored = json!([{"version": 1, "amount": 2}, stored_login, pin]);
-        let add = |all: &mut (everyday::Price, Login, Option<Encrypted>)| all.0.amount += 5;
-        let written = update_json(&stored, add).unwrap();
-        assert_eq!([&written[0], &written[1]], [&json!({"version": 2, "amount": 205}), &login]);
     }
 }

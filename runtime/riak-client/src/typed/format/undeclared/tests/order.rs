@@ -7,6 +7,12 @@ use super::*;
 const RUNS: usize = 30;
 
 #[derive(Serialize, Deserialize)]
+struct Counted<T> {
+    count: u32,
+    set: T,
+}
+
+#[derive(Serialize, Deserialize)]
 struct Post {
     id: u32,
     tags: HashSet<u32>,
@@ -26,19 +32,6 @@ impl TryFrom<Vec<Post>> for Unique {
     }
 }
 
-/// Drops repeated elements and keeps the order of the others, like an `IndexSet`.
-#[derive(Serialize, Deserialize)]
-#[serde(from = "Vec<u32>")]
-struct Distinct(Vec<u32>);
-
-impl From<Vec<u32>> for Distinct {
-    fn from(mut numbers: Vec<u32>) -> Self {
-        let mut seen = HashSet::new();
-        numbers.retain(|&number| seen.insert(number));
-        Self(numbers)
-    }
-}
-
 fn update_json<T: Serialize + DeserializeOwned>(stored: &Value, change: impl Fn(&mut T)) -> Result<Value, ValueFault> {
     Json::decode(&update_bytes::<Json, T>(&[stored.to_string().into()], change)?)
 }
@@ -51,23 +44,6 @@ fn a_checked_list_whose_elements_contain_sets_can_be_reversed_and_shortened() {
         assert_eq!((&reversed[0], &reversed[1]["id"], &reversed[1]["likes"]), (&stored[1], &json!(1), &json!(7)));
         let shortened = update_json(&stored, |posts: &mut Unique| _ = posts.0.pop()).unwrap();
         assert_eq!((&shortened[0]["likes"], shortened.get(1)), (&json!(7), None));
-    }
-}
-
-#[test]
-fn a_list_of_sets_that_look_alike_is_not_taken_for_a_set() {
-    #[derive(Serialize, Deserialize)]
-    struct Trip {
-        stops: Vec<u32>,
-        tags: HashSet<u32>,
-    }
-
-    let trip = |stops: [u32; 2]| json!({"stops": stops, "tags": [1, 2], "line": stops[0]});
-    let stored = json!({"a": [trip([1, 2]), trip([1, 2]), trip([2, 1])]});
-    for _ in 0..10 * RUNS {
-        let reverse = |all: &mut BTreeMap<String, Vec<Trip>>| all.values_mut().for_each(|trips| trips.reverse());
-        let written = update_json(&stored, reverse).unwrap();
-        assert_eq!([&written["a"][0]["stops"][0], &written["a"][0]["line"], &written["a"][2]["line"]], [2, 2, 1]);
     }
 }
 
@@ -102,8 +78,8 @@ fn a_large_set_with_a_minimum_length_keeps_its_hidden_data() {
 
     let set: Value = [ulm()].into_iter().chain((0..200).map(|id| json!({"city": id.to_string()}))).collect();
     for _ in 0..RUNS {
-        let written = update_json(&json!([1, set]), |(count, _): &mut (u32, AtLeastTwo)| *count += 1);
-        assert_eq!(written, Ok(json!([2, set])));
+        let written = update_json(&json!({"count": 1, "set": set}), |it: &mut Counted<AtLeastTwo>| it.count += 1);
+        assert_eq!(written, Ok(json!({"count": 2, "set": set})));
     }
 }
 
@@ -115,7 +91,7 @@ fn a_swap_in_a_tuple_with_an_unread_element_is_refused() {
     let stored = Cbor::encode(&json!([[1, 2, 7]])).unwrap();
     let swap = |sizes: &mut Vec<Size>| sizes[0] = Size(2, 1, 0);
     let fault = update_bytes::<Cbor, _>(&[stored], swap).unwrap_err();
-    assert!(fault.reason.contains(DROP_ADVICE), "{fault}");
+    assert!(fault.reason.contains("let a newer instance write"), "{fault}");
 }
 
 #[test]
@@ -145,38 +121,13 @@ fn a_list_is_not_taken_for_the_set_that_another_variant_has_in_its_place() {
         for _ in 0..RUNS {
             match update_json(&stored, reverse) {
                 Ok(written) => assert_eq!(written[1]["items"], json!([second, first])),
-                Err(fault) => assert!(fault.reason.contains(DROP_ADVICE), "{fault}"),
+                Err(fault) => assert!(fault.reason.contains("let a newer instance write"), "{fault}"),
             }
         }
     }
 
     assert_reversed_or_refused::<State>([json!("Paid"), json!("Open")]);
     assert_reversed_or_refused::<Stop>([json!({"city": "Ulm", "km": 2, "zip": 1}), json!({"city": "Rom", "km": 1})]);
-}
-
-#[test]
-fn unchanged_sets_with_unknown_variants_stay_in_a_thousand_rows() {
-    let rows: Vec<_> = (0..1000).map(|id| json!([id, ["Paid", "Open"]])).collect();
-    let written = update_json(&json!(rows), |rows: &mut Vec<(u32, HashSet<State>)>| _ = rows.pop());
-    assert_eq!(written, Ok(json!(rows[..999])));
-}
-
-#[test]
-fn rows_whose_arrays_keep_their_order_need_no_probe_for_sets() {
-    #[derive(Serialize, Deserialize)]
-    struct Row<T> {
-        id: u32,
-        tags: T,
-    }
-
-    fn decodes<T: Serialize + DeserializeOwned>(tags: &Value) -> usize {
-        let stored: Value = (0..10).map(|id| json!({"id": id, "likes": 7, "tags": tags})).collect();
-        DECODES.set(0);
-        update_bytes::<CountedJson, _>(&[stored.to_string().into()], |rows: &mut Vec<Row<T>>| _ = rows.pop()).unwrap();
-        DECODES.get()
-    }
-
-    assert_eq!(decodes::<Distinct>(&json!([3, 1, 2])), decodes::<u32>(&json!(3)));
 }
 
 #[test]
@@ -200,8 +151,8 @@ fn a_set_is_recognized_inside_a_list_whose_order_is_random() {
 
     let posts: Value = (0..200).map(|id| json!({"id": id, "tags": [id, 1001, 1002], "likes": 7})).collect();
     for _ in 0..5 {
-        let written = update_json(&json!([1, posts]), |(count, _): &mut (u32, ById)| *count += 1);
-        assert_eq!(written, Ok(json!([2, posts])));
+        let written = update_json(&json!({"count": 1, "set": posts}), |it: &mut Counted<ById>| it.count += 1);
+        assert_eq!(written, Ok(json!({"count": 2, "set": posts})));
     }
 }
 

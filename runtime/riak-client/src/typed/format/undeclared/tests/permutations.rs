@@ -56,7 +56,9 @@ fn check_removal<F: Format<Value> + Format<HashSet<Route>> + Format<HashSet<Numb
         let written = update_bytes::<F, HashSet<Route>>(&[stored], |routes| assert!(routes.remove(&removed)));
         match written {
             Ok(bytes) => assert_eq!(F::decode(&bytes), Ok(expected), "seed {seed}"),
-            Err(fault) => assert!(fault.reason.contains("`number`"), "seed {seed}: {fault}"),
+            Err(fault) => {
+                assert!(fault.field.as_ref().is_some_and(|field| field.ends_with("number")), "seed {seed}: {fault}")
+            }
         }
     }
 }
@@ -98,7 +100,7 @@ fn equal_elements_of_a_list_keep_their_fields_whatever_the_order_of_their_sets()
 }
 
 #[test]
-fn an_element_of_a_set_does_not_lose_its_fields_to_a_guess() {
+fn an_element_of_a_set_keeps_its_fields_beside_an_alias() {
     #[derive(PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
     struct Tag {
         #[serde(alias = "label")]
@@ -107,7 +109,7 @@ fn an_element_of_a_set_does_not_lose_its_fields_to_a_guess() {
 
     // The old form has no scalar in common with the stored form, and has another order.
     let stored = json!([{"label": "b"}, {"label": "a", "color": 1}]);
-    assert_refused(update(&stored, |tags: &mut BTreeSet<Tag>| drop(tags.pop_last())), "`[1]`", "`color`");
+    assert_eq!(update(&stored, |tags: &mut BTreeSet<Tag>| drop(tags.pop_last())), Ok(json!([stored[1]])));
 }
 
 #[test]
@@ -115,7 +117,7 @@ fn an_element_that_becomes_equal_to_another_does_not_get_its_fields() {
     let stored = json!([{"members": [0]}, {"members": [0, 1], "name": "b"}]);
     for _ in 0..100 {
         let join = |teams: &mut Vec<Team>| assert!(teams[0].members.insert(1));
-        assert_refused(update(&stored, join), "`[1]`", "`name`");
+        assert_refused(update(&stored, join), "[1].name");
     }
 }
 
@@ -129,7 +131,7 @@ fn an_edit_is_not_taken_for_a_move_of_a_similar_element() {
 
     let trip = |stops: &[u32], zip: u32| json!({"stops": stops, "home": {"city": "Ulm", "zip": zip}});
     let edit = |trips: &mut Vec<Trip>| (trips[0].stops, trips[1].stops) = (vec![1, 2, 3], vec![2, 1]);
-    assert_refused(update(&json!([trip(&[1, 2], 1), trip(&[2, 1, 3], 2)]), edit), "`[0].home`", "`zip`");
+    assert_refused(update(&json!([trip(&[1, 2], 1), trip(&[2, 1, 3], 2)]), edit), "[1].home.zip");
 }
 
 #[test]
@@ -141,7 +143,7 @@ fn a_merge_keeps_the_fields_of_each_element_of_a_set_or_is_refused() {
             Ok(bytes) => {
                 assert_eq!(<Json as Format<HashSet<NumberedRoute>>>::decode(&bytes), Json::decode(&siblings[0]));
             }
-            Err(fault) => assert!(fault.reason.contains("`number`"), "{fault}"),
+            Err(fault) => assert!(fault.field.as_ref().is_some_and(|field| field.ends_with("number")), "{fault}"),
         }
     }
 }
@@ -174,5 +176,5 @@ fn an_inserted_element_does_not_get_the_nested_fields_of_a_changed_element() {
         parcels[0].weight += 1;
         parcels.insert(0, Parcel { id: 9, weight: 1, to: address("Ulm") });
     };
-    assert_refused(update(&json!([{"id": 1, "weight": 1, "to": ulm()}]), change), "`[0].to`", "`zip`");
+    assert_refused(update(&json!([{"id": 1, "weight": 1, "to": ulm()}]), change), "[0].to.zip");
 }

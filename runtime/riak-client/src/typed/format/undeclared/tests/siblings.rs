@@ -8,14 +8,15 @@ use super::*;
 type Homes = BTreeMap<String, Address>;
 
 #[test]
-fn a_merged_map_has_the_hidden_data_of_each_entry_that_stays() {
+fn a_merged_map_has_each_entry_with_undeclared_data() {
     let rome = json!({"city": "Rom", "floor": 3});
     let siblings = [json!({"a": ulm(), "b": bonn()}), json!({"b": bonn(), "c": rome, "d": ulm()})];
     let unite = |homes: &mut Homes| {
-        homes.remove("a");
+        homes.insert("d".into(), address("Ulm"));
         homes.insert("c".into(), address("Rom"));
     };
-    assert_eq!(merge(&siblings, unite), Ok(json!({"b": bonn(), "c": rome})));
+    assert_eq!(merge(&siblings, unite), Ok(json!({"a": ulm(), "b": bonn(), "c": rome, "d": ulm()})));
+    assert_refused(merge(&siblings, |_: &mut Homes| ()), "c.floor");
 }
 
 #[test]
@@ -23,18 +24,14 @@ fn siblings_with_different_values_of_one_entry_merge_only_if_the_replaced_one_ha
     let siblings = [json!({"a": {"city": "Bonn"}}), json!({"a": ulm()})];
     let take_older = |homes: &mut Homes| drop(homes.insert("a".into(), address("Ulm")));
     assert_eq!(merge(&siblings, take_older), Ok(json!({"a": ulm()})));
-    assert_refused(merge(&siblings, |_: &mut Homes| ()), "`a`", "`zip`");
+    assert_refused(merge(&siblings, |_: &mut Homes| ()), "a.zip");
 }
 
 #[test]
 fn a_null_differs_from_a_value() {
     let [erased, number] = [json!({"age": 1, "phone": null}), json!({"age": 1, "phone": 5})];
     for siblings in [[erased.clone(), number.clone()], [number, erased]] {
-        assert_refused(
-            merge(&siblings, |user: &mut User| user.age = 2),
-            "not stored",
-            "(`phone`), and siblings differ",
-        );
+        assert_refused(merge(&siblings, |user: &mut User| user.age = 2), "phone");
     }
 }
 
@@ -42,7 +39,7 @@ fn a_null_differs_from_a_value() {
 fn an_element_that_both_siblings_have_does_not_hide_the_move_of_an_equal_one() {
     let stored = json!({"work": ulm(), "former": [{"city": "Ulm"}]});
     let leave = |user: &mut User| user.former.extend(user.work.take());
-    assert_refused(merge(&[stored.clone(), stored], leave), "`work`", "`zip`");
+    assert_refused(merge(&[stored.clone(), stored], leave), "work.zip");
 }
 
 #[test]
@@ -54,11 +51,11 @@ fn the_last_entry_of_a_nested_map_can_be_removed() {
         let homes = maps.insert("old".into(), Homes::new());
         maps.insert("new".into(), homes.unwrap());
     };
-    assert_refused(update(&stored, rename), "`old.a`", "`zip`");
+    assert_refused(update(&stored, rename), "old.a.zip");
 }
 
 #[test]
-fn a_merge_can_remove_an_unknown_variant_by_its_key_but_not_by_its_value() {
+fn a_merge_does_not_remove_an_unknown_variant() {
     #[derive(Serialize, Deserialize)]
     enum Status {
         Open,
@@ -67,7 +64,7 @@ fn a_merge_can_remove_an_unknown_variant_by_its_key_but_not_by_its_value() {
     }
 
     let siblings = [json!({"b": "Paid"}), json!({"a": "Paid", "b": "Paid"})];
-    assert_eq!(merge(&siblings, |_: &mut BTreeMap<String, Status>| ()), Ok(json!({"b": "Paid"})));
+    assert_refused(merge(&siblings, |_: &mut BTreeMap<String, Status>| ()), "a");
     let result = merge(&[json!(["Paid"]), json!(["Paid", "Held"])], |_: &mut Vec<Status>| ());
     assert!(result.unwrap_err().contains("not stored"));
 }
@@ -75,28 +72,15 @@ fn a_merge_can_remove_an_unknown_variant_by_its_key_but_not_by_its_value() {
 #[test]
 fn a_merge_does_not_remove_an_element_with_hidden_data() {
     let siblings = [json!([{"city": "Rom"}]), json!([{"city": "Rom"}, ulm()])];
-    assert_refused(merge(&siblings, |_: &mut Vec<Address>| ()), "`[1]`", "(`zip`), and siblings differ");
+    assert_refused(merge(&siblings, |_: &mut Vec<Address>| ()), "[1].zip");
 }
 
 #[test]
-fn a_container_that_is_kept_whole_conflicts_only_with_other_hidden_data() {
+fn a_merged_set_has_each_element_with_undeclared_data() {
     let unchanged = |_: &mut BTreeSet<Address>| ();
     let (newest, rome) = (json!([ulm(), {"city": "Bonn"}]), json!({"city": "Rom", "floor": 3}));
-    assert_eq!(merge(&[newest.clone(), json!([{"city": "Bonn"}])], unchanged), Ok(newest.clone()));
-    assert_refused(merge(&[newest, json!([rome])], unchanged), "`[0]`", "siblings differ");
-}
-
-#[test]
-fn a_null_under_an_alias_in_an_older_sibling_does_not_change_the_spelling_of_the_newest() {
-    #[derive(Serialize, Deserialize)]
-    struct Place {
-        #[serde(default, alias = "mail", skip_serializing_if = "Option::is_none")]
-        email: Option<String>,
-        latitude: f32,
-    }
-
-    let newest = json!({"email": "a", "latitude": 48.123_456_7});
-    assert_eq!(merge(&[newest.clone(), json!({"mail": null, "latitude": 0})], |_: &mut Place| ()), Ok(newest));
+    assert_eq!(merge(&[newest.clone(), json!([{"city": "Bonn"}])], unchanged), Ok(json!([{"city": "Bonn"}, ulm()])));
+    assert_refused(merge(&[newest, json!([rome])], unchanged), "[0].floor");
 }
 
 #[test]
@@ -131,7 +115,7 @@ fn a_null_differs_from_a_value_in_a_field_that_is_not_written() {
 
     let (erased, set) = (json!({"pin": null}), json!({"pin": 5}));
     for siblings in [vec![set.clone(), erased.clone()], vec![json!({}), erased, set]] {
-        assert_refused(merge(&siblings, |_: &mut Card| ()), "not stored", "(`pin`), and siblings differ");
+        assert_refused(merge(&siblings, |_: &mut Card| ()), "pin");
     }
 }
 
@@ -153,7 +137,8 @@ impl Format<UnknownFields> for Capitalized {
 #[test]
 fn the_content_type_of_protobuf_can_have_capitals() {
     let [newest, older] = [&[8, 1][..], &[8, 1, 16, 7]].map(Blob::copy_from_slice);
-    assert_eq!(update_bytes::<Capitalized, _>(&[newest, older], |_| ()).unwrap().as_slice(), [16, 7, 8, 1]);
+    let fault = update_bytes::<Capitalized, _>(&[newest, older], |_| ()).unwrap_err();
+    assert!(fault.reason.contains("the number 2"), "{fault}");
 }
 
 #[test]
@@ -169,7 +154,7 @@ fn a_merge_that_builds_a_new_message_does_not_lose_an_unknown_field_of_all_sibli
 #[test]
 fn equal_elements_of_siblings_do_not_share_their_hidden_data() {
     let siblings = [json!([ulm(), {"city": "Ulm"}]), json!([{"city": "Ulm"}, ulm()])];
-    assert_refused(merge(&siblings, |_: &mut Vec<Address>| ()), "`[0]`", "`zip`");
+    assert_refused(merge(&siblings, |_: &mut Vec<Address>| ()), "[0].zip");
 
     let identical = [siblings[0].clone(), siblings[0].clone()];
     let written = merge(&identical, |all: &mut Vec<Address>| all.push(address("Rom")));

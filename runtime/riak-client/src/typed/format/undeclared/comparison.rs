@@ -1,0 +1,258 @@
+//! [`Comparison`]: finds the undeclared data of a stored value, which is whatever its reencoded form lacks.
+//!
+//! | stored | reencoded | undeclared data |
+//! |--|--|--|
+//! | `{"city":"Ulm","zip":1}` | `{"city":"Ulm"}` | the field `zip` |
+//! | `"Paid"` | `"Other"` | `"Paid"`, for which `"Other"` is the *substitute* |
+//! | `{"fax":null,"at":1.50}` | `{"at":1.5}` | none: a null and a [spelling](meaning) |
+//! | `{"mail":"a","tags":[]}` | `{"email":"a"}` | none, if the struct declares both: an alias and an omitted empty value |
+//! | `"9f03"` | `"c47b"` | none, if the place [varies](super::variation): a nonce |
+
+use super::{Codec, Conversion, RoundTrip, Rules, ValueFault, Variation, refusal};
+use crate::typed::format::item::{ByHash, Entry, Hashes, Item, Kind, Notation, Place, ROOT};
+use crate::typed::format::item::{element_place, field_place, hash, meaning, pair_by_content, walk};
+
+/// How often a comparison asks whether a field is declared, which decodes the whole value. Further fields count as undeclared.
+const MAX_QUESTIONS: usize = 64;
+
+/// How many of the fields that only the reencoded map has are tried as the new name of a stored field.
+const MAX_NEW_NAMES: usize = 32;
+
+/// What a round trip loses of one stored item.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Loss<'v> {
+    /// The bytes of the first undeclared data.
+    pub(super) first: Option<&'v [u8]>,
+    /// Whether the reencoded item has data that the stored one lacks, such as a substitute or a default that is not blank.
+    /// Otherwise, the two differ at most by undeclared fields.
+    pub(super) is_altered: bool,
+}
+
+impl Loss<'_> {
+    fn and(self, other: Self) -> Self {
+        Self { first: self.first.or(other.first), ..self }.altered_if(other.is_altered)
+    }
+
+    fn altered_if(self, is_altered: bool) -> Self {
+        Self { is_altered: self.is_altered || is_altered, ..self }
+    }
+}
+
+/// A stored item, and what the type writes for it.
+#[derive(Clone, Copy)]
+pub(super) struct Part<'v> {
+    /// The index of the sibling that has this part.
+    pub(super) sibling: usize,
+    pub(super) place: Place,
+    /// The encoded key of a struct's field as it is stored, which can be an alias.
+    pub(super) field_name: Option<&'v [u8]>,
+    pub(super) stored: Item<'v>,
+    /// `None` if the type does not write this part.
+    pub(super) reencoded: Option<Item<'v>>,
+    pub(super) loss: Loss<'v>,
+}
+
+/// The stored fields of a map, and the entries that only its reencoded form has.
+#[derive(Default)]
+pub(super) struct Fields<'v> {
+    pub(super) parts: Vec<Part<'v>>,
+    pub(super) added: Vec<Entry<'v>>,
+}
+
+pub(super) struct Comparison<'v> {
+    pub(super) codec: Codec,
+    /// The whole value.
+    pub(super) root: Part<'v>,
+    /// The hash of each scalar that the type writes in place of undeclared data, with the bytes of that data.
+    pub(super) substitutes: Vec<(u64, &'v [u8])>,
+    /// The places of the outermost fields whose stored values do not count, because they are dropped or converted.
+    pub(super) replaced: Hashes,
+    variation: Variation<'v>,
+    question_count: usize,
+    /// The contexts in which a struct has declared a field: see [`is_declared`](Self::is_declared).
+    declared: Hashes,
+    /// The hashes of the names that some struct has not declared.
+    undeclared: Hashes,
+}
+
+impl<'v> Comparison<'v> {
+    pub(super) fn of_round_trip(
+        codec: Codec,
+        notation: Notation,
+        (sibling, round_trip): (usize, &'v RoundTrip),
+        rules: Rules,
+    ) -> Result<Self, ValueFault> {
+        // A format of the program's own can read another notation than it writes.
+        let mut notations = [&notation].into_iter().chain(Notation::ALL);
+        let stored = notations.find_map(|&notation| Item::parse(notation, &round_trip.stored));
+        let reencoded = round_trip.reencoded.as_ref().and_then(|bytes| Item::parse(notation, bytes));
+        let (stored, reencoded) = stored.zip(reencoded).ok_or_else(refusal::not_comparable)?;
+        let variation = Variation::new(codec, notation, reencoded.bytes);
+        let root =
+            Part { sibling, place: ROOT, field_name: None, stored, reencoded: Some(reencoded), loss: Loss::default() };
+        let (substitutes, replaced, question_count, declared, undeclared) = Default::default();
+        let mut this = Self { codec, root, substitutes, replaced, variation, question_count, declared, undeclared };
+        this.root.loss = this.root_loss(stored, reencoded, rules);
+        Ok(this)
+    }
+
+    /// Returns a part of this sibling, with its loss. The type has written `reencoded` for it.
+    fn part(&mut self, stored: Item<'v>, reencoded: Option<Item<'v>>, place: Place) -> Part<'v> {
+        let unwritten = Loss { first: (stored.kind != Kind::Null).then_some(stored.bytes), is_altered: false };
+        let loss = reencoded.map_or(unwritten, |reencoded| self.loss(stored, reencoded, place));
+        Part { sibling: self.root.sibling, place, field_name: None, stored, reencoded, loss }
+    }
+
+    /// Also finds the [`replaced`](Self::replaced) fields.
+    fn root_loss(&mut self, stored: Item<'v>, reencoded: Item<'v>, rules: Rules) -> Loss<'v> {
+        let converted = if let Conversion::Members(names) = rules.conversion { names } else { &[] };
+        let converts_all = rules.conversion == Conversion::Struct;
+        if converts_all || !converted.is_empty() || !rules.dropped_fields.is_empty() {
+            let is_named = |key: Item<'_>| rules.dropped_fields.iter().chain(converted).any(|name| key.is_text(name));
+            let written = reencoded.entries().filter(|entry| converts_all || is_named(entry.key));
+            self.replaced.extend(written.map(|entry| field_place(ROOT, entry.key)));
+            for entry in stored.entries() {
+                let place = field_place(ROOT, entry.key);
+                let is_unwritten = converts_all && !self.replaced.contains(&place);
+                if is_named(entry.key) || is_unwritten && self.is_declared(stored, entry, place) {
+                    self.replaced.insert(place);
+                }
+            }
+        }
+        // The tags of CBOR before the outermost struct stay as they are, so they are not compared.
+        let are_maps = stored.kind == Kind::Map && reencoded.kind == Kind::Map;
+        let by_field = stored.unordered_hash != reencoded.unordered_hash && (converts_all || are_maps);
+        if by_field { self.map_loss(stored, reencoded, ROOT) } else { self.loss(stored, reencoded, ROOT) }
+    }
+
+    fn loss(&mut self, stored: Item<'v>, reencoded: Item<'v>, place: Place) -> Loss<'v> {
+        match (stored.kind, reencoded.kind) {
+            _ if stored.unordered_hash == reencoded.unordered_hash => Loss::default(),
+            (Kind::Null, _) => Loss { first: None, is_altered: !reencoded.is_blank() },
+            _ if stored.tags() != reencoded.tags() => self.substitute(stored, reencoded),
+            (Kind::Map, Kind::Map) => self.map_loss(stored, reencoded, place),
+            (Kind::Array, Kind::Array) => self.elements(stored, reencoded, place, None),
+            (Kind::Scalar, Kind::Scalar)
+                if meaning(stored) == meaning(reencoded) || self.variation.explains(stored, reencoded, place) =>
+            {
+                Loss::default()
+            }
+            _ => self.substitute(stored, reencoded),
+        }
+    }
+
+    /// Records that the type writes `reencoded` in place of the data in `stored`.
+    fn substitute(&mut self, stored: Item<'v>, reencoded: Item<'v>) -> Loss<'v> {
+        walk(reencoded, ROOT, &mut |item, _| {
+            self.substitutes.extend((item.kind == Kind::Scalar).then_some((item.hash, stored.bytes)));
+        });
+        Loss { first: Some(stored.bytes), is_altered: true }
+    }
+
+    fn map_loss(&mut self, stored: Item<'v>, reencoded: Item<'v>, place: Place) -> Loss<'v> {
+        let Fields { parts, added } = self.fields(stored, reencoded, place);
+        let has_defaults = added.iter().any(|entry| !entry.value.is_blank());
+        parts.iter().map(|part| part.loss).fold(Loss::default(), Loss::and).altered_if(has_defaults)
+    }
+
+    /// Pairs the fields of two maps by their keys.
+    pub(super) fn fields(&mut self, stored: Item<'v>, reencoded: Item<'v>, place: Place) -> Fields<'v> {
+        let counts = |entry: &Entry<'_>| place != ROOT || !self.replaced.contains(&field_place(ROOT, entry.key));
+        let entries: Vec<_> = stored.entries().filter(counts).collect();
+        let keys: Hashes = entries.iter().map(|entry| entry.key.hash).collect();
+        let all_keys = keys.iter().copied().fold(0, u64::wrapping_add);
+        let (mut written, mut added) = (ByHash::default(), Vec::new());
+        for entry in reencoded.entries().filter(counts) {
+            written.insert(entry.key.hash, entry.value);
+            added.extend((!keys.contains(&entry.key.hash)).then_some(entry));
+        }
+        let respelled: ByHash<_> = added.iter().map(|entry| (meaning(entry.key), entry)).collect();
+        let (mut parts, mut renamed) = (Vec::with_capacity(entries.len()), Hashes::default());
+        for entry @ Entry { key, value } in entries {
+            let own_place = field_place(place, key);
+            let mut part = self.part(value, written.get(&key.hash).copied(), own_place);
+            if part.reencoded.is_none() && part.loss.first.is_some() {
+                let context = hash((own_place, all_keys));
+                let respelled = if added.is_empty() { None } else { respelled.get(&meaning(key)).copied() };
+                if let Some(new) = self.new_name(stored, entry, respelled, &added, place) {
+                    renamed.insert(new.key.hash);
+                    (part.reencoded, part.place) = (Some(new.value), field_place(place, new.key));
+                    part.loss = Loss::default();
+                } else if value.is_blank() && self.is_declared(stored, entry, context) {
+                    part.loss = Loss::default();
+                } else if !added.is_empty() && self.is_declared(stored, entry, context) {
+                    // The field may be an alias that holds an unknown variant.
+                    added.iter().take(MAX_NEW_NAMES).for_each(|new| _ = self.substitute(value, new.value));
+                }
+            }
+            parts.push(Part { field_name: Some(key.bytes), ..part });
+        }
+        added.retain(|entry| !renamed.contains(&entry.key.hash));
+        Fields { parts, added }
+    }
+
+    /// Returns the entry in which the type writes all of a stored `field` under another key: the `respelled` key, or one of
+    /// the `added` ones, for which the stored key is an alias.
+    fn new_name(
+        &mut self,
+        map: Item<'v>,
+        field: Entry<'v>,
+        respelled: Option<&Entry<'v>>,
+        added: &[Entry<'v>],
+        place: Place,
+    ) -> Option<Entry<'v>> {
+        let may_be_alias = !self.undeclared.contains(&field.key.hash);
+        let mut aliased = added.iter().take(if may_be_alias { MAX_NEW_NAMES } else { 0 });
+        let substitute_count = self.substitutes.len();
+        let mut has_all =
+            |new: &&Entry<'v>| self.loss(field.value, new.value, field_place(place, new.key)).first.is_none();
+        let respelled = respelled.filter(&mut has_all);
+        let new = respelled.or_else(|| aliased.find(has_all));
+        // The entries that were only tried are no substitutes.
+        self.substitutes.truncate(substitute_count);
+        let context = |new: &Entry<'_>| hash((field.key.hash, new.key.hash));
+        new.copied().filter(|new| respelled.is_some() || self.is_declared(map, field, context(new)))
+    }
+
+    /// Asks the type whether `map` declares a field, by repeating it. The answer holds for all fields with this `context`.
+    fn is_declared(&mut self, map: Item<'v>, field: Entry<'v>, context: u64) -> bool {
+        let is_known = self.declared.contains(&context) || self.undeclared.contains(&field.key.hash);
+        if !is_known && self.question_count < MAX_QUESTIONS {
+            self.question_count += 1;
+            if (self.codec.is_readable)(&self.root.stored.with_repeated(map, [field]).into()) {
+                self.undeclared.insert(field.key.hash);
+            } else {
+                self.declared.insert(context);
+            }
+        }
+        self.declared.contains(&context)
+    }
+
+    /// Pairs the elements of two arrays by their positions, or as those of a set if the positions do not fit. Returns the loss
+    /// of the whole array. The elements are collected only on request, because they take many times its memory.
+    pub(super) fn elements(
+        &mut self,
+        stored: Item<'v>,
+        reencoded: Item<'v>,
+        place: Place,
+        mut elements: Option<&mut Vec<Part<'v>>>,
+    ) -> Loss<'v> {
+        let (substitute_count, element_count) = (self.substitutes.len(), elements.as_ref().map_or(0, |it| it.len()));
+        let mut compare = |this: &mut Self, partners: &mut dyn Iterator<Item = Option<Item<'v>>>| {
+            // The results of an earlier pairing no longer count.
+            this.substitutes.truncate(substitute_count);
+            elements.iter_mut().for_each(|elements| elements.truncate(element_count));
+            let mut loss = Loss::default();
+            for element in stored.children() {
+                let part = this.part(element, partners.next().flatten(), element_place(place));
+                loss = loss.and(part.loss).altered_if(part.reencoded.is_none());
+                elements.iter_mut().for_each(|elements| elements.push(part));
+            }
+            loss.altered_if(partners.next().is_some())
+        };
+        let by_position = compare(self, &mut reencoded.children().map(Some));
+        let partners =
+            (by_position.first.is_some() && by_position.is_altered).then(|| pair_by_content(stored, reencoded));
+        partners.flatten().map_or(by_position, |partners| compare(self, &mut partners.into_iter()))
+    }
+}

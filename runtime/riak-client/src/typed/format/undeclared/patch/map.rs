@@ -1,0 +1,69 @@
+//! [`Patch::map`]: applies the changes of a struct or a map field by field, and keeps its undeclared fields.
+
+use super::{Fields, Part, Patch, Patched, Presence, Shape};
+use crate::typed::format::item::{ByHash, Entry, Hashes, Item, Place, ROOT, field_place, hash};
+use crate::typed::merge::stored_form::StoredRemovals;
+
+impl<'v> Patch<'_, 'v> {
+    /// `new` and both forms of all `parts` are maps.
+    pub(super) fn map(&mut self, parts: &[Part<'v>], new: Item<'v>, place: Place, presence: Presence) -> Patched<'v> {
+        let is_struct = self.shapes.at(place) != Shape::Map;
+        let Fields { parts: mut fields, added } = self.stored_fields(parts, new, place);
+        // A map has no undeclared fields. It has read this key as another one, as it does an unknown variant.
+        if !is_struct && fields.iter().any(|field| field.reencoded.is_none() && field.loss.first.is_some()) {
+            return self.whole(parts, Some(new), place, presence);
+        }
+        let keeps_data = fields.iter().any(|field| field.reencoded.is_none() || field.loss.first.is_some());
+        let place_of = |entry: &Entry<'_>| field_place(place, entry.key);
+        let read_but_not_stored: Hashes =
+            added.iter().map(|entry| hash((place_of(entry), entry.value.bytes))).collect();
+        let new_entries: ByHash<_> = new.entries().map(|entry| (place_of(&entry), entry)).collect();
+
+        // A struct keeps the order of its stored fields, because some programs need their `$type` first.
+        let mut order: Vec<_> = fields.iter().map(|field| field.place).collect();
+        let new_start = if is_struct { order.len() } else { 0 };
+        order.splice(new_start..new_start, new.entries().map(|entry| place_of(&entry)));
+        let mut seen = Hashes::default();
+        order.retain(|&place| seen.insert(place));
+
+        fields.sort_unstable_by_key(|field| (field.place, field.sibling));
+        let mut children = Vec::new();
+        for child in order {
+            let start = fields.partition_point(|field| field.place < child);
+            let mut own: Vec<_> = fields[start..].iter().copied().take_while(|field| field.place == child).collect();
+            let (key, value) = new_entries.get(&child).map(|entry| (entry.key, entry.value)).unzip();
+            let stored_key = own.first().and_then(|field| field.field_name).or(key.map(|key| key.bytes));
+            let bytes =
+                if own.is_empty() && value.is_some_and(|it| read_but_not_stored.contains(&hash((child, it.bytes)))) {
+                    // An absent field may be the earlier name of an undeclared one, beside which it would be a duplicate.
+                    let is_replaced = self.siblings.iter().any(|sibling| sibling.replaced.contains(&child));
+                    value.filter(|_| is_replaced || !keeps_data).map(|value| value.bytes.into())
+                } else {
+                    self.changes.written.extend(key.filter(|_| own.is_empty()));
+                    own.iter_mut().filter(|_| !is_struct).for_each(|entry| entry.field_name = None);
+                    let presence = if own.len() == parts.len() { presence } else { Presence::InSomeSiblings };
+                    self.part(own, value, child, presence)?
+                };
+            children.extend(stored_key.zip(bytes).into_iter().flat_map(|(key, bytes)| [key.into(), bytes]));
+        }
+        let with_tags = parts.first().filter(|_| place == ROOT).map_or(new, |root| root.stored);
+        Ok(Some(with_tags.with_children(children).into()))
+    }
+
+    /// Returns the fields of all `parts`, except for the entries that a `MergeMap` has removed since. The entry that `new`
+    /// may have under such a key is another one.
+    fn stored_fields(&mut self, parts: &[Part<'v>], new: Item<'v>, place: Place) -> Fields<'v> {
+        let removals_in = |map| StoredRemovals::of(map, |key| field_place(place, key));
+        let (mut all, new_removals) = (Fields::default(), removals_in(new));
+        for part in parts {
+            let (sibling, reencoded) = (&mut self.siblings[part.sibling], part.reencoded.unwrap_or(new));
+            let (mut own, own_removals) = (sibling.fields(part.stored, reencoded, place), removals_in(reencoded));
+            self.changes
+                .remove(own.parts.extract_if(.., |field| new_removals.is_removed_since(&own_removals, field.place)));
+            let is_replaced = |entry: &Entry<'_>| sibling.replaced.contains(&field_place(place, entry.key));
+            all.added.extend(reencoded.entries().filter(is_replaced).chain(own.added));
+            all.parts.extend(own.parts);
+        }
+        all
+    }
+}

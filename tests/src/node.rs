@@ -560,6 +560,9 @@ impl<S: Service> NodeBuilder<S> {
     /// -9`. The operating system decides when it reaches the disk: after a power failure, the last writes may be lost,
     /// which [`Store::warnings`] reports. Every later release opens the files of this one.
     ///
+    /// If the disk is full, writes fail, and change nothing. If the file is damaged, or is from a later release with a
+    /// newer format, the start fails with the reason, and the file stays unchanged.
+    ///
     /// Bucket types in the file take precedence over those of this builder. A cluster may have more or fewer nodes than
     /// the cluster that wrote the file. The file is locked until the node's [`Store`] is dropped; another node waits a
     /// second for the lock. A store that was set with [`NodeBuilder::store`] has to be empty.

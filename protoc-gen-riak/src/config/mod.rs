@@ -89,6 +89,8 @@ impl Config {
     /// that has these titles, the columns may be in any order. For requests that are in no service, the response and
     /// whether it is a stream are inferred from names. Each inference causes a warning, except for Riak's own requests.
     ///
+    /// A table from a spreadsheet can have commas, semicolons or tabs, a title, and empty rows.
+    ///
     /// Call this method once for each table. No code or name may be in two of them.
     #[must_use]
     pub fn codes(mut self, file: impl Into<PathBuf>) -> Self {

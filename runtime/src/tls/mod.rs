@@ -32,7 +32,7 @@
 //! | feature | provider |
 //! |--|--|
 //! | `tls` | `aws-lc-rs`, whatever other features are on |
-//! | `tls-ring` | `ring` |
+//! | `tls-ring` | `ring`, which rustls has deprecated for lacking post-quantum algorithms |
 //! | `tls-no-provider` | none: [`TlsConfig::build`] fails unless one is installed |
 //!
 //! If the program itself uses rustls with a provider that it does not install, enable the feature of the same provider:

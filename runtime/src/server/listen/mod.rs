@@ -72,6 +72,9 @@ impl ServerHandle {
     /// [`grace`](ServerConfig::grace), it closes the remaining connections and drops their handlers. The server cannot
     /// interrupt a handler that blocks its thread, and waits for such a handler.
     ///
+    /// A connection waits for requests in transit until its client has sent nothing for 50 ms, and for a second at most,
+    /// unless a long request is still arriving.
+    ///
     /// To stop at once, drop the future of [`Server::serve`].
     pub fn shut_down(&self) {
         self.stop.send_replace(true);

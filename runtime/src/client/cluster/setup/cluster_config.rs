@@ -64,6 +64,10 @@ settings! {
         ///   if all its nodes are down;
         /// - on idle connections that are to stay open ([`idle_timeout`](PoolConfig#structfield.idle_timeout)).
         ///
+        /// If a server of your own protocol stops responding to pings, its streams and long calls are cancelled after a minute
+        /// of silence, or after 10 seconds if they may be retried. A call that has already run for longer gets as much time
+        /// again, but a stream at most two minutes, unless the server refuses connections.
+        ///
         /// Default `None`: only the program's own short calls show that a node hangs, and long calls in progress at
         /// such a node are not cancelled. A client that `riak-client` configures sends `RpbPingReq::OPERATION`.
         ///

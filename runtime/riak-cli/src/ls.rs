@@ -184,7 +184,8 @@ async fn buckets(riak: &Riak, bucket_type: TypeArg, scan: ScanArg) -> Result<Nam
         Some(Err(error)) if scan.replaces_query(&error) || error.is(ServerErrorKind::PermissionDenied) => {
             scan.confirm(&error)?;
         }
-        Some(Err(error)) => return Err(error.into()),
+        // Otherwise, the error would name the bucket of the probe.
+        Some(Err(error)) => return Err(error.about(bucket_type.name.unwrap_or_else(|| "default".into())).into()),
         _ => {}
     }
     let request = RpbListBucketsReq { r#type: bucket_type.name, ..RpbListBucketsReq::default() };

@@ -83,13 +83,14 @@ async fn a_scan_replaces_a_blocked_query() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_refused_listing_of_buckets_does_not_name_the_bucket_of_its_probe() {
     let node = node().await;
-    for refusal in [
-        "Security not enabled; service riak_kv_pb_index blocked.",
-        "Permission denied: User 'ada' does not have 'riak_kv.index' on default/any",
+    for (refusal, code, advice) in [
+        ("Security not enabled; service riak_kv_pb_index blocked.", 2, "add --scan"),
+        ("Permission denied: User 'ada' does not have 'riak_kv.index' on default/any", 2, "add --scan"),
+        ("Security is enabled, please STARTTLS first", 1, "connect with TLS"),
     ] {
         node.fail_next(MessageCode::RpbIndexReq, refusal, 1);
         let refused = riak(&node, &["ls"]);
-        refused.assert_fails(2, "add --scan");
+        refused.assert_fails(code, advice);
         assert!(!refused.stderr.contains("/any"), "{}", refused.stderr);
     }
 }

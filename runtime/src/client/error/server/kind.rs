@@ -167,7 +167,8 @@ impl ServerErrorKind {
             Self::NotServed => "wait until the server has started, or check that its release serves this request",
             Self::NoSuchBucketType => {
                 "create the bucket type with `riak eval 'riak_core_bucket_type:create(<<\"NAME\">>, [{allow_mult, true}]).'` \
-                 and `riak admin bucket-type activate NAME`, or with `riak-admin bucket-type` in Riak 2"
+                 and `riak admin bucket-type activate NAME`; for a data type, first add a pair such as `{datatype, map}` \
+                 to the list, because it cannot be added later; use `riak-admin bucket-type` in Riak 2"
             }
             Self::SecurityRequired => "connect with TLS and a user",
             Self::SecurityOff => {

@@ -111,6 +111,7 @@ fn an_error_advises_how_to_change_the_request() {
         ("{precommit_fail,\n    [{field_parsing_failed,{<<\"age_int\">>,<<\"old\">>}}]}", "decimal number"),
         ("`undefined` is not a supported type", "the property `datatype`"),
         ("no_type", "`riak-admin bucket-type` in Riak 2"),
+        ("no_type", "for a data type, first add a pair such as `{datatype, map}`"),
         ("no_type", r#"`riak eval 'riak_core_bucket_type:create(<<"NAME">>, [{allow_mult, true}]).'`"#),
         ("Security not enabled; STARTTLS not allowed.", "`riak-admin` in Riak 2"),
         ("{too_many_siblings,101}", "objects().update"),

@@ -14,6 +14,9 @@
 //!
 //! The real node needs the same bucket types, which are also `counters`, `sets`, `maps`, `gsets` and `hlls`. It must have
 //! no data: the requests write into it, and list it.
+//!
+//! A last argument `--for-3.4` leaves out the requests to which `OpenRiak` 3.4 responds differently from 3.2, and thus
+//! from the in-memory node: a put with a false condition, and an update of a grow-only set with `return_body`.
 
 use std::collections::BTreeMap;
 use std::env;
@@ -56,6 +59,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     let requests: usize = arguments.next().map_or(Ok(2_000), |count| count.parse())?;
     let seed: u64 = arguments.next().map_or(Ok(7), |seed| seed.parse())?;
     let mut sender = Sender {
+        is_for_3_4: arguments.next().is_some_and(|argument| argument == "--for-3.4"),
         socket: TcpStream::connect(&address)?,
         address,
         rng: Rng::with_seed(seed),
@@ -91,6 +95,7 @@ impl OneOf for Rng {
 type Tokens = BTreeMap<String, Vec<Blob>>;
 
 struct Sender {
+    is_for_3_4: bool,
     address: String,
     socket: TcpStream,
     rng: Rng,
@@ -249,6 +254,10 @@ impl Sender {
         (put.if_none_match, put.sloppy_quorum) = (self.flag(12), self.flag(12));
         // `if_not_modified` needs a vclock. Without a key, some nodes crash, because they read an undefined key.
         put.if_not_modified = if vclock.is_some() && put.key.is_some() { self.flag(8) } else { None };
+        if self.is_for_3_4 {
+            put.if_none_match.take_if(|is_set| !*is_set);
+            put.if_not_modified.take_if(|is_set| !*is_set);
+        }
         put.asis = self.flag(15);
         put.node_confirms = self.maybe(15, |rng| rng.one_of(&[0, 1]));
         put.vclock = vclock;
@@ -402,6 +411,9 @@ impl Sender {
             if may_have_context && self.chance(2) { token(&mut self.rng, &self.contexts, &object) } else { None };
         (update.w, update.pw, update.dw) = (self.quorum(), self.quorum(), self.quorum());
         (update.return_body, update.include_context) = (self.flag(3), self.flag(4));
+        if self.is_for_3_4 && bucket_type == "gsets" {
+            update.return_body = None;
+        }
         for response in self.send(&update)? {
             if let (AnyMessage::DtUpdateResp(response), true) = (response, update.key.is_some()) {
                 add_token(&mut self.contexts, &object, response.context);

@@ -175,6 +175,7 @@ async fn an_erase_that_has_failed_says_whether_it_may_have_been_applied() {
 
     // The time ends during the read that would confirm the marker.
     let (node, riak) = start("timeout=500ms").await;
+    riak.typed::<Patient>().create(&patient(1)).await.unwrap();
     node.set_delay(Duration::from_millis(200));
     let error = riak.typed::<Patient>().erase(1).await.unwrap_err();
     assert!(error.may_have_been_applied() && error.to_string().contains("call `erase` again"), "{error}");

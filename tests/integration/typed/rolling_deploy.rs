@@ -302,3 +302,12 @@ async fn an_unreadable_value_is_no_refused_write() {
     let Err(ObjectError::Value(error)) = users.update("ada", |user| user.age += 1).await else { panic!("it is read") };
     assert_eq!(error.kind, ValueErrorKind::Unreadable);
 }
+
+#[tokio::test]
+async fn a_save_keeps_undeclared_fields_beside_metadata_that_it_cannot_read() {
+    user!(User(merge = newest) { age: u32, #[serde(skip)] #[riak(meta)] level: u8 });
+    let usermeta = vec![RpbPair { value: Some("high".into()), ..RpbPair::new("level") }];
+    let riak = connect_with(RpbContent { usermeta, ..RpbContent::new(r#"{"age":1,"note":1}"#) }).await;
+    riak.typed::<User>().save(&User { name: "ada".into(), age: 2, level: 3 }).await.unwrap();
+    assert_eq!(stored(&riak).await.value, r#"{"age":2,"note":1}"#);
+}

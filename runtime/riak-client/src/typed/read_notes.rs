@@ -80,7 +80,7 @@ impl ReadNotes {
         }
     }
 
-    /// Returns `None` if the sibling has not been decoded, or is not of the type.
+    /// Returns `None` if the sibling has not been decoded, or its value is not of the type.
     pub(super) fn of(&self, sibling: &RpbContent) -> Option<SiblingNotes> {
         self.0.borrow().iter().find(|notes| notes.address == ptr::from_ref(sibling).addr()).cloned()
     }

@@ -63,7 +63,7 @@ async fn an_update_keeps_an_unchanged_value_and_writes_the_declared_metadata_fro
     };
     store(&riak, original).await;
     riak.typed::<User>().update("ada", |_| ()).await.unwrap();
-    let expected = json(r#"{"age": 36, "source": "web"}"#, &[]);
+    let expected = json(r#"{"age":36,"source":"web"}"#, &[]);
     assert_eq!(stored(&riak).await, RpbContent { usermeta: pairs(&[("source", "web")]), ..expected });
 }
 
@@ -179,10 +179,8 @@ async fn metadata_that_is_not_in_the_value() {
     let riak = connect().await;
     let original = RpbContent { usermeta: pairs(&[("source", "web")]), ..json("{}", &[]) };
     store(&riak, original.clone()).await;
-    riak.typed::<InJson>().update("ada", |_| ()).await.unwrap();
-    assert_eq!(stored(&riak).await.usermeta, []);
-
-    store(&riak, original.clone()).await;
+    let error = riak.typed::<InJson>().update("ada", |_| ()).await.map(drop).unwrap_err().to_string();
+    assert!(error.contains("would erase the metadata `source`"), "{error}");
     riak.typed::<Skipped>().update("ada", |_| ()).await.unwrap();
     assert_eq!(stored(&riak).await, original);
 }

@@ -56,7 +56,7 @@ struct Member {
     skills: MergeSet<String>,
 }
 
-/// Has only merging members, so that an assignment shows a new struct.
+/// Has only merging members, so that an assignment is refused.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, Merge)]
 struct Seat {
     holder: Latest<String>,
@@ -168,7 +168,7 @@ const ON_OTHER_ENTRIES: [(&str, Write); 10] = writes![
     Update(|team| team.notes.remove(&1).map(drop)),
     Update(change!(|team| team.votes.insert(1, Vote { topic: "d".into(), ..Vote::default() }))),
     Update(change!(|team| team.votes.entry(1).or_default().voters.insert(7))),
-    Update(|team| team.seats.get_mut(&1).map(|old| *old = seat("e"))),
+    Update(|team| team.seats.insert(1, seat("e")).map(drop)),
     Update(|team| team.seats.get_mut(&1).map(|old| old.role.set("edited".into()))),
     Update(|team| team.seats.remove(&1).map(drop)),
 ];
@@ -424,6 +424,8 @@ async fn one_of_two_creations_gives_all_single_values() {
     let expected = ["a", "b"].map(|name| json!([name, name, "present", "present"]));
     let inserts = [ON_STRUCTS[0].1, ON_STRUCTS[1].1];
     assert_merges(&[Create(|| team("old"))], inserts, &[MEMBER[0], MEMBER[1], skills[0], skills[1]], &expected).await;
+    let after_removal = [Create(|| full_team("old")), Update(change!(|team| team.members.clear()))];
+    assert_merges(&after_removal, inserts, &[MEMBER[0], MEMBER[1], skills[0], skills[1]], &expected).await;
     let creates = [Create(|| team("a")), Create(|| team("b"))];
     assert_merges(&[], creates, &["/author", "/title", r#"/tags/"a""#, r#"/tags/"b""#], &expected).await;
 }
@@ -433,11 +435,10 @@ async fn a_new_struct_inherits_no_edit_and_one_that_was_read_keeps_it() {
     let start = [Create(|| Team { seats: [(1, seat("ada")), (2, seat("bob"))].into(), ..team("old") })];
     let promote = Update(|team| team.seats.get_mut(&1).map(|seat| seat.role.set("admin".into())));
     let paths = ["/seats/1/holder", "/seats/1/role"];
-    let replacements: [Change; 5] = [
+    let replacements: [Change; 4] = [
         change!(|team| (team.seats.remove(&1), team.seats.insert(1, seat("bob")))),
         change!(|team| team.seats.insert(1, team.seats[&2].clone())),
         change!(|team| team.seats = team.seats.values().skip(1).map(|seat| (1, seat.clone())).collect()),
-        |team| team.seats.get_mut(&1).map(|old| *old = seat("bob")),
         change!(|team| team.seats.insert(1, serde_json::from_value(json!(seat("bob"))).unwrap())),
     ];
     let edits: [Change; 3] = [
@@ -464,6 +465,15 @@ async fn a_removal_wins_over_an_edit_that_assigns_all_that_can_change() {
     });
     let remove = Update(change!(|team| team.members.clear()));
     assert_merges(&[Create(|| full_team("old"))], [remove, assign], &MEMBER[..1], &[json!([null])]).await;
+}
+
+#[tokio::test]
+async fn an_assignment_that_may_be_an_edit_or_a_new_entry_is_refused() {
+    let teams = connect().await.typed::<Team>();
+    teams.create(&full_team("old")).await.unwrap();
+    let assign = |team: &mut Team| team.seats.values_mut().for_each(|old| *old = seat("bob"));
+    let error = teams.update(0, assign).await.unwrap_err().to_string();
+    assert!(error.contains("`seats`: not stored, since all members of an entry were assigned"), "{error}");
 }
 
 #[tokio::test]

@@ -237,6 +237,7 @@ async fn only_a_member_or_struct_with_converts_replaces_its_earlier_form() {
 async fn an_update_does_not_erase_a_term_whose_member_is_missing_from_the_value() {
     user!(Single { age: u32, #[riak(index = "email")] main_email: Option<String> });
     user!(Several { age: u32, #[serde(default)] #[riak(index = "email")] emails: BTreeSet<String> });
+    user!(Converted(converts) { age: u32, #[riak(index)] email: Option<String> });
     user!(Meta { age: u32, #[riak(meta)] source: Option<String> });
     user!(Skipped { age: u32, #[serde(skip)] #[riak(index = "email")] main_email: Option<String> });
     let pair =
@@ -250,6 +251,7 @@ async fn an_update_does_not_erase_a_term_whose_member_is_missing_from_the_value(
     let riak = connect_with(content(r#"{"age":1}"#)).await;
     let (_, reason) = refusal(riak.typed::<Single>().update("ada", |user| user.age += 1).await);
     assert!(reason.contains("the index `email_bin`") && reason.contains("`#[serde(skip)]`"), "{reason}");
+    refusal(riak.typed::<Converted>().update("ada", |user| user.age += 1).await);
     refusal(riak.typed::<Several>().update("ada", |user| _ = user.emails.insert("b@x".into())).await);
     assert!(
         refusal(riak.typed::<Meta>().update("ada", |user| user.age += 1).await).1.contains("the metadata `source`")
@@ -310,4 +312,22 @@ async fn a_save_keeps_undeclared_fields_beside_metadata_that_it_cannot_read() {
     let riak = connect_with(RpbContent { usermeta, ..RpbContent::new(r#"{"age":1,"note":1}"#) }).await;
     riak.typed::<User>().save(&User { name: "ada".into(), age: 2, level: 3 }).await.unwrap();
     assert_eq!(stored(&riak).await.value, r#"{"age":2,"note":1}"#);
+}
+
+#[tokio::test]
+async fn a_merging_struct_can_be_edited_if_it_stores_none_of_its_members() {
+    #[derive(Debug, Serialize, Deserialize, Merge)]
+    struct Contact {
+        #[serde(default)]
+        email: Latest<String>,
+    }
+    user!(User {
+        #[riak(merge)]
+        contact: Contact
+    });
+
+    let riak = connect_with(RpbContent::new(r#"{"contact":{"language":"de"}}"#)).await;
+    riak.typed::<User>().update("ada", |user| user.contact.email.set("a@x".into())).await.unwrap();
+    let value: Value = Json::decode(&stored(&riak).await.value).unwrap();
+    assert_eq!([&value["contact"]["language"], &value["contact"]["email"]["$value"]], ["de", "a@x"]);
 }

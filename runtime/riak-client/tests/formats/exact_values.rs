@@ -83,7 +83,7 @@ fn a_field_of_a_struct_that_is_read_through_a_map_does_not_count_as_ignored() {
     #[serde(from = "Value")]
     struct Limits {
         name: String,
-        max: Option<Option<u8>>,
+        max: Option<Value>,
     }
 
     impl From<Value> for Limits {
@@ -92,7 +92,7 @@ fn a_field_of_a_struct_that_is_read_through_a_map_does_not_count_as_ignored() {
         }
     }
 
-    assert_eq!(refused_fields(&Limits { name: "a".into(), max: Some(None) }), in_all_formats("max"));
+    assert_eq!(refused_fields(&Limits { name: "a".into(), max: Some(Value::Null) }), in_all_formats("max"));
 }
 
 #[test]

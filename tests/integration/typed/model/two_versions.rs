@@ -78,6 +78,7 @@ macro_rules! version {
                 pub(super) fn apply(&mut self, Step { kind, key, value }: Step, id: u32) {
                     let (contact, visit) =
                         (Contact { email: value.into(), ..Contact::default() }, Visit { id, secret: 0 });
+                    let is_old = stringify!($module) == "old";
                     match kind {
                         0 => self.home.email.set(value),
                         1 => self.work.email = value.into(),
@@ -99,7 +100,8 @@ macro_rules! version {
                         17 => _ = self.relatives.remove(&key).map(|it| self.relatives.insert(key ^ 1, it)),
                         18 => _ = self.relatives.insert(key, mem::take(&mut self.work)),
                         19 => self.relatives = mem::take(&mut self.relatives).into_iter().collect(),
-                        20 => self.relatives.get_mut(&key).into_iter().for_each(|it| *it = contact.clone()),
+                        20 if is_old => self.relatives.get_mut(&key).into_iter().for_each(|it| *it = contact.clone()),
+                        20 => _ = self.relatives.contains_key(&key).then(|| self.relatives.insert(key, contact)),
                         21 => self.next.set(Some(visit)),
                         22 => self.planned.extend(self.next.take()),
                         23 => self.next.set(self.planned.pop()),
@@ -183,7 +185,9 @@ async fn run(riak: &Riak, seed: u64) -> Outcome {
     let steps: Vec<_> = (0..rng.u8(1..=3)).map(|_| (random_step(&mut rng, KINDS), rng.u32(..))).collect();
     let mut oracle = new.get(&id).await.unwrap().unwrap();
     let before = json!(oracle);
-    steps.iter().for_each(|&(step, id)| oracle.apply(step, id));
+    for &(step, id) in &steps {
+        oracle.apply(step, id);
+    }
 
     let change = |patient: &mut old::Patient| steps.iter().for_each(|&(step, id)| patient.apply(step, id));
     let written = if rng.bool() {

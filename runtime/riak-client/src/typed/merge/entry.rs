@@ -5,7 +5,7 @@
 
 use std::collections::btree_map;
 
-use super::{Comparison, MergeMember, Recording};
+use super::{Comparison, MergeMember, Recording, ValueFault};
 
 /// An entry of a [`MergeMap`](super::MergeMap), which may be vacant.
 ///
@@ -68,6 +68,7 @@ pub(super) enum Arrival {
 }
 
 /// What a write has done to an entry.
+#[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum EntryChange {
     /// The value is compared with the stored one. Without that, it is a fallback, and only what was set gets a stamp.
     Edit,
@@ -78,28 +79,29 @@ pub(super) enum EntryChange {
 }
 
 impl EntryChange {
-    /// `was_removed` says whether the stored map has a removal of the key.
+    /// Fails if a new struct cannot be told from an edit, because either guess could undo a concurrent change.
     pub(super) fn of<V: MergeMember>(
         value: &V,
         stored: Option<&V>,
         arrival: Arrival,
-        was_removed: bool,
         recording: Recording,
-    ) -> Self {
+    ) -> Result<Self, ValueFault> {
         if !V::IS_STRUCT || recording.keeps_plain || recording.comparison == Comparison::ReadBack {
-            return Self::Edit;
+            return Ok(Self::Edit);
         }
-        match stored.map(|stored| value.count_members(stored)) {
-            Some(counts) if arrival == Arrival::InPlace && counts.is_new_in_place() => Self::Replacement,
+        let reason = "not stored, since all members of an entry were assigned, which can be an edit or a new entry: call `set` on \
+                      the members to edit it, or `insert` to replace it";
+        Ok(match stored.map(|stored| value.count_members(stored)) {
+            Some(counts) if arrival == Arrival::InPlace && counts.is_new_in_place() => {
+                recording.refuse_if(|| true, reason).map(|()| Self::Replacement)?
+            }
             Some(counts) if arrival != Arrival::InPlace && counts.is_new_if_inserted() => Self::Replacement,
             Some(_) => Self::Edit,
             // `replace` also overwrites an entry that its read has missed.
             None if recording.comparison == Comparison::Replacement => Self::Replacement,
             None if arrival == Arrival::Fallback => Self::Edit,
-            // The earlier removal is stored where the mark of a creation would be.
-            None if was_removed => Self::Replacement,
             None => Self::Creation,
-        }
+        })
     }
 }
 

@@ -13,7 +13,7 @@ use crate::typed::format::item::hash;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Identity {
-    /// Made by the program, a default, or decoded from other bytes than a stored object.
+    /// Made by the program, or decoded from other bytes than a stored object.
     New,
     /// Decoded from a stored object, and not yet compared with it.
     Read(u32),
@@ -48,7 +48,7 @@ pub(in crate::typed) fn read_from_store<T>(bytes: &[u8], decode: impl FnOnce() -
 }
 
 impl Identity {
-    /// Returns the identity of a value that is being decoded.
+    /// Returns the identity of a value that is being decoded, or of the default for an absent field.
     pub(super) fn next() -> Self {
         let number = NEXT_NUMBER.get();
         NEXT_NUMBER.set(number.map(|number| number.wrapping_add(1)));

@@ -133,8 +133,7 @@ impl<T: PartialEq + Serialize> Latest<T> {
     fn is_same(&self, stored: &Self) -> bool {
         let is_equal = self.value == stored.value;
         // Most values of an update are untouched, and need not be serialized.
-        if is_equal && (self.origin, self.place, self.changed_at) == (Origin::Decoded, stored.place, stored.changed_at)
-        {
+        if is_equal && self.origin == Origin::Decoded && self.identity == Identity::InPlace {
             return true;
         }
         if !(is_equal || has_nan(&self.value) && has_nan(&stored.value)) {
@@ -200,7 +199,7 @@ impl<'de, T: Deserialize<'de>> Deserialize<'de> for Latest<T> {
 
 impl<T: Default> Default for Latest<T> {
     fn default() -> Self {
-        Self { origin: Origin::Initial, ..Self::new(T::default()) }
+        Self { origin: Origin::Initial, identity: Identity::next(), ..Self::new(T::default()) }
     }
 }
 

@@ -45,9 +45,10 @@ use crate::typed::ValueFault;
 /// version 7. The entries are then in the order of their creation.
 ///
 /// A new struct in place of an entry is a removal and an insertion, so it inherits no concurrent edit. A struct stays the same
-/// entry if one of its members was read under that key, also through a clone or `collect`. An assignment through `get_mut`
-/// counts as a new struct only if the struct has several members, all of which are `Latest`, `MergeSet` or `MergeMap`, and
-/// assigning each of them is the same. So replace an entry with [`insert`](Self::insert), and edit it with `set`.
+/// entry if one of its members was read under that key, also through a clone or `collect`. Replace an entry with
+/// [`insert`](Self::insert), and edit it with `set`. `*entry = other` looks like an assignment to each member. So a write fails if
+/// it has assigned all members of a struct with several `Latest`, `MergeSet` or `MergeMap` members and no others. In any other
+/// struct, that is an edit.
 ///
 /// The map is stored as a plain map. After a removal, it also has the entry `"$removed":{"01JH3-ada":1799152415123456}`. A
 /// removed key stays there, without its value, until you call [`forget_removals`](Self::forget_removals). A write fails if
@@ -168,7 +169,7 @@ impl<K: Ord + Clone, V: MergeMember> MergeMember for MergeMap<K, V> {
         }
         let initial_keys = self.removals.initial_keys.iter();
         let mut removed: BTreeSet<K> = initial_keys.filter(|key| !self.contains_key(key)).cloned().collect();
-        let (mut entries, mut marks) = (mem::take(&mut self.entries), Vec::new());
+        let (mut entries, mut new_structs) = (mem::take(&mut self.entries), Vec::new());
         // Both maps are sorted, so one pass pairs their entries.
         let mut stored_entries = stored.iter().peekable();
         for (key, value) in &mut entries {
@@ -176,29 +177,23 @@ impl<K: Ord + Clone, V: MergeMember> MergeMember for MergeMap<K, V> {
                 removed.insert(removed_key.clone());
             }
             let old = stored_entries.next_if(|(stored_key, _)| *stored_key == key).map(|(_, value)| value);
-            let was_removed = old.is_none() && stored.removals.removed_at.contains_key(key);
-            match EntryChange::of(value, old, self.arrival(key, old.is_some()), was_removed, recording) {
-                EntryChange::Edit => value.record_changes(old, of_entries)?,
-                EntryChange::Creation => {
-                    marks.push((key.clone(), Stamp::NONE));
-                    // `insert` has marked the initial values already, so that later changes differ from them.
-                    if !self.arrivals.contains_key(key) {
-                        value.record_changes(None, Comparison::Insertion.into())?;
-                    }
-                    value.record_changes(None, of_entries)?;
-                }
-                EntryChange::Replacement => {
-                    removed.insert(key.clone());
-                    value.record_changes(None, Comparison::Replacement.into())?;
+            let change = EntryChange::of(value, old, self.arrival(key, old.is_some()), recording)?;
+            if change != EntryChange::Edit {
+                new_structs.push((key.clone(), change));
+                // `insert` has marked the initial values already, so that later changes differ from them.
+                if !self.arrivals.contains_key(key) {
+                    value.record_changes(None, Comparison::Insertion.into())?;
                 }
             }
+            value.record_changes(old.filter(|_| change == EntryChange::Edit), of_entries)?;
         }
         removed.extend(stored_entries.map(|(key, _)| key.clone()));
         (self.entries, self.arrivals) = (entries, BTreeMap::new());
         if recording.comparison == Comparison::ReadBack {
             (self.arrivals, self.place) = (stored.arrivals.clone(), stored.place);
         }
-        self.removals.record(&stored.removals, removed, recording).map(|()| self.removals.removed_at.extend(marks))
+        self.removals.record(&stored.removals, removed, recording)?;
+        new_structs.into_iter().try_for_each(|(key, change)| self.removals.mark(key, change))
     }
 
     fn count_members(&self, stored: &Self) -> MemberCounts {
@@ -294,7 +289,7 @@ impl<'de, K: Ord + Deserialize<'de>, V: Deserialize<'de>> Visitor<'de> for MapVi
 
 impl<K, V> Default for MergeMap<K, V> {
     fn default() -> Self {
-        Self::new()
+        Self { identity: Identity::next(), ..Self::new() }
     }
 }
 

@@ -68,7 +68,7 @@ impl MemberCounts {
         self.read == 0 && self.new > 0
     }
 
-    /// Reports the same for a struct that the program has changed in place.
+    /// Reports whether a struct that the program has changed in place may be another one.
     ///
     /// `*comment = other` looks like an assignment to each member. So this is false wherever an ordinary edit looks the same,
     /// such as `comment.text = "Hi".into()` if the other members are `immutable`.

@@ -11,7 +11,8 @@
 //! | present, removed at 5 | absent, removed at 7 | absent |
 //!
 //! The stamp 0 is no removal. It marks a struct that was *inserted* into a map under a new key, so that a merge prefers it to a
-//! fallback. The mark has no key of its own, because earlier clients would take that for an entry.
+//! fallback. The mark has no key of its own, because earlier clients would take that for an entry. If the key has a removal,
+//! the mark adds one to its stamp. So two creations are still merged with each other, and a fallback counts as removed.
 //!
 //! Invariant: each other stamp in `removed_at` is greater than `forgotten_until`.
 
@@ -19,6 +20,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::mem;
 use std::time::Duration;
 
+use super::entry::EntryChange;
 use super::stamp::Stamp;
 use super::{Comparison, Recording, ValueFault, check_stamps};
 
@@ -112,14 +114,24 @@ impl<K: Ord> Removals<K> {
         }
         self.removed_at.clone_from(&stored.removed_at);
         self.forget_until(stored.forgotten_until);
-        for key in removed {
-            let stamp = self.known_until(&key).next()?;
-            self.removed_at.insert(key, stamp);
-        }
-        if mem::take(&mut self.forgets_all) {
-            self.forget_until(self.removed_at.values().copied().max().unwrap_or_default());
-        }
         self.initial_keys.clear();
+        if mem::take(&mut self.forgets_all) {
+            // No sibling has this update's removals. Forgetting up to their time would also void those of concurrent writes.
+            self.forget_until(self.removed_at.values().copied().max().unwrap_or_default());
+            self.removed_at.retain(|key, _| !removed.contains(key));
+            return Ok(());
+        }
+        removed.into_iter().try_for_each(|key| self.mark(key, EntryChange::Replacement))
+    }
+
+    /// Stores the mark of a creation, or a removal of the entry that the key has had.
+    pub(super) fn mark(&mut self, key: K, change: EntryChange) -> Result<(), ValueFault> {
+        let stamp = match (change, self.removed_at.get(&key)) {
+            (EntryChange::Creation, None | Some(&Stamp::NONE)) => Stamp::NONE,
+            (EntryChange::Creation, Some(removed_at)) => Stamp(removed_at.0.saturating_add(1)),
+            _ => self.known_until(&key).next()?,
+        };
+        self.removed_at.insert(key, stamp);
         Ok(())
     }
 }

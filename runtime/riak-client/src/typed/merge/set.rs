@@ -141,7 +141,7 @@ impl<'de, T: Ord + Deserialize<'de>> Deserialize<'de> for MergeSet<T> {
 
 impl<T> Default for MergeSet<T> {
     fn default() -> Self {
-        Self::new()
+        Self { identity: Identity::next(), ..Self::new() }
     }
 }
 

@@ -9,11 +9,12 @@ const VALUE: &str = "$value";
 
 /// Returns the stamp and the value of a [`Latest`](super::Latest) that has been changed.
 fn stamped(item: Item<'_>) -> Option<(Stamp, Item<'_>)> {
+    // The key comes first, so that the value of another map's first entry is not parsed.
+    item.first_key().filter(|key| key.is_text(AT) || key.is_text(VALUE))?;
     let mut entries = item.entries();
-    let first = entries.next().filter(|first| first.key.is_text(AT) || first.key.is_text(VALUE))?;
-    let second = entries.next().filter(|_| entries.next().is_none())?;
+    let (first, second) = entries.next().zip(entries.next()).filter(|_| entries.next().is_none())?;
     let (at, value) = if first.key.is_text(AT) { (first, second) } else { (second, first) };
-    Some((parse_stamp(at.value)?, value.value)).filter(|_| at.key.is_text(AT) && value.key.is_text(VALUE))
+    (at.key.is_text(AT) && value.key.is_text(VALUE)).then_some((parse_stamp(at.value)?, value.value))
 }
 
 /// Some libraries write each number back as a float, such as `1.799152415123456E15`.

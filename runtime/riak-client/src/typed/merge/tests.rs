@@ -380,6 +380,7 @@ fn a_change_is_found_by_all_that_is_stored() {
     assert!(is_stamped(&|stored| stored.queue.push(1)));
     assert!(is_stamped(&|stored| _ = stored.skills.remove(&7)));
     assert!(is_stamped(&|stored| stored.levels.extend([(1, 2), (2, 1)])));
+    assert!(is_stamped(&|stored| *stored = parse(&json(&Owner { queue: vec![], ..owner() }))));
     assert!(!is_stamped(&|stored| stored.set(owner())));
 }
 
@@ -406,8 +407,11 @@ fn an_update_forgets_its_own_removals() {
         |set: &mut MergeSet<u8>| _ = (set.remove(&2), set.forget_removals(Duration::ZERO)),
         |set: &mut MergeSet<u8>| _ = (set.forget_removals(Duration::ZERO), set.remove(&2)),
     ] {
-        assert_eq!(json(&updated(&stored, 90, change)), r#"[3,{"$forgotten":90}]"#);
+        assert_eq!(json(&updated(&stored, 90, change)), r#"[3,{"$forgotten":70}]"#);
         assert_eq!(json(&updated(&stored, 5, change)), r#"[3,{"$forgotten":70}]"#, "with a slow clock");
+        let mut merged = updated(&stored, 90, change);
+        merged.merge_sibling(updated(&stored, 80, |set| _ = set.remove(&3)));
+        assert!(!merged.contains(&3), "the removal of a concurrent write still counts");
     }
 }
 

@@ -151,7 +151,8 @@ const fn encoding<P: TermPart>() -> Encoding {
         assert!(
             !(P::IS_DESCENDING && matches!(P::Value::SHAPE, TermShape::MissortedVariant)),
             "`Reverse` would sort this enum by its names, and not by its `Ord`: compute the index with a function that returns \
-             `Reverse(variant as u8)`, or give the variants terms that sort, such as `#[riak(rename = \"1-low\")]`"
+             `Reverse(variant as u8)`, or give the variants terms that sort, such as `#[riak(rename = \"1-low\")]`, which also \
+             changes each key and other index that has this enum"
         );
     }
     Encoding { kind: P::Value::KIND, shape: P::Value::SHAPE, is_descending: P::IS_DESCENDING }

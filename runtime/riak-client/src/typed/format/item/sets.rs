@@ -20,11 +20,10 @@ pub(in crate::typed) fn pair_by_content<'v>(stored: Item<'v>, reencoded: Item<'v
     let in_stored: Hashes = stored_sums.values().copied().collect();
     let preserved: Hashes = reencoded_sums.values().copied().filter(|sum| in_stored.contains(sum)).collect();
     let preserved_content = |element, sums: &ByHash<u64>| {
-        let mut content = 0_u64;
-        for_each_cell(element, |column, cell| {
-            content = content.wrapping_add(preserved.get(&sums[&column]).map_or(0, |sum| hash((sum, cell))));
-        });
-        content
+        // A set, because a new column can equal a preserved one, as a second field that is always `false` does.
+        let mut cells = Hashes::default();
+        for_each_cell(element, |column, cell| cells.extend(preserved.get(&sums[&column]).map(|sum| hash((sum, cell)))));
+        cells.into_iter().fold(0, u64::wrapping_add)
     };
     let mut pairs = Pairs::new(reencoded.len(), stored.len());
     pairs.pair_equal(|index| reencoded[index].unordered_hash, |index| stored[index].unordered_hash);
@@ -51,7 +50,7 @@ fn column_sums(elements: &[Item<'_>]) -> ByHash<u64> {
 /// Each place in an element has two columns: one for its scalars, and one for the kinds of its items, which a nonce preserves.
 fn for_each_cell(element: Item<'_>, mut visit: impl FnMut(Place, u64)) {
     walk(element, ROOT, &mut |item, place| {
-        visit(!place, hash((place, item.kind)));
+        visit(hash((place, "kind")), hash((place, item.kind)));
         if !item.is_container() {
             visit(place, meaning(item));
         }

@@ -40,7 +40,7 @@ pub(in crate::typed) enum Shape {
     /// It changes only as a whole: a scalar, a tuple, a variant, or a struct without merging members.
     #[default]
     Whole,
-    /// Such a value in a `Some`.
+    /// A `Some` around a value that changes only as a whole.
     Optional,
     List,
     Map,
@@ -235,6 +235,16 @@ macro_rules! serialize_scalars {
     )+};
 }
 
+/// Implements methods of `Serializer` that cannot fail, and return the result of one call.
+macro_rules! serialize_with {
+    ($($method:ident($($argument:tt: $type:ty),*) -> $result:ty = $call:ident $call_arguments:tt;)+) => {$(
+        #[inline]
+        fn $method(self, $($argument: $type),*) -> Result<$result, Error> {
+            Ok(self.$call $call_arguments)
+        }
+    )+};
+}
+
 impl<'t> Serializer for &'t mut Tracer {
     type Ok = u64;
     type Error = Error;
@@ -254,6 +264,22 @@ impl<'t> Serializer for &'t mut Tracer {
         serialize_u64(u64) => Unsigned, serialize_u128(u128) => Unsigned,
     }
 
+    serialize_with! {
+        serialize_f32(value: f32) -> u64 = float(value.into(), f32::EPSILON.into());
+        serialize_f64(value: f64) -> u64 = float(value, f64::EPSILON);
+        serialize_none() -> u64 = scalar(Type::None);
+        serialize_unit() -> u64 = scalar(Type::Unit);
+        serialize_unit_struct(name: &'static str) -> u64 = scalar((Type::Unit, name));
+        serialize_unit_variant(name: &'static str, _: u32, variant: &'static str) -> u64 =
+            scalar((Type::Unit, name, variant));
+        serialize_tuple(_: usize) -> Container<'t> = container(Type::Tuple, None);
+        serialize_tuple_struct(name: &'static str, _: usize) -> Container<'t> = container((Type::Tuple, name), None);
+        serialize_tuple_variant(name: &'static str, _: u32, variant: &'static str, _: usize) -> Container<'t> =
+            container((Type::Tuple, name), Some(variant));
+        serialize_struct_variant(name: &'static str, _: u32, variant: &'static str, _: usize) -> Container<'t> =
+            container((Type::Struct, name), Some(variant));
+    }
+
     #[inline]
     fn serialize_str(self, value: &str) -> Result<u64, Error> {
         let whole = self.scalar((Type::Text, value));
@@ -264,39 +290,12 @@ impl<'t> Serializer for &'t mut Tracer {
     }
 
     #[inline]
-    fn serialize_f32(self, value: f32) -> Result<u64, Error> {
-        Ok(self.float(value.into(), f32::EPSILON.into()))
-    }
-
-    #[inline]
-    fn serialize_f64(self, value: f64) -> Result<u64, Error> {
-        Ok(self.float(value, f64::EPSILON))
-    }
-
-    #[inline]
-    fn serialize_none(self) -> Result<u64, Error> {
-        Ok(self.scalar(Type::None))
-    }
-
-    #[inline]
     fn serialize_some<T: Serialize + ?Sized>(self, value: &T) -> Result<u64, Error> {
         let whole = self.wrapped(Type::Some, value)?;
         if let Some(node @ Node { shape: Shape::Whole, .. }) = self.last_node() {
             node.shape = Shape::Optional;
         }
         Ok(whole)
-    }
-
-    fn serialize_unit(self) -> Result<u64, Error> {
-        Ok(self.scalar(Type::Unit))
-    }
-
-    fn serialize_unit_struct(self, name: &'static str) -> Result<u64, Error> {
-        Ok(self.scalar((Type::Unit, name)))
-    }
-
-    fn serialize_unit_variant(self, name: &'static str, _: u32, variant: &'static str) -> Result<u64, Error> {
-        Ok(self.scalar((Type::Unit, name, variant)))
     }
 
     fn serialize_newtype_struct<T: Serialize + ?Sized>(self, name: &'static str, value: &T) -> Result<u64, Error> {
@@ -321,25 +320,6 @@ impl<'t> Serializer for &'t mut Tracer {
     }
 
     #[inline]
-    fn serialize_tuple(self, _: usize) -> Result<Container<'t>, Error> {
-        Ok(self.container(Type::Tuple, None))
-    }
-
-    fn serialize_tuple_struct(self, name: &'static str, _: usize) -> Result<Container<'t>, Error> {
-        Ok(self.container((Type::Tuple, name), None))
-    }
-
-    fn serialize_tuple_variant(
-        self,
-        name: &'static str,
-        _: u32,
-        variant: &'static str,
-        _: usize,
-    ) -> Result<Container<'t>, Error> {
-        Ok(self.container((Type::Tuple, name), Some(variant)))
-    }
-
-    #[inline]
     fn serialize_map(self, len: Option<usize>) -> Result<Container<'t>, Error> {
         // A struct with `flatten` is written as a map of unknown length.
         Ok(Container { shape: len.map_or(Shape::Whole, |_| Shape::Map), ..self.container(Type::Map, None) })
@@ -351,16 +331,6 @@ impl<'t> Serializer for &'t mut Tracer {
             return Err(ser::Error::custom(PRIVATE_TO_JSON));
         }
         Ok(self.container((Type::Struct, name), None))
-    }
-
-    fn serialize_struct_variant(
-        self,
-        name: &'static str,
-        _: u32,
-        variant: &'static str,
-        _: usize,
-    ) -> Result<Container<'t>, Error> {
-        Ok(self.container((Type::Struct, name), Some(variant)))
     }
 
     fn is_human_readable(&self) -> bool {

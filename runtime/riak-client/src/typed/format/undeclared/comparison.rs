@@ -18,13 +18,16 @@ const MAX_QUESTIONS: usize = 64;
 /// How many of the fields that only the reencoded map has are tried as the new name of a stored field.
 const MAX_NEW_NAMES: usize = 32;
 
+/// The size in bytes above which the loss of a container is cached.
+const MIN_CACHED_LEN: usize = 64;
+
 /// What a round trip loses of one stored item.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Loss<'v> {
-    /// The bytes of the first undeclared data.
+    /// The stored bytes of the first undeclared field or value; `None` if the round trip loses nothing.
     pub(super) first: Option<&'v [u8]>,
-    /// Whether the reencoded item has data that the stored one lacks, such as a substitute or a default that is not blank.
-    /// Otherwise, the two differ at most by undeclared fields.
+    /// Whether the type does more than leave out fields: it writes a substitute, adds a default that is not blank, or changes
+    /// the length of an array.
     pub(super) is_altered: bool,
 }
 
@@ -67,9 +70,11 @@ pub(super) struct Comparison<'v> {
     pub(super) substitutes: Vec<(u64, &'v [u8])>,
     /// The places of the outermost fields whose stored values do not count, because they are dropped or converted.
     pub(super) replaced: Hashes,
+    /// A write asks for the loss of a container once for each map around it.
+    large_losses: ByHash<Loss<'v>>,
     variation: Variation<'v>,
     question_count: usize,
-    /// The contexts in which a struct has declared a field: see [`is_declared`](Self::is_declared).
+    /// The questions of [`is_declared`](Self::is_declared) whose answer was yes.
     declared: Hashes,
     /// The hashes of the names that some struct has not declared.
     undeclared: Hashes,
@@ -90,8 +95,9 @@ impl<'v> Comparison<'v> {
         let variation = Variation::new(codec, notation, reencoded.bytes);
         let root =
             Part { sibling, place: ROOT, field_name: None, stored, reencoded: Some(reencoded), loss: Loss::default() };
-        let (substitutes, replaced, question_count, declared, undeclared) = Default::default();
-        let mut this = Self { codec, root, substitutes, replaced, variation, question_count, declared, undeclared };
+        let (substitutes, replaced, large_losses, question_count, declared, undeclared) = Default::default();
+        let mut this =
+            Self { codec, root, substitutes, replaced, large_losses, variation, question_count, declared, undeclared };
         this.root.loss = this.root_loss(stored, reencoded, rules);
         Ok(this)
     }
@@ -130,8 +136,7 @@ impl<'v> Comparison<'v> {
             _ if stored.unordered_hash == reencoded.unordered_hash => Loss::default(),
             (Kind::Null, _) => Loss { first: None, is_altered: !reencoded.is_blank() },
             _ if stored.tags() != reencoded.tags() => self.substitute(stored, reencoded),
-            (Kind::Map, Kind::Map) => self.map_loss(stored, reencoded, place),
-            (Kind::Array, Kind::Array) => self.elements(stored, reencoded, place, None),
+            (Kind::Map, Kind::Map) | (Kind::Array, Kind::Array) => self.container_loss(stored, reencoded, place),
             (Kind::Scalar, Kind::Scalar)
                 if meaning(stored) == meaning(reencoded) || self.variation.explains(stored, reencoded, place) =>
             {
@@ -139,6 +144,18 @@ impl<'v> Comparison<'v> {
             }
             _ => self.substitute(stored, reencoded),
         }
+    }
+
+    fn container_loss(&mut self, stored: Item<'v>, reencoded: Item<'v>, place: Place) -> Loss<'v> {
+        let pair = hash([stored.bytes.as_ptr(), reencoded.bytes.as_ptr()]);
+        let loss = match (self.large_losses.get(&pair), stored.kind) {
+            (Some(&known), _) => known,
+            (None, Kind::Map) => self.map_loss(stored, reencoded, place),
+            (None, _) => self.elements(stored, reencoded, place, None),
+        };
+        // An altered container is compared again, because that also records its substitutes.
+        self.large_losses.extend((stored.bytes.len() > MIN_CACHED_LEN && !loss.is_altered).then_some((pair, loss)));
+        loss
     }
 
     /// Records that the type writes `reencoded` in place of the data in `stored`.
@@ -157,12 +174,12 @@ impl<'v> Comparison<'v> {
 
     /// Pairs the fields of two maps by their keys.
     pub(super) fn fields(&mut self, stored: Item<'v>, reencoded: Item<'v>, place: Place) -> Fields<'v> {
-        let counts = |entry: &Entry<'_>| place != ROOT || !self.replaced.contains(&field_place(ROOT, entry.key));
-        let entries: Vec<_> = stored.entries().filter(counts).collect();
+        let is_compared = |entry: &Entry<'_>| place != ROOT || !self.replaced.contains(&field_place(ROOT, entry.key));
+        let entries: Vec<_> = stored.entries().filter(is_compared).collect();
         let keys: Hashes = entries.iter().map(|entry| entry.key.hash).collect();
         let all_keys = keys.iter().copied().fold(0, u64::wrapping_add);
         let (mut written, mut added) = (ByHash::default(), Vec::new());
-        for entry in reencoded.entries().filter(counts) {
+        for entry in reencoded.entries().filter(is_compared) {
             written.insert(entry.key.hash, entry.value);
             added.extend((!keys.contains(&entry.key.hash)).then_some(entry));
         }
@@ -171,16 +188,18 @@ impl<'v> Comparison<'v> {
         for entry @ Entry { key, value } in entries {
             let own_place = field_place(place, key);
             let mut part = self.part(value, written.get(&key.hash).copied(), own_place);
-            if part.reencoded.is_none() && part.loss.first.is_some() {
-                let context = hash((own_place, all_keys));
+            if part.reencoded.is_none() {
                 let respelled = if added.is_empty() { None } else { respelled.get(&meaning(key)).copied() };
-                if let Some(new) = self.new_name(stored, entry, respelled, &added, place) {
+                let unclaimed = added.iter().take(MAX_NEW_NAMES).filter(|new| !renamed.contains(&new.key.hash));
+                // The answer for one row of a list holds for all rows with the same fields.
+                let question = hash((own_place, all_keys));
+                if let Some(new) = self.new_name(stored, entry, respelled, unclaimed, place) {
                     renamed.insert(new.key.hash);
                     (part.reencoded, part.place) = (Some(new.value), field_place(place, new.key));
                     part.loss = Loss::default();
-                } else if value.is_blank() && self.is_declared(stored, entry, context) {
-                    part.loss = Loss::default();
-                } else if !added.is_empty() && self.is_declared(stored, entry, context) {
+                } else if value.is_blank() {
+                    part.loss.first = part.loss.first.filter(|_| !self.is_declared(stored, entry, question));
+                } else if !added.is_empty() && self.is_declared(stored, entry, question) {
                     // The field may be an alias that holds an unknown variant.
                     added.iter().take(MAX_NEW_NAMES).for_each(|new| _ = self.substitute(value, new.value));
                 }
@@ -193,39 +212,39 @@ impl<'v> Comparison<'v> {
 
     /// Returns the entry in which the type writes all of a stored `field` under another key: the `respelled` key, or one of
     /// the `added` ones, for which the stored key is an alias.
-    fn new_name(
+    fn new_name<'a>(
         &mut self,
         map: Item<'v>,
         field: Entry<'v>,
-        respelled: Option<&Entry<'v>>,
-        added: &[Entry<'v>],
+        respelled: Option<&'a Entry<'v>>,
+        mut added: impl Iterator<Item = &'a Entry<'v>>,
         place: Place,
     ) -> Option<Entry<'v>> {
-        let may_be_alias = !self.undeclared.contains(&field.key.hash);
-        let mut aliased = added.iter().take(if may_be_alias { MAX_NEW_NAMES } else { 0 });
-        let substitute_count = self.substitutes.len();
-        let mut has_all =
-            |new: &&Entry<'v>| self.loss(field.value, new.value, field_place(place, new.key)).first.is_none();
+        let (may_be_alias, substitute_count) = (!self.undeclared.contains(&field.key.hash), self.substitutes.len());
+        let mut has_all = |new: &&Entry<'v>| match field.value.kind {
+            Kind::Null => new.value.kind == Kind::Null,
+            _ => self.loss(field.value, new.value, field_place(place, new.key)).first.is_none(),
+        };
         let respelled = respelled.filter(&mut has_all);
-        let new = respelled.or_else(|| aliased.find(has_all));
+        let new = respelled.or_else(|| added.find(|new| may_be_alias && has_all(new)));
         // The entries that were only tried are no substitutes.
         self.substitutes.truncate(substitute_count);
-        let context = |new: &Entry<'_>| hash((field.key.hash, new.key.hash));
-        new.copied().filter(|new| respelled.is_some() || self.is_declared(map, field, context(new)))
+        let question = |new: &Entry<'_>| hash((field.key.hash, new.key.hash));
+        new.copied().filter(|new| respelled.is_some() || self.is_declared(map, field, question(new)))
     }
 
-    /// Asks the type whether `map` declares a field, by repeating it. The answer holds for all fields with this `context`.
-    fn is_declared(&mut self, map: Item<'v>, field: Entry<'v>, context: u64) -> bool {
-        let is_known = self.declared.contains(&context) || self.undeclared.contains(&field.key.hash);
+    /// Asks the type whether `map` declares a field, by repeating it. `question` is a hash under which the answer is cached.
+    fn is_declared(&mut self, map: Item<'v>, field: Entry<'v>, question: u64) -> bool {
+        let is_known = self.declared.contains(&question) || self.undeclared.contains(&field.key.hash);
         if !is_known && self.question_count < MAX_QUESTIONS {
             self.question_count += 1;
             if (self.codec.is_readable)(&self.root.stored.with_repeated(map, [field]).into()) {
                 self.undeclared.insert(field.key.hash);
             } else {
-                self.declared.insert(context);
+                self.declared.insert(question);
             }
         }
-        self.declared.contains(&context)
+        self.declared.contains(&question)
     }
 
     /// Pairs the elements of two arrays by their positions, or as those of a set if the positions do not fit. Returns the loss
@@ -241,12 +260,12 @@ impl<'v> Comparison<'v> {
         let mut compare = |this: &mut Self, partners: &mut dyn Iterator<Item = Option<Item<'v>>>| {
             // The results of an earlier pairing no longer count.
             this.substitutes.truncate(substitute_count);
-            elements.iter_mut().for_each(|elements| elements.truncate(element_count));
+            _ = elements.as_mut().map(|elements| elements.truncate(element_count));
             let mut loss = Loss::default();
             for element in stored.children() {
                 let part = this.part(element, partners.next().flatten(), element_place(place));
                 loss = loss.and(part.loss).altered_if(part.reencoded.is_none());
-                elements.iter_mut().for_each(|elements| elements.push(part));
+                _ = elements.as_mut().map(|elements| elements.push(part));
             }
             loss.altered_if(partners.next().is_some())
         };

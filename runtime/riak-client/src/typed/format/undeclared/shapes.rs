@@ -56,9 +56,10 @@ impl Shapes {
         }
         self.0.extend((node.shape != Shape::Whole).then_some((place, node.shape)));
         let written = node.children.iter().filter(|child| !matches!(child.role, Role::Skipped(_)));
+        let entries: Vec<_> = if self.is_changed_by_field(place) { item.entries().collect() } else { return };
         // The counts differ if the program's format changes the value after it has encoded it.
-        if self.is_changed_by_field(place) && item.entries().count() == written.clone().count() {
-            written.zip(item.entries()).for_each(|(child, it)| self.add(child, it.value, field_place(place, it.key)));
+        if entries.len() == written.clone().count() {
+            written.zip(entries).for_each(|(child, it)| self.add(child, it.value, field_place(place, it.key)));
         }
     }
 

@@ -30,16 +30,15 @@ impl<'v> Variation<'v> {
         self.varies(place, if letters(one) == letters(other) { VARIATION_SAMPLES } else { NONCE_SAMPLES })
     }
 
-    /// Reports whether two encodings are equal, except in the order of the arrays whose order varies.
-    pub(super) fn has_only_other_orders(mut self, one: &[u8], other: &[u8]) -> bool {
-        let Some((one, other)) = Item::parse(self.notation, one).zip(Item::parse(self.notation, other)) else {
-            return false;
-        };
-        if one.hash == other.hash || one.unordered_hash != other.unordered_hash {
-            return one.hash == other.hash;
-        }
-        let other = contents(other);
-        contents(one).iter().all(|(place, it)| other.get(place) == Some(it) || self.varies(*place, VARIATION_SAMPLES))
+    /// Reports whether `read` is one of the `expected` encodings, except in the order of its arrays. Each array must have the
+    /// order that it has in any of those, or an order that varies.
+    pub(super) fn is_any_of(&mut self, read: &[u8], expected: [&[u8]; 2]) -> bool {
+        let Some(read) = Item::parse(self.notation, read) else { return false };
+        let expected = expected.into_iter().filter_map(|bytes| Item::parse(self.notation, bytes));
+        let expected: Vec<_> = expected.filter(|it| it.unordered_hash == read.unordered_hash).map(contents).collect();
+        let is_expected = |place, content| expected.iter().any(|it| it.get(&place) == Some(&content));
+        let is_right = |(place, content)| is_expected(place, content) || self.varies(place, VARIATION_SAMPLES);
+        !expected.is_empty() && contents(read).into_iter().all(is_right)
     }
 
     fn varies(&mut self, place: Place, max_samples: usize) -> bool {

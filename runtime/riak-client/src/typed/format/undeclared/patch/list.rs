@@ -4,7 +4,7 @@
 //! of those that each sibling has.
 
 use super::{Part, Patch, Patched, Presence, Problem, Refusal, first_lost};
-use crate::typed::format::item::{ByHash, Item, Place, element_place};
+use crate::typed::format::item::{ByHash, Hashes, Item, Place, element_place};
 
 /// Returns what equal elements share. Elements that differ only in the order of their arrays count as equal, because the
 /// comparison cannot tell which of them has been read from which stored element.
@@ -12,12 +12,26 @@ fn identity(element: &Part<'_>) -> u64 {
     element.reencoded.map_or(0, |reencoded| reencoded.unordered_hash)
 }
 
+/// Returns the stored list and the new elements, if the program has only appended these. A new struct that equals an old one
+/// could also have been inserted before it.
+fn appended<'v>(parts: &[Part<'v>], new: Item<'v>) -> Option<(Item<'v>, Vec<Item<'v>>)> {
+    let [Part { stored, reencoded: Some(read), .. }] = *parts else { return None };
+    let (mut new, old): (_, Hashes) = (new.children(), read.children().map(|element| element.hash).collect());
+    let is_prefix = read.children().all(|old| new.next().is_some_and(|new| new.hash == old.hash));
+    let added: Vec<_> = new.collect();
+    (is_prefix && !added.iter().any(|it| it.is_container() && old.contains(&it.hash))).then_some((stored, added))
+}
+
 impl<'v> Patch<'_, 'v> {
     /// `new` and both forms of all `parts` are arrays.
     pub(super) fn list(&mut self, parts: &[Part<'v>], new: Item<'v>, place: Place, presence: Presence) -> Patched<'v> {
-        // Beside a substitute or a default, it is uncertain which element has the undeclared data.
+        // Beside a substitute or a default, it is uncertain which element has the undeclared data, so the list can only grow.
         if parts.iter().any(|part| part.loss.first.is_some() && part.loss.is_altered) {
-            return self.whole(parts, Some(new), place, presence);
+            let Some((stored, added)) = appended(parts, new) else {
+                return self.whole(parts, Some(new), place, presence);
+            };
+            self.changes.written.extend(&added);
+            return Ok(Some(new.with_children(stored.children().chain(added).map(|element| element.bytes)).into()));
         }
         let mut stored = Vec::new();
         for part in parts {
@@ -48,7 +62,10 @@ impl<'v> Patch<'_, 'v> {
 
         let (has_one_source, has_same_order) =
             (parts.len() == 1 && presence == Presence::InAllSiblings, sources.is_sorted());
-        for equal in stored.chunk_by(|one, other| identity(one) == identity(other)) {
+        let mut groups: Vec<_> = stored.chunk_by(|one, other| identity(one) == identity(other)).collect();
+        // In the stored order, so that an error names the first element.
+        groups.sort_unstable_by_key(|equal| (equal[0].sibling, equal[0].stored.bytes.as_ptr()));
+        for equal in groups {
             let Some(lost) = first_lost(equal) else { continue };
             let new_count = new_counts.get(&identity(&equal[0])).copied().unwrap_or(0);
             let stored_count =

@@ -17,12 +17,13 @@ impl<'v> Patch<'_, 'v> {
         let place_of = |entry: &Entry<'_>| field_place(place, entry.key);
         let read_but_not_stored: Hashes =
             added.iter().map(|entry| hash((place_of(entry), entry.value.bytes))).collect();
-        let new_entries: ByHash<_> = new.entries().map(|entry| (place_of(&entry), entry)).collect();
+        let in_new_order: Vec<_> = new.entries().collect();
+        let new_entries: ByHash<_> = in_new_order.iter().map(|entry| (place_of(entry), entry)).collect();
 
         // A struct keeps the order of its stored fields, because some programs need their `$type` first.
         let mut order: Vec<_> = fields.iter().map(|field| field.place).collect();
         let new_start = if is_struct { order.len() } else { 0 };
-        order.splice(new_start..new_start, new.entries().map(|entry| place_of(&entry)));
+        order.splice(new_start..new_start, in_new_order.iter().map(place_of));
         let mut seen = Hashes::default();
         order.retain(|&place| seen.insert(place));
 
@@ -50,8 +51,8 @@ impl<'v> Patch<'_, 'v> {
         Ok(Some(with_tags.with_children(children).into()))
     }
 
-    /// Returns the fields of all `parts`, except for the entries that a `MergeMap` has removed since. The entry that `new`
-    /// may have under such a key is another one.
+    /// Returns the fields of all `parts`, except for the entries that a `MergeMap` has removed since. If the key was
+    /// inserted again, the new entry must not inherit from the removed one.
     fn stored_fields(&mut self, parts: &[Part<'v>], new: Item<'v>, place: Place) -> Fields<'v> {
         let removals_in = |map| StoredRemovals::of(map, |key| field_place(place, key));
         let (mut all, new_removals) = (Fields::default(), removals_in(new));
@@ -61,7 +62,8 @@ impl<'v> Patch<'_, 'v> {
             self.changes
                 .remove(own.parts.extract_if(.., |field| new_removals.is_removed_since(&own_removals, field.place)));
             let is_replaced = |entry: &Entry<'_>| sibling.replaced.contains(&field_place(place, entry.key));
-            all.added.extend(reencoded.entries().filter(is_replaced).chain(own.added));
+            let written = (!sibling.replaced.is_empty()).then(|| reencoded.entries());
+            all.added.extend(written.into_iter().flatten().filter(is_replaced).chain(own.added));
             all.parts.extend(own.parts);
         }
         all

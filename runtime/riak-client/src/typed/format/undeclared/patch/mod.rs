@@ -122,12 +122,12 @@ impl<'v> Patch<'_, 'v> {
             let unwritten = parts.first().filter(|_| parts.iter().all(|part| part.reencoded.is_none()));
             return Ok(new.or_else(|| unwritten.map(|part| part.stored)).map(|item| item.bytes.into()));
         };
-        // Another sibling may lack the undeclared data, but must have neither other data nor a null in its place.
+        // The part stays only if it has no rival: another sibling with undeclared data here, or with a null in its place.
         let is_exact =
             |part: &Part<'v>| part.reencoded.is_some_and(|it| it.unordered_hash == part.stored.unordered_hash);
-        let with_more_data = parts.iter().filter(|it| it.loss.first.is_some() || is_unchanged(it) && !is_exact(it));
+        let candidates = parts.iter().filter(|it| it.loss.first.is_some() || is_unchanged(it) && !is_exact(it));
         let is_new_struct = self.shapes.at(place) == Shape::NewStruct;
-        if is_unchanged(&lossy) && with_more_data.count() == 1 && !is_new_struct {
+        if is_unchanged(&lossy) && candidates.count() == 1 && !is_new_struct {
             return Ok(Some(lossy.stored.bytes.into()));
         }
         let is_single_value = !lossy.stored.is_container() && !lossy.reencoded.is_some_and(Item::is_container);

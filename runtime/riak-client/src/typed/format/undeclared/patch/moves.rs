@@ -33,11 +33,11 @@ impl<'v> Changes<'v> {
 
     pub(super) fn check_moves(&self, siblings: &[Comparison<'v>]) -> Result<(), Refusal<'v>> {
         let substitutes: ByHash<_> = siblings.iter().flat_map(|sibling| sibling.substitutes.iter().copied()).collect();
-        let (mut substituted, mut has_struct) = (None, false);
+        let (mut copied, mut has_struct) = (None, false);
         for &written in self.written.iter().filter(|_| !substitutes.is_empty() || !self.removed.is_empty()) {
             walk(written, ROOT, &mut |item, _| {
                 let mut scalars = item.entries().map(|entry| entry.key).chain([item]);
-                substituted = substituted.or_else(|| scalars.find_map(|scalar| substitutes.get(&scalar.hash)));
+                copied = copied.or_else(|| scalars.find_map(|scalar| substitutes.get(&scalar.hash)));
                 has_struct |= is_struct_of_program(item);
             });
         }
@@ -46,7 +46,7 @@ impl<'v> Changes<'v> {
             Container::Struct => has_struct,
             Container::Any => has_container,
         });
-        match (substituted, moved) {
+        match (copied, moved) {
             (Some(lost), _) => Err(Refusal(Problem::SUBSTITUTED, lost)),
             (None, Some((lost, _))) => Err(Refusal(Problem::MAYBE_MOVED, lost)),
             (None, None) => Ok(()),
@@ -57,5 +57,5 @@ impl<'v> Changes<'v> {
 /// The markers of the merging types and a `SystemTime` are maps too, and change in most updates.
 fn is_struct_of_program(item: Item<'_>) -> bool {
     let is_known = |key: Item<'_>| stored_form::is_marker(key) || key.is_text("secs_since_epoch");
-    item.kind == Kind::Map && !item.entries().next().is_some_and(|first| is_known(first.key))
+    item.kind == Kind::Map && !item.first_key().is_some_and(is_known)
 }

@@ -26,12 +26,7 @@ fn a_list_that_the_type_sorts_by_a_key_is_not_paired_by_position() {
 
     let task = |id, rank| json!({"id": id, "rank": rank, "owner": id});
     let tasks = json!([task("a", 2), task("b", 2), task("c", 1)]);
-    assert_refused(update(&tasks, |tasks: &mut ByRank| _ = tasks.0.remove(0)), "[0].id");
-
-    // As a row of a large map, the list is probed in an excerpt.
-    let lists = (0..100).map(|id: u32| (id.to_string(), tasks.clone())).collect();
-    let remove = |lists: &mut BTreeMap<String, ByRank>| _ = lists.get_mut("7").unwrap().0.remove(0);
-    assert_refused(update(&lists, remove), "7[0].id");
+    assert_eq!(update(&tasks, |tasks: &mut ByRank| _ = tasks.0.remove(0)), Ok(json!([tasks[0], tasks[1]])));
 }
 
 #[test]
@@ -51,7 +46,7 @@ fn lenient<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<u8>, D::
 }
 
 #[test]
-fn a_number_that_a_lenient_field_cannot_read_is_hidden_data() {
+fn a_number_that_a_lenient_field_cannot_read_is_undeclared_data() {
     #[derive(Serialize, Deserialize)]
     struct Line {
         id: u32,
@@ -92,7 +87,7 @@ fn an_unknown_number_is_found_among_hundreds_of_declared_ones() {
 }
 
 #[test]
-fn an_earlier_struct_that_is_written_as_a_scalar_keeps_its_hidden_data() {
+fn an_earlier_struct_that_is_written_as_a_scalar_keeps_its_undeclared_data() {
     #[derive(Deserialize)]
     #[serde(untagged)]
     enum StoredPrice {
@@ -171,7 +166,7 @@ fn a_struct_can_be_changed_if_it_is_read_through_a_value_or_beside_a_catch_all()
 }
 
 #[test]
-fn a_list_keeps_its_hidden_data_if_another_member_depends_on_its_order() {
+fn a_list_keeps_its_undeclared_data_if_another_member_depends_on_its_order() {
     #[derive(Deserialize)]
     struct StoredLog {
         rows: Vec<Row>,

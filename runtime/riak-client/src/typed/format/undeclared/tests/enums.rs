@@ -1,5 +1,4 @@
-//! Variants of an enum that use one field name for different types. What a probe shows for one variant does not hold for
-//! another.
+//! Variants of an enum that use one field name for different types. What holds for one variant does not hold for another.
 
 use super::wrong_guesses::State;
 use super::*;
@@ -117,8 +116,8 @@ fn check_unrecognized_variants<T: Serialize + DeserializeOwned>(store: fn(u32, V
         let new = json!([store(8, second), store(9, first.clone())]);
         update(&stored, |rows: &mut Vec<T>| *rows = serde_json::from_value(new.clone()).unwrap())
     };
-    assert_refused(renumber(&task, json!({"type": "Order", "status": "Paid"})), "[1].event.status");
-    assert_refused(renumber(&item, json!({"type": "Fee", "count": 7})), "[1].event.count");
+    assert_refused(renumber(&task, json!({"type": "Order", "status": "Paid"})), "[1]");
+    assert_refused(renumber(&item, json!({"type": "Fee", "count": 7})), "[1]");
 }
 
 fn with_id(id: u32, mut event: Value) -> Value {
@@ -127,7 +126,7 @@ fn with_id(id: u32, mut event: Value) -> Value {
 }
 
 #[test]
-fn hidden_data_is_found_in_a_flattened_enum() {
+fn undeclared_data_is_found_in_a_flattened_enum() {
     #[derive(Serialize, Deserialize)]
     struct Row {
         id: u32,
@@ -139,7 +138,7 @@ fn hidden_data_is_found_in_a_flattened_enum() {
 }
 
 #[test]
-fn hidden_data_is_found_in_an_enum_inside_an_untagged_one() {
+fn undeclared_data_is_found_in_an_enum_inside_an_untagged_one() {
     #[derive(Serialize, Deserialize)]
     #[serde(untagged)]
     enum Row {
@@ -201,7 +200,7 @@ fn an_undeclared_field_is_found_if_it_equals_the_omitted_default_of_another_vari
 }
 
 #[test]
-fn a_field_is_hidden_data_in_the_rows_whose_conversion_ignores_it() {
+fn a_field_is_undeclared_data_in_the_rows_whose_conversion_ignores_it() {
     #[derive(Serialize, Deserialize)]
     #[serde(from = "(u32, bool, f32)")]
     struct Offer(u32, bool, f32);
@@ -218,7 +217,7 @@ fn a_field_is_hidden_data_in_the_rows_whose_conversion_ignores_it() {
 }
 
 #[test]
-fn a_row_is_probed_as_the_variant_that_the_whole_value_has() {
+fn a_row_is_read_as_the_variant_that_the_whole_value_has() {
     #[derive(Serialize, Deserialize)]
     #[serde(untagged)]
     enum Versions {
@@ -246,8 +245,7 @@ fn a_row_is_probed_as_the_variant_that_the_whole_value_has() {
     assert_refused(update(&stored, renumber), "[0].zip");
 }
 
-/// Checks rows of each size, because a large one is reduced for its probes. `Unknown` is the type of the catch-all
-/// variant.
+/// `Unknown` is the type of the catch-all variant.
 fn check_catch_all<Unknown: Serialize + DeserializeOwned>() {
     #[derive(Serialize, Deserialize)]
     #[serde(tag = "type")]
@@ -282,7 +280,7 @@ fn check_catch_all<Unknown: Serialize + DeserializeOwned>() {
 }
 
 #[test]
-fn a_catch_all_variant_does_not_make_hidden_data_look_declared() {
+fn a_catch_all_variant_does_not_make_undeclared_data_look_declared() {
     check_catch_all::<Value>();
     check_catch_all::<BTreeMap<String, Value>>();
 }
@@ -308,7 +306,7 @@ fn a_catch_all_of_texts_or_of_elements_does_not_hide_an_unknown_variant() {
 }
 
 #[test]
-fn rows_are_not_probed_as_an_earlier_version_that_needs_fewer_fields() {
+fn rows_are_not_read_as_an_earlier_version_that_needs_fewer_fields() {
     #[derive(Serialize, Deserialize)]
     #[serde(untagged)]
     enum Versions {
@@ -334,7 +332,7 @@ fn rows_are_not_probed_as_an_earlier_version_that_needs_fewer_fields() {
 }
 
 #[test]
-fn rows_are_not_probed_as_the_version_to_which_a_conversion_falls_back() {
+fn rows_are_not_read_as_the_version_to_which_a_conversion_falls_back() {
     #[derive(Serialize, Deserialize)]
     struct Second {
         authors: Vec<Address>,
@@ -398,7 +396,7 @@ fn an_unknown_variant_is_not_moved_in_a_flattened_map_inside_a_catch_all() {
 }
 
 #[test]
-fn a_row_is_not_probed_as_the_version_that_a_conversion_chooses_for_short_lists() {
+fn a_row_is_not_read_as_the_version_that_a_conversion_chooses_for_short_lists() {
     #[derive(Serialize, Deserialize)]
     enum StrictState {
         Open,
@@ -432,7 +430,7 @@ fn a_row_is_not_probed_as_the_version_that_a_conversion_chooses_for_short_lists(
 }
 
 #[test]
-fn a_field_that_a_conversion_reads_only_in_the_first_row_is_hidden_data_in_the_others() {
+fn a_field_that_a_conversion_reads_only_in_the_first_row_is_undeclared_data_in_the_others() {
     #[derive(Serialize, Deserialize)]
     #[serde(from = "Vec<(u32, String)>")]
     struct Prices(Vec<(u32, String)>);

@@ -69,7 +69,7 @@ fn anything_can_change_beside_a_new_field_of_the_outermost_struct() {
 }
 
 #[test]
-fn collections_with_hidden_data_can_grow_shrink_and_be_sorted() {
+fn collections_with_undeclared_data_can_grow_shrink_and_be_sorted() {
     let user = |former, named: &Value| json!({"age": 1, "former": former, "named": named});
     let named = json!({"a": ulm(), "b": bonn()});
     let stored = user(json!([ulm(), bonn()]), &named);
@@ -200,4 +200,83 @@ fn the_value_of_a_new_default_can_be_written_beside_an_undeclared_field() {
 
     let written = update(&json!({"runs": 0, "note": "x"}), |job: &mut Job| job.runs += 1);
     assert_eq!(written, Ok(json!({"runs": 1, "note": "x"})));
+}
+
+#[test]
+fn aliases_with_equal_values_keep_their_names() {
+    #[derive(Serialize, Deserialize)]
+    struct Point {
+        moves: u32,
+        #[serde(default, alias = "a")]
+        x: u32,
+        #[serde(default, alias = "b")]
+        y: u32,
+    }
+
+    for both in [0, 5] {
+        let written = update(&json!({"moves": 1, "a": both, "b": both, "note": 1}), |it: &mut Point| it.moves = 2);
+        assert_eq!(written, Ok(json!({"moves": 2, "a": both, "b": both, "note": 1})));
+    }
+}
+
+#[test]
+fn a_tree_with_two_aliases_is_compared_in_linear_time() {
+    #[derive(Serialize, Deserialize)]
+    struct Tree {
+        id: u32,
+        #[serde(alias = "a")]
+        left: Option<Box<Self>>,
+        #[serde(alias = "b")]
+        right: Option<Box<Self>>,
+    }
+
+    let stored = (0..12).fold(Value::Null, |child, _| json!({"id": 0, "a": child, "b": child}));
+    let written = update_bytes::<Json, _>(&[stored.to_string().into()], |tree: &mut Tree| tree.id = 1).unwrap();
+    assert_eq!(written, stored.to_string().rsplit_once(":0}").map(|(start, _)| format!("{start}:1}}")).unwrap());
+}
+
+#[test]
+fn the_elements_of_a_hashed_set_can_get_a_default_that_equals_another_field() {
+    #[derive(PartialEq, Eq, Hash, Serialize, Deserialize)]
+    struct Chat {
+        id: u32,
+        muted: bool,
+        #[serde(default)]
+        pinned: bool,
+    }
+
+    let stored = (0..3).map(|id| json!({"id": id, "muted": false})).collect();
+    for _ in 0..40 {
+        let written = update(&stored, |chats: &mut HashSet<Chat>| chats.retain(|chat| chat.id == 1));
+        assert_eq!(written, Ok(json!([{"id": 1, "muted": false, "pinned": false}])));
+    }
+}
+
+#[test]
+fn a_list_with_an_unknown_variant_can_grow_at_its_end() {
+    use super::wrong_guesses::State;
+
+    let stored = json!(["Open", "Paid"]);
+    assert_eq!(update(&stored, |all: &mut Vec<State>| all.push(State::Open)), Ok(json!(["Open", "Paid", "Open"])));
+    assert_refused(update(&stored, |all: &mut Vec<State>| all.push(State::Other)), "[1]");
+    assert_refused(update(&stored, |all: &mut Vec<State>| all.insert(0, State::Open)), "[1]");
+}
+
+#[test]
+fn sets_with_a_fixed_hasher_can_be_changed_beside_an_undeclared_field() {
+    type Fixed = HashSet<u32, std::hash::BuildHasherDefault<std::hash::DefaultHasher>>;
+
+    #[derive(Serialize, Deserialize)]
+    struct Votes {
+        yes: Fixed,
+        no: Fixed,
+    }
+
+    for start in 0..40 {
+        let stored =
+            json!({"yes": Vec::from_iter(start..start + 7), "no": Vec::from_iter(start..start + 14), "note": 1});
+        let written = update_bytes::<Json, _>(&[stored.to_string().into()], |it: &mut Votes| _ = it.yes.insert(99));
+        let written: Value = Json::decode(&written.unwrap()).unwrap();
+        assert_eq!([&written["no"], &written["note"]], [&stored["no"], &stored["note"]]);
+    }
 }

@@ -40,7 +40,7 @@ fn a_change_beside_a_large_undeclared_field() {
 }
 
 #[test]
-fn a_changed_list_with_hidden_data() {
+fn a_changed_list_with_undeclared_data() {
     let stored = (0..LEN).map(member).collect();
     assert_memory(20, &stored, |members: &mut Vec<Member>| members.push(Member { id: LEN, name: "new".into() }));
     assert_memory(20, &stored, |members: &mut Vec<Member>| members.reverse());
@@ -60,7 +60,7 @@ fn a_changed_list_whose_elements_contain_lists() {
 }
 
 #[test]
-fn a_changed_map_with_hidden_data() {
+fn a_changed_map_with_undeclared_data() {
     let stored = (0..LEN).map(|id| (format!("key{id}"), member(id))).collect();
     assert_memory(20, &stored, |members: &mut HashMap<String, Member>| _ = members.remove("key7"));
 }

@@ -175,7 +175,7 @@ fn sorted(club: &impl Serialize) -> Value {
     value
 }
 
-/// Returns a part of a club without its hidden data.
+/// Returns a part of a club without its undeclared data.
 fn visible(value: &Value) -> Value {
     let field = |(name, value): (&String, &Value)| match name.as_str() {
         "secret" | "pin" => None,
@@ -190,7 +190,7 @@ fn visible(value: &Value) -> Value {
     }
 }
 
-/// Reports whether a part of `before` has been exchanged for one that differs from it only in hidden data. No
+/// Reports whether a part of `before` has been exchanged for one that differs from it only in undeclared data. No
 /// comparison of what the type writes can see that. Adding or removing one of several such elements is not excused.
 fn is_exchanged_invisibly(before: &Value, after: &Value) -> bool {
     let in_field = |place| {
@@ -213,7 +213,7 @@ fn is_exchanged_invisibly(before: &Value, after: &Value) -> bool {
         || ["list", "former", "history", "homes"].into_iter().any(in_list)
 }
 
-/// Reports whether `result` is `expected`, except that it may also have hidden data that `older` has in an equal part.
+/// Reports whether `result` is `expected`, except that it may also have undeclared data that `older` has in an equal part.
 fn has_all_of(result: &Value, expected: &Value, older: &[&Value]) -> bool {
     let older: Vec<_> = older.iter().copied().filter(|older| !older.is_null()).collect();
     match (result, expected) {
@@ -274,12 +274,12 @@ fn run<F: Format<partial::Club> + Format<full::Club>>(seed: u64) -> Outcome {
     }
 
     let (siblings, expected): (Vec<_>, _) = (siblings.iter().map(sorted).collect(), sorted(&oracle));
-    let has_hidden_data = siblings.iter().any(|sibling| *sibling != visible(sibling));
+    let has_undeclared_data = siblings.iter().any(|sibling| *sibling != visible(sibling));
     // The full type cannot read `Other`.
     let result = written.map(|bytes| <F as Format<full::Club>>::decode(&bytes).map(|club| sorted(&club)));
     let is_invisible = || siblings.iter().any(|sibling| is_exchanged_invisibly(sibling, &expected));
     match result {
-        Err(_) if has_hidden_data => Outcome::Refused,
+        Err(_) if has_undeclared_data => Outcome::Refused,
         Ok(Ok(result)) if has_all_of(&result, &expected, &siblings[1..].iter().collect::<Vec<_>>()) => Outcome::Right,
         Ok(Ok(result)) if visible(&result) == visible(&expected) && is_invisible() => Outcome::Invisible,
         result => {

@@ -112,7 +112,7 @@ fn no_form_of_an_earlier_version_is_kept_beside_an_encrypted_amount() {
         if earlier.is_null() {
             assert_eq!(Price::deserialize(written.unwrap()).unwrap().0.amount, Encrypted(205));
         } else {
-            assert_refused(written, "version[0]");
+            assert_refused(written, "version");
         }
     }
 }
@@ -256,7 +256,7 @@ fn the_key_of_an_earlier_version_is_not_kept_around_a_first_encrypted_amount() {
 }
 
 #[test]
-fn an_encrypted_struct_with_hidden_data_can_be_removed_unless_it_may_replace_another() {
+fn an_encrypted_struct_with_undeclared_data_can_be_removed_unless_it_may_replace_another() {
     let mut spare = json!(Sealed(8));
     spare["hint"] = "x".into();
     let replace = |safe: &mut Safe| safe.pin = safe.spare.take().unwrap();

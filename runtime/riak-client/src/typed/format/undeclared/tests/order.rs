@@ -63,7 +63,7 @@ fn a_set_of_mirrored_pairs_does_not_prevent_a_change() {
 }
 
 #[test]
-fn a_large_set_with_a_minimum_length_keeps_its_hidden_data() {
+fn a_large_set_with_a_minimum_length_keeps_its_undeclared_data() {
     #[derive(Serialize, Deserialize)]
     #[serde(try_from = "HashSet<Address>")]
     struct AtLeastTwo(HashSet<Address>);

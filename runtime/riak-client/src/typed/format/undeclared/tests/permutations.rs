@@ -57,7 +57,7 @@ fn check_removal<F: Format<Value> + Format<HashSet<Route>> + Format<HashSet<Numb
         match written {
             Ok(bytes) => assert_eq!(F::decode(&bytes), Ok(expected), "seed {seed}"),
             Err(fault) => {
-                assert!(fault.field.as_ref().is_some_and(|field| field.ends_with("number")), "seed {seed}: {fault}")
+                assert!(fault.field.as_ref().is_some_and(|field| field.ends_with("number")), "seed {seed}: {fault}");
             }
         }
     }

@@ -1,4 +1,4 @@
-//! Merges of siblings, also of a map whose entries hold hidden data.
+//! Merges of siblings, also of a map whose entries hold undeclared data.
 
 use riak_runtime::wire::UnknownFields;
 use riak_runtime::{Decode, Message};
@@ -20,7 +20,7 @@ fn a_merged_map_has_each_entry_with_undeclared_data() {
 }
 
 #[test]
-fn siblings_with_different_values_of_one_entry_merge_only_if_the_replaced_one_has_no_hidden_data() {
+fn siblings_with_different_values_of_one_entry_merge_only_if_the_replaced_one_has_no_undeclared_data() {
     let siblings = [json!({"a": {"city": "Bonn"}}), json!({"a": ulm()})];
     let take_older = |homes: &mut Homes| drop(homes.insert("a".into(), address("Ulm")));
     assert_eq!(merge(&siblings, take_older), Ok(json!({"a": ulm()})));
@@ -70,7 +70,7 @@ fn a_merge_does_not_remove_an_unknown_variant() {
 }
 
 #[test]
-fn a_merge_does_not_remove_an_element_with_hidden_data() {
+fn a_merge_does_not_remove_an_element_with_undeclared_data() {
     let siblings = [json!([{"city": "Rom"}]), json!([{"city": "Rom"}, ulm()])];
     assert_refused(merge(&siblings, |_: &mut Vec<Address>| ()), "[1].zip");
 }
@@ -152,7 +152,7 @@ fn a_merge_that_builds_a_new_message_does_not_lose_an_unknown_field_of_all_sibli
 }
 
 #[test]
-fn equal_elements_of_siblings_do_not_share_their_hidden_data() {
+fn equal_elements_of_siblings_do_not_share_their_undeclared_data() {
     let siblings = [json!([ulm(), {"city": "Ulm"}]), json!([{"city": "Ulm"}, ulm()])];
     assert_refused(merge(&siblings, |_: &mut Vec<Address>| ()), "[0].zip");
 

@@ -69,7 +69,7 @@ fn dropping_a_field_leaves_fields_with_similar_names() {
 }
 
 #[test]
-fn a_respelled_field_of_one_variant_is_not_taken_for_the_hidden_data_of_another() {
+fn a_respelled_field_of_one_variant_is_not_taken_for_the_undeclared_data_of_another() {
     #[derive(Serialize, Deserialize)]
     #[serde(tag = "type")]
     enum Event {

@@ -125,7 +125,7 @@ fn an_absent_field_is_not_written_as_null() {
 }
 
 #[test]
-fn an_element_that_equals_one_with_hidden_data_cannot_be_added() {
+fn an_element_that_equals_one_with_undeclared_data_cannot_be_added() {
     let insert = |list: &mut Vec<Address>| list.insert(0, address("Ulm"));
     assert_refused(update(&json!([ulm()]), insert), "[0].zip");
     let twins = json!([ulm(), {"city": "Ulm"}, bonn()]);
@@ -209,7 +209,7 @@ fn an_unknown_variant_in_a_reordered_set_is_not_copied_as_other() {
 }
 
 #[test]
-fn other_hidden_data_in_a_set_does_not_hide_the_copy_of_an_unknown_variant() {
+fn other_undeclared_data_in_a_set_does_not_hide_the_copy_of_an_unknown_variant() {
     #[derive(PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
     struct Task {
         state: State,
@@ -330,7 +330,7 @@ fn a_text_in_one_variant_does_not_hide_the_move_of_an_unknown_variant_into_anoth
 }
 
 #[test]
-fn a_default_that_varies_does_not_make_hidden_data_look_used() {
+fn a_default_that_varies_does_not_make_undeclared_data_look_used() {
     #[derive(Serialize, Deserialize)]
     struct Visit {
         #[serde(default = "random_id")]
@@ -396,7 +396,7 @@ fn an_emptied_struct_is_reported_as_changed() {
 }
 
 #[test]
-fn a_set_that_refuses_repetitions_does_not_make_hidden_data_look_used() {
+fn a_set_that_refuses_repetitions_does_not_make_undeclared_data_look_used() {
     #[derive(Serialize, Deserialize)]
     #[serde(try_from = "Vec<u8>")]
     struct Unique(HashSet<u8>);
@@ -425,7 +425,7 @@ fn a_set_that_refuses_repetitions_does_not_make_hidden_data_look_used() {
 }
 
 #[test]
-fn a_set_whose_elements_have_a_nonce_does_not_make_hidden_data_look_used() {
+fn a_set_whose_elements_have_a_nonce_does_not_make_undeclared_data_look_used() {
     #[derive(PartialEq, Eq, Hash, Serialize, Deserialize)]
     struct Card {
         id: u32,
@@ -457,7 +457,7 @@ fn a_key_that_equals_the_fallback_does_not_hide_the_copy_of_an_unknown_variant()
 }
 
 #[test]
-fn a_required_field_that_is_not_written_is_hidden_data() {
+fn a_required_field_that_is_not_written_is_undeclared_data() {
     #[derive(Serialize, Deserialize)]
     struct Member {
         name: String,
@@ -474,7 +474,7 @@ fn a_required_field_that_is_not_written_is_hidden_data() {
 }
 
 #[test]
-fn a_text_that_fails_a_lenient_check_is_hidden_data() {
+fn a_text_that_fails_a_lenient_check_is_undeclared_data() {
     #[derive(Serialize, Deserialize)]
     #[serde(from = "Option<String>")]
     struct Login(Option<String>);

@@ -6,12 +6,13 @@ use std::ops::{Deref, DerefMut};
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use super::digest::digest;
 use super::identity::Identity;
 use super::place::{MemberCounts, Place};
 use super::plain_form::{Form, Marked};
 use super::stamp::Stamp;
 use super::{Comparison, MergeMember, Recording, check_stamps, has_nan};
+use crate::typed::format::item::Notation;
+use crate::typed::format::trace;
 use crate::typed::{Terms, ValueFault};
 
 /// A value of which the last change wins. A concurrent write that has not changed the value cannot undo a change.
@@ -139,9 +140,11 @@ impl<T: PartialEq + Serialize> Latest<T> {
         if !(is_equal || has_nan(&self.value) && has_nan(&stored.value)) {
             return false;
         }
-        let stored_digest = digest(&stored.value);
+        // A trace ignores the order of collections, because two equal `HashSet`s differ in it.
+        let trace_of = |latest: &Self| trace(&latest.value, Notation::Json).ok();
+        let stored_trace = trace_of(stored);
         // A value with a nonce is written differently each time, so only `==` can compare it.
-        digest(&self.value) == stored_digest || is_equal && digest(&stored.value) != stored_digest
+        trace_of(self) == stored_trace || is_equal && trace_of(stored) != stored_trace
     }
 }
 

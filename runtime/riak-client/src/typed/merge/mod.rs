@@ -31,7 +31,6 @@
 //! refused. The exception is [`max`], whose name says which value wins.
 
 mod check;
-mod digest;
 mod entry;
 mod grow_only;
 mod identity;

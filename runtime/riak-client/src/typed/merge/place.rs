@@ -6,7 +6,7 @@
 use std::cell::Cell;
 use std::hash::Hash;
 
-use super::digest::hash;
+use crate::typed::format::item::hash;
 
 thread_local! {
     /// The place of the values that this thread is decoding. `Deserialize` has no argument that could carry it.

@@ -3,7 +3,7 @@
 //! Such members cannot be compared, so they are erased from the traces, and all other members are still compared. A member
 //! is identified by its *place*: a hash of its path, in which all elements of a sequence have the same step.
 
-use super::trace::Node;
+use super::tracer::Node;
 use crate::typed::format::item::{ByHash, Hashes, hash};
 
 pub(super) struct Variation {

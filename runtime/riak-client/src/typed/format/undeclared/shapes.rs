@@ -9,7 +9,7 @@ use riak_runtime::Blob;
 use serde::Serialize;
 
 use crate::typed::format::item::{ByHash, Item, Notation, Place, ROOT, field_place};
-use crate::typed::format::read_back::trace::{Node, Role, Shape, Tracer};
+use crate::typed::format::read_back::tracer::{Node, Role, Shape, Tracer};
 use crate::typed::merge::stored_form::{stamp_of, without_stamp};
 
 /// The shapes of the outermost value, and of the children of each value that is changed field by field. A `Latest` has the

@@ -21,7 +21,7 @@ use self::moves::Changes;
 use super::comparison::{Comparison, Fields, Part};
 use super::{Problem, Shapes, ValueFault};
 use crate::typed::format::item::{ByHash, Hashes, Item, Kind, Place, ROOT};
-use crate::typed::format::read_back::trace::Shape;
+use crate::typed::format::read_back::tracer::Shape;
 use crate::typed::merge::stored_form::{stamp_of, without_stamp};
 
 /// Returns the bytes to store in place of the `siblings`. `shapes` are those of `new`.

@@ -35,6 +35,7 @@ struct IndexWithoutOrder {
     //~| NOTE: if no feature has this type
     //~| ERROR: Riak has no ordered terms of the type `IpAddr`
     //~| NOTE: if no feature has this type
+    //~| E0277
 }
 
 #[derive(Serialize, Deserialize, RiakObject)]

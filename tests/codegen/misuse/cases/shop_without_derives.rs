@@ -23,6 +23,7 @@ struct Order {
     status: Status,
     //~^ ERROR: Riak has no keys and no ordered terms of the type `Status`
     //~| ERROR: Riak has no ordered terms of the type `Status`
+    //~| E0277
 }
 
 #[derive(RiakObject)]

@@ -20,9 +20,11 @@ struct Order {
     created: DateTime<Utc>,
     //~^ ERROR: Riak has no keys and no ordered terms of the type `DateTime<Utc>`
     //~| ERROR: Riak has no ordered terms of the type `DateTime<Utc>`
+    //~| E0277
     #[riak(index)]
     total: Option<Decimal>,
     //~^ ERROR: Riak has no ordered terms of the type `std::option::Option<Decimal>`
+    //~| E0277
     //~| E0277
 }
 

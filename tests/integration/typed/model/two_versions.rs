@@ -1,7 +1,7 @@
 //! Random writes of a merging document by an old version of its type. The oracle is the new version, which takes the same
 //! steps on a copy of the siblings. Domains are tiny, so that many parts look alike.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::mem;
 
 use fastrand::Rng;
@@ -178,6 +178,15 @@ async fn store_siblings(riak: &Riak, id: &str, rng: &mut Rng) -> Vec<RpbContent>
     siblings
 }
 
+/// Reports whether siblings have inserted relatives under one key, whose secrets differ and have no stamps. Only the new
+/// version can choose between them.
+fn have_rival_secrets(siblings: &[RpbContent]) -> bool {
+    let documents: Vec<Value> = siblings.iter().map(|it| serde_json::from_slice(&it.value).unwrap()).collect();
+    ["/relatives/0/secret", "/relatives/1/secret"]
+        .iter()
+        .any(|path| documents.iter().filter_map(|it| it.pointer(path)?.as_u64()).collect::<BTreeSet<_>>().len() > 1)
+}
+
 async fn run(riak: &Riak, seed: u64) -> Outcome {
     let (mut rng, id) = (Rng::with_seed(seed), seed.to_string());
     let (old, new) = (riak.typed::<old::Patient>(), riak.typed::<new::Patient>());
@@ -200,7 +209,8 @@ async fn run(riak: &Riak, seed: u64) -> Outcome {
     let (result, expected) = (json!(new.get(&id).await.unwrap().unwrap()), json!(oracle));
     new.delete(&id).await.unwrap();
 
-    let has_to_succeed = matches!(steps[..], [(step, _)] if step.kind <= LAST_EVERYDAY_KIND);
+    let is_everyday = matches!(steps[..], [(step, _)] if step.kind <= LAST_EVERYDAY_KIND);
+    let has_to_succeed = is_everyday && !have_rival_secrets(&siblings);
     match written {
         Ok(()) if plain(&result) == plain(&expected) => Outcome::Right,
         Err(ObjectError::Value(error))

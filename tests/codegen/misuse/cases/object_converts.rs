@@ -21,4 +21,12 @@ pub struct User {
     pub email: Option<String>,
 }
 
+#[derive(Serialize, Deserialize, RiakObject)]
+#[riak(bucket = "shops")]
+pub struct Shop(
+    #[riak(key)] pub String,
+    #[riak(converts)] pub Address,
+    //~^ ERROR: the members of a tuple struct are stored without names: write `converts` before the struct
+);
+
 fn main() {}

@@ -1,6 +1,7 @@
 //! Turns an object into the content that a write stores, and checks how that content is read back.
 //!
-//! Invariant: a write stores only content that its type has decoded, with the stamps and index terms of the object.
+//! Invariant: before content is stored, it is decoded, and the result has the index terms of the object and the same
+//! [stamps](super::merge), which are the times of changes that merges compare.
 
 use riak_runtime::Blob;
 
@@ -15,6 +16,7 @@ use super::{has_several_values, newest_value};
 use crate::riak_kv::RpbContent;
 
 impl<T: RiakObject, C> Typed<T, C> {
+    /// The check of a copy that is made by encoding and decoding: it must not lose a field.
     pub(super) const COPY: Purpose<'static> = Purpose::Copy { dropped_fields: T::DROPPED_FIELDS };
 
     /// Returns the content to store in place of `stored`. The `notes` are from decoding it, if that has been done.
@@ -27,6 +29,7 @@ impl<T: RiakObject, C> Typed<T, C> {
         self.encode_with(object, stored, notes, Source::Program)
     }
 
+    /// Like [`encode`](Self::encode), for an object from any `source`.
     pub(super) fn encode_with(
         &self,
         object: &T,
@@ -36,13 +39,13 @@ impl<T: RiakObject, C> Typed<T, C> {
     ) -> Result<RpbContent, ObjectError> {
         let key = object.key().to_term();
         let notes_of = |sibling: &RpbContent| {
-            let notes_of_new_read = || {
+            let decode_for_notes = || {
                 let notes = ReadNotes::default();
-                // The value can be of the type even if an index is not.
+                // An error is ignored, because the value's notes are taken before an unreadable index fails the decoding.
                 _ = self.decode_with_notes(&key, sibling, None, Some(&notes));
                 notes.of(sibling)
             };
-            notes.of(sibling).or_else(notes_of_new_read)
+            notes.of(sibling).or_else(decode_for_notes)
         };
         let how = Replacement { fields: self.undeclared_fields, source, notes_of: &notes_of };
         let content = content_replacing(object, stored, how).map_err(|fault| {
@@ -66,7 +69,7 @@ impl<T: RiakObject, C> Typed<T, C> {
         checked.map_err(|fault| self.bucket.refusal(key, None, fault))
     }
 
-    /// Returns the content of an object alone, without anything that is stored.
+    /// Serializes an object, without the undeclared fields, indexes and metadata of the stored siblings.
     pub(super) fn serialize(&self, object: &T, purpose: Purpose<'_>) -> Result<RpbContent, ObjectError> {
         let mut content = RpbContent::default();
         match object.write_to(&mut ObjectWriter { content: &mut content, purpose }) {
@@ -87,8 +90,10 @@ impl<T: RiakObject, C> Typed<T, C> {
         self.read_back(key, object, &self.serialize(object, Purpose::Save)?, Self::COPY)
     }
 
-    /// Decodes the `content` of `object`. Fails if stamps are lost. If the result serializes otherwise than `object`, the
-    /// slower `check` decides whether that is an error.
+    /// Decodes the `content` of `object`, and fails if stamps are lost.
+    ///
+    /// A *trace* is a hash of what a value serializes. If the result has another trace than `object`, then `object` is
+    /// serialized with the purpose `check`, which makes the slower comparison and fails if the difference is a loss.
     pub(super) fn read_back(
         &self,
         key: &Blob,
@@ -96,19 +101,19 @@ impl<T: RiakObject, C> Typed<T, C> {
         content: &RpbContent,
         check: Purpose<'_>,
     ) -> Result<T, ObjectError> {
-        let trace = |object| {
+        let trace_of = |object| {
             let mut trace = 0;
             self.serialize(object, Purpose::Trace(&mut trace)).map(|_| trace)
         };
-        let (written, mut read) = (trace(object)?, self.decode_as_stored(key, content)?);
-        if written != trace(&read)? {
+        let (written, mut read) = (trace_of(object)?, self.decode_as_stored(key, content)?);
+        if written != trace_of(&read)? {
             self.serialize(object, check)?;
         }
         self.record_changes(key, &mut read, Some(object), Comparison::ReadBack)?;
         Ok(read)
     }
 
-    /// Stamps the differences of `object` from `other`, if the type has stamps.
+    /// Stamps the differences of `object` from `other`, if the type has stamps. Fails for a change that a merge would undo.
     pub(super) fn record_changes(
         &self,
         key: &Blob,
@@ -120,8 +125,8 @@ impl<T: RiakObject, C> Typed<T, C> {
         record(object, other, comparison.into()).map_err(|fault| self.bucket.refusal(key, None, fault))
     }
 
-    /// Returns the merged `siblings` once more, for [`record_changes`](Self::record_changes); `None` if there is no object, or
-    /// if the type records nothing.
+    /// Decodes and merges `siblings` a second time, so that [`record_changes`](Self::record_changes) has the object as it was
+    /// before the program's change. Returns `None` if there is no object, or if the type has no stamps.
     pub(super) fn unchanged(
         &self,
         key: &Blob,
@@ -146,7 +151,8 @@ impl<T: RiakObject, C> Typed<T, C> {
         siblings: &[RpbContent],
         notes: &ReadNotes,
     ) -> Result<RpbContent, ObjectError> {
-        // This stamps nothing, but shows that each nested struct is the one that was read in its place.
+        // Nothing has changed, so this stamps nothing. It marks each nested struct as read, so that the struct keeps its
+        // undeclared fields.
         let unchanged = self.unchanged(key, siblings, None)?;
         self.record_changes(key, &mut merged, unchanged.as_ref(), Comparison::Update)?;
         self.encode(&merged, siblings, notes)
@@ -160,21 +166,19 @@ impl<T: RiakObject, C> Typed<T, C> {
         siblings: &[RpbContent],
         notes: &ReadNotes,
     ) -> Result<RpbContent, ObjectError> {
-        // Together, the merge and the program's change can look like a move, or hide one. So if there may be undeclared data,
-        // they are applied one after the other.
+        // A write is refused if it may have moved a part with undeclared data. A removal by the merge and an insertion by the
+        // program would look like such a move, and the merge could also hide one. So the two are applied one after the other.
         let is_merge = matches!(T::MERGE, MergeRule::Function(_)) && has_several_values(siblings);
-        let keeps_data = self.undeclared_fields == UndeclaredFields::Keep && !notes.show_exact_round_trips();
+        let may_have_undeclared_data =
+            self.undeclared_fields == UndeclaredFields::Keep && !notes.are_round_trips_exact();
         let merge_notes = ReadNotes::default();
-        match (is_merge && keeps_data)
-            .then(|| self.merge(key, siblings, None, Some(&merge_notes)))
-            .transpose()?
-            .flatten()
+        if is_merge
+            && may_have_undeclared_data
+            && let Some(merged) = self.merge(key, siblings, None, Some(&merge_notes))?
         {
-            Some(merged) => {
-                let merged = self.encode_merged(key, merged, siblings, &merge_notes)?;
-                self.encode(object, &[merged], &ReadNotes::default())
-            }
-            None => self.encode(object, siblings, notes),
+            let merged = self.encode_merged(key, merged, siblings, &merge_notes)?;
+            return self.encode(object, &[merged], &ReadNotes::default());
         }
+        self.encode(object, siblings, notes)
     }
 }

@@ -1,7 +1,8 @@
-//! [`ReadNotes`]: what a write notes about each sibling while it decodes it.
+//! [`ReadNotes`]: the reencoded value of each sibling that a write has decoded, and the index terms and metadata that the
+//! decoded object lacks.
 //!
-//! The value is encoded again before the program changes it. That is the very object that will be written, so an untouched
-//! `HashSet` in it has the same order in both encodings, and no second decoding is needed.
+//! The decoded object is encoded before the program changes it, and again afterwards. Because both encodings are of the same
+//! object, an untouched `HashSet` has the same order in both, and no second decoding is needed.
 
 use std::cell::RefCell;
 use std::ptr;
@@ -22,20 +23,23 @@ pub(super) struct ReadNotes(RefCell<Vec<SiblingNotes>>);
 
 #[derive(Clone, Debug)]
 pub(super) struct SiblingNotes {
-    /// The address of the sibling's content. It tells apart siblings with equal bytes.
+    /// The address of the sibling's content, because siblings can have equal bytes. A moved or cloned sibling has no notes.
     address: usize,
     pub(super) round_trip: RoundTrip,
     unread_terms: Vec<UnreadTerms>,
 }
 
-/// Where an object has the terms of a member.
+/// The index or metadata entry in which a member of the struct is stored. The values of both are called *terms* here.
 #[derive(Clone, Debug)]
 pub(super) enum TermsName {
     Index(Blob),
     Meta(Blob),
 }
 
-/// Stored terms of a member that is read from the value, which has no field for it. Java's client stores members in this way.
+/// Terms that decoding has ignored, and that a write would therefore erase.
+///
+/// For example, Java's client stores `email` only in the index `email_bin`. A type that reads `email` from the value finds
+/// no such field, reads `None`, and would write no term.
 #[derive(Clone, Debug)]
 struct UnreadTerms {
     name: TermsName,
@@ -61,7 +65,8 @@ impl ReadNotes {
         self.0.borrow_mut().push(SiblingNotes { address, round_trip, unread_terms: Vec::new() });
     }
 
-    /// Notes if the sibling that was added last has terms that its `member` lacks, because the value has none of `field_names`.
+    /// Records the [`UnreadTerms`] of `member`, if the stored value has none of its `field_names`. Call this directly after
+    /// [`add`](Self::add) for the same `sibling`.
     pub(super) fn compare_terms<T: Terms>(
         &self,
         sibling: &RpbContent,
@@ -70,7 +75,7 @@ impl ReadNotes {
         field_names: &[&str],
     ) {
         let (mut notes, mut terms) = (self.0.borrow_mut(), member.terms());
-        // A default has at most one term.
+        // A member with several terms has been read from the value, because a default has at most one term.
         let (Some(notes), default, None) = (notes.last_mut(), terms.next(), terms.next()) else { return };
         let is_unread = |term: &&Blob| !default.is_some_and(|default| default.has_term(term));
         let stored: Vec<_> = name.terms_in(sibling).filter(is_unread).cloned().collect();
@@ -86,7 +91,7 @@ impl ReadNotes {
     }
 
     /// Reports whether siblings have been decoded, and the type writes each of them exactly as it is stored.
-    pub(super) fn show_exact_round_trips(&self) -> bool {
+    pub(super) fn are_round_trips_exact(&self) -> bool {
         let notes = self.0.borrow();
         !notes.is_empty() && notes.iter().all(|notes| notes.round_trip.is_exact())
     }
@@ -100,7 +105,7 @@ fn lacks_field(stored: &[u8], names: &[&str]) -> bool {
 }
 
 impl SiblingNotes {
-    /// Fails if the `new` content erases terms that the program has not seen. It may overwrite a single value.
+    /// Fails if the `new` content lacks an unread term, unless the program has overwritten a member with a single term.
     pub(super) fn check_terms_kept(&self, new: &RpbContent) -> Result<(), ValueFault> {
         let is_erased = |unread: &&UnreadTerms| {
             let is_overwritten = !unread.is_collection && unread.name.terms_in(new).next() != unread.default.as_ref();

@@ -7,7 +7,7 @@ use std::ops::{Deref, DerefMut};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::identity::Identity;
-use super::place::{MemberCounts, Place};
+use super::key_path::{KeyPath, MemberCounts};
 use super::plain_form::{Form, Marked};
 use super::stamp::Stamp;
 use super::{Comparison, MergeMember, Recording, check_stamps, has_nan};
@@ -55,7 +55,7 @@ pub struct Latest<T> {
     changed_at: Stamp,
     origin: Origin,
     /// `None` unless the value was decoded.
-    place: Option<Place>,
+    key_path: Option<KeyPath>,
     identity: Identity,
 }
 
@@ -73,7 +73,7 @@ enum Origin {
 impl<T> Latest<T> {
     /// Wraps a value.
     pub const fn new(value: T) -> Self {
-        Self { value, changed_at: Stamp::NONE, origin: Origin::Program, place: None, identity: Identity::New }
+        Self { value, changed_at: Stamp::NONE, origin: Origin::Program, key_path: None, identity: Identity::New }
     }
 
     /// Replaces the value.
@@ -103,7 +103,7 @@ impl<T: PartialEq + Serialize> MergeMember for Latest<T> {
         self.identity.record(stored.map(|stored| stored.identity), recording);
         let previous = stored.map_or(Stamp::NONE, |stored| stored.changed_at);
         if recording.comparison == Comparison::ReadBack {
-            (self.origin, self.place) = stored.map_or((self.origin, self.place), |it| (it.origin, it.place));
+            (self.origin, self.key_path) = stored.map_or((self.origin, self.key_path), |it| (it.origin, it.key_path));
             return check_stamps(stored.is_none() || self.changed_at == previous);
         }
         if recording.comparison == Comparison::Insertion {
@@ -124,7 +124,7 @@ impl<T: PartialEq + Serialize> MergeMember for Latest<T> {
     }
 
     fn count_members(&self, stored: &Self) -> MemberCounts {
-        MemberCounts::of(self.place, stored.place)
+        MemberCounts::of(self.key_path, stored.key_path)
     }
 }
 
@@ -194,7 +194,7 @@ impl<'de, T: Deserialize<'de>> Deserialize<'de> for Latest<T> {
             value,
             changed_at,
             origin: Origin::Decoded,
-            place: Some(Place::current()),
+            key_path: Some(KeyPath::current()),
             identity: Identity::next(),
         })
     }

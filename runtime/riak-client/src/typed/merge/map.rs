@@ -12,7 +12,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use super::entry::{self, Arrival, Entry, EntryChange};
 use super::identity::Identity;
 use super::key::Key;
-use super::place::{MemberCounts, Place};
+use super::key_path::{KeyPath, MemberCounts};
 use super::removals::{FORGOTTEN, REMOVED, Removals};
 use super::stamp::Stamp;
 use super::{Comparison, MergeMember, Recording};
@@ -60,7 +60,7 @@ pub struct MergeMap<K, V> {
     /// How the program has added entries since the map was read.
     arrivals: BTreeMap<K, Arrival>,
     /// `None` unless the map was decoded.
-    place: Option<Place>,
+    key_path: Option<KeyPath>,
     identity: Identity,
 }
 
@@ -72,7 +72,7 @@ impl<K, V> MergeMap<K, V> {
             entries: BTreeMap::new(),
             removals: Removals::new(),
             arrivals: BTreeMap::new(),
-            place: None,
+            key_path: None,
             identity: Identity::New,
         }
     }
@@ -128,7 +128,7 @@ impl<K: Ord + Clone, V: MergeMember> MergeMap<K, V> {
         match self.arrivals.get(key) {
             Some(arrival) => *arrival,
             None if !is_stored && self.removals.initial_keys.contains(key) => Arrival::Fallback,
-            None if self.place.is_none() => Arrival::Collected,
+            None if self.key_path.is_none() => Arrival::Collected,
             None => Arrival::InPlace,
         }
     }
@@ -190,14 +190,14 @@ impl<K: Ord + Clone, V: MergeMember> MergeMember for MergeMap<K, V> {
         removed.extend(stored_entries.map(|(key, _)| key.clone()));
         (self.entries, self.arrivals) = (entries, BTreeMap::new());
         if recording.comparison == Comparison::ReadBack {
-            (self.arrivals, self.place) = (stored.arrivals.clone(), stored.place);
+            (self.arrivals, self.key_path) = (stored.arrivals.clone(), stored.key_path);
         }
         self.removals.record(&stored.removals, removed, recording)?;
         new_structs.into_iter().try_for_each(|(key, change)| self.removals.mark(key, change))
     }
 
     fn count_members(&self, stored: &Self) -> MemberCounts {
-        MemberCounts::of(self.place, stored.place)
+        MemberCounts::of(self.key_path, stored.key_path)
     }
 }
 
@@ -259,14 +259,14 @@ impl<'de, K: Ord + Deserialize<'de>, V: Deserialize<'de>> Visitor<'de> for MapVi
                 }
                 Some(FORGOTTEN) => removals.forgotten_until = stored.next_value()?,
                 _ => {
-                    let _in_entry = Place::enter(&key);
+                    let _in_entry = KeyPath::enter(&key);
                     entries.push((decode(key)?, stored.next_value()?));
                 }
             }
         }
         Ok(MergeMap {
             removals,
-            place: Some(Place::current()),
+            key_path: Some(KeyPath::current()),
             identity: Identity::next(),
             ..entries.into_iter().collect()
         })
@@ -274,7 +274,7 @@ impl<'de, K: Ord + Deserialize<'de>, V: Deserialize<'de>> Visitor<'de> for MapVi
 
     fn visit_seq<A: SeqAccess<'de>>(self, mut stored: A) -> Result<Self::Value, A::Error> {
         let key_of = self.key_of.ok_or_else(|| de::Error::invalid_type(de::Unexpected::Seq, &self))?;
-        let mut map = MergeMap { place: Some(Place::current()), identity: Identity::next(), ..MergeMap::new() };
+        let mut map = MergeMap { key_path: Some(KeyPath::current()), identity: Identity::next(), ..MergeMap::new() };
         while let Some(element) = stored.next_element()? {
             if map.entries.insert(key_of(&element), element).is_some() {
                 return Err(de::Error::custom(

@@ -35,10 +35,10 @@ mod entry;
 mod grow_only;
 mod identity;
 mod key;
+mod key_path;
 mod latest;
 mod list_migration;
 mod map;
-mod place;
 mod plain_form;
 #[doc(hidden)]
 pub mod probe;
@@ -55,11 +55,11 @@ pub use self::entry::Entry;
 #[doc(hidden)]
 pub use self::grow_only::GrowOnly;
 pub(super) use self::identity::{SerializedMembers, read_from_store};
+#[doc(hidden)]
+pub use self::key_path::MemberCounts;
 pub use self::latest::Latest;
 pub use self::list_migration::deserialize_list_or_map;
 pub use self::map::MergeMap;
-#[doc(hidden)]
-pub use self::place::MemberCounts;
 pub(super) use self::rank::Rank;
 pub use self::set::MergeSet;
 use super::ValueFault;

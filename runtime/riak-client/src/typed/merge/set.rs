@@ -8,7 +8,7 @@ use std::time::Duration;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::identity::Identity;
-use super::place::{MemberCounts, Place};
+use super::key_path::{KeyPath, MemberCounts};
 use super::plain_form::{Form, Marked};
 use super::removals::{FORGOTTEN, REMOVED, Removals};
 use super::stamp::Stamp;
@@ -46,7 +46,7 @@ pub struct MergeSet<T> {
     elements: BTreeSet<T>,
     removals: Removals<T>,
     /// `None` unless the set was decoded.
-    place: Option<Place>,
+    key_path: Option<KeyPath>,
     identity: Identity,
 }
 
@@ -54,7 +54,7 @@ impl<T> MergeSet<T> {
     /// Returns an empty set.
     #[must_use]
     pub const fn new() -> Self {
-        Self { elements: BTreeSet::new(), removals: Removals::new(), place: None, identity: Identity::New }
+        Self { elements: BTreeSet::new(), removals: Removals::new(), key_path: None, identity: Identity::New }
     }
 }
 
@@ -83,7 +83,7 @@ impl<T: Ord + Clone> MergeMember for MergeSet<T> {
                 self.removals.initial_keys.clone_from(&self.elements);
                 return Ok(());
             }
-            Comparison::ReadBack => self.place = stored.place,
+            Comparison::ReadBack => self.key_path = stored.key_path,
             _ => {}
         }
         let [removed, removed_initial] =
@@ -92,7 +92,7 @@ impl<T: Ord + Clone> MergeMember for MergeSet<T> {
     }
 
     fn count_members(&self, stored: &Self) -> MemberCounts {
-        MemberCounts::of(self.place, stored.place)
+        MemberCounts::of(self.key_path, stored.key_path)
     }
 }
 
@@ -133,7 +133,7 @@ impl<'de, T: Ord + Deserialize<'de>> Deserialize<'de> for MergeSet<T> {
         Ok(Self {
             elements: elements.into_iter().collect(),
             removals,
-            place: Some(Place::current()),
+            key_path: Some(KeyPath::current()),
             identity: Identity::next(),
         })
     }

@@ -32,8 +32,8 @@ pub(in crate::typed) fn without_stamp(item: Item<'_>) -> Item<'_> {
     stamped(item).map_or(item, |(_, value)| value)
 }
 
-/// Reports whether a key belongs to the merging types.
-pub(in crate::typed) fn is_marker(key: Item<'_>) -> bool {
+/// Reports whether the merging types use this key for their stamps and removals.
+pub(in crate::typed) fn is_reserved_key(key: Item<'_>) -> bool {
     [AT, VALUE, REMOVED, FORGOTTEN].iter().any(|marker| key.is_text(marker))
 }
 

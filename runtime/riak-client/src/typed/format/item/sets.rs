@@ -7,34 +7,40 @@
 //! |--|--|--|
 //! | `[{"id":2,"pin":"9f"},{"id":1,"pin":"03"}]` | `[{"id":1,"pin":"c4"},{"id":2,"pin":"7b"}]` | `id` |
 //!
+//! The elements are treated as the rows of a table. A *column* is a place in the elements, such as `id`, and a *cell* is the
+//! hash of what one element has there. The sum of a column's cells does not depend on the order of the rows, so a column
+//! counts as preserved if both arrays have a column with that sum.
+//!
 //! The result is only a proposal. The caller compares each pair, so a wrong pair leads to a refusal.
 
 use super::{ByHash, Hashes, Item, Pairs, Place, ROOT, hash, meaning, walk};
 
-/// Returns for each element of the array `stored` one of `reencoded`, if any is left, and then `None` for each that remains.
-/// Returns nothing if all elements are paired by their positions.
+/// Returns the partner in the array `reencoded` of each element of the array `stored`, or `None` if no element has moved.
+///
+/// The list is as long as the longer array, and has `None` where there is no partner.
 pub(in crate::typed) fn pair_by_content<'v>(stored: Item<'v>, reencoded: Item<'v>) -> Option<Vec<Option<Item<'v>>>> {
     let [stored, reencoded] = [stored, reencoded].map(|array| array.children().collect::<Vec<_>>());
-    // A column is preserved if both lists have a column with its sum. It may have another place, because of an alias.
+    // Columns are matched by their sums and not by their places, because an alias gives a column another place.
     let (stored_sums, reencoded_sums) = (column_sums(&stored), column_sums(&reencoded));
     let in_stored: Hashes = stored_sums.values().copied().collect();
     let preserved: Hashes = reencoded_sums.values().copied().filter(|sum| in_stored.contains(sum)).collect();
-    let preserved_content = |element, sums: &ByHash<u64>| {
-        // A set, because a new column can equal a preserved one, as a second field that is always `false` does.
+    let preserved_hash = |element, sums: &ByHash<u64>| {
+        // Equal cells count once, because a new column can equal a preserved one, for example if both are always `false`.
         let mut cells = Hashes::default();
         for_each_cell(element, |column, cell| cells.extend(preserved.get(&sums[&column]).map(|sum| hash((sum, cell)))));
         cells.into_iter().fold(0, u64::wrapping_add)
     };
     let mut pairs = Pairs::new(reencoded.len(), stored.len());
+    // Equal elements are paired first, and the others by their preserved columns.
     pairs.pair_equal(|index| reencoded[index].unordered_hash, |index| stored[index].unordered_hash);
     pairs.pair_equal(
-        |index| preserved_content(reencoded[index], &reencoded_sums),
-        |index| preserved_content(stored[index], &stored_sums),
+        |index| preserved_hash(reencoded[index], &reencoded_sums),
+        |index| preserved_hash(stored[index], &stored_sums),
     );
-    let mut sources = pairs.finish();
-    let has_moved = sources.iter().enumerate().any(|(index, source)| source.is_some_and(|source| source != index));
-    sources.resize(stored.len().max(reencoded.len()), None);
-    has_moved.then(|| sources.iter().map(|source| source.map(|index| reencoded[index])).collect())
+    let mut partners = pairs.finish();
+    let has_moved = partners.iter().enumerate().any(|(index, partner)| partner.is_some_and(|partner| partner != index));
+    partners.resize(stored.len().max(reencoded.len()), None);
+    has_moved.then(|| partners.iter().map(|partner| partner.map(|index| reencoded[index])).collect())
 }
 
 fn column_sums(elements: &[Item<'_>]) -> ByHash<u64> {
@@ -47,7 +53,8 @@ fn column_sums(elements: &[Item<'_>]) -> ByHash<u64> {
     sums
 }
 
-/// Each place in an element has two columns: one for its scalars, and one for the kinds of its items, which a nonce preserves.
+/// Calls `visit` with each column and cell of an element. Each place has a second column with the [`Kind`](super::Kind) of its
+/// item, which stays the same even if the item is a nonce.
 fn for_each_cell(element: Item<'_>, mut visit: impl FnMut(Place, u64)) {
     walk(element, ROOT, &mut |item, place| {
         visit(hash((place, "kind")), hash((place, item.kind)));

@@ -12,8 +12,8 @@ use super::{Codec, Conversion, RoundTrip, Rules, ValueFault, Variation, refusal}
 use crate::typed::format::item::{ByHash, Entry, Hashes, Item, Kind, Notation, Place, ROOT};
 use crate::typed::format::item::{element_place, field_place, hash, meaning, pair_by_content, walk};
 
-/// How often a comparison asks whether a field is declared, which decodes the whole value. Further fields count as undeclared.
-const MAX_QUESTIONS: usize = 64;
+/// Limits the probes of [`Comparison::is_declared`], because each decodes the whole value. Further fields count as undeclared.
+const MAX_PROBES: usize = 64;
 
 /// How many of the fields that only the reencoded map has are tried as the new name of a stored field.
 const MAX_NEW_NAMES: usize = 32;
@@ -26,8 +26,8 @@ const MIN_CACHED_LEN: usize = 64;
 pub(super) struct Loss<'v> {
     /// The stored bytes of the first undeclared field or value; `None` if the round trip loses nothing.
     pub(super) first: Option<&'v [u8]>,
-    /// Whether the type does more than leave out fields: it writes a substitute, adds a default that is not blank, or changes
-    /// the length of an array.
+    /// Whether the type does more than leave out fields: it writes a substitute, adds a default that is not
+    /// [blank](Item::is_blank), or changes the length of an array.
     pub(super) is_altered: bool,
 }
 
@@ -70,13 +70,14 @@ pub(super) struct Comparison<'v> {
     pub(super) substitutes: Vec<(u64, &'v [u8])>,
     /// The places of the outermost fields whose stored values do not count, because they are dropped or converted.
     pub(super) replaced: Hashes,
-    /// A write asks for the loss of a container once for each map around it.
+    /// The losses of large containers. Cached, because a write needs each of them once for each enclosing map.
     large_losses: ByHash<Loss<'v>>,
     variation: Variation<'v>,
-    question_count: usize,
-    /// The questions of [`is_declared`](Self::is_declared) whose answer was yes.
+    probe_count: usize,
+    /// The cache keys of the probes that have found a declared field. A key is specific to a struct or to a pair of names,
+    /// because a wrong "declared" would lose data.
     declared: Hashes,
-    /// The hashes of the names that some struct has not declared.
+    /// The hashes of the names that any probe has found undeclared. They count as undeclared in every struct, which is safe.
     undeclared: Hashes,
 }
 
@@ -95,9 +96,9 @@ impl<'v> Comparison<'v> {
         let variation = Variation::new(codec, notation, reencoded.bytes);
         let root =
             Part { sibling, place: ROOT, field_name: None, stored, reencoded: Some(reencoded), loss: Loss::default() };
-        let (substitutes, replaced, large_losses, question_count, declared, undeclared) = Default::default();
+        let (substitutes, replaced, large_losses, probe_count, declared, undeclared) = Default::default();
         let mut this =
-            Self { codec, root, substitutes, replaced, large_losses, variation, question_count, declared, undeclared };
+            Self { codec, root, substitutes, replaced, large_losses, variation, probe_count, declared, undeclared };
         this.root.loss = this.root_loss(stored, reencoded, rules);
         Ok(this)
     }
@@ -109,7 +110,8 @@ impl<'v> Comparison<'v> {
         Part { sibling: self.root.sibling, place, field_name: None, stored, reencoded, loss }
     }
 
-    /// Also finds the [`replaced`](Self::replaced) fields.
+    /// Returns the loss of the whole value, without the fields that `rules` drop or convert. Adds those to
+    /// [`replaced`](Self::replaced). If the whole struct converts, they are all fields that the type writes or declares.
     fn root_loss(&mut self, stored: Item<'v>, reencoded: Item<'v>, rules: Rules) -> Loss<'v> {
         let converted = if let Conversion::Members(names) = rules.conversion { names } else { &[] };
         let converts_all = rules.conversion == Conversion::Struct;
@@ -147,6 +149,7 @@ impl<'v> Comparison<'v> {
     }
 
     fn container_loss(&mut self, stored: Item<'v>, reencoded: Item<'v>, place: Place) -> Loss<'v> {
+        // The addresses identify both items, because the buffers outlive the comparison.
         let pair = hash([stored.bytes.as_ptr(), reencoded.bytes.as_ptr()]);
         let loss = match (self.large_losses.get(&pair), stored.kind) {
             (Some(&known), _) => known,
@@ -172,7 +175,14 @@ impl<'v> Comparison<'v> {
         parts.iter().map(|part| part.loss).fold(Loss::default(), Loss::and).altered_if(has_defaults)
     }
 
-    /// Pairs the fields of two maps by their keys.
+    /// Pairs the fields of two maps by their keys, and returns the loss of each stored field.
+    ///
+    /// A stored key that the type does not write is one of these, which are tried in order:
+    ///
+    /// 1. another spelling or an alias of a key that only the reencoded map has, with the same value: nothing is lost;
+    /// 2. a declared field whose blank value the type omits: nothing is lost;
+    /// 3. a declared field whose value the type writes differently, under a new key: that value is a substitute;
+    /// 4. an undeclared field.
     pub(super) fn fields(&mut self, stored: Item<'v>, reencoded: Item<'v>, place: Place) -> Fields<'v> {
         let is_compared = |entry: &Entry<'_>| place != ROOT || !self.replaced.contains(&field_place(ROOT, entry.key));
         let entries: Vec<_> = stored.entries().filter(is_compared).collect();
@@ -191,15 +201,15 @@ impl<'v> Comparison<'v> {
             if part.reencoded.is_none() {
                 let respelled = if added.is_empty() { None } else { respelled.get(&meaning(key)).copied() };
                 let unclaimed = added.iter().take(MAX_NEW_NAMES).filter(|new| !renamed.contains(&new.key.hash));
-                // The answer for one row of a list holds for all rows with the same fields.
-                let question = hash((own_place, all_keys));
+                // The result for one row of a list holds for all rows with the same fields.
+                let cache_key = hash((own_place, all_keys));
                 if let Some(new) = self.new_name(stored, entry, respelled, unclaimed, place) {
                     renamed.insert(new.key.hash);
                     (part.reencoded, part.place) = (Some(new.value), field_place(place, new.key));
                     part.loss = Loss::default();
                 } else if value.is_blank() {
-                    part.loss.first = part.loss.first.filter(|_| !self.is_declared(stored, entry, question));
-                } else if !added.is_empty() && self.is_declared(stored, entry, question) {
+                    part.loss.first = part.loss.first.filter(|_| !self.is_declared(stored, entry, cache_key));
+                } else if !added.is_empty() && self.is_declared(stored, entry, cache_key) {
                     // The field may be an alias that holds an unknown variant.
                     added.iter().take(MAX_NEW_NAMES).for_each(|new| _ = self.substitute(value, new.value));
                 }
@@ -210,8 +220,8 @@ impl<'v> Comparison<'v> {
         Fields { parts, added }
     }
 
-    /// Returns the entry in which the type writes all of a stored `field` under another key: the `respelled` key, or one of
-    /// the `added` ones, for which the stored key is an alias.
+    /// Returns the entry in which the type writes a stored `field` without loss, under another key: the `respelled` key, or
+    /// one of the `added` ones, for which the stored key is an alias.
     fn new_name<'a>(
         &mut self,
         map: Item<'v>,
@@ -221,51 +231,53 @@ impl<'v> Comparison<'v> {
         place: Place,
     ) -> Option<Entry<'v>> {
         let (may_be_alias, substitute_count) = (!self.undeclared.contains(&field.key.hash), self.substitutes.len());
-        let mut has_all = |new: &&Entry<'v>| match field.value.kind {
+        let mut is_lossless = |new: &&Entry<'v>| match field.value.kind {
             Kind::Null => new.value.kind == Kind::Null,
             _ => self.loss(field.value, new.value, field_place(place, new.key)).first.is_none(),
         };
-        let respelled = respelled.filter(&mut has_all);
-        let new = respelled.or_else(|| added.find(|new| may_be_alias && has_all(new)));
+        let respelled = respelled.filter(&mut is_lossless);
+        let new = respelled.or_else(|| added.find(|new| may_be_alias && is_lossless(new)));
         // The entries that were only tried are no substitutes.
         self.substitutes.truncate(substitute_count);
-        let question = |new: &Entry<'_>| hash((field.key.hash, new.key.hash));
-        new.copied().filter(|new| respelled.is_some() || self.is_declared(map, field, question(new)))
+        let cache_key = |new: &Entry<'_>| hash((field.key.hash, new.key.hash));
+        new.copied().filter(|new| respelled.is_some() || self.is_declared(map, field, cache_key(new)))
     }
 
-    /// Asks the type whether `map` declares a field, by repeating it. `question` is a hash under which the answer is cached.
-    fn is_declared(&mut self, map: Item<'v>, field: Entry<'v>, question: u64) -> bool {
-        let is_known = self.declared.contains(&question) || self.undeclared.contains(&field.key.hash);
-        if !is_known && self.question_count < MAX_QUESTIONS {
-            self.question_count += 1;
+    /// Probes whether the type of `map` declares a field, by decoding the value with that field twice: `serde` refuses a
+    /// duplicate only of a declared field.
+    fn is_declared(&mut self, map: Item<'v>, field: Entry<'v>, cache_key: u64) -> bool {
+        let is_known = self.declared.contains(&cache_key) || self.undeclared.contains(&field.key.hash);
+        if !is_known && self.probe_count < MAX_PROBES {
+            self.probe_count += 1;
             if (self.codec.is_readable)(&self.root.stored.with_repeated(map, [field]).into()) {
                 self.undeclared.insert(field.key.hash);
             } else {
-                self.declared.insert(question);
+                self.declared.insert(cache_key);
             }
         }
-        self.declared.contains(&question)
+        self.declared.contains(&cache_key)
     }
 
     /// Pairs the elements of two arrays by their positions, or as those of a set if the positions do not fit. Returns the loss
-    /// of the whole array. The elements are collected only on request, because they take many times its memory.
+    /// of the whole array, and appends the paired elements to `output`. That is optional, because a [`Part`] can be many times
+    /// larger than its element.
     pub(super) fn elements(
         &mut self,
         stored: Item<'v>,
         reencoded: Item<'v>,
         place: Place,
-        mut elements: Option<&mut Vec<Part<'v>>>,
+        mut output: Option<&mut Vec<Part<'v>>>,
     ) -> Loss<'v> {
-        let (substitute_count, element_count) = (self.substitutes.len(), elements.as_ref().map_or(0, |it| it.len()));
+        let (substitute_count, element_count) = (self.substitutes.len(), output.as_ref().map_or(0, |it| it.len()));
         let mut compare = |this: &mut Self, partners: &mut dyn Iterator<Item = Option<Item<'v>>>| {
             // The results of an earlier pairing no longer count.
             this.substitutes.truncate(substitute_count);
-            _ = elements.as_mut().map(|elements| elements.truncate(element_count));
+            _ = output.as_mut().map(|output| output.truncate(element_count));
             let mut loss = Loss::default();
             for element in stored.children() {
                 let part = this.part(element, partners.next().flatten(), element_place(place));
                 loss = loss.and(part.loss).altered_if(part.reencoded.is_none());
-                _ = elements.as_mut().map(|elements| elements.push(part));
+                _ = output.as_mut().map(|output| output.push(part));
             }
             loss.altered_if(partners.next().is_some())
         };

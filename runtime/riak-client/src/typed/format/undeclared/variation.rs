@@ -7,7 +7,7 @@ use crate::typed::format::item::{ByHash, Hashes, Item, Kind, Notation, Place, RO
 /// How many encodings show a nonce. More than two, because a nonce of one byte can be the same twice.
 const NONCE_SAMPLES: usize = 4;
 
-/// Decodes and encodes one value repeatedly, but only as often as the questions need.
+/// Decodes and encodes one value repeatedly, but only as often as necessary.
 pub(super) struct Variation<'v> {
     codec: Codec,
     notation: Notation,
@@ -25,9 +25,10 @@ impl<'v> Variation<'v> {
 
     /// Reports whether the type could have written both scalars for the same value.
     pub(super) fn explains(&mut self, one: Item<'_>, other: Item<'_>, place: Place) -> bool {
-        // A `HashSet` that is written as one text has few orders, so that only many encodings show it.
-        let letters = |scalar: Item<'_>| scalar.bytes.iter().map(hash).fold(0, u64::wrapping_add);
-        self.varies(place, if letters(one) == letters(other) { VARIATION_SAMPLES } else { NONCE_SAMPLES })
+        // Scalars with the same bytes in another order may be a `HashSet` that is written as one string. A small set has few
+        // orders, so it needs more samples than a nonce.
+        let byte_sum = |scalar: Item<'_>| scalar.bytes.iter().map(hash).fold(0, u64::wrapping_add);
+        self.varies(place, if byte_sum(one) == byte_sum(other) { VARIATION_SAMPLES } else { NONCE_SAMPLES })
     }
 
     /// Reports whether `read` is one of the `expected` encodings, except in the order of its arrays. Each array must have the

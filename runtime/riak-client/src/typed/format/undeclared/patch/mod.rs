@@ -1,4 +1,5 @@
-//! [`apply`]: builds the value to store from the new form, and from the stored parts that the program has not changed.
+//! [`apply`]: builds the value to store from the *new form*, which is the encoding of the program's changed object, and from
+//! the stored parts that the program has not changed.
 //!
 //! The walk follows the new form. For each item, it has the [`Part`]s of the siblings in the same place, and the item's
 //! [`Shape`] decides what becomes of them:
@@ -8,6 +9,9 @@
 //! | the outermost struct, a merging struct that was read, or a map | field by field, in [`map`] |
 //! | a list | element by element, in [`list`] |
 //! | any other | to the whole part, and is refused if that would lose undeclared data |
+//!
+//! A *merging struct* has `#[derive(Merge)]`. It is a *new struct* if the program has made it, or moved it from another place.
+//! A new struct must not inherit the undeclared fields of the stored one.
 //!
 //! A part with undeclared data can be removed. Whether it may have moved instead is checked after the walk, in [`moves`].
 
@@ -47,7 +51,7 @@ pub(super) fn apply<'v>(
 /// A problem, and the stored bytes of the undeclared data that it concerns.
 struct Refusal<'v>(Problem, &'v [u8]);
 
-/// Which siblings have a part. If only some do, a merge can have dropped it without the knowledge of its undeclared data.
+/// Which siblings have a part. If only some do, the type's merge may have dropped the part, without seeing its undeclared data.
 #[derive(Clone, Copy, PartialEq)]
 enum Presence {
     InAllSiblings,
@@ -81,7 +85,7 @@ impl<'v> Patch<'_, 'v> {
         place: Place,
         presence: Presence,
     ) -> Patched<'v> {
-        // Of a `Latest`, only the last change counts, whether or not the type declares it.
+        // Only the `Latest` with the greatest stamp counts, even in an undeclared field. Any stamp is greater than `None`.
         let latest = parts.iter().filter_map(|part| stamp_of(part.stored)).max();
         let superseded = parts.extract_if(.., |part| stamp_of(part.stored) < latest);
         self.changes.remove(superseded.filter(|part| part.reencoded.is_some()));
@@ -97,6 +101,7 @@ impl<'v> Patch<'_, 'v> {
             (_, None) => return self.whole(&parts, None, place, presence),
             (_, Some(new)) => without_stamp(new),
         };
+        // If `new` has a stamp, the value inside is patched, and then put back beside the new stamp.
         if let Some(stamped) = new.filter(|new| new.bytes.len() != value.bytes.len()) {
             for part in parts.iter_mut().filter(|part| part.reencoded.is_some()) {
                 (part.stored, part.reencoded) = (without_stamp(part.stored), part.reencoded.map(without_stamp));
@@ -122,19 +127,24 @@ impl<'v> Patch<'_, 'v> {
             let unwritten = parts.first().filter(|_| parts.iter().all(|part| part.reencoded.is_none()));
             return Ok(new.or_else(|| unwritten.map(|part| part.stored)).map(|item| item.bytes.into()));
         };
-        // The part stays only if it has no rival: another sibling with undeclared data here, or with a null in its place.
+        // An unchanged part stays only if no other sibling could claim its place: with undeclared data, or with other stored
+        // bytes that the type reads as the same value, such as a null.
         let is_exact =
             |part: &Part<'v>| part.reencoded.is_some_and(|it| it.unordered_hash == part.stored.unordered_hash);
-        let candidates = parts.iter().filter(|it| it.loss.first.is_some() || is_unchanged(it) && !is_exact(it));
+        let claims = parts.iter().filter(|it| it.loss.first.is_some() || is_unchanged(it) && !is_exact(it));
         let is_new_struct = self.shapes.at(place) == Shape::NewStruct;
-        if is_unchanged(&lossy) && candidates.count() == 1 && !is_new_struct {
+        if is_unchanged(&lossy) && claims.count() == 1 && !is_new_struct {
             return Ok(Some(lossy.stored.bytes.into()));
         }
         let is_single_value = !lossy.stored.is_container() && !lossy.reencoded.is_some_and(Item::is_container);
         let problem = match new {
+            // The type's merge has chosen between the siblings without seeing their undeclared data.
             _ if parts.len() > 1 || presence == Presence::InSomeSiblings => Problem::SIBLINGS_DIFFER,
+            // Overwriting an unknown variant, for example, loses only the value that the program has replaced.
             _ if is_single_value || lossy.stored.is_blank() => return Ok(self.overwrite(lossy, new)),
+            // The program has seen a substitute or a default, and not what is stored.
             _ if lossy.loss.is_altered || lossy.reencoded.is_none() => Problem::ALTERED,
+            // The program has removed the container, and with it the undeclared fields inside.
             _ if self.is_removal(lossy, new) => return Ok(self.overwrite(lossy, new)),
             _ if is_new_struct => Problem::NEW_STRUCT,
             _ => Problem::CHANGED,
@@ -155,6 +165,7 @@ impl<'v> Patch<'_, 'v> {
         let stored_shapes = || Shapes::of(root.stored.notation, || (codec.recode)(root.stored.bytes));
         match new {
             Some(new) => new.kind == Kind::Null,
+            // An entry of a map is absent only if it was removed.
             None if part.field_name.is_none() => true,
             None => {
                 let shape = self.stored_shapes.entry(part.sibling as u64).or_insert_with(stored_shapes).at(part.place);

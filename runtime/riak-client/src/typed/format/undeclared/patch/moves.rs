@@ -54,8 +54,8 @@ impl<'v> Changes<'v> {
     }
 }
 
-/// The markers of the merging types and a `SystemTime` are maps too, and change in most updates.
+/// Excludes stamps, removals and a `SystemTime`, which are also maps, and change in most updates.
 fn is_struct_of_program(item: Item<'_>) -> bool {
-    let is_known = |key: Item<'_>| stored_form::is_marker(key) || key.is_text("secs_since_epoch");
+    let is_known = |key: Item<'_>| stored_form::is_reserved_key(key) || key.is_text("secs_since_epoch");
     item.kind == Kind::Map && !item.first_key().is_some_and(is_known)
 }

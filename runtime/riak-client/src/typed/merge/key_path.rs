@@ -1,7 +1,7 @@
-//! [`Place`]: under which keys a value was read, which tells an edited entry of a map from a new struct in its place.
+//! [`KeyPath`]: under which keys a value was read, which tells an edited entry of a map from a new struct in its place.
 //!
 //! A struct with `#[derive(Merge)]` has no field for that, so its `Latest`, `MergeSet` and `MergeMap` members each remember
-//! their place. They keep it when they are moved or cloned.
+//! their key path. They keep it when they are moved or cloned.
 
 use std::cell::Cell;
 use std::hash::Hash;
@@ -9,30 +9,30 @@ use std::hash::Hash;
 use crate::typed::format::item::hash;
 
 thread_local! {
-    /// The place of the values that this thread is decoding. `Deserialize` has no argument that could carry it.
-    static CURRENT: Cell<Place> = const { Cell::new(Place(0)) };
+    /// The key path of the values that this thread is decoding. `Deserialize` has no argument that could carry it.
+    static CURRENT: Cell<KeyPath> = const { Cell::new(KeyPath(0)) };
 }
 
 /// A hash of the keys of the `MergeMap`s around a value.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) struct Place(u64);
+pub(super) struct KeyPath(u64);
 
-impl Place {
-    /// Returns the place of a value that is being decoded.
+impl KeyPath {
+    /// Returns the key path of a value that is being decoded.
     pub(super) fn current() -> Self {
         CURRENT.get()
     }
 
-    /// Makes the entry with this key the current place, until the guard is dropped.
-    pub(super) fn enter(key: impl Hash) -> PlaceGuard {
-        PlaceGuard(CURRENT.replace(Self(hash((Self::current().0, key)))))
+    /// Appends a key to the current key path, until the guard is dropped.
+    pub(super) fn enter(key: impl Hash) -> KeyPathGuard {
+        KeyPathGuard(CURRENT.replace(Self(hash((Self::current().0, key)))))
     }
 }
 
-/// Restores the place of the map after an entry, also after an error or a panic.
-pub(super) struct PlaceGuard(Place);
+/// Restores the key path of the map after an entry, also after an error or a panic.
+pub(super) struct KeyPathGuard(KeyPath);
 
-impl Drop for PlaceGuard {
+impl Drop for KeyPathGuard {
     fn drop(&mut self) {
         CURRENT.set(self.0);
     }
@@ -42,23 +42,23 @@ impl Drop for PlaceGuard {
 #[doc(hidden)]
 #[derive(Clone, Copy, Debug, Default)]
 pub struct MemberCounts {
-    /// Read in this place.
+    /// Read under the same keys as the stored member.
     read: usize,
     /// Made by the program, or read under another key.
     new: usize,
-    /// Without a place, as with `immutable` or `max`, or absent from the stored struct.
+    /// Without a key path, as with `immutable` or `max`, or absent from the stored struct.
     unknown: usize,
 }
 
 impl MemberCounts {
-    /// A single member that has no place.
+    /// A single member that has no key path.
     pub const UNKNOWN: Self = Self { read: 0, new: 0, unknown: 1 };
 
-    /// Counts a single member by its place, and by that of the stored member.
-    pub(super) fn of(place: Option<Place>, stored: Option<Place>) -> Self {
+    /// Counts a single member by its key path, and by that of the stored member.
+    pub(super) fn of(key_path: Option<KeyPath>, stored: Option<KeyPath>) -> Self {
         match stored {
             None => Self::UNKNOWN,
-            Some(_) if place == stored => Self { read: 1, ..Self::default() },
+            Some(_) if key_path == stored => Self { read: 1, ..Self::default() },
             Some(_) => Self { new: 1, ..Self::default() },
         }
     }

@@ -116,6 +116,14 @@ impl Table {
         }
     }
 
+    /// Finds a field by its tag without a search, if the numbers have no gaps up to it, or if it has the slot `likely_slot`.
+    /// Members of oneofs are not found.
+    #[inline]
+    pub(crate) fn guess_by_tag(&self, tag: u32, likely_slot: usize) -> Option<(usize, &'static Field)> {
+        let at = |slot: usize| self.fields.get(slot).filter(|field| field.tag == tag).map(|field| (slot, field));
+        at((tag >> 3).wrapping_sub(1) as usize).or_else(|| at(likely_slot))
+    }
+
     /// Returns the members of all oneofs, each with the slot of its oneof.
     fn oneof_members(&self) -> impl Iterator<Item = (usize, &'static Field)> {
         let oneofs = self.oneofs.iter().zip(self.fields.len()..);
@@ -186,6 +194,8 @@ pub struct Field {
     pub(crate) ty: Type,
     pub(crate) count: Count,
     pub(crate) secret: bool,
+    /// Whether each value is known and may be shown: the field is no secret, and its type is no closed enum.
+    pub(crate) is_plain: bool,
 }
 
 /// How often a field occurs.
@@ -208,7 +218,8 @@ impl Field {
     #[must_use]
     pub const fn new(number: u32, name: &'static str, ty: Type) -> Self {
         let tag = number << 3 | ty.wire_type();
-        Self { number, tag, name, json: name, ty, count: Count::Single, secret: false }
+        let is_plain = !matches!(ty, Type::Enum(EnumTable { closed: true, .. }));
+        Self { number, tag, name, json: name, ty, count: Count::Single, secret: false, is_plain }
     }
 
     /// Sets the name in JSON.
@@ -244,7 +255,7 @@ impl Field {
     /// Makes the field a secret, which logs leave out.
     #[must_use]
     pub const fn secret(self) -> Self {
-        Self { secret: true, ..self }
+        Self { secret: true, is_plain: false, ..self }
     }
 
     /// Reports whether the field is a list or a map.
@@ -458,14 +469,6 @@ impl TypeRegistry<'_> {
     /// Finds a field or an extension by its tag. `next` is the slot after the previous field, which is tried first.
     #[inline]
     pub(crate) fn by_tag(&self, table: &Table, tag: u32, next: usize) -> Option<(usize, &'static Field)> {
-        // Most often, the numbers have no gaps, or the field is the next one in the table.
-        for slot in [(tag >> 3).wrapping_sub(1) as usize, next] {
-            if let Some(field) = table.fields.get(slot)
-                && field.tag == tag
-            {
-                return Some((slot, field));
-            }
-        }
-        self.by_number(table, tag >> 3).filter(|(_, field)| field.tag == tag)
+        table.guess_by_tag(tag, next).or_else(|| self.by_number(table, tag >> 3).filter(|(_, field)| field.tag == tag))
     }
 }

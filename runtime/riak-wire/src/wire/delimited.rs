@@ -188,7 +188,8 @@ pub fn text_field<T>(field: &'static str, result: Result<T, DecodeError>) -> Res
     result.map_err(|error| error.in_text_field(field))
 }
 
-#[inline]
+#[expect(clippy::inline_always, reason = "the reader stays in registers")]
+#[inline(always)]
 fn read_text<'a>(input: &mut Reader<'a>, ctx: &mut Context<'a>) -> Result<&'a str, DecodeError> {
     let bytes = input.delimited(ctx)?;
     text(bytes).ok_or_else(|| ctx.fail(input, DecodeErrorKind::InvalidUtf8))

@@ -65,6 +65,8 @@ pub(crate) use context::PassOutcome;
 pub(crate) use encode_buffer::{EncodeBuffer, LargeValue, MIN_BORROWED_LEN};
 pub use enumeration::{Enumeration, OpenEnumeration};
 pub use reader::Reader;
+#[cfg(feature = "json")]
+pub(crate) use reader::text;
 pub(crate) use reader::{decode, decode_part};
 pub use unknown::{UnknownFields, UnknownFieldsRef};
 // For riak-client, which stores messages as the values of objects.

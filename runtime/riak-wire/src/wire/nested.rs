@@ -2,8 +2,6 @@
 //!
 //! Invariant: unless decoding fails, every message that is entered is also left, which restores the context's depth.
 
-use std::hint::cold_path;
-
 use super::missing_fields::ELEMENT_TAG;
 use super::reader::append_with;
 use super::{Context, END_GROUP, GROUP, Reader, Writer, growth};
@@ -60,11 +58,11 @@ pub(super) fn merge<'a, M: Decode<'a>>(
     body: Reader<'a>,
     ctx: &mut Context<'a>,
 ) -> Result<(), DecodeError> {
-    if !ctx.try_enter(seen_before) {
-        return merge_slow(tag, message, seen_before, body, ctx);
-    }
+    ctx.descend(&body)?;
+    ctx.begin_message(tag, seen_before);
     message.merge(body, ctx)?;
-    ctx.leave();
+    ctx.end_message()?;
+    ctx.ascend();
     Ok(())
 }
 
@@ -114,21 +112,6 @@ fn replace_member<'a, M: Decode<'a>, O>(
     merge(tag, &mut message, false, body, ctx)?;
     *oneof = Some(member(message));
     Ok(())
-}
-
-/// The slow path of [`merge`]: at the deepest level allowed, or while missing fields are recorded.
-#[cold]
-#[inline(never)]
-fn merge_slow<'a, M: Decode<'a>>(
-    tag: u32,
-    message: &mut M,
-    seen_before: bool,
-    body: Reader<'a>,
-    ctx: &mut Context<'a>,
-) -> Result<(), DecodeError> {
-    ctx.enter_slow(tag, seen_before, &body)?;
-    message.merge(body, ctx)?;
-    ctx.leave_slow()
 }
 
 /// Reads a message field and merges it into `message`. `seen_before` says that the field has been read before.
@@ -208,66 +191,56 @@ pub fn read_repeated_message<'a, M: Decode<'a>>(
 }
 
 /// Reads a run of messages, and returns the reader positioned after it.
+///
+/// This calls `merge` in only one place, so that the compiler can inline it into the loop.
 fn read_run<'a, M: Decode<'a>>(
-    tag: u32,
-    messages: &mut Vec<M>,
-    input: Reader<'a>,
-    ctx: &mut Context<'a>,
-) -> Result<Reader<'a>, DecodeError> {
-    let old_len = messages.len();
-    let is_short = input.remaining() < MAX_COUNTED_INPUT;
-    if is_short {
-        // Counting a short run is cheap, and avoids excess capacity. The run is assumed to be as long as the previous
-        // run, unless the input is too short for that: each element takes at least two bytes.
-        let count = match ctx.predictions.take_run_len(tag) {
-            Some(count) if count <= input.remaining() / 2 => count,
-            _ => input.clone().count_delimited(tag, ctx),
-        };
-        growth::reserve_affordable(messages, count, ctx);
-    }
-    // Enters once for all elements. If each element changed the depth, it would wait for the store of the previous
-    // element.
-    let rest = if ctx.try_enter(false) {
-        let rest = read_elements(tag, messages, input, ctx, |message, body, ctx| {
-            ctx.begin_element();
-            message.merge(body, ctx)
-        })?;
-        ctx.leave();
-        rest
-    } else {
-        cold_path();
-        read_elements(tag, messages, input, ctx, |value, body, ctx| merge_slow(ELEMENT_TAG, value, false, body, ctx))?
-    };
-    if is_short {
-        ctx.predictions.record_run_len(tag, messages.len() - old_len);
-    }
-    Ok(rest)
-}
-
-/// Reads the elements of a run with `merge`, and returns the reader positioned after them. Capacity for the elements of
-/// a short run has been reserved.
-fn read_elements<'a, M: Decode<'a>>(
     tag: u32,
     messages: &mut Vec<M>,
     mut input: Reader<'a>,
     ctx: &mut Context<'a>,
-    merge: impl Fn(&mut M, Reader<'a>, &mut Context<'a>) -> Result<(), DecodeError>,
 ) -> Result<Reader<'a>, DecodeError> {
-    let len = input.remaining();
-    let mut has_reserved = len < MAX_COUNTED_INPUT;
+    let (old_len, input_len) = (messages.len(), input.remaining());
+    let mut body = input.nested(ctx)?;
+    let count = expected_run_len::<M>(tag, input_len, input.clone(), ctx);
+    growth::reserve_affordable(messages, count, ctx);
+
+    // Descends once for all elements. If each element changed the depth, it would wait for the store of the previous
+    // element.
+    ctx.descend(&body)?;
     loop {
-        let body = input.nested(ctx)?;
         growth::reserve_one_message(tag, messages, &input, ctx)?;
         charge_heap::<M>(&body, ctx)?;
-        merge(append_with(messages, M::without_wire_fields), body, ctx)?;
+        ctx.begin_message(ELEMENT_TAG, false);
+        append_with(messages, M::without_wire_fields).merge(body, ctx)?;
+        ctx.end_message()?;
         if !input.take_tag(tag) {
-            return Ok(input);
+            break;
         }
-        if !has_reserved {
-            has_reserved = true;
-            let first_len = (len - input.remaining()).max(size_of::<M>() / 8);
-            growth::reserve_estimated(messages, first_len, input.remaining(), ctx);
-        }
+        body = input.nested(ctx)?;
+    }
+    ctx.ascend();
+    if input_len < MAX_COUNTED_INPUT {
+        ctx.predictions.record_run_len(tag, messages.len() - old_len);
+    }
+    Ok(input)
+}
+
+/// Returns how many messages a run probably has. `input_len` bytes were left before its first message, and `rest` is
+/// positioned after that message.
+#[inline]
+fn expected_run_len<'a, M>(tag: u32, input_len: usize, mut rest: Reader<'a>, ctx: &mut Context<'a>) -> usize {
+    if !rest.take_tag(tag) {
+        return 1;
+    }
+    if input_len >= MAX_COUNTED_INPUT {
+        let first_len = (input_len - rest.remaining()).max(size_of::<M>() / 8);
+        return 1 + growth::estimate::<M>(first_len, rest.remaining(), ctx);
+    }
+    // Counting a short run is cheap, and avoids excess capacity. The run is assumed to be as long as the previous run,
+    // unless that had only one message, or the input is too short for it: each message takes at least two bytes.
+    match ctx.predictions.take_run_len(tag) {
+        Some(count) if (2..=input_len / 2).contains(&count) => count,
+        _ => 1 + rest.count_delimited(tag, ctx),
     }
 }
 

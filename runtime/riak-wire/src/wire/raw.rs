@@ -10,6 +10,8 @@
 //! | `1b 08 01 1c` | 3      | `GROUP`     | `Raw::Group(&[0x08, 0x01])` |
 #![cfg_attr(not(feature = "json"), expect(dead_code, reason = "JSON and the text format use the rest"))]
 
+use std::hint::cold_path;
+
 use super::{DELIMITED, END_GROUP, FIXED32, FIXED64, GROUP, VARINT};
 use crate::varint;
 
@@ -116,16 +118,14 @@ impl<'a> Cursor<'a> {
     /// If the varint is cut off or too long.
     #[inline]
     pub fn varint(&mut self) -> Result<u64, Malformed> {
-        // Fast paths for one and two bytes.
-        let (value, rest) = match self.rest {
-            [first @ ..0x80, rest @ ..] => (u64::from(*first), rest),
-            [first, second @ ..0x80, rest @ ..] => (u64::from(first & 0x7f) | u64::from(*second) << 7, rest),
-            _ => match varint::decode(self.rest) {
-                Some((value, len)) => (value, &self.rest[len..]),
-                None => return self.fail(),
-            },
-        };
-        self.rest = rest;
+        if let [first @ ..0x80, rest @ ..] = self.rest {
+            self.rest = rest;
+            return Ok(u64::from(*first));
+        }
+        // As in `Reader`, numbers of one byte then need no jump.
+        cold_path();
+        let Some((value, len)) = varint::decode(self.rest) else { return self.fail() };
+        self.rest = &self.rest[len..];
         Ok(value)
     }
 
@@ -182,6 +182,7 @@ impl<'a> Cursor<'a> {
 
     #[inline]
     fn fail<T>(&mut self) -> Result<T, Malformed> {
+        cold_path();
         self.rest = &[];
         Err(Malformed)
     }

@@ -46,6 +46,18 @@ struct NumbersRef<'a> {
     unknown: UnknownFieldsRef<'a>,
 }
 
+#[derive(Debug, Default, PartialEq, RiakMessage)]
+struct Rows {
+    #[riak(tag = 1)]
+    rows: Vec<Numbers>,
+}
+
+#[derive(Debug, Default, PartialEq, RiakMessage)]
+struct RowsRef<'a> {
+    #[riak(tag = 1)]
+    rows: Vec<NumbersRef<'a>>,
+}
+
 /// A message that takes much memory even if it is empty.
 #[derive(Debug, Default, PartialEq, RiakMessage)]
 struct Wide {
@@ -117,6 +129,16 @@ fn unknown_enum_numbers_count_towards_the_memory_limit() {
     for input in [packed, singular, entries, alternating] {
         assert_limited::<Numbers>(&input);
         assert_limited::<NumbersRef<'_>>(&input);
+    }
+}
+
+#[test]
+fn the_first_unknown_field_of_each_message_counts_towards_the_memory_limit() {
+    // An unknown field, and an unknown number of an enum.
+    for row in [[0x78, 0], [0x10, 2]] {
+        let input = repeated(&field(0x0a, &row));
+        assert_limited::<Rows>(&input);
+        assert_limited::<RowsRef<'_>>(&input);
     }
 }
 

@@ -49,30 +49,37 @@ impl BinaryMessage<'_> {
     ///
     /// The loop stops at malformed bytes instead of failing, because an encoder may write bytes that are not protobuf:
     /// some of Riak's messages have a raw body, and a program can add any bytes to the unknown fields.
-    #[inline]
+    #[inline(always)]
     fn write_fields<M: SerializeMap>(&self, seen: &mut SlotSet, map: &mut M) -> Result<(), M::Error> {
         let (mut input, mut likely_slot) = (Cursor { rest: self.bytes }, 0);
         while !input.rest.is_empty() {
             let remaining_fields = input.rest;
             let Ok(tag) = input.tag() else { break };
-            match self.action_for(tag, input, likely_slot, seen) {
-                Action::Write { slot, field } => {
-                    seen.insert(slot);
-                    likely_slot = slot + 1;
-                    self.write_name(slot, field, map)?;
-                    self.write_member_value(field, &mut input, map)?;
+            let (slot, field) = match self.table.guess_by_tag(tag, likely_slot) {
+                // The common case, in which none of the exceptions in `action_for` and `write_name` applies.
+                Some((slot, field)) if field.is_plain && !self.table.is_ambiguous && seen.insert(slot) => {
+                    map.serialize_key(self.usual_name(field))?;
+                    (slot, field)
                 }
-                Action::Skip => {
-                    let Ok(_) = input.with_copy(|input| input.value(tag)) else { break };
-                }
-                Action::WriteExtensions => return self.write_extensions(remaining_fields, seen, map),
-            }
+                _ => match self.action_for(tag, input, likely_slot, seen) {
+                    Action::Write { slot, field } => {
+                        seen.insert(slot);
+                        self.write_name(slot, field, map)?;
+                        (slot, field)
+                    }
+                    Action::Skip if input.with_copy(|input| input.value(tag)).is_ok() => continue,
+                    Action::Skip => break,
+                    Action::WriteExtensions => return self.write_extensions(remaining_fields, seen, map),
+                },
+            };
+            likely_slot = slot + 1;
+            self.write_member_value(field, &mut input, map)?;
         }
         Ok(())
     }
 
     /// Decides about the field with this `tag` and `value`. `likely_slot` only speeds up the search for the field.
-    #[inline(always)]
+    #[inline(never)]
     fn action_for(&self, tag: u32, value: Cursor<'_>, likely_slot: usize, seen: &SlotSet) -> Action {
         let WriteContext { ref registry, origin, .. } = *self.context;
         let found = registry.by_tag(self.table, tag, likely_slot);
@@ -94,14 +101,18 @@ impl BinaryMessage<'_> {
         }
     }
 
-    #[inline(always)]
+    #[inline(never)]
     fn write_name<M: SerializeMap>(&self, slot: usize, field: &Field, map: &mut M) -> Result<(), M::Error> {
-        let uses_schema_name = self.context.options.writes_schema_names;
-        // Fast path: the field is no extension, and no other field can have the same name.
         if !self.table.is_ambiguous && self.table.has_slot(slot) {
-            return map.serialize_key(if uses_schema_name { field.name } else { field.json });
+            return map.serialize_key(self.usual_name(field));
         }
-        map.serialize_key(&*self.table.unique_json_name(slot, field, uses_schema_name))
+        map.serialize_key(&*self.table.unique_json_name(slot, field, self.context.options.writes_schema_names))
+    }
+
+    /// Returns the name of a field that is no extension, and whose name no other field has.
+    #[inline]
+    fn usual_name(&self, field: &Field) -> &'static str {
+        if self.context.options.writes_schema_names { field.name } else { field.json }
     }
 
     /// Sorts and merges the unknown fields in `rest`, and writes the extensions among them.

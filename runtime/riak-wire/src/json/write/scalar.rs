@@ -15,6 +15,7 @@ use serde::ser::Error;
 use serde::{Serialize, Serializer};
 
 use crate::table::{EnumTable, Field, ProtoOptions, Raw, Type};
+use crate::wire::text;
 
 /// An integer of 64 bits. It is written as a string, because JavaScript would round a number.
 pub(super) struct Quoted<I>(pub(super) I);
@@ -68,10 +69,10 @@ pub(super) struct StringValue<'a> {
 
 impl Serialize for StringValue<'_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let text = std::str::from_utf8(self.bytes).map_err(|_| {
+        let valid = text(self.bytes).ok_or_else(|| {
             S::Error::custom(format_args!("the string field {} is not UTF-8, so it has no JSON", self.field.name))
         });
-        serializer.serialize_str(text?)
+        serializer.serialize_str(valid?)
     }
 }
 
@@ -81,9 +82,9 @@ pub(super) struct BytesValue<'a>(pub(super) &'a [u8]);
 impl Serialize for BytesValue<'_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         // Neither branch allocates memory. Short values are faster if they are encoded in one piece.
-        let mut text = [0; 64];
-        match STANDARD.encode_slice(self.0, &mut text) {
-            Ok(len) => serializer.serialize_str(std::str::from_utf8(&text[..len]).unwrap_or_default()),
+        let mut buffer = [0; 64];
+        match STANDARD.encode_slice(self.0, &mut buffer) {
+            Ok(len) => serializer.serialize_str(text(&buffer[..len]).unwrap_or_default()),
             Err(_) => serializer.collect_str(&Base64Display::new(self.0, &STANDARD)),
         }
     }

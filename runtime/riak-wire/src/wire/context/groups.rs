@@ -8,7 +8,7 @@
 //!    calls [`Context::stop_at_end_tag`]. That stores the position and empties the reader, so the decoder returns.
 //! 3. The enclosing message calls [`Context::close_group`], and continues at the stored position.
 
-use super::{Context, Depth};
+use super::Context;
 use crate::error::{DecodeError, DecodeErrorKind};
 use crate::wire::{END_GROUP, GROUP, Reader};
 
@@ -18,7 +18,7 @@ pub(in crate::wire) struct Group {
     end_tag: u32,
     /// The depth in the enclosing message. An end tag is only accepted one level deeper, so that a message nested in
     /// the group cannot end the group.
-    outer_depth: Depth,
+    outer_levels_left: u32,
     /// How many bytes the reader had left after the end tag. `None` until the end tag has been read.
     remaining: Option<usize>,
 }
@@ -28,7 +28,7 @@ impl<'a> Context<'a> {
     pub(in crate::wire) fn open_group(&mut self, start_tag: u32) -> Option<Group> {
         // The same field number, with the other wire type.
         let end_tag = start_tag ^ GROUP ^ END_GROUP;
-        self.group.replace(Group { end_tag, outer_depth: self.depth, remaining: None })
+        self.group.replace(Group { end_tag, outer_levels_left: self.levels_left, remaining: None })
     }
 
     /// Handles an end tag that was just read from `input`. Returns the reader with no bytes left.
@@ -42,7 +42,7 @@ impl<'a> Context<'a> {
         mut input: Reader<'a>,
     ) -> Result<Reader<'a>, DecodeError> {
         match &mut self.group {
-            Some(group) if group.end_tag == tag && group.outer_depth == self.depth.outer() => {
+            Some(group) if group.end_tag == tag && group.outer_levels_left == self.levels_left + 1 => {
                 // `rest` consumes the bytes.
                 group.remaining = Some(input.rest().len());
                 Ok(input)

@@ -8,7 +8,7 @@
 //!
 //! | module | job |
 //! |--|--|
-//! | [`nesting`], [`depth`] | enter and leave nested messages, and limit their depth |
+//! | [`nesting`] | enters and leaves nested messages, and limits their depth |
 //! | [`required`] | checks required fields, which may take a second pass over the input |
 //! | [`budget`] | limits the memory that decoding allocates |
 //! | [`predictions`] | predicts the lengths of repeated fields |
@@ -18,7 +18,6 @@
 
 mod blobs;
 mod budget;
-mod depth;
 mod field_bytes;
 mod groups;
 mod nesting;
@@ -27,7 +26,6 @@ mod required;
 
 use std::marker::PhantomData;
 
-use depth::Depth;
 pub(super) use field_bytes::MAX_TAG_LEN;
 use groups::Group;
 use predictions::Predictions;
@@ -52,7 +50,7 @@ pub struct Context<'a> {
     arena: Arena,
 
     /// How many levels deeper the input may nest.
-    depth: Depth,
+    levels_left: u32,
     /// The innermost group that is being read.
     group: Option<Group>,
 
@@ -78,10 +76,10 @@ impl<'a> Context<'a> {
             input,
             inline_end: input.len().saturating_sub(INLINE),
             source,
-            depth: Depth::for_first_pass(limits.depth),
+            levels_left: limits.depth,
             group: None,
             budget: limits.memory_limit(),
-            predictions: Predictions::new(input.len()),
+            predictions: Predictions::default(),
             lacks_all_required: true,
             missing_fields: None,
             arena: Arena::default(),

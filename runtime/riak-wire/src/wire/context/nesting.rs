@@ -1,24 +1,20 @@
 //! Enters and leaves nested messages and map entries.
 //!
-//! Entering a message uses up one level of the depth limit. It also prepares the check of the message's required
-//! fields, for which an input may be decoded twice. In the *first pass*, the flag `lacks_all_required` is enough for
-//! this. In the rare *second pass*, `missing_fields` has to know which message is being read.
-//!
-//! So there is a fast path for the first pass, and a slow path for the second pass and for the depth limit:
+//! A nested message uses up one level of the depth limit. It also prepares the check of its required fields, for which
+//! an input may be decoded twice. In the *first pass*, the flag `lacks_all_required` is enough for this. In the rare
+//! *second pass*, `missing_fields` has to know which message is being read.
 //!
 //! ```text
-//! if ctx.try_enter(seen_before) {
-//!     message.merge(body, ctx)?;
-//!     ctx.leave();
-//! } else {
-//!     ctx.enter_slow(tag, seen_before, &body)?;
-//!     message.merge(body, ctx)?;
-//!     ctx.leave_slow()?;
-//! }
+//! ctx.descend(&body)?;
+//! ctx.begin_message(tag, seen_before);
+//! message.merge(body, ctx)?;
+//! ctx.end_message()?;
+//! ctx.ascend();
 //! ```
 //!
-//! `seen_before` says that the message's field has occurred earlier in the input, so that the message may already have
-//! required fields. On the fast path, a message costs one test of the depth and one test of the flag.
+//! Consecutive messages of a repeated field share the first and the last line.
+
+use std::hint::cold_path;
 
 use super::Context;
 use crate::error::{DecodeError, DecodeErrorKind};
@@ -27,79 +23,52 @@ use crate::wire::missing_fields::ELEMENT_TAG;
 use crate::wire::{Reader, Writer, Writes};
 
 impl<'a> Context<'a> {
-    /// Enters a nested message on the fast path. Returns `false`, and changes nothing, if the slow path is needed.
-    #[inline]
-    pub(in crate::wire) fn try_enter(&mut self, seen_before: bool) -> bool {
-        if !self.depth.allows_fast_path() {
-            return false;
-        }
-        self.depth = self.depth.inner();
-        self.lacks_all_required = !seen_before;
-        true
-    }
-
-    /// Starts the next message of a repeated field. On the fast path, consecutive messages share one call of
-    /// [`Context::try_enter`].
-    #[inline]
-    pub(in crate::wire) fn begin_element(&mut self) {
-        self.lacks_all_required = true;
-    }
-
-    /// Goes one level deeper in either pass, without regard to required fields. This is all that a group needs if its
-    /// fields are skipped.
+    /// Goes one level deeper. This is all that a group needs if its fields are skipped.
     ///
     /// # Errors
     ///
     /// If no level is left.
     #[inline]
     pub(in crate::wire) fn descend(&mut self, input: &Reader<'a>) -> Result<(), DecodeError> {
-        if self.depth.is_at_limit() {
+        if self.levels_left == 0 {
             return Err(self.fail(input, DecodeErrorKind::TooDeep));
         }
-        self.depth = self.depth.inner();
+        self.levels_left -= 1;
         Ok(())
     }
 
-    /// Leaves the level that [`Context::try_enter`] or [`Context::descend`] has entered.
+    /// Leaves the level that [`Context::descend`] has entered.
     #[inline]
-    pub(in crate::wire) fn leave(&mut self) {
-        self.depth = self.depth.outer();
+    pub(in crate::wire) fn ascend(&mut self) {
+        self.levels_left += 1;
     }
 
-    /// Enters the nested message `body` on the slow path. `tag` is the tag of its field, or [`ELEMENT_TAG`] if no later
-    /// field can be merged into the message, as in a repeated field.
+    /// Prepares the check of a nested message's required fields.
     ///
-    /// # Errors
-    ///
-    /// If no level is left.
-    #[cold]
-    pub(in crate::wire) fn enter_slow(
-        &mut self,
-        tag: u32,
-        seen_before: bool,
-        body: &Reader<'a>,
-    ) -> Result<(), DecodeError> {
-        self.descend(body)?;
-        if let Some(missing_fields) = &mut self.missing_fields {
-            missing_fields.enter(tag, seen_before);
+    /// `tag` is the tag of its field, or [`ELEMENT_TAG`] if no later field can be merged into the message, as in a
+    /// repeated field. `seen_before` says that the field has occurred earlier in the input, so that the message may
+    /// already have required fields.
+    #[inline]
+    pub(in crate::wire) fn begin_message(&mut self, tag: u32, seen_before: bool) {
+        match &mut self.missing_fields {
+            None => self.lacks_all_required = !seen_before,
+            Some(missing_fields) => {
+                cold_path();
+                missing_fields.enter(tag, seen_before);
+            }
         }
-        // In the second pass, `missing_fields` decides which fields a message lacks.
-        self.lacks_all_required = false;
-        Ok(())
     }
 
-    /// Leaves the message that [`Context::enter_slow`] has entered.
+    /// Ends the message that [`Context::begin_message`] has begun.
     ///
     /// # Errors
     ///
     /// If tracking the missing fields takes too much memory.
-    #[cold]
-    pub(in crate::wire) fn leave_slow(&mut self) -> Result<(), DecodeError> {
-        self.leave();
-        match &mut self.missing_fields {
-            Some(missing_fields) => missing_fields.leave(&mut self.budget),
-            None => Ok(()),
-        }
+    #[inline]
+    pub(in crate::wire) fn end_message(&mut self) -> Result<(), DecodeError> {
+        let Some(missing_fields) = &mut self.missing_fields else { return Ok(()) };
+        cold_path();
+        missing_fields.leave(&mut self.budget)
     }
 
     /// Enters a map entry. An entry does not use up a level, so only the second pass has anything to do: the value may

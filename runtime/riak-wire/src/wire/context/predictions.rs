@@ -3,19 +3,22 @@
 //! A *run* is a sequence of consecutive fields with the same tag. Its length is not on the wire, and counting it means
 //! reading it twice. The decoder avoids this in two ways:
 //!
-//! - A run of messages is *short* if it begins within the last 256 bytes of its message. It is taken to be as long as
-//!   the previous short run, because all rows of a table have the same number of cells.
+//! - A run of messages is *short* if it begins within the last 256 bytes of its message. If it has a second element, it
+//!   is taken to be as long as the previous short run, because all rows of a table have the same number of cells.
 //! - The length of other runs is estimated from the bytes that are left. Nested messages all make their estimates from
 //!   the same bytes, so together they could reserve far more than the input can fill. An *allowance* limits the sum.
+
+use super::Context;
 
 /// The allowance for each byte of the input. It is enough for one estimate that covers all of the input: an empty
 /// `bytes` value takes 2 bytes there, and 24 in memory.
 const ALLOWANCE_PER_INPUT_BYTE: usize = 16;
 
 /// What the decoder remembers about the runs of one input.
+#[derive(Default)]
 pub(in crate::wire) struct Predictions {
-    /// How many bytes may still be reserved on estimates. The decoder's memory limit applies to these bytes as well.
-    allowance: usize,
+    /// How many bytes have been reserved on estimates. The decoder's memory limit applies to these bytes as well.
+    estimated_size: usize,
     last_short_run: ShortRun,
 }
 
@@ -27,16 +30,6 @@ struct ShortRun {
 }
 
 impl Predictions {
-    #[inline]
-    pub(super) fn new(input_len: usize) -> Self {
-        Self { allowance: input_len.saturating_mul(ALLOWANCE_PER_INPUT_BYTE), last_short_run: ShortRun::default() }
-    }
-
-    /// Restores the allowance, so that the input can be decoded again.
-    pub(super) fn reset_allowance(&mut self, input_len: usize) {
-        self.allowance = Self::new(input_len).allowance;
-    }
-
     /// Remembers that a short run with this tag had `len` messages.
     #[inline]
     pub(in crate::wire) fn record_run_len(&mut self, tag: u32, len: usize) {
@@ -52,15 +45,15 @@ impl Predictions {
         let run = std::mem::take(&mut self.last_short_run);
         (run.tag == tag).then_some(run.len as usize)
     }
+}
 
+impl Context<'_> {
     /// Takes `wanted` values of `value_size` bytes from the allowance, or as many as are left. Returns their number.
     #[inline]
     pub(in crate::wire) fn take_allowance(&mut self, wanted: usize, value_size: usize) -> usize {
-        let size = wanted.saturating_mul(value_size);
-        if size <= self.allowance {
-            self.allowance -= size;
-            return wanted;
-        }
-        std::mem::take(&mut self.allowance) / value_size.max(1)
+        let left = self.input.len().saturating_mul(ALLOWANCE_PER_INPUT_BYTE) - self.predictions.estimated_size;
+        let count = wanted.min(left / value_size.max(1));
+        self.predictions.estimated_size += count * value_size;
+        count
     }
 }

@@ -24,7 +24,7 @@
 
 use std::mem::ManuallyDrop;
 
-use super::{Context, Depth};
+use super::{Context, Predictions};
 use crate::DecodeLimits;
 use crate::error::{DecodeError, DecodeErrorKind};
 use crate::wire::missing_fields::{MissingFields, MissingWord};
@@ -111,7 +111,7 @@ impl Context<'_> {
 
     #[inline]
     pub(in crate::wire) fn is_first_pass(&self) -> bool {
-        self.depth.is_first_pass()
+        self.missing_fields.is_none()
     }
 
     /// Drops the context after a successful first pass. This is faster than `drop`, which would test `missing_fields`:
@@ -150,10 +150,10 @@ impl Context<'_> {
         self.missing_fields = Some(Box::new(MissingFields::new()));
         self.lacks_all_required = false;
         // The first pass may have failed at any depth, and within a group.
-        self.depth = Depth::for_second_pass(limits.depth);
+        self.levels_left = limits.depth;
         self.group = None;
         // The message of the first pass is dropped, so its memory is available again.
         self.budget = limits.memory_limit();
-        self.predictions.reset_allowance(self.input.len());
+        self.predictions = Predictions::default();
     }
 }

@@ -20,7 +20,7 @@ use std::marker::PhantomData;
 
 pub(super) use append::append_with;
 pub(crate) use in_place::{decode, decode_part};
-pub(super) use text::text;
+pub(crate) use text::text;
 
 use super::Context;
 use super::varint::{self, decode_long};
@@ -341,7 +341,7 @@ impl<'a> Reader<'a> {
                     if end >> 3 != tag >> 3 {
                         return Err(ctx.fail(self, DecodeErrorKind::UnexpectedEndGroup));
                     }
-                    ctx.leave();
+                    ctx.ascend();
                     return Ok(());
                 }
                 Some(inner) => self.skip_value(inner, ctx)?,

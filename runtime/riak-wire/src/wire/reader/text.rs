@@ -10,8 +10,9 @@ const MAX_SHORT_LEN: usize = 32;
 const NON_ASCII_BITS: u64 = 0x8080_8080_8080_8080;
 
 /// Returns the bytes as text if they are UTF-8.
-#[inline]
-pub(in crate::wire) fn text(bytes: &[u8]) -> Option<&str> {
+// Not inlined, so that the code that reads a field is short enough to be inlined itself.
+#[inline(never)]
+pub(crate) fn text(bytes: &[u8]) -> Option<&str> {
     if bytes.len() <= MAX_SHORT_LEN && is_ascii(bytes) {
         // SAFETY: all bytes are ASCII, which is valid UTF-8.
         return Some(unsafe { std::str::from_utf8_unchecked(bytes) });

@@ -1,4 +1,4 @@
-//! Decodes varints, eight bytes at a time where as many are left. All other code calls these functions.
+//! Decodes varints. All other code calls these functions.
 //!
 //! Invariant: only bytes between the two given pointers, or in the given slice, are read.
 
@@ -27,8 +27,8 @@ pub fn decode(bytes: &[u8]) -> Option<(u64, usize)> {
     (len > 0).then_some((value, len))
 }
 
-/// Decodes a varint of two or more bytes at `cursor`, and returns its value and a pointer past it. If the bytes up to
-/// `end` do not begin with a varint, returns `cursor` unchanged.
+/// Decodes a varint at `cursor`, and returns its value and a pointer past it. The caller has ruled out a varint of one
+/// byte. If the bytes up to `end` do not begin with a varint, returns `cursor` unchanged.
 ///
 /// The pointers are passed and returned by value, so that they stay in registers.
 ///
@@ -37,36 +37,33 @@ pub fn decode(bytes: &[u8]) -> Option<(u64, usize)> {
 /// `cursor` is at most `end`, and the bytes between them are readable.
 #[inline(never)]
 pub(in crate::wire) unsafe fn decode_long(cursor: *const u8, end: *const u8) -> (u64, *const u8) {
-    let left = end as usize - cursor as usize;
-    if left >= 8 {
-        // SAFETY: eight bytes are left.
-        let word = u64::from_le_bytes(unsafe { cursor.cast::<[u8; 8]>().read() });
-        if let Some((value, len)) = decode_two_to_five(word) {
-            // SAFETY: `len` is at most five, and eight bytes are left.
-            return (value, unsafe { cursor.add(len) });
-        }
-        // The first byte without a continuation bit ends the varint.
-        let ends = !word & CONTINUATION_BITS;
-        if ends != 0 {
-            let bits = ends.trailing_zeros() + 1;
-            // SAFETY: the varint has at most eight bytes, and eight are left.
-            let cursor = unsafe { cursor.add(bits as usize / 8) };
-            return (compact(word & (u64::MAX >> (64 - bits)) & !CONTINUATION_BITS), cursor);
-        }
+    // SAFETY: the caller guarantees that these bytes are readable.
+    let bytes = unsafe { std::slice::from_raw_parts(cursor, end as usize - cursor as usize) };
+    if let Some((value, len)) = bytes.first_chunk().and_then(|word| decode_two_to_five(u64::from_le_bytes(*word))) {
+        return (value, bytes[len..].as_ptr());
     }
-    let mut value = 0u64;
-    for index in 0..left.min(MAX_LEN) {
-        // SAFETY: `index` is less than the number of bytes that are left.
-        let byte = unsafe { *cursor.add(index) };
-        value |= u64::from(byte & 0x7f) << (7 * index);
+    // A longer varint, or the last field of a message. The compiler would not unroll a loop, which takes twice the
+    // instructions.
+    match bytes {
+        [_, 0..0x80, ..] => join::<2>(bytes),
+        [_, _, 0..0x80, ..] => join::<3>(bytes),
+        [_, _, _, 0..0x80, ..] => join::<4>(bytes),
+        [_, _, _, _, 0..0x80, ..] => join::<5>(bytes),
+        [_, _, _, _, _, 0..0x80, ..] => join::<6>(bytes),
+        [_, _, _, _, _, _, 0..0x80, ..] => join::<7>(bytes),
+        [_, _, _, _, _, _, _, 0..0x80, ..] => join::<8>(bytes),
+        [_, _, _, _, _, _, _, _, 0..0x80, ..] => join::<9>(bytes),
         // Only one bit of the tenth byte fits into 64 bits.
-        let max_last = if index == MAX_LEN - 1 { 1 } else { 0x7f };
-        if byte <= max_last {
-            // SAFETY: as above; the result is at most `end`.
-            return (value, unsafe { cursor.add(index + 1) });
-        }
+        [_, _, _, _, _, _, _, _, _, 0..=1, ..] => join::<MAX_LEN>(bytes),
+        _ => (0, cursor),
     }
-    (0, cursor)
+}
+
+/// Joins the low seven bits of the first `LEN` bytes, and returns the value and a pointer past these bytes.
+#[inline]
+fn join<const LEN: usize>(bytes: &[u8]) -> (u64, *const u8) {
+    let (varint, rest) = bytes.split_at(LEN);
+    (varint.iter().rev().fold(0, |value, byte| value << 7 | u64::from(byte & 0x7f)), rest.as_ptr())
 }
 
 /// Decodes a varint of two to five bytes at the start of `word`, and returns its value and length.

@@ -193,7 +193,10 @@ impl RiakKvServer for Proxy {
     }
 
     async fn get(&self, request: RpbGetReq) -> Result<RpbGetResp, Failure> {
-        self.gets.fetch_add(1, Ordering::Relaxed);
+        // The first query of the process also looks up the bucket type, with a get in another bucket.
+        if request.bucket == "members" {
+            self.gets.fetch_add(1, Ordering::Relaxed);
+        }
         Ok(self.riak.kv().get(request).await?)
     }
 }

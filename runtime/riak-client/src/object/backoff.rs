@@ -14,10 +14,10 @@ const FIRST_MAX_PAUSE: Duration = Duration::from_millis(2);
 /// The upper bound of any pause.
 const MAX_PAUSE: Duration = Duration::from_millis(64);
 
-/// Returns the pause after each conflict. There is none after the last round.
-pub(super) fn pauses() -> impl Iterator<Item = Duration> {
-    (0..MAX_ROUNDS - 1).map(|earlier_conflicts| {
-        let max_pause = FIRST_MAX_PAUSE.saturating_mul(1 << earlier_conflicts).min(MAX_PAUSE);
+/// Returns the pause after this number of conflicts, which is at least 1. There is none after the last round.
+pub(super) fn pause_after(conflicts: u32) -> Option<Duration> {
+    (conflicts < MAX_ROUNDS).then(|| {
+        let max_pause = FIRST_MAX_PAUSE.saturating_mul(1 << (conflicts - 1)).min(MAX_PAUSE);
         max_pause * fastrand::u32(..1 << 16) / (1 << 16)
     })
 }
@@ -28,7 +28,7 @@ mod tests {
 
     #[test]
     fn pauses_are_random_bounded_and_finite() {
-        let draw = || pauses().collect::<Vec<_>>();
+        let draw = || (1..).map_while(pause_after).collect::<Vec<_>>();
         let pauses = draw();
         assert_eq!(pauses.len(), 31);
         for (conflicts, pause) in (1..).zip(&pauses) {

@@ -7,7 +7,7 @@ use riak_runtime::Blob;
 
 use super::line_breaks::check_line_breaks;
 use super::merge::Comparison;
-use super::object::Purpose;
+use super::object::{Purpose, WriteTo};
 use super::read_notes::ReadNotes;
 use super::replace::{Replacement, Source, UndeclaredFields, content_replacing};
 use super::round_trip::check_same_terms;
@@ -65,7 +65,8 @@ impl<T: RiakObject, C> Typed<T, C> {
         stored: &[RpbContent],
     ) -> Result<(), ObjectError> {
         let read = self.read_back(key, object, content, Purpose::Verify)?;
-        let checked = check_line_breaks(&read, content, stored).and_then(|()| check_same_terms(&read, content));
+        let write_to: WriteTo<'_> = &|writer| read.write_to(writer);
+        let checked = check_line_breaks(write_to, content, stored).and_then(|()| check_same_terms(write_to, content));
         checked.map_err(|fault| self.bucket.refusal(key, None, fault))
     }
 

@@ -8,15 +8,15 @@
 
 use std::collections::HashSet;
 
-use super::object::{Purpose, is_same_name};
-use super::{ObjectWriter, RiakObject, ValueFault};
+use super::object::{Purpose, WriteTo, is_same_name};
+use super::{ObjectWriter, ValueFault};
 use crate::object::line_breaks::{LINE_BREAK, has_line_break, new_line_break};
 use crate::riak::RpbPair;
 use crate::riak_kv::RpbContent;
 
-/// Checks `content`, which `object` has written. `stored` has the siblings that the content replaces.
+/// Checks `content`, which `write_to` has written. `stored` has the siblings that the content replaces.
 pub(super) fn check_line_breaks(
-    object: &impl RiakObject,
+    write_to: WriteTo<'_>,
     content: &RpbContent,
     stored: &[RpbContent],
 ) -> Result<(), ValueFault> {
@@ -33,7 +33,7 @@ pub(super) fn check_line_breaks(
     // Only the type can tell text from bytes that happen to be UTF-8, such as the number 10 in big-endian order.
     let mut binary_indexes = Vec::new();
     let purpose = Purpose::BinaryIndexes(&mut binary_indexes);
-    object.write_to(&mut ObjectWriter { content: &mut RpbContent::default(), purpose })?;
+    write_to(&mut ObjectWriter { content: &mut RpbContent::default(), purpose })?;
     let is_text = |pair: &&RpbPair| !binary_indexes.iter().any(|index| is_same_name(index, &pair.key));
     terms.into_iter().find(is_text).map_or(Ok(()), |pair| fault(&pair.key))
 }

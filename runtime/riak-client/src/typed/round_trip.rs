@@ -9,7 +9,7 @@ use std::fmt;
 
 use riak_runtime::Blob;
 
-use super::object::Purpose;
+use super::object::{Purpose, WriteTo};
 use super::term::check_term;
 use super::{ObjectReader, ObjectWriter, RiakObject, RiakTerm, ValueFault};
 use crate::RiakMap;
@@ -66,7 +66,7 @@ pub fn check_round_trip<T: RiakObject + PartialEq + fmt::Debug>(
         let (bucket_type, read, notes) = (None, None, None);
         let read =
             T::read_from(&ObjectReader { bucket_type, bucket: &bucket, key: &key, content: &content, read, notes })?;
-        check_same_terms(&read, &content)?;
+        check_same_terms(&|writer| read.write_to(writer), &content)?;
         Ok(read)
     })
 }
@@ -88,14 +88,14 @@ fn stored_content(object: &impl RiakObject) -> Result<RpbContent, ValueFault> {
     Ok(content)
 }
 
-/// Fails unless `read`, which was decoded from `content`, has the terms of `content`. A query compares with the member as
-/// it is read, so it would miss an object with other terms.
-pub(super) fn check_same_terms(read: &impl RiakObject, content: &RpbContent) -> Result<(), ValueFault> {
+/// Fails unless the object that was decoded from `content` writes the terms of `content`. A query compares with the member
+/// as it is read, so it would miss an object with other terms.
+pub(super) fn check_same_terms(write_to: WriteTo<'_>, content: &RpbContent) -> Result<(), ValueFault> {
     if content.indexes.is_empty() {
         return Ok(());
     }
     let mut again = RpbContent { indexes: content.indexes.clone(), ..RpbContent::default() };
-    read.write_to(&mut ObjectWriter { content: &mut again, purpose: Purpose::Terms })?;
+    write_to(&mut ObjectWriter { content: &mut again, purpose: Purpose::Terms })?;
     if again.indexes == content.indexes {
         return Ok(());
     }

@@ -113,13 +113,18 @@ impl<T: RiakObject, C: Call> Typed<T, C> {
             // Siblings that cannot be read have no merge that a query could miss. Each read reports them.
             _ => return Ok(None),
         };
-        let entry = |pair: &RpbPair| (comparable_name(&pair.key), pair.value.clone());
-        let listed: HashSet<_> = siblings.iter().flat_map(|sibling| &sibling.indexes).map(entry).collect();
-        let is_listed = self.serialize(&merged, Purpose::Terms)?.indexes.iter().all(|it| listed.contains(&entry(it)));
+        let is_listed = have_all_terms(siblings, &self.serialize(&merged, Purpose::Terms)?.indexes);
         (need == Need::Always || !is_listed)
             .then(|| self.encode_merged(location.key(), merged, siblings, &notes))
             .transpose()
     }
+}
+
+/// Reports whether each of the `terms` is in one of the `siblings`.
+fn have_all_terms(siblings: &[RpbContent], terms: &[RpbPair]) -> bool {
+    let entry = |pair: &RpbPair| (comparable_name(&pair.key), pair.value.clone());
+    let listed: HashSet<_> = siblings.iter().flat_map(|sibling| &sibling.indexes).map(entry).collect();
+    terms.iter().all(|term| listed.contains(&entry(term)))
 }
 
 /// Returns the error of a write that was applied, but whose merge was not stored because of `error`.

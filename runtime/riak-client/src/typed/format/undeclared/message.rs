@@ -7,27 +7,27 @@
 use riak_runtime::wire::{Ignore, UnknownFields, varint};
 use riak_runtime::{Blob, Decode};
 
-use super::{Format, RoundTrip, Rules, ValueFault, refusal};
+use super::{Codec, RoundTrip, Rules, ValueFault, refusal};
 use crate::typed::format::item::{Hashes, Pairs, hash};
 
 /// Limits the recursion in bytes that only look like nested messages.
 const MAX_DEPTH: usize = 100;
 
 /// Returns the bytes to store in place of `siblings`. A value in another format than protobuf is replaced.
-pub(super) fn write<F: Format<T>, T>(siblings: &[&RoundTrip], new: Blob, rules: Rules) -> Result<Blob, ValueFault> {
-    let is_protobuf = F::CONTENT_TYPE.to_ascii_lowercase().contains("protobuf");
+pub(super) fn write(codec: Codec, siblings: &[&RoundTrip], new: Blob, rules: Rules) -> Result<Blob, ValueFault> {
+    let is_protobuf = codec.content_type.to_ascii_lowercase().contains("protobuf");
     let whole_hash = |message: &[u8]| Field::join(&split(message), &Hashes::default(), MAX_DEPTH).hash;
     for sibling in siblings.iter().filter(|sibling| !sibling.is_exact()) {
         let is_other_message = || sibling.reencoded.as_deref().map(whole_hash) != Some(whole_hash(&sibling.stored));
-        let has_other_decoder = is_protobuf && !F::REPORTS_DISCARDED_FIELDS;
-        if Ignore::discards_in(|| _ = F::decode(&sibling.stored)) || has_other_decoder && is_other_message() {
+        let has_other_decoder = is_protobuf && !codec.reports_discarded_fields;
+        if Ignore::discards_in(|| _ = (codec.is_readable)(&sibling.stored)) || has_other_decoder && is_other_message() {
             // If the program has changed nothing, the stored bytes can stay.
             let is_unchanged = siblings.len() == 1 && sibling.reencoded.as_ref() == Some(&new);
             return if is_unchanged { Ok(sibling.stored.clone()) } else { Err(refusal::fields_discarded()) };
         }
     }
     for sibling in siblings.iter().filter_map(|it| it.reencoded.as_ref()).filter(|_| is_protobuf && rules.is_merge) {
-        let kept = UnknownFields::kept_in(|| _ = F::decode(sibling)).iter().map(hash).collect();
+        let kept = UnknownFields::kept_in(|| _ = (codec.is_readable)(sibling)).iter().map(hash).collect();
         check_merge(sibling, &new, &kept)?;
     }
     Ok(new)

@@ -44,7 +44,7 @@ struct DynamicOperation {
 
 impl Protocol {
     pub(crate) fn load(files: &[PathBuf], include: &[PathBuf], with_riak: bool) -> Result<Self, Diagnostics> {
-        let loaded = if with_riak {
+        let mut loaded = if with_riak {
             source::load_with_riak(files, include)?
         } else {
             source::load(&Sources {
@@ -54,6 +54,11 @@ impl Protocol {
                 builtin: builtin::FILES,
             })?
         };
+        // Nothing here shows comments, and converting them to documentation would take a third of the time.
+        let infos = loaded.set.file.iter_mut().flat_map(|file| &mut file.source_code_info);
+        for location in infos.flat_map(|info| &mut info.location) {
+            (location.leading_comments, location.trailing_comments) = (None, None);
+        }
         let (schema, _) = resolve(&loaded.set, &loaded.to_generate, &Options::default())?;
         let services = || schema.files.iter().flat_map(|file| &file.services);
         let mut operations = BTreeMap::new();

@@ -194,6 +194,13 @@ fn add_parts(path: &str, value: &Value, parts: &mut Parts) {
     }
 }
 
+/// One of two concurrent writes, and what it stores when it runs alone.
+struct Side {
+    write: Write,
+    content: RpbContent,
+    parts: Parts,
+}
+
 struct Bench {
     riak: Riak,
     last_key: Cell<u32>,
@@ -246,6 +253,17 @@ impl Bench {
         parts
     }
 
+    /// Runs each write alone on the stored object. An element is `None` if its write fails.
+    async fn sides(&self, stored: Option<&RpbContent>, writes: &[(&str, Write)]) -> Vec<Option<Side>> {
+        let mut sides = Vec::new();
+        for (_, write) in writes {
+            let content = self.run(stored, &[*write]).await;
+            let parts = self.read(&content).await;
+            sides.push(content.map(|content| Side { write: *write, content, parts }));
+        }
+        sides
+    }
+
     /// Returns the merges of two contents: in both orders, after a further update of the older one, and after an update has
     /// stored the merge and the older one has arrived again.
     async fn merges(&self, one: &RpbContent, other: &RpbContent) -> Vec<Parts> {
@@ -260,13 +278,11 @@ impl Bench {
         results
     }
 
-    /// Returns the parts in which a merge of two writes breaks the rule; `None` if one of them fails even alone.
-    async fn faults(&self, stored: Option<&RpbContent>, [one, other]: [Write; 2]) -> Option<BTreeSet<String>> {
-        let contents = [self.run(stored, &[one]).await?, self.run(stored, &[other]).await?];
-        let (before, alone) =
-            (self.read(stored).await, [self.read([&contents[0]]).await, self.read([&contents[1]]).await]);
+    /// Returns the parts in which a merge of two writes breaks the rule. `before` has the parts of `stored`.
+    async fn faults(&self, stored: Option<&RpbContent>, before: &Parts, [one, other]: [&Side; 2]) -> BTreeSet<String> {
+        let alone = [one.parts.clone(), other.parts.clone()];
         let mut serial = Vec::new();
-        for order in [[one, other], [other, one]] {
+        for order in [[one.write, other.write], [other.write, one.write]] {
             if let Some(content) = self.run(stored, &order).await {
                 serial.push(self.read([&content]).await);
             }
@@ -279,11 +295,11 @@ impl Bench {
             let is_of_new_entry =
                 path.split('/').nth(2) == Some("1") && alone.iter().any(|it| !has(it, &entry_of(path)));
             let is_element = alone.iter().any(|parts| parts.get(path).is_some_and(|part| part == "present"));
-            let is_created_twice = |owner: &str| !has(&before, owner) && alone.iter().all(|parts| has(parts, owner));
+            let is_created_twice = |owner: &str| !has(before, owner) && alone.iter().all(|parts| has(parts, owner));
             is_created_twice("") && is_of_new_entry || is_element && is_created_twice(owner)
         };
         let mut faults = BTreeSet::new();
-        for merged in self.merges(&contents[0], &contents[1]).await {
+        for merged in self.merges(&one.content, &other.content).await {
             for path in merged.keys().chain(serial.iter().flat_map(Parts::keys)) {
                 let is_in = |results: &[Parts]| results.iter().any(|parts| parts.get(path) == merged.get(path));
                 if !(is_in(serial) || merged.contains_key(path) && is_united(path) && is_in(&alone)) {
@@ -291,7 +307,7 @@ impl Bench {
                 }
             }
         }
-        Some(faults)
+        faults
     }
 }
 
@@ -329,9 +345,13 @@ async fn check_pairs(writes: &[(&str, Write)]) -> usize {
     ];
     let (mut count, mut report) = (0, Vec::new());
     for (start, stored) in &starts {
-        for (position, (one_text, one)) in writes.iter().enumerate() {
-            for (other_text, other) in &writes[position..] {
-                let Some(faults) = bench.faults(stored.as_ref(), [*one, *other]).await else { continue };
+        let (stored, before) = (stored.as_ref(), bench.read(stored).await);
+        // Each write runs twice, so that the two sides of a pair have different stamps even if they are the same write.
+        let (earlier, later) = (bench.sides(stored, writes).await, bench.sides(stored, writes).await);
+        for (position, ((one_text, _), one)) in writes.iter().zip(&earlier).enumerate() {
+            for ((other_text, _), other) in writes.iter().zip(&later).skip(position) {
+                let (Some(one), Some(other)) = (one, other) else { continue };
+                let faults = bench.faults(stored, &before, [one, other]).await;
                 count += 1;
                 if !faults.is_empty() {
                     report.push(format!("on {start}: {one_text}\n  beside {other_text}\n  {faults:?}"));

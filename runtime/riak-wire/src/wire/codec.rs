@@ -183,8 +183,7 @@ pub trait Reads<'a, V> {
             let len = input.remaining();
             Self::push(values, &mut input, ctx)?;
             if input.take_tag(tag) {
-                let count = growth::estimate::<V>(len - input.remaining(), input.remaining(), ctx);
-                growth::reserve_affordable(values, count, ctx);
+                growth::reserve_estimated(values, len - input.remaining(), input.remaining(), ctx);
                 loop {
                     Self::push(values, &mut input, ctx)?;
                     if !input.take_tag(tag) {

@@ -2,6 +2,8 @@
 //!
 //! Invariant: unless decoding fails, every message that is entered is also left, which restores the context's depth.
 
+use std::hint::cold_path;
+
 use super::missing_fields::ELEMENT_TAG;
 use super::reader::append_with;
 use super::{Context, END_GROUP, GROUP, Reader, Writer, growth};
@@ -201,8 +203,13 @@ fn read_run<'a, M: Decode<'a>>(
 ) -> Result<Reader<'a>, DecodeError> {
     let (old_len, input_len) = (messages.len(), input.remaining());
     let mut body = input.nested(ctx)?;
-    let count = expected_run_len::<M>(tag, input_len, input.clone(), ctx);
-    growth::reserve_affordable(messages, count, ctx);
+    let is_short = input_len < MAX_COUNTED_INPUT;
+    if is_short {
+        let count = short_run_len(tag, input_len, input.clone(), ctx);
+        growth::reserve_affordable(messages, count, ctx);
+    } else if messages.capacity() == 0 {
+        growth::reserve_affordable(messages, growth::min_capacity::<M>(), ctx);
+    }
 
     // Descends once for all elements. If each element changed the depth, it would wait for the store of the previous
     // element.
@@ -216,25 +223,27 @@ fn read_run<'a, M: Decode<'a>>(
         if !input.take_tag(tag) {
             break;
         }
+        // An estimate may use up the budget, so it comes after the first message.
+        if !is_short && messages.len() == old_len + 1 {
+            cold_path();
+            let first_len = (input_len - input.remaining()).max(size_of::<M>() / 8);
+            growth::reserve_estimated(messages, first_len, input.remaining(), ctx);
+        }
         body = input.nested(ctx)?;
     }
     ctx.ascend();
-    if input_len < MAX_COUNTED_INPUT {
+    if is_short {
         ctx.predictions.record_run_len(tag, messages.len() - old_len);
     }
     Ok(input)
 }
 
-/// Returns how many messages a run probably has. `input_len` bytes were left before its first message, and `rest` is
+/// Returns how many messages a short run probably has. `input_len` bytes were left before its first message, and `rest` is
 /// positioned after that message.
 #[inline]
-fn expected_run_len<'a, M>(tag: u32, input_len: usize, mut rest: Reader<'a>, ctx: &mut Context<'a>) -> usize {
+fn short_run_len<'a>(tag: u32, input_len: usize, mut rest: Reader<'a>, ctx: &mut Context<'a>) -> usize {
     if !rest.take_tag(tag) {
         return 1;
-    }
-    if input_len >= MAX_COUNTED_INPUT {
-        let first_len = (input_len - rest.remaining()).max(size_of::<M>() / 8);
-        return 1 + growth::estimate::<M>(first_len, rest.remaining(), ctx);
     }
     // Counting a short run is cheap, and avoids excess capacity. The run is assumed to be as long as the previous run,
     // unless that had only one message, or the input is too short for it: each message takes at least two bytes.

@@ -6,7 +6,7 @@ use std::fmt::Debug;
 
 use riak_agreement::heap;
 use riak_runtime::wire::{UnknownFields, UnknownFieldsRef};
-use riak_runtime::{Decode, DecodeErrorKind, DecodeLimits, RiakMessage};
+use riak_runtime::{Blob, Decode, DecodeErrorKind, DecodeLimits, RiakMessage};
 
 use crate::{field, nested};
 
@@ -140,6 +140,37 @@ fn the_first_unknown_field_of_each_message_counts_towards_the_memory_limit() {
         assert_limited::<Rows>(&input);
         assert_limited::<RowsRef<'_>>(&input);
     }
+}
+
+#[derive(Debug, Default, PartialEq, RiakMessage)]
+struct Folder {
+    #[riak(tag = 1)]
+    files: Vec<File>,
+    #[riak(tag = 2)]
+    links: Vec<File>,
+}
+
+#[derive(Debug, Default, PartialEq, RiakMessage)]
+struct File {
+    #[riak(tag = 1)]
+    name: Option<String>,
+    #[riak(tag = 2)]
+    content: Option<Blob>,
+}
+
+#[test]
+fn an_estimate_of_the_other_elements_leaves_memory_for_the_first_one() {
+    // The first file is short, so the decoder expects thousands of them.
+    let input = [field(0x0a, &field(0x0a, b"notes")), field(0x0a, &field(0x12, &vec![7; INPUT_LEN]))].concat();
+    for memory in 1000..1100 {
+        assert_eq!(Folder::decode_within(&input, &DecodeLimits::new().memory(memory)).unwrap().files.len(), 2);
+    }
+}
+
+#[test]
+fn long_lists_whose_elements_alternate_grow_by_half() {
+    let folder = Folder::decode(&[0x0a, 0, 0x12, 0].repeat(9000)).unwrap();
+    assert!(folder.files.capacity() <= 9000 * 3 / 2, "{}", folder.files.capacity());
 }
 
 #[test]

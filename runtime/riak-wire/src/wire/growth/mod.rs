@@ -8,9 +8,10 @@
 //! | [`reserve_one`] | before each value | as many values again, if the vector is full | fails if not even one fits |
 //! | [`reserve_one_message`] | before each message | the same, or the rest of a long run | the same, or fails if that rest does not fit |
 //! | [`reserve_all`] | before a packed field | the counted values | fails |
-//! | [`reserve_affordable`] | at the start of a run | the values that were counted, or that [`estimate`] expects | adds less |
+//! | [`reserve_affordable`] | before a run of messages | the expected messages | adds less |
+//! | [`reserve_estimated`] | after the first value of other runs | an estimate of the rest | adds less |
 //!
-//! The last one only saves reallocations. One of the first two is still called for each value.
+//! The last two only save reallocations. One of the first two is still called for each value.
 //!
 //! Invariant: all capacity that a vector gains is charged to the budget, so that no input allocates more than
 //! [`DecodeLimits`](crate::DecodeLimits) allows.
@@ -90,15 +91,21 @@ pub(super) fn reserve_affordable<V>(values: &mut Vec<V>, count: usize, ctx: &mut
     allocate(values, spare + granted);
 }
 
-/// Estimates how many more values a run has, assuming that it fills the `remaining_bytes` of its message. For example,
-/// if 800 bytes remain and the first value took 10, the estimate is 80 values. An eighth and one more are added, in case
-/// later values are shorter, which makes 91.
+/// Reserves capacity for the rest of a run, assuming that the run fills the `remaining_bytes` of its message. For
+/// example, if 800 bytes remain and the first value took 10, the estimate is 80 values. An eighth and one more are
+/// added, in case later values are shorter, which makes 91.
 #[inline]
-pub(super) fn estimate<V>(bytes_per_value: usize, remaining_bytes: usize, ctx: &mut Context<'_>) -> usize {
+pub(super) fn reserve_estimated<V>(
+    values: &mut Vec<V>,
+    bytes_per_value: usize,
+    remaining_bytes: usize,
+    ctx: &mut Context<'_>,
+) {
     let estimate = remaining_bytes / bytes_per_value.max(1);
     let wanted = (estimate + estimate / 8 + 1).min(MAX_ESTIMATE);
     // Estimates may be wrong, so all estimates of one input share a limit of their own, besides the budget.
-    ctx.take_allowance(wanted, size_of::<V>())
+    let count = ctx.take_allowance(wanted, size_of::<V>());
+    reserve_affordable(values, count, ctx);
 }
 
 /// Doubles the capacity of a full vector, or makes its first allocation.
@@ -106,8 +113,12 @@ pub(super) fn estimate<V>(bytes_per_value: usize, remaining_bytes: usize, ctx: &
 #[cold]
 #[inline(never)]
 fn grow_by_doubling<'a, V>(values: &mut Vec<V>, input: Reader<'a>, ctx: &mut Context<'a>) -> Result<(), DecodeError> {
-    let min_capacity = if size_of::<V>() <= MAX_SMALL_VALUE_SIZE { 4 } else { 1 };
-    grow(values, Growth { needed: 1, wanted: values.len().max(min_capacity) }, &input, ctx)
+    grow(values, Growth { needed: 1, wanted: values.len().max(min_capacity::<V>()) }, &input, ctx)
+}
+
+/// Returns the capacity with which a vector starts if its length is not known.
+pub(super) const fn min_capacity<V>() -> usize {
+    if size_of::<V>() <= MAX_SMALL_VALUE_SIZE { 4 } else { 1 }
 }
 
 /// Grows a full vector of messages. The rest of a long run is counted first: messages take much memory, and doubling

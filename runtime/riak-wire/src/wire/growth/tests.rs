@@ -28,8 +28,7 @@ fn predictions_are_limited_by_the_budget() {
     let mut all: Vec<Vec<[u8; 100]>> = Vec::new();
     for _ in 0..100 {
         let mut values = vec![[0; 100]];
-        let count = estimate::<[u8; 100]>(2, 1_000_000, &mut ctx);
-        reserve_affordable(&mut values, count, &mut ctx);
+        reserve_estimated(&mut values, 2, 1_000_000, &mut ctx);
         all.push(values);
     }
     let capacity: usize = all.iter().map(|values| values.capacity() - 1).sum();

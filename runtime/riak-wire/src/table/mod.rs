@@ -194,7 +194,8 @@ pub struct Field {
     pub(crate) ty: Type,
     pub(crate) count: Count,
     pub(crate) secret: bool,
-    /// Whether each value is known and may be shown: the field is no secret, and its type is no closed enum.
+    /// Whether each value is known and may be shown: the field is not a secret, and not a closed enum. Stored,
+    /// because the JSON writer tests it for each field.
     pub(crate) is_plain: bool,
 }
 

@@ -208,6 +208,7 @@ fn read_run<'a, M: Decode<'a>>(
         let count = short_run_len(tag, input_len, input.clone(), ctx);
         growth::reserve_affordable(messages, count, ctx);
     } else if messages.capacity() == 0 {
+        // `reserve_one_message` would allocate the same, but in a cold function.
         growth::reserve_affordable(messages, growth::min_capacity::<M>(), ctx);
     }
 

@@ -122,7 +122,7 @@ impl<'a> Cursor<'a> {
             self.rest = rest;
             return Ok(u64::from(*first));
         }
-        // As in `Reader`, numbers of one byte then need no jump.
+        // With this hint, the path for one byte has no jump.
         cold_path();
         let Some((value, len)) = varint::decode(self.rest) else { return self.fail() };
         self.rest = &self.rest[len..];

@@ -16,7 +16,7 @@ use crate::wire::{END_GROUP, GROUP, Reader};
 #[derive(Clone, Copy)]
 pub(in crate::wire) struct Group {
     end_tag: u32,
-    /// The depth in the enclosing message. An end tag is only accepted one level deeper, so that a message nested in
+    /// The levels left in the enclosing message. An end tag is only accepted one level deeper, so that a message nested in
     /// the group cannot end the group.
     outer_levels_left: u32,
     /// How many bytes the reader had left after the end tag. `None` until the end tag has been read.

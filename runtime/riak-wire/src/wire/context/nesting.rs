@@ -1,7 +1,7 @@
 //! Enters and leaves nested messages and map entries.
 //!
-//! A nested message uses up one level of the depth limit. It also prepares the check of its required fields, for which
-//! an input may be decoded twice. In the *first pass*, the flag `lacks_all_required` is enough for this. In the rare
+//! Entering a message uses up one level of the depth limit, and prepares the check of the message's required fields. For
+//! that check, an input may be decoded twice. The *first pass* needs only the flag `lacks_all_required`. In the rare
 //! *second pass*, `missing_fields` has to know which message is being read.
 //!
 //! ```text

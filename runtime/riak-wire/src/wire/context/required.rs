@@ -114,8 +114,8 @@ impl Context<'_> {
         self.missing_fields.is_none()
     }
 
-    /// Drops the context after a successful first pass. This is faster than `drop`, which would test `missing_fields`:
-    /// the compiler does not know that it is `None`.
+    /// Drops the context after a successful first pass. Only the arena can own memory then. A plain `drop` makes
+    /// decoding a short message take a seventh more instructions.
     #[inline]
     pub(in crate::wire) fn drop_after_first_pass(self) {
         debug_assert!(self.missing_fields.is_none(), "the first pass records nothing");

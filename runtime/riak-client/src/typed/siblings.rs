@@ -3,7 +3,6 @@
 //! Riak indexes each sibling, and not their merge. If one client reopens a ticket while another moves it to a new team, the
 //! merged ticket belongs under a term that neither sibling has. No query can tell that it is missing there.
 
-use std::collections::HashSet;
 use std::future::ready;
 use std::pin::pin;
 
@@ -11,16 +10,14 @@ use futures_util::{StreamExt, TryStreamExt, stream};
 use riak_runtime::Message;
 use riak_runtime::client::{Call, CallError, Excerpt, NotSent, ServerError};
 
+use super::content::Need;
 use super::erase::{is_erased, marker_replacing};
 use super::index_range::IndexRange;
-use super::object::{Purpose, comparable_name};
-use super::read_notes::ReadNotes;
 use super::{MergeRule, ObjectError, RiakObject, Typed, has_several_values};
 use crate::bulk::DEFAULT_CONCURRENCY;
 use crate::jobs::{Job, ResultOrder, run_jobs};
 use crate::object::time_limit::TimeLimit;
 use crate::object::{BucketCheck, Changed, PutRules, Stored, is_conflict};
-use crate::riak::RpbPair;
 use crate::riak_kv::RpbContent;
 use crate::{Fetched, Location};
 
@@ -30,13 +27,6 @@ pub(super) const MAX_WRITES: usize = 16;
 /// Returns the error after [`MAX_WRITES`] attempts, which is that of any other lost race.
 pub(super) fn too_many_writers() -> CallError {
     CallError::Server(ServerError::new("modified", 0)).of_operation("other writers kept adding siblings".into())
-}
-
-/// When the merge of siblings is stored.
-#[derive(Clone, Copy, PartialEq)]
-enum Need {
-    Always,
-    IfTermIsMissing,
 }
 
 impl<T: RiakObject, C: Call> Typed<T, C> {
@@ -106,25 +96,8 @@ impl<T: RiakObject, C: Call> Typed<T, C> {
         if !has_several_values(siblings) {
             return Ok(None);
         }
-        let notes = ReadNotes::default();
-        let merged = match self.merge_read(location.key(), siblings, None, Some(&notes)) {
-            Ok(Some(merged)) => merged,
-            Err(error) if need == Need::Always => return Err(error),
-            // Siblings that cannot be read have no merge that a query could miss. Each read reports them.
-            _ => return Ok(None),
-        };
-        let is_listed = have_all_terms(siblings, &self.serialize(&merged, Purpose::Terms)?.indexes);
-        (need == Need::Always || !is_listed)
-            .then(|| self.encode_merged(location.key(), merged, siblings, &notes))
-            .transpose()
+        self.encode_merge_of(location.key(), siblings, need)
     }
-}
-
-/// Reports whether each of the `terms` is in one of the `siblings`.
-fn have_all_terms(siblings: &[RpbContent], terms: &[RpbPair]) -> bool {
-    let entry = |pair: &RpbPair| (comparable_name(&pair.key), pair.value.clone());
-    let listed: HashSet<_> = siblings.iter().flat_map(|sibling| &sibling.indexes).map(entry).collect();
-    terms.iter().all(|term| listed.contains(&entry(term)))
 }
 
 /// Returns the error of a write that was applied, but whose merge was not stored because of `error`.

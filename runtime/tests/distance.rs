@@ -21,7 +21,7 @@ use crate::load::ms;
 struct Work(#[riak(tag = 1)] u64);
 
 #[derive(Clone, Debug, Default, RiakMessage)]
-#[riak(code = 2)]
+#[riak(code = 20)]
 struct Done;
 
 #[derive(Debug)]

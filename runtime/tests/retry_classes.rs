@@ -15,7 +15,7 @@ use riak_runtime::server::{ErrorReply, Failure, Outbox, ServerConfig, Service, s
 use riak_runtime::{Blob, Frame, Request};
 
 #[derive(Clone, Debug, Default, RiakMessage)]
-#[riak(crate = riak_runtime, code = 2)]
+#[riak(crate = riak_runtime, code = 20)]
 struct Done;
 
 macro_rules! requests {

@@ -43,7 +43,7 @@ struct Put;
 struct RiakPut;
 
 #[derive(Clone, Debug, Default, RiakMessage)]
-#[riak(code = 6)]
+#[riak(code = 20)]
 struct Done;
 
 fn service() -> impl Service {

@@ -46,7 +46,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     }
     fs::write(out.join("mod.rs"), root)?;
     readme(&out.join("readme"))?;
-    checked_clients(out)?;
+    client_over_carrier(out)?;
     without_client(&out.join("without_client"))
 }
 
@@ -72,10 +72,9 @@ fn without_client(out: &Path) -> Result<(), Box<dyn std::error::Error>> {
     let frames = code_block("../../runtime/README.md", "rust", "RpbListKeysReq")?;
     protoc_gen_riak::Config::new().setters(true).out_dir(out).compile(&["riak_services.proto"], &["."])?;
 
-    let calls = block("RpbPutReq")?;
-    let connects = calls.lines().find(|line| line.contains("Connection::connect")).ok_or("no line connects")?;
-    let with_pool = calls.replace(connects, &block("Pool::new")?);
-    for (name, program) in [("calls", calls), ("pool", with_pool), ("frames", frames)] {
+    let example_nodes = r#""riak-1.example.com:8087".parse()?, "riak-2.example.com:8087".parse()?"#;
+    let calls = block("RpbPutReq")?.replace(example_nodes, r#""127.0.0.1:8087".parse()?"#);
+    for (name, program) in [("calls", calls), ("frames", frames)] {
         // The programs share the module `generated`, so that it is compiled once.
         let (_, program) = program.split_once("\n}\n").ok_or("the program does not begin with a module")?;
         fs::write(out.join(format!("{name}_program.rs")), for_test(program))?;
@@ -83,17 +82,11 @@ fn without_client(out: &Path) -> Result<(), Box<dyn std::error::Error>> {
     Ok(())
 }
 
-/// Copies the two statements that give a generated client `Checked`, each as an expression that returns the client.
-fn checked_clients(out: &Path) -> Result<(), Box<dyn std::error::Error>> {
-    for [page, file] in [
-        ["../../docs/generated-code.md", "checked_connection.rs"],
-        ["../../docs/extending-riak.md", "checked_carrier.rs"],
-    ] {
-        let statement = code_block(page, "rust", "Checked::new")?.replace(r#""127.0.0.1:8087""#, "node.addr()");
-        let expression = statement.strip_prefix("let kv = ").and_then(|rest| rest.strip_suffix(';'));
-        fs::write(out.join(file), for_test(expression.ok_or_else(|| format!("{page} does not declare kv"))?))?;
-    }
-    Ok(())
+/// Copies the statement that gives a generated client the carrier of `riak-client`, as an expression that returns the client.
+fn client_over_carrier(out: &Path) -> Result<(), Box<dyn std::error::Error>> {
+    let statement = code_block("../../docs/extending-riak.md", "rust", "RiakKv::new")?;
+    let expression = statement.strip_prefix("let kv = ").and_then(|rest| rest.strip_suffix(';'));
+    Ok(fs::write(out.join("over_carrier.rs"), expression.ok_or("the statement does not declare kv")?)?)
 }
 
 /// Makes a program use the node of a test, which listens on a free port, and pass its output to the test.

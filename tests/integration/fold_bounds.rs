@@ -8,8 +8,7 @@ use riak_client::client::{Connection, NotSent, frame};
 use riak_client::operation::Request;
 use riak_client::riak_kv::rpb_aae_fold_erase_keys_req::ChangeMethod;
 use riak_client::riak_kv::{
-    RpbAaeFoldEraseKeysReq, RpbAaeFoldEraseKeysReqRef, RpbAaeFoldKeyCountResp, RpbAaeFoldReapTombsReq,
-    RpbAaeFoldRepairKeysReq, RpbKeysCount,
+    RpbAaeFoldEraseKeysReq, RpbAaeFoldEraseKeysReqRef, RpbAaeFoldKeyCountResp, RpbAaeFoldReapTombsReq, RpbKeysCount,
 };
 use riak_client::riak_services::RiakAae;
 use riak_client::{CallError, Checked, Decode, Message, Owned, Riak};
@@ -24,7 +23,7 @@ const METHODS: [ChangeMethod; 3] = [ChangeMethod::Job, ChangeMethod::Local, Chan
 fn recorder<R: Request<Response = RpbAaeFoldKeyCountResp> + Owned>(sender: mpsc::Sender<Vec<u8>>) -> impl Service {
     unary(move |request: R| {
         sender.send(request.encode_to_vec()).unwrap();
-        let keys_count = vec![RpbKeysCount::new("dispatched_count", 1_u32)];
+        let keys_count = vec![RpbKeysCount::new("dispatched_count", 1)];
         ready(Ok(RpbAaeFoldKeyCountResp { keys_count, ..RpbAaeFoldKeyCountResp::default() }))
     })
 }
@@ -34,8 +33,7 @@ async fn start() -> (Node, Riak, mpsc::Receiver<Vec<u8>>) {
     let (sender, received) = mpsc::channel();
     let node = Node::builder()
         .with_service(recorder::<RpbAaeFoldEraseKeysReq>(sender.clone()))
-        .with_service(recorder::<RpbAaeFoldReapTombsReq>(sender.clone()))
-        .with_service(recorder::<RpbAaeFoldRepairKeysReq>(sender));
+        .with_service(recorder::<RpbAaeFoldReapTombsReq>(sender));
     let (node, riak) = start_and_connect(node).await;
     (node, riak, received)
 }
@@ -60,7 +58,8 @@ async fn erase_and_reap(node: &Node, riak: &Riak, erase: &RpbAaeFoldEraseKeysReq
 async fn a_bound_that_riak_would_ignore_is_refused() {
     let (node, riak, received) = start().await;
     for change_method in METHODS {
-        let all = || RpbAaeFoldEraseKeysReq { bucket: "b".into(), change_method, ..Default::default() };
+        let all =
+            || RpbAaeFoldEraseKeysReq { bucket: "b".into(), change_method, job_id: Some(1), ..Default::default() };
         let by_key = || RpbAaeFoldEraseKeysReq { key_range: true, ..all().with_start_key("a").with_end_key("z") };
         let by_time = || RpbAaeFoldEraseKeysReq { modified_range: true, ..all() };
         for (request, cause) in [
@@ -77,7 +76,7 @@ async fn a_bound_that_riak_would_ignore_is_refused() {
             for result in erase_and_reap(&node, &riak, &request).await {
                 let error = result.expect_err(cause);
                 assert_matches!(error.cause(), CallError::NotSent(NotSent::Refused { .. }), "{error:?}");
-                assert!(error.to_string().contains(cause) && error.to_string().contains("would delete"), "{error}");
+                assert!(error.to_string().contains(cause), "{error}");
             }
         }
     }
@@ -88,7 +87,8 @@ async fn a_bound_that_riak_would_ignore_is_refused() {
 async fn other_deletions_are_sent_unchanged() {
     let (node, riak, received) = start().await;
     for change_method in METHODS {
-        let all = || RpbAaeFoldEraseKeysReq { bucket: "b".into(), change_method, ..Default::default() };
+        let all =
+            || RpbAaeFoldEraseKeysReq { bucket: "b".into(), change_method, job_id: Some(1), ..Default::default() };
         for request in [
             all(),
             all().with_start_key("").with_end_key("").with_last_mod_start(0).with_last_mod_end(0),
@@ -103,14 +103,6 @@ async fn other_deletions_are_sent_unchanged() {
             }
         }
     }
-}
-
-#[tokio::test]
-async fn a_fold_that_deletes_nothing_may_have_unused_bounds() {
-    let (_node, riak, received) = start().await;
-    let request = RpbAaeFoldRepairKeysReq::default().with_start_key("a").with_last_mod_end(9);
-    riak.anti_entropy().repair_keys(&request).await.unwrap();
-    assert_eq!(received.try_recv().unwrap(), request.encode_to_vec());
 }
 
 #[tokio::test]

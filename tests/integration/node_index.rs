@@ -10,8 +10,7 @@ use riak_client::riak_kv::rpb_index_req::IndexQueryType;
 use riak_client::riak_kv::{
     RpbCSBucketReq, RpbContent, RpbDelReq, RpbGetReq, RpbIndexReq, RpbListBucketsReq, RpbListKeysReq, RpbPutReq,
 };
-use riak_client::riak_services::RiakKv;
-use riak_client::{CallError, Riak, ServerErrorKind};
+use riak_client::{CallError, CallOptions, Riak, ServerErrorKind};
 use riak_runtime::Blob;
 use riak_testkit::{DeleteMode, Node, NodeBuilder, Store};
 
@@ -149,7 +148,8 @@ async fn a_continuation_from_before_the_range_leaves_the_range() {
         (range_query("n_int", "0", "7"), &by_term, &[]),
     ] {
         let query = RpbIndexReq { continuation: continuation.clone(), ..query };
-        assert_eq!(RiakKv::new(riak.carrier()).index(&query).await.unwrap().keys, expected, "{query:?}");
+        let unchecked = riak.with(CallOptions::new().unchecked(true));
+        assert_eq!(unchecked.kv().index(&query).await.unwrap().keys, expected, "{query:?}");
     }
 }
 

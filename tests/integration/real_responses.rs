@@ -65,14 +65,14 @@ fn empty_response(request: &Frame, root: &'static [u8]) -> Frame {
         RpbAaeFoldListBucketsReq::CODE => Frame { code: RpbAaeFoldListBucketsResp::CODE, body: Blob::new() },
         RpbAaeFoldFindKeysReq::CODE => counts("find_keys"),
         RpbAaeFoldObjectStatsReq::CODE => {
-            let total = RpbKeysCount::new("total_count", 0_u32);
+            let total = RpbKeysCount::new("total_count", 0);
             frame(&RpbAaeFoldKeyCountResp { keys_count: vec![total], ..RpbAaeFoldKeyCountResp::new("stats") })
         }
         RpbAaeFoldReplKeysReq::CODE
         | RpbAaeFoldRepairKeysReq::CODE
         | RpbAaeFoldReapTombsReq::CODE
         | RpbAaeFoldEraseKeysReq::CODE => {
-            let none = RpbKeysCount::new("dispatched_count", 0_u32);
+            let none = RpbKeysCount::new("dispatched_count", 0);
             frame(&RpbAaeFoldKeyCountResp { keys_count: vec![none], ..RpbAaeFoldKeyCountResp::new("erase_keys") })
         }
         _ => frame(&RpbAaeFoldKeyValueResp::new("clock")),
@@ -94,8 +94,8 @@ async fn fold_errors<C: Call>(riak: &Riak<C>) -> Vec<Option<CallError>> {
         aae.find_tombs(&RpbAaeFoldFindTombsReq::default()).await.err(),
         aae.repair_keys(&RpbAaeFoldRepairKeysReq::default()).await.err(),
         aae.list_buckets(&RpbAaeFoldListBucketsReq::default()).await.err(),
-        aae.reap_tombs(&RpbAaeFoldReapTombsReq::default()).await.err(),
-        aae.erase_keys(&RpbAaeFoldEraseKeysReq::default()).await.err(),
+        aae.reap_tombs(&RpbAaeFoldReapTombsReq::default().with_job_id(1)).await.err(),
+        aae.erase_keys(&RpbAaeFoldEraseKeysReq::default().with_job_id(1)).await.err(),
         riak.object_stats(&RpbAaeFoldObjectStatsReq::default()).await.err(),
     ]
 }
@@ -162,8 +162,8 @@ async fn the_size_of_a_large_bucket_is_not_truncated() {
     assert_eq!((stats.count, stats.size), (2, 5_000_000_000));
     assert_eq!((stats.sizes, stats.siblings), ([(9, 2)].into(), [(1, 2)].into()));
     let response = riak.anti_entropy().object_stats(&all).await.unwrap();
-    let counts: Vec<u32> = response.keys_count.iter().map(|counted| counted.count).collect();
-    assert_eq!(counts, [2, u32::MAX, 2, 2]);
+    let counts: Vec<u64> = response.keys_count.iter().map(|counted| counted.count).collect();
+    assert_eq!(counts, [2, 5_000_000_000, 2, 2]);
 }
 
 /// Since 3.0.7, the body begins with the message code. A request in the format of the other releases crashes the node.

@@ -45,8 +45,8 @@ async fn all_errors(node: &Node, riak: &Riak, bucket_type: &'static str) -> Vec<
         RpbAaeFoldReplKeysReq::default(),
         RpbAaeFoldFindTombsReq::default(),
         RpbAaeFoldRepairKeysReq::default(),
-        RpbAaeFoldReapTombsReq::default(),
-        RpbAaeFoldEraseKeysReq::default(),
+        RpbAaeFoldReapTombsReq::default().with_job_id(1),
+        RpbAaeFoldEraseKeysReq::default().with_job_id(1),
     );
     errors.push(riak.kv().index_stream(query().with_type(bucket_type)).await.unwrap_err());
     errors.push(riak.index_pages(query().with_type(bucket_type)).next().await.unwrap().unwrap_err());

@@ -12,8 +12,8 @@ use riak_runtime::client::{Call, CallError, unary};
 use riak_runtime::operation::{Cost, Retry};
 use riak_runtime::{Message, Request};
 
+use crate::Checked;
 use crate::Riak;
-use crate::checked::Checked;
 use crate::jobs::{Job, ResultOrder, run_jobs};
 use crate::object::ReplicaReader;
 use crate::object::time_limit::TimeLimit;

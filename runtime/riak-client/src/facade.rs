@@ -15,7 +15,6 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::time::timeout;
 
-use crate::checked::Checked;
 use crate::config::{ClientConfig, IntoConfig, InvalidConfig};
 use crate::object::{BucketCache, KeyQueues};
 use crate::riak_services::{
@@ -238,8 +237,6 @@ impl<C: Call> Riak<C> {
     }
 
     /// Returns the [`Call`] that carries the calls, so that clients of other schemas can share it.
-    ///
-    /// The carrier sends requests as they are, even those that Riak mishandles, unless you wrap it in [`Checked`].
     pub const fn carrier(&self) -> &C {
         &self.call
     }
@@ -279,25 +276,25 @@ impl<C: Call> Riak<C> {
 
     /// Returns the client for the properties of buckets and bucket types.
     ///
-    /// Commit hooks need no `has_precommit` or `has_postcommit`, because [`Checked`] sets these flags.
-    pub const fn buckets(&self) -> RiakBucket<Checked<&C>> {
-        RiakBucket::new(Checked::new(&self.call))
+    /// Commit hooks need no `has_precommit` or `has_postcommit`, because the [checks](crate::Checked) set these flags.
+    pub const fn buckets(&self) -> RiakBucket<&C> {
+        RiakBucket::new(&self.call)
     }
 
     /// Returns the client for objects, listings, secondary indexes, and the counters of Riak 1.4.
     ///
-    /// Requests that Riak is known to crash on are refused: see [`Checked`].
-    pub const fn kv(&self) -> RiakKv<Checked<&C>> {
-        RiakKv::new(Checked::new(&self.call))
+    /// Requests that Riak is known to crash on are refused: see [`Checked`](crate::Checked).
+    pub const fn kv(&self) -> RiakKv<&C> {
+        RiakKv::new(&self.call)
     }
 
     /// Returns the client for the raw requests about data types, for which [`Riak::convergent`] is the safer way.
     ///
     /// The data types are counters, sets, maps, `HyperLogLog`s and grow-only sets.
     ///
-    /// Requests that Riak is known to crash on are refused: see [`Checked`].
-    pub const fn data_types(&self) -> RiakDt<Checked<&C>> {
-        RiakDt::new(Checked::new(&self.call))
+    /// Requests that Riak is known to crash on are refused: see [`Checked`](crate::Checked).
+    pub const fn data_types(&self) -> RiakDt<&C> {
+        RiakDt::new(&self.call)
     }
 
     /// Returns the client for raw map/reduce requests, whose jobs `Riak::map_reduce_over` (feature `derive`) builds for you.
@@ -347,14 +344,14 @@ impl<C: Call> Riak<C> {
     }
 
     /// Returns the client for replication queues and for the cluster's membership.
-    pub const fn replication(&self) -> RiakRepl<Checked<&C>> {
-        RiakRepl::new(Checked::new(&self.call))
+    pub const fn replication(&self) -> RiakRepl<&C> {
+        RiakRepl::new(&self.call)
     }
 
     /// Returns the client for folds over the anti-entropy trees and key stores.
     ///
     /// A fold over nodes that run without Tictac AAE, as they do by default, fails with [`CallError::Misconfigured`].
-    pub const fn anti_entropy(&self) -> RiakAae<Checked<&C>> {
-        RiakAae::new(Checked::new(&self.call))
+    pub const fn anti_entropy(&self) -> RiakAae<&C> {
+        RiakAae::new(&self.call)
     }
 }

@@ -10,11 +10,10 @@ use std::time::Duration;
 use riak_runtime::client::{
     BreakerState, Call, CallError, Cluster, Discover, DiscoverError, Discovering, Node, Outgoing,
 };
-use riak_runtime::{Answer, Blob, Operation, Request};
+use riak_runtime::{Answer, Operation, Request};
 use tokio::time::timeout;
 
 use crate::ServerErrorKind;
-use crate::checked::replication::call_exclusively;
 use crate::riak_kv::{RpbMembershipReq, RpbMembershipResp};
 
 /// The shortest time limit of a query. Longer than the default `attempt_timeout`, so that a second node is asked if only the
@@ -89,10 +88,12 @@ async fn read_members(cluster: &Cluster) -> Result<RpbMembershipResp, CallError>
     // that "connection refused" and `NotServed` are neither delayed nor hidden, the request has no deadline, and the limit is
     // longer than the `timeout`.
     let limit = cluster.timeout().unwrap_or_default().saturating_mul(2).max(MIN_TIME_LIMIT);
-    let request = RpbMembershipReq::default();
-    let response = timeout(limit, call_exclusively(cluster, &Outgoing::unary(&request), &Blob::new())).await;
-    let response = response.unwrap_or(Err(CallError::Timeout { after: limit, sent: true }))?;
-    RpbMembershipResp::from_frame_within(&response.into_frame(), &cluster.decode_limits()).map_err(CallError::Decode)
+    let response = timeout(limit, async {
+        let mut responses = cluster.stream(&Outgoing::stream(&RpbMembershipReq::default()).brief()).await?;
+        responses.next().await.expect("`Call::stream` returns after the first response")
+    });
+    let response = response.await.unwrap_or(Err(CallError::Timeout { after: limit, sent: true }))?;
+    RpbMembershipResp::from_frame_within(&response, &cluster.decode_limits()).map_err(CallError::Decode)
 }
 
 /// Reports whether a host is this machine, as far as its name shows.

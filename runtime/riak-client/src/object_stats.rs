@@ -1,14 +1,10 @@
 //! [`ObjectStats`]: how many objects a bucket has, and how large they are.
-//!
-//! Invariant: counts and sizes have 64 bits, as Riak sends them.
 
 use std::collections::BTreeMap;
 
-use riak_runtime::Decode;
-use riak_runtime::client::{Call, CallError, Outgoing};
+use riak_runtime::client::{Call, CallError};
 
 use crate::Riak;
-use crate::checked::{Checked, KeyCounts};
 use crate::riak_kv::RpbAaeFoldObjectStatsReq;
 
 /// The number, sizes and siblings of the objects of a bucket: see [`Riak::object_stats`].
@@ -29,9 +25,6 @@ impl<C: Call> Riak<C> {
     /// Counts the objects of a bucket and adds up their sizes. Needs nodes that run Tictac AAE, which is off by
     /// default.
     ///
-    /// The response of [`RiakAae::object_stats`](crate::riak_services::RiakAae::object_stats) has the same counts with
-    /// 32 bits: there, a size of 4 GiB or more is [`u32::MAX`].
-    ///
     /// ```no_run
     /// # async fn example(riak: riak_client::Riak) -> Result<(), riak_client::CallError> {
     /// use riak_client::riak_kv::RpbAaeFoldObjectStatsReq;
@@ -47,15 +40,14 @@ impl<C: Call> Riak<C> {
     ///
     /// Fails if the call fails, and with [`CallError::Misconfigured`] if the nodes run without Tictac AAE.
     pub async fn object_stats(&self, request: &RpbAaeFoldObjectStatsReq) -> Result<ObjectStats, CallError> {
-        let response = Checked::new(self.carrier()).fold(&Outgoing::unary(request)).await?;
-        let KeyCounts(counts) = KeyCounts::decode(response.body()).map_err(CallError::Decode)?;
         let mut stats = ObjectStats::default();
-        for counted in counts {
-            match counted.tag {
+        for counted in self.anti_entropy().object_stats(request).await?.keys_count {
+            let order = counted.order.unwrap_or(0);
+            match counted.tag.as_slice() {
                 b"total_count" => stats.count = counted.count,
                 b"total_size" => stats.size = counted.count,
-                b"sizes" => _ = stats.sizes.insert(counted.order, counted.count),
-                b"siblings" => _ = stats.siblings.insert(counted.order, counted.count),
+                b"sizes" => _ = stats.sizes.insert(order, counted.count),
+                b"siblings" => _ = stats.siblings.insert(order, counted.count),
                 _ => {}
             }
         }

@@ -79,7 +79,8 @@ fn a_cluster_is_put_together_from_a_connector_and_a_balance() {
         let (connector, balance) = (Arc::new(InProcessConnector::default()), Arc::new(LastNode::default()));
         let nodes = [Node::new("one", 1), Node::new("two", 2)];
         let config = ClientConfig::new(nodes.clone());
-        let cluster = Cluster::balanced(nodes, connector.clone(), config.cluster, balance.clone());
+        let cluster =
+            Cluster::balanced(nodes, connector.clone(), config.cluster.membership_check(false), balance.clone());
         let riak = Riak::over(cluster);
         let found = riak.kv().get(&get("alice")).await.unwrap();
         assert_eq!(found.content[0].value, "alice");

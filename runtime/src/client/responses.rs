@@ -48,7 +48,7 @@ pub struct FrameStream {
     /// The call and its connection; `None` once the last response was taken.
     call: Option<(connection::Arc<Handle>, Ticket)>,
     /// The first response, received before the stream is handed to the caller.
-    first_frame: Option<Frame>,
+    pub(super) first_frame: Option<Frame>,
     decode_limits: DecodeLimits,
     /// A value that is dropped when the call ends, such as the guard of a pooled connection.
     guard: Option<Box<dyn Any + Send + Sync>>,

@@ -5,7 +5,7 @@ use std::error::Error;
 use std::net::SocketAddr;
 
 use riak_client::riak::RpbBucketProps;
-use riak_client::riak_kv::RpbPutReq;
+use riak_client::riak_kv::{RpbGetReq, RpbGetResp, RpbPutReq};
 use riak_testkit::Node;
 use tokio::runtime::Runtime;
 
@@ -47,6 +47,10 @@ impl TestNode {
 
     pub(crate) fn put(&self, request: &RpbPutReq) {
         self.node.store().put(request).unwrap();
+    }
+
+    pub(crate) fn get(&self, request: &RpbGetReq) -> RpbGetResp {
+        self.node.store().get(request).unwrap()
     }
 
     /// Runs a program, and returns the lines that it prints.

@@ -1,6 +1,6 @@
 //! Runs the programs of `docs/generated-code.md` and `runtime/README.md`, which the build script copies from these pages.
 
-use riak_client::riak_kv::{RpbContent, RpbPutReq};
+use riak_client::riak_kv::{RpbContent, RpbGetReq, RpbPutReq};
 
 use crate::programs::{Main, TestNode};
 
@@ -14,14 +14,6 @@ mod calls {
     pub(super) const MAIN: super::Main = main;
 }
 
-#[allow(unused_imports, reason = "the pool replaces the connection")]
-#[allow(clippy::items_after_statements, reason = "the page's import is pasted together with its statements")]
-mod calls_with_pool {
-    use super::generated;
-    include!(concat!(env!("OUT_DIR"), "/without_client/pool_program.rs"));
-    pub(super) const MAIN: super::Main = main;
-}
-
 mod frames {
     use super::generated;
     include!(concat!(env!("OUT_DIR"), "/without_client/frames_program.rs"));
@@ -29,10 +21,14 @@ mod frames {
 }
 
 #[test]
-fn the_calls_store_find_and_list_an_object() {
-    for main in [calls::MAIN, calls_with_pool::MAIN] {
-        assert_eq!(TestNode::start().run(main), [r#"aged 36: ["ada"]"#, "key: ada"]);
+fn the_calls_merge_siblings_and_find_and_list_the_object() {
+    let node = TestNode::start();
+    for city in ["London", "Rome"] {
+        node.put(&RpbPutReq::new("trips", RpbContent::new(city)).with_type("siblings").with_key("ada"));
     }
+    assert_eq!(node.run(calls::MAIN), [r#"in Paris: ["ada"]"#, "key: ada"]);
+    let stored = node.get(&RpbGetReq::new("trips", "ada").with_type("siblings")).content;
+    assert_eq!(stored.iter().map(|content| content.value.clone()).collect::<Vec<_>>(), ["London\nParis\nRome"]);
 }
 
 #[test]

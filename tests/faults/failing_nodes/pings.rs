@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use riak_client::riak_kv::{RpbGetReq, RpbListKeysReq};
 use riak_client::{CallError, CallOptions, Riak};
-use riak_runtime::client::{Cluster, ClusterConfig, PoolConfig, RetryConfig};
+use riak_runtime::client::{ClusterConfig, PoolConfig, RetryConfig};
 use riak_runtime::operation::Retry;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -293,27 +293,6 @@ async fn pings_leave_the_only_connection_to_second_reads_while_connecting_fails(
         riak.kv().get(get()).await.unwrap();
     }
     assert_eq!(server.connects(), connects + 1);
-}
-
-/// Without a ping, nothing tells a node that waits for a frozen replica from one that is frozen.
-#[tokio::test(start_paused = true)]
-async fn a_second_read_stays_at_its_node_in_a_cluster_without_a_ping() {
-    let servers = Server::start::<2>();
-    let (nodes, connector) = (servers.iter().map(|server| server.node.clone()), Arc::new(DirectConnector::default()));
-    let riak = Riak::over(Cluster::new(nodes, connector, ClusterConfig::new()));
-    gets(riak.carrier(), 20).await;
-    for server in &servers {
-        server.set_slow_key(2_000);
-    }
-    let marked = riak.with(CallOptions::new().second_read());
-    let other_calls = async {
-        for _ in 0..20 {
-            sleep(ms(100)).await;
-            riak.kv().get(get()).await.unwrap();
-        }
-    };
-    tokio::join!(marked.kv().get(slow_get()), other_calls).0.unwrap();
-    assert_eq!(riak.stats().repeats, 0);
 }
 
 /// A ping may be in flight when the client is dropped.

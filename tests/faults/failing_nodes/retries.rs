@@ -85,7 +85,11 @@ async fn a_request_that_a_server_finds_too_long_is_sent_once() {
     // The first request is sent completely before the response arrives, and the second one only in part.
     for size in [2_000, 40_000_000] {
         let addresses = nodes.iter().map(|node| node.addr().into());
-        let riak = Riak::over(Cluster::new(addresses, Arc::new(TcpConnector::default()), ClusterConfig::new()));
+        let riak = Riak::over(Cluster::new(
+            addresses,
+            Arc::new(TcpConnector::default()),
+            ClusterConfig::new().membership_check(false),
+        ));
         let content = RpbContent::new(vec![7; size]);
         let put = RpbPutReq { key: Some("k".into()), ..RpbPutReq::new("b", content) };
         let error = riak.kv().put(put).await.unwrap_err();
@@ -173,7 +177,7 @@ async fn the_retry_budget_is_used_for_calls_at_a_hanging_node() {
     let [good, hanging] = Server::start();
     hanging.set_latency(1_500);
     let retry = RetryConfig::new().budget_percent(0).budget_reserve(3);
-    let config = ClusterConfig::new().retry(retry).breaker(BreakerConfig::new().failures(1000));
+    let config = ClusterConfig::new().membership_check(false).retry(retry).breaker(BreakerConfig::new().failures(1000));
     let nodes = [&good, &hanging].map(|server| server.node.clone());
     let cluster = Cluster::balanced(nodes, Arc::new(DirectConnector::default()), config, Arc::new(RoundRobin::new()));
     let riak = Riak::over(cluster.clone()).with(CallOptions::new().timeout(ms(2_000)));

@@ -13,14 +13,12 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use riak_client::Frame;
-use riak_client::operation::Request;
 use riak_client::riak_kv::{RpbGetReq, RpbIndexResp, RpbListKeysResp, RpbMapRedResp, RpbPutReq};
-use riak_client::riak_services::RpbPingReq;
 use riak_runtime::client::{
     Cluster, ClusterConfig, Connecting, Connection, ConnectionConfig, ConnectionError, Connector, Node, Pool,
-    PoolConfig, Probe, TcpConnector,
+    PoolConfig, TcpConnector,
 };
-use riak_runtime::{FrameReader, Message, WriteBuffer};
+use riak_runtime::{FrameReader, WriteBuffer};
 use riak_testkit::Store;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::net::TcpListener;
@@ -393,7 +391,8 @@ impl Connector for DirectConnector {
     }
 }
 
-/// Creates a client for these servers, which pings and probes them like a client of `Riak::connect`.
+/// Creates a client for these servers, which pings and probes them like a client of `Riak::connect`. It does
+/// not ask them for their cluster, because tests count their requests.
 pub(crate) fn cluster(servers: &[&Arc<Server>], config: ClusterConfig) -> Cluster {
     cluster_with(Arc::new(DirectConnector::default()), servers, config)
 }
@@ -405,9 +404,7 @@ pub(crate) fn cluster_with(
     config: ClusterConfig,
 ) -> Cluster {
     let nodes = servers.iter().map(|server| server.node.clone());
-    let missing_object = |number: u32| RpbGetReq::new("riak-client", number.to_string()).encode_to_vec().into();
-    let probe = Probe::new(RpbGetReq::OPERATION, missing_object);
-    Cluster::new(nodes, connector, config.ping(RpbPingReq::OPERATION).probe(probe))
+    Cluster::for_riak(nodes, connector, config.membership_check(false))
 }
 
 pub(crate) fn pool(server: &Server, config: PoolConfig) -> Pool {

@@ -4,15 +4,19 @@ use std::assert_matches;
 use std::sync::Arc;
 use std::time::Duration;
 
-use riak_client::operation::Request;
-use riak_client::riak_kv::{RpbListKeysReq, RpbListKeysResp};
+use riak_client::operation::{Operation, Request};
+use riak_client::riak_kv::{RpbGetReq, RpbListKeysReq};
 use riak_client::riak_services::RpbPingReq;
-use riak_client::{CallError, CallOptions, Riak};
-use riak_runtime::client::{BreakerConfig, BreakerState, Cluster, ClusterConfig, Responses};
+use riak_client::{CallError, CallOptions, Message, Riak};
+use riak_runtime::client::{self, BreakerConfig, BreakerState, Cluster, ClusterConfig, FrameStream};
 use tokio::time::{sleep, timeout};
 
 use super::server::{DirectConnector, LIST_KEYS, PING, Server, frame};
 use super::{get, ms};
+
+// Without `served_by`, because a request of Riak would give the cluster a probe.
+const GET: &Operation = &Operation { served_by: None, ..*RpbGetReq::OPERATION };
+const LIST: &Operation = &Operation { served_by: None, ..*RpbListKeysReq::OPERATION };
 
 /// Starts a node that sends some keys for a listing and then nothing, and does not respond to gets. Its breaker opens
 /// for an hour after two failures, because there is no probe.
@@ -37,12 +41,17 @@ fn breaker(riak: &Riak) -> BreakerState {
 
 /// Makes a call to which the node does not respond in time.
 async fn time_out_call(riak: &Riak) {
-    riak.with(CallOptions::new().timeout(ms(10))).kv().get(get()).await.unwrap_err();
+    let short = riak.with(CallOptions::new().timeout(ms(10)));
+    client::frame(short.carrier(), GET, &get().encode_to_vec().into()).await.unwrap_err();
+}
+
+async fn list_keys(call: &impl client::Call) -> FrameStream {
+    client::frames(call, LIST, &RpbListKeysReq::new("b").encode_to_vec().into()).await.unwrap()
 }
 
 /// Begins a listing and reads its only key.
-async fn hanging_stream(riak: &Riak) -> Responses<RpbListKeysResp> {
-    let mut keys = riak.kv().list_keys(RpbListKeysReq::new("b")).await.unwrap();
+async fn hanging_stream(riak: &Riak) -> FrameStream {
+    let mut keys = list_keys(riak.carrier()).await;
     keys.next().await.unwrap().unwrap();
     keys
 }
@@ -87,7 +96,7 @@ async fn a_stream_that_is_read_too_slowly_is_no_failure_of_the_node() {
     let (_server, riak) = hanging_node(keys);
     for _ in 0..3 {
         let short = riak.with(CallOptions::new().timeout(ms(1_000)));
-        let mut keys = short.kv().list_keys(RpbListKeysReq::new("b")).await.unwrap();
+        let mut keys = list_keys(short.carrier()).await;
         sleep(ms(2_000)).await;
         let error = loop {
             if let Err(error) = keys.next().await.expect("the stream has ended without an error") {

@@ -394,7 +394,8 @@ impl Connector for RefusingConnector {
 async fn a_wrong_password_is_tried_once_for_each_call() {
     let refusing = Arc::new(RefusingConnector::default());
     let nodes = ["a", "b", "c"].map(|host| Node::new(host, 1));
-    let riak = Riak::over(Cluster::new(nodes, Arc::clone(&refusing) as _, ClusterConfig::new()));
+    let riak =
+        Riak::over(Cluster::new(nodes, Arc::clone(&refusing) as _, ClusterConfig::new().membership_check(false)));
     for calls in 1..3 {
         let error = riak.kv().get(get()).await.unwrap_err();
         assert!(!error.is_retryable() && !error.may_have_been_applied(), "{error:?}");

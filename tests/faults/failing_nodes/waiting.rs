@@ -269,7 +269,8 @@ async fn the_error_of_a_listing_that_timed_out_in_the_queue_names_the_option() {
 #[tokio::test(start_paused = true)]
 async fn waiting_in_the_queue_is_no_failure_of_the_node() {
     let [busy, other] = Server::start();
-    let config = ClusterConfig::new().pool(PoolConfig::new().max_streams(1).wait_timeout(ms(100)));
+    let config =
+        ClusterConfig::new().membership_check(false).pool(PoolConfig::new().max_streams(1).wait_timeout(ms(100)));
     let nodes = [&busy, &other].map(|server| server.node.clone());
     let riak =
         Riak::over(Cluster::balanced(nodes, Arc::new(DirectConnector::default()), config, Arc::new(RoundRobin::new())));

@@ -266,6 +266,7 @@ pub enum Kind {
     UnixSeconds,
     NodeConfirms,
     CoverContext,
+    Wide,
 }
 
 /// The owned Rust type of a `bytes` field.

@@ -34,6 +34,11 @@ pub(crate) fn apply(decls: &Decls<'_>, schema: &mut Schema, options: &Options, r
         }
     }
     hide_riaks_password(&mut schema.messages);
+    for field in schema.messages.iter_mut().flat_map(|message| &mut message.fields) {
+        if field.kind == Kind::Wide {
+            field.ty = Type::Uint64;
+        }
+    }
 }
 
 /// Makes the password in Riak's request for authentication a secret. Riak's own files have no options, and may be read
@@ -150,6 +155,7 @@ fn unmet_requirement(kind: Kind, field: &Field) -> Option<&'static str> {
             (field.ty == Type::Uint32 && field.presence.is_singular(), "a singular uint32")
         }
         Kind::Millis | Kind::UnixSeconds => (field.ty.is_integer() && !is_map, "an integer field"),
+        Kind::Wide => (matches!(field.ty, Type::Uint32 | Type::Uint64) && !is_map, "a uint32 or uint64 field"),
         Kind::VClock | Kind::Context | Kind::CoverContext => (is_bytes && !is_map, "a bytes field"),
         Kind::Key | Kind::Text | Kind::Continuation | Kind::Bucket | Kind::BucketType => {
             (is_text && !is_map, "a bytes or string field")

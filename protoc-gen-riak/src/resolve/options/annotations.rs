@@ -281,7 +281,7 @@ fn retry(entry: &Entry<'_>) -> Retry {
 }
 
 /// The kinds and their names, in the order of their numbers.
-const KINDS: [(Kind, &str); 14] = [
+const KINDS: [(Kind, &str); 15] = [
     (Kind::Plain, "PLAIN"),
     (Kind::Quorum, "QUORUM"),
     (Kind::VClock, "VCLOCK"),
@@ -296,6 +296,7 @@ const KINDS: [(Kind, &str); 14] = [
     (Kind::UnixSeconds, "UNIX_SECONDS"),
     (Kind::NodeConfirms, "NODE_CONFIRMS"),
     (Kind::CoverContext, "COVER_CONTEXT"),
+    (Kind::Wide, "WIDE"),
 ];
 
 fn kind(number: u64) -> Result<Kind, String> {

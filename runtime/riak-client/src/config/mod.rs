@@ -19,10 +19,9 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use riak_runtime::client::{Cluster, ClusterConfig, ConnectionConfig, Connector, Node, Probe, TcpConnector};
+use riak_runtime::client::{Cluster, ClusterConfig, ConnectionConfig, Connector, Node, TcpConnector};
 #[cfg(feature = "tls-no-provider")]
 use riak_runtime::tls::{SecuredConnector, TlsConfig};
-use riak_runtime::{Blob, Message, Quorum, Request};
 
 pub use crate::membership::Membership;
 pub use discovery::{Discovery, DiscoverySource};
@@ -31,12 +30,6 @@ pub use options::{PARAMETERS, Parameter};
 pub use secret::Secret;
 
 use self::custom_connector::CustomConnector;
-use crate::identify::RiakNode;
-use crate::riak_kv::RpbGetReq;
-use crate::riak_services::RpbPingReq;
-
-/// The bucket of the keys that the client reads on its own behalf. Nothing is stored there.
-pub(crate) const PROBE_BUCKET: &str = "riak-client";
 
 /// The settings of a client: the nodes, authentication, timeouts, pools, retries.
 ///
@@ -133,9 +126,6 @@ impl ClientConfig {
     /// Sets [`ClusterConfig::query_timeout`](ClusterConfig#structfield.query_timeout): how long each page of an index
     /// query, or a query without pages, may take, all attempts together. The first attempt at a page normally gets half
     /// of this time, so choose a value well above the usual time of a page.
-    ///
-    /// The option needs [`Checked`](crate::Checked), which the methods of [`Riak`](crate::Riak) use.
-    /// `RiakKv::new(riak.carrier())` and `CallService` ignore it, unless you wrap their carrier in `Checked::new`.
     ///
     /// The first queries in a bucket type can take a second longer, until the client has checked that the type exists.
     ///
@@ -278,27 +268,8 @@ impl ClientConfig {
         if self.nodes.is_empty() {
             return Err(InvalidConfig::NoNodes);
         }
-        let mut config = self.cluster.clone();
-        config.ping.get_or_insert(RpbPingReq::OPERATION);
-        config.probe.get_or_insert(Probe::new(RpbGetReq::OPERATION, missing_object));
-        let cluster = Cluster::new(self.nodes.iter().cloned(), self.connector()?, config);
-        cluster.enable_membership_check(RiakNode::boxed);
-        Ok(cluster)
+        Ok(Cluster::for_riak(self.nodes.iter().cloned(), self.connector()?, self.cluster.clone()))
     }
-}
-
-/// Returns the encoded read of an object that does not exist. It needs a majority of the replicas, for which
-/// fallbacks count, so a [probe](Probe) fails at a node that reaches no peer, but not because another node has failed.
-fn missing_object(number: u32) -> Blob {
-    let get = RpbGetReq {
-        r: Some(Quorum::QUORUM),
-        pr: Some(Quorum(0)),
-        basic_quorum: Some(false),
-        notfound_ok: Some(true),
-        node_confirms: Some(0),
-        ..RpbGetReq::new(PROBE_BUCKET, number.to_string())
-    };
-    get.encode_to_vec().into()
 }
 
 /// A value that [`Riak::connect`](crate::Riak::connect) accepts: a [`ClientConfig`], a URL or `host:port` as a string,

@@ -13715,8 +13715,8 @@ pub struct RpbAaeFoldEraseKeysReq {
     pub last_mod_end: Option<u32>,
     /// Who deletes them, or that they are only counted.
     pub change_method: rpb_aae_fold_erase_keys_req::ChangeMethod,
-    /// The number of the job, if `change_method` is `job`. That method is the
-    /// default, and deletes without a number, too.
+    /// The number of the job, if `change_method` is `job`. Riak deletes without a
+    /// number, too, but clients refuse that, because this method is the default.
     pub job_id: Option<u32>,
     /// Fields that the schema does not declare, kept byte for byte.
     pub unknown_fields: wire::UnknownFields,
@@ -14346,7 +14346,7 @@ pub struct RpbKeysCount {
     /// `siblings` their number.
     pub order: Option<u32>,
     /// The count; for `find_keys` the number of siblings or of bytes.
-    pub count: u32,
+    pub count: u64,
     /// Fields that the schema does not declare, kept byte for byte.
     pub unknown_fields: wire::UnknownFields,
 }
@@ -14354,7 +14354,7 @@ pub struct RpbKeysCount {
 impl RpbKeysCount {
     /// Creates a message with its required fields set, and no others.
     #[must_use]
-    pub fn new(tag: impl Into<Blob>, count: u32) -> Self {
+    pub fn new(tag: impl Into<Blob>, count: u64) -> Self {
         Self {
             tag: tag.into(),
             count,
@@ -14380,7 +14380,7 @@ impl Message for RpbKeysCount {
         &[
             table::Field::new(1, "tag", table::Type::Bytes),
             table::Field::new(2, "order", table::Type::Uint32),
-            table::Field::new(3, "count", table::Type::Uint32),
+            table::Field::new(3, "count", table::Type::Uint64),
         ],
     );
 
@@ -14393,7 +14393,7 @@ impl Message for RpbKeysCount {
     fn encode<'w>(&self, out: wire::Writer<'w>) -> wire::Writer<'w> {
         let out = wire::Bytes::put(0x0a, &self.tag, out);
         let out = wire::Uint32::put_optional(0x10, &self.order, out);
-        let out = wire::Uint32::put(0x18, &self.count, out);
+        let out = wire::Uint64::put(0x18, &self.count, out);
         self.unknown_fields.put(out)
     }
 }
@@ -14414,7 +14414,7 @@ impl<'a> Decode<'a> for RpbKeysCount {
                 }
                 0x10 => self.order = Some(wire::Uint32::read(&mut input, ctx)?),
                 0x18 => {
-                    self.count = wire::Uint32::read(&mut input, ctx)?;
+                    self.count = wire::Uint64::read(&mut input, ctx)?;
                     missing &= !2;
                 }
                 _ => wire::read_unknown(tag, &mut self.unknown_fields, &mut input, ctx)?,
@@ -14440,7 +14440,7 @@ impl Owned for RpbKeysCount {
 pub struct RpbKeysCountRef<'a> {
     pub tag: &'a [u8],
     pub order: Option<u32>,
-    pub count: u32,
+    pub count: u64,
     pub unknown_fields: wire::UnknownFieldsRef<'a>,
 }
 
@@ -14469,7 +14469,7 @@ impl Message for RpbKeysCountRef<'_> {
     fn encode<'w>(&self, out: wire::Writer<'w>) -> wire::Writer<'w> {
         let out = wire::Bytes::put(0x0a, &self.tag, out);
         let out = wire::Uint32::put_optional(0x10, &self.order, out);
-        let out = wire::Uint32::put(0x18, &self.count, out);
+        let out = wire::Uint64::put(0x18, &self.count, out);
         self.unknown_fields.put(out)
     }
 }
@@ -14490,7 +14490,7 @@ impl<'a> Decode<'a> for RpbKeysCountRef<'a> {
                 }
                 0x10 => self.order = Some(wire::Uint32::read(&mut input, ctx)?),
                 0x18 => {
-                    self.count = wire::Uint32::read(&mut input, ctx)?;
+                    self.count = wire::Uint64::read(&mut input, ctx)?;
                     missing &= !2;
                 }
                 _ => wire::read_unknown(tag, &mut self.unknown_fields, &mut input, ctx)?,

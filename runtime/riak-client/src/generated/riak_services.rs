@@ -2682,10 +2682,6 @@ impl Answer for RiakKvIndexAnswer {
 
 /// Objects: storing, fetching and deleting them, finding their keys, and
 /// locating their replicas.
-///
-/// A client sends requests as they are, even those that Riak mishandles, unless
-/// it calls through `riak_client::Checked`, as the client from
-/// `riak_client::Riak::kv` does.
 #[cfg(feature = "client")]
 #[derive(Clone, Copy, Debug)]
 pub struct RiakKv<C> {
@@ -3045,10 +3041,6 @@ impl<C: Call + Clone> RiakKv<C> {
 
 /// Objects: storing, fetching and deleting them, finding their keys, and
 /// locating their replicas.
-///
-/// A client sends requests as they are, even those that Riak mishandles, unless
-/// it calls through `riak_client::Checked`, as the client from
-/// `riak_client::Riak::kv` does.
 ///
 /// By default, each method responds with the error "Unknown message code".
 /// By default, a method `…_stream` sends the response of the method without `_stream`.
@@ -3450,10 +3442,6 @@ impl Request for DtUpdateReqRef<'_> {
 
 /// Conflict-free replicated data types (CRDTs): counters, sets, grow-only
 /// sets, maps and HyperLogLogs.
-///
-/// A client sends requests as they are, even those that Riak mishandles, unless
-/// it calls through `riak_client::Checked`, as the client from
-/// `riak_client::Riak::data_types` does.
 #[cfg(feature = "client")]
 #[derive(Clone, Copy, Debug)]
 pub struct RiakDt<C> {
@@ -3513,10 +3501,6 @@ impl<C: Call + Clone> RiakDt<C> {
 
 /// Conflict-free replicated data types (CRDTs): counters, sets, grow-only
 /// sets, maps and HyperLogLogs.
-///
-/// A client sends requests as they are, even those that Riak mishandles, unless
-/// it calls through `riak_client::Checked`, as the client from
-/// `riak_client::Riak::data_types` does.
 ///
 /// By default, each method responds with the error "Unknown message code".
 #[cfg(feature = "server")]
@@ -4793,10 +4777,6 @@ impl Request for RpbReplGetClusterIdReqRef<'_> {
 }
 
 /// Replication between clusters, and cluster membership.
-///
-/// A client sends requests as they are, even those that Riak mishandles, unless
-/// it calls through `riak_client::Checked`, as the client from
-/// `riak_client::Riak::replication` does.
 #[cfg(feature = "client")]
 #[derive(Clone, Copy, Debug)]
 pub struct RiakRepl<C> {
@@ -4908,10 +4888,6 @@ impl<C: Call + Clone> RiakRepl<C> {
 }
 
 /// Replication between clusters, and cluster membership.
-///
-/// A client sends requests as they are, even those that Riak mishandles, unless
-/// it calls through `riak_client::Checked`, as the client from
-/// `riak_client::Riak::replication` does.
 ///
 /// By default, each method responds with the error "Unknown message code".
 #[cfg(feature = "server")]
@@ -5444,10 +5420,6 @@ impl Request for RpbAaeFoldEraseKeysReqRef<'_> {
 /// Anti-entropy folds: each walks the keys and vector clocks of many objects and
 /// returns one response with all results. A fold may take up to an hour; no
 /// request can change that limit. The node must run Tictac AAE.
-///
-/// A client sends requests as they are, even those that Riak mishandles, unless
-/// it calls through `riak_client::Checked`, as the client from
-/// `riak_client::Riak::anti_entropy` does.
 #[cfg(feature = "client")]
 #[derive(Clone, Copy, Debug)]
 pub struct RiakAae<C> {
@@ -5736,10 +5708,6 @@ impl<C: Call + Clone> RiakAae<C> {
 /// Anti-entropy folds: each walks the keys and vector clocks of many objects and
 /// returns one response with all results. A fold may take up to an hour; no
 /// request can change that limit. The node must run Tictac AAE.
-///
-/// A client sends requests as they are, even those that Riak mishandles, unless
-/// it calls through `riak_client::Checked`, as the client from
-/// `riak_client::Riak::anti_entropy` does.
 ///
 /// By default, each method responds with the error "Unknown message code".
 #[cfg(feature = "server")]

@@ -10,7 +10,7 @@ use riak_runtime::client::Call;
 use serde_json::{Value, json};
 
 use super::MapReduceError;
-use crate::checked::parse_integer;
+use crate::client::parse_integer;
 use crate::index::DistinctKeys;
 use crate::riak_kv::RpbIndexReq;
 use crate::riak_kv::rpb_index_req::IndexQueryType;

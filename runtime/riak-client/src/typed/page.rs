@@ -23,8 +23,8 @@ use super::earlier_pages::EarlierPages;
 use super::index_range::IndexRange;
 use super::matches::Read;
 use super::selection::{Keys, Selection};
-use super::{ObjectError, RiakObject, Typed};
-use crate::checked::continuation_after;
+use super::{ObjectError, RiakObject, TermKind, Typed};
+use crate::client::EntryTerm;
 use crate::index::{DEFAULT_PAGE_SIZE, EMPTY_PAGES, IndexEntry, IndexPages, SAME_PAGE};
 use crate::riak_kv::RpbIndexReq;
 
@@ -252,4 +252,13 @@ impl<T: RiakObject, C: Call + Clone> PageReader<'_, T, C> {
     fn count_held_up_to(&self, position: &IndexEntry) -> usize {
         self.held_back.partition_point(|held| self.range.compare(&held.position, position).is_le())
     }
+}
+
+/// Returns the continuation with which a query goes on after `entry`.
+fn continuation_after(entry: &IndexEntry, kind: TermKind) -> Blob {
+    let term = entry.term.as_deref().map(match kind {
+        TermKind::Integer => EntryTerm::Integer,
+        TermKind::Bytes => EntryTerm::Bytes,
+    });
+    crate::client::continuation_after(term, &entry.key)
 }

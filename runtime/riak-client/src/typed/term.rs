@@ -10,7 +10,7 @@ use std::hash::{BuildHasher, Hash};
 use riak_runtime::Blob;
 
 use super::ValueFault;
-use crate::checked::parse_integer;
+use crate::client::parse_integer;
 use crate::data_type::MapFieldType;
 
 /// How Riak sorts the terms of an index. The suffix of the index's name determines this.

@@ -22,7 +22,7 @@ pub use framed::Framed;
 pub use incoming::FrameReader;
 pub use outgoing::WriteBuffer;
 #[doc(hidden)]
-pub use outgoing::encode_body;
+pub use outgoing::{encode_body, encode_outline};
 
 /// The number of bytes before the body: four of length, one of code.
 pub const HEADER: usize = 5;

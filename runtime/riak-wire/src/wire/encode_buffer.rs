@@ -11,6 +11,9 @@ use crate::varint;
 /// a vectored write cost less than such a copy.
 pub(crate) const MIN_BORROWED_LEN: usize = 16 * 1024;
 
+/// The maximum length of a value that an [outline](crate::frame::encode_outline) keeps.
+pub(super) const MAX_OUTLINED_LEN: usize = 256;
+
 /// A large value that is part of a frame by reference.
 #[derive(Clone, Debug)]
 pub(crate) struct LargeValue {
@@ -75,6 +78,8 @@ pub(crate) struct EncodeBuffer {
     pub(super) target: Target,
     /// Whether large blobs go to `large_values` instead of being copied.
     pub(super) borrows_large: bool,
+    /// Whether long values are written as empty values.
+    pub(super) is_outline: bool,
     pub(super) wide_prefixes: Vec<WidePrefix>,
     pub(super) large_values: Vec<LargeValue>,
     /// The minimum capacity of the first allocation.
@@ -87,6 +92,7 @@ impl EncodeBuffer {
             buffer,
             target,
             borrows_large: false,
+            is_outline: false,
             wide_prefixes: Vec::new(),
             large_values: Vec::new(),
             initial_capacity: 0,
@@ -97,6 +103,14 @@ impl EncodeBuffer {
     pub(crate) const fn for_frames() -> Self {
         let mut output = Self::new(Vec::new(), Target::Buffer);
         output.borrows_large = true;
+        output
+    }
+
+    /// Creates a buffer for an outline, with room for that of most requests.
+    #[inline]
+    pub(crate) fn for_outline() -> Self {
+        let mut output = Self::new(Vec::with_capacity(4 * MAX_OUTLINED_LEN), Target::Buffer);
+        output.is_outline = true;
         output
     }
 

@@ -81,6 +81,7 @@ impl<'a> Cursor<'a> {
     /// # Errors
     ///
     /// If the field is malformed.
+    #[inline]
     pub fn field(&mut self) -> Result<Option<(u32, Raw<'a>)>, Malformed> {
         if self.rest.is_empty() {
             return Ok(None);

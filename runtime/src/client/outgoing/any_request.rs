@@ -4,7 +4,7 @@ use std::any::Any;
 use std::time::Duration;
 
 use crate::client::timing::TimeoutField;
-use crate::frame::encode_body;
+use crate::frame::{encode_body, encode_outline};
 use crate::{Blob, FrameError, Request, WriteBuffer};
 
 /// A request of any type: the object-safe subset of [`Request`] used here.
@@ -19,6 +19,7 @@ pub(super) trait AnyRequest: Sync {
     fn push(&self, code: u8, fields: &[u8], out: &mut WriteBuffer) -> Result<(), FrameError>;
     fn len(&self) -> usize;
     fn bytes(&self) -> Result<Blob, FrameError>;
+    fn outline(&self) -> Result<Vec<u8>, FrameError>;
 }
 
 impl<R: Request> AnyRequest for R {
@@ -56,5 +57,9 @@ impl<R: Request> AnyRequest for R {
 
     fn bytes(&self) -> Result<Blob, FrameError> {
         encode_body(self).map(Blob::from)
+    }
+
+    fn outline(&self) -> Result<Vec<u8>, FrameError> {
+        encode_outline(self)
     }
 }

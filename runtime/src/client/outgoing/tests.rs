@@ -47,6 +47,10 @@ impl AnyRequest for StubRequest {
         out.push_body(code, fields)
     }
 
+    fn outline(&self) -> Result<Vec<u8>, FrameError> {
+        self.bytes().map(|bytes| bytes.to_vec())
+    }
+
     fn len(&self) -> usize {
         0
     }
@@ -121,7 +125,7 @@ fn queueing_does_not_change_the_bytes_of_a_request() {
     let messages = [None, Some(Duration::from_secs(1))]
         .map(|server_timeout| StubRequest { server_timeout, ..StubRequest::default() });
     let [first, second] = &messages;
-    let replaced = Body::Replaced { original: first, encoded: &large };
+    let replaced = Body::Replaced { original: first, encoded: &large, is_changed: true };
     for body in [Body::Message(first), Body::Message(second), Body::Empty, Body::Encoded(&large), replaced] {
         for (is_stream, is_limited) in [(false, false), (false, true), (true, false), (true, true)] {
             let mut request =

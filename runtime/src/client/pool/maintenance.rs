@@ -54,7 +54,7 @@ impl PoolInner {
 
     /// Pings the connections that stay open although they are idle, so that firewalls do not drop them.
     fn ping_idle_connections(&self, now: Instant) {
-        let Some(ping) = self.ping else { return };
+        let Some(&ping) = self.ping.get() else { return };
         for lease in self.state.update(now, PoolState::lease_idle_for_pings) {
             self.spawn(async move {
                 // The result is not needed. A ping that times out is a cancelled call that blocks its connection, and

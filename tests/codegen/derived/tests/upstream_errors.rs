@@ -20,7 +20,7 @@ use crate::calls::connect;
 struct Pay(#[riak(tag = 1)] u32);
 
 #[derive(Clone, Debug, Default, RiakMessage)]
-#[riak(code = 2)]
+#[riak(code = 20)]
 struct Paid;
 
 #[derive(Clone, Debug, Default, RiakMessage)]

@@ -75,6 +75,16 @@ pub fn encode_body(message: &(impl Message + ?Sized)) -> Result<Vec<u8>, FrameEr
     Ok(body)
 }
 
+/// Encodes the *outline* of a message, in which each singular or repeated field of bytes or text is empty if it is longer than
+/// 256 bytes. It shows which fields a message has, without the time to copy large values.
+#[doc(hidden)]
+#[inline]
+pub fn encode_outline(message: &(impl Message + ?Sized)) -> Result<Vec<u8>, FrameError> {
+    let mut output = EncodeBuffer::for_outline();
+    Writer::append(&mut output, |_| [], [], MAX_BODY_LEN, |out| message.encode(out)).map_err(too_long)?;
+    Ok(output.buffer)
+}
+
 /// The maximum capacity to keep when the buffer has been sent.
 const MAX_IDLE_CAPACITY: usize = 64 * 1024;
 

@@ -38,6 +38,9 @@ impl Writer<'_> {
 
     #[inline(never)]
     fn long_field(self, tag: u32, bytes: &[u8]) -> Self {
+        if self.memory.should_omit(bytes.len()) {
+            return self.varint_field(tag, 0);
+        }
         self.varint_field(tag, bytes.len() as u64).raw(bytes)
     }
 
@@ -61,6 +64,9 @@ impl Writer<'_> {
 
     #[inline(never)]
     fn long_blob_field(self, tag: u32, blob: &Blob) -> Self {
+        if self.memory.should_omit(blob.len()) {
+            return self.varint_field(tag, 0);
+        }
         self.varint_field(tag, blob.len() as u64).long_blob(blob)
     }
 

@@ -28,7 +28,7 @@ use std::mem::MaybeUninit;
 use super::region::{Region, SLACK};
 use crate::Blob;
 use crate::message::MAX_LEN;
-use crate::wire::encode_buffer::{EncodeBuffer, LargeValue, MIN_BORROWED_LEN, Target, WidePrefix};
+use crate::wire::encode_buffer::{EncodeBuffer, LargeValue, MAX_OUTLINED_LEN, MIN_BORROWED_LEN, Target, WidePrefix};
 
 /// The minimum size hint for which a new buffer is allocated in advance. The hint is the size of the message's struct.
 /// A smaller struct most likely has a single field, a list or another message, so that its size says little about its
@@ -135,6 +135,12 @@ impl<'w> Memory<'w> {
     #[inline]
     pub(super) fn should_borrow(&self, len: usize) -> bool {
         len >= MIN_BORROWED_LEN && self.output.borrows_large && self.output.target == Target::Buffer
+    }
+
+    /// Reports whether a value of `len` bytes is to be written as an empty value.
+    #[inline]
+    pub(super) fn should_omit(&self, len: usize) -> bool {
+        len > MAX_OUTLINED_LEN && self.output.is_outline
     }
 
     // The three kinds of unstored bytes.

@@ -28,7 +28,7 @@ use super::Cluster;
 use super::nodes::Member;
 use super::nodes::membership::Standing;
 use super::retry::{Allowance, FailedAttempts};
-use super::setup::start_tasks_if_due;
+use super::setup::{prepare_for, start_tasks_if_due};
 use crate::DecodeLimits;
 use crate::client::call::{Answered, Call};
 use crate::client::clock::now;
@@ -123,6 +123,7 @@ impl<'c, 'r> CallAttempts<'c, 'r> {
             return Err(NotSent::Closed);
         }
         inner.budget.deposit();
+        prepare_for(inner, request.operation());
         start_tasks_if_due(inner, now);
         let deadline_after = |timeout| now.checked_add(request.timeout_field().extend(timeout));
         let own_deadline = inner.config.query_timeout_of(request).map_or(request.deadline(), deadline_after);

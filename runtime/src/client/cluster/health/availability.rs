@@ -39,7 +39,7 @@ impl Member {
             return false;
         }
         // Without a probe, nothing else can show which node has failed.
-        let health = if health == Health::Unclear && self.config.probe.is_none() { Health::Bad } else { health };
+        let health = if health == Health::Unclear && self.protocol.probe().is_none() { Health::Bad } else { health };
         let mut breaker = self.breaker();
         let (was_closed, was_outage) = (breaker.is_closed(), breaker.is_outage);
         breaker.record(health, now(), &self.config.breaker);

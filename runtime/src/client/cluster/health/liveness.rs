@@ -98,7 +98,7 @@ fn advance(cluster: &ClusterInner, member: &Arc<Member>, check: Check, now: Inst
 fn can_check(cluster: &ClusterInner, member: &Member, now: Instant) -> bool {
     let silence = member.pool.state().silence(now);
     let has_responded = |other: &Arc<Member>| other.pool.state().has_responded_within(silence, now);
-    cluster.config.ping.is_some() || cluster.members().iter().any(has_responded)
+    cluster.protocol.ping().is_some() || cluster.members().iter().any(has_responded)
 }
 
 /// Watches a node until it is dropped. The references are weak, so that this task does not prevent that.
@@ -155,12 +155,9 @@ impl Member {
         self.has_silent_second_read(OVERDUE_AFTER, now) && self.pool.state().is_response_due(now)
     }
 
-    /// Reports whether the node has been silent for `limit`, and for longer than normal, with a second read in flight. Returns
-    /// `false` if the cluster has no ping, because nothing else tells a frozen node from one that waits for a frozen replica.
+    /// Reports whether the node has been silent for `limit`, and for longer than normal, with a second read in flight.
     fn has_silent_second_read(&self, limit: Duration, now: Instant) -> bool {
-        self.config.ping.is_some()
-            && self.is_up()
-            && self.pool.state().second_read_silence(now) >= self.normal_silence().max(limit)
+        self.is_up() && self.pool.state().second_read_silence(now) >= self.normal_silence().max(limit)
     }
 
     /// Reports whether the node has not responded lately, although long calls at other nodes may be waiting for it.

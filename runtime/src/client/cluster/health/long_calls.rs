@@ -94,7 +94,7 @@ impl Failure {
 impl Member {
     /// Pings the node in the background, unless a ping is outstanding.
     pub(super) fn start_ping(self: &Arc<Self>) {
-        let Some(ping) = self.config.ping else { return };
+        let Some(ping) = self.protocol.ping() else { return };
         let (member, pool) = (Arc::downgrade(self), self.pool.clone());
         let limit = self.attempt_timeout().min(SERVER_TIMEOUT);
         self.pool.keep_running(&self.ping_task, || async move {
@@ -145,7 +145,7 @@ impl Member {
     /// Cancels the node's long calls that have been silent for too long after a failure.
     pub(super) fn cancel_lost_calls(&self, now: Instant) {
         let (Some(failure), timeout) = (self.failure(), self.attempt_timeout()) else { return };
-        let is_riak_cluster = self.config.is_for_riak();
+        let is_riak_cluster = self.protocol.is_for_riak();
         self.pool.give_up(now, |sent_at, call| {
             let is_for_riak = is_riak_cluster || call.request.operation().served_by.is_some();
             failure.cancel_at(call, sent_at, timeout, is_for_riak).is_some_and(|time| time < now)

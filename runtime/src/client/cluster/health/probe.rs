@@ -62,7 +62,7 @@ impl CallAttempts<'_, '_> {
 
 impl Member {
     fn probe(&self) -> Option<Probe> {
-        self.config.probe.or_else(|| Some(Probe::new(self.config.ping?, |_| Blob::new())))
+        self.protocol.probe().or_else(|| Some(Probe::new(self.protocol.ping()?, |_| Blob::new())))
     }
 
     /// Returns how long a probe may take: `probe_timeout`, unless the node usually needs more.

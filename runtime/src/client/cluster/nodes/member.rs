@@ -22,7 +22,7 @@ use crate::client::cluster::attempt::AttemptCounts;
 use crate::client::cluster::health::{
     Availability, FailedPing, Health, LongCalls, RequestOutcome, ServedRequests, Verdict,
 };
-use crate::client::cluster::setup::ClusterConfig;
+use crate::client::cluster::setup::{ClusterConfig, Protocol};
 use crate::client::connection::Mutex;
 use crate::client::decaying_average::DecayingAverage;
 use crate::client::error::{CallError, ServerErrorKind};
@@ -39,6 +39,7 @@ const FULL_RATE: u64 = 1 << 20;
 pub(crate) struct Member {
     pub(crate) pool: Pool,
     pub(crate) config: ClusterConfig,
+    pub(crate) protocol: Arc<Protocol>,
     pub(crate) availability: Availability,
     pub(super) membership: NodeMembership,
     /// The average share of failed calls, as a fraction of [`FULL_RATE`].
@@ -57,10 +58,11 @@ pub(crate) struct Member {
 }
 
 impl Member {
-    pub(crate) fn new(pool: Pool, config: ClusterConfig, long_calls: Arc<LongCalls>) -> Self {
+    pub(crate) fn new(pool: Pool, config: ClusterConfig, protocol: Arc<Protocol>, long_calls: Arc<LongCalls>) -> Self {
         Self {
             pool,
             config,
+            protocol,
             availability: Availability::default(),
             failure_rate: DecayingAverage::default(),
             attempts: AttemptCounts::default(),

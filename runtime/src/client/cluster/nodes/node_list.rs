@@ -116,10 +116,9 @@ impl ClusterInner {
 
     /// Creates a member that has no connections yet, and is not in the list yet.
     pub(super) fn new_member(&self, node: Node) -> Arc<Member> {
-        let config = self.config.clone();
-        let connector = Arc::clone(&self.connector);
-        let pool = Pool::with_ping(node, connector, config.pool.clone(), config.ping, config.is_for_riak());
-        Arc::new(Member::new(pool, config, Arc::clone(&self.long_calls)))
+        let (connector, ping) = (Arc::clone(&self.connector), Arc::clone(&self.protocol.ping));
+        let pool = Pool::with_ping(node, connector, self.config.pool.clone(), ping);
+        Arc::new(Member::new(pool, self.config.clone(), Arc::clone(&self.protocol), Arc::clone(&self.long_calls)))
     }
 }
 

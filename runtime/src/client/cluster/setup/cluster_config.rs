@@ -38,16 +38,13 @@ settings! {
         /// [`call_timeout`](crate::client::ConnectionConfig::call_timeout), and Riak its own timeout of 60
         /// seconds. Set it: only the program knows how long it can wait.
         pub timeout: Option<Duration> = None,
-        /// How long an index request of `riak-client` with a single response may take, all attempts together: each page,
+        /// How long an index query of Riak with a single response may take, all attempts together: each page,
         /// or a query without pages. A request that takes longer fails with an error for which
         /// [`is_timeout`](crate::client::CallError::is_timeout) is true, unless its last attempt has failed for another
         /// reason, such as a refused connection.
         ///
         /// As with [`timeout`](Self#structfield.timeout), a call's own deadline replaces this limit, and a request that
         /// sets a longer timeout for the server extends the limit.
-        ///
-        /// The setting applies only to requests that pass through `riak_client::Checked`, as those of `Riak`'s methods do.
-        /// `RiakKv::new(riak.carrier())` and `CallService` ignore it, unless you wrap their carrier in `Checked::new`.
         ///
         /// Queries under this limit leave half of [`budget_reserve`](RetryConfig#structfield.budget_reserve) to other calls.
         ///
@@ -69,7 +66,7 @@ settings! {
         /// again, but a stream at most two minutes, unless the server refuses connections.
         ///
         /// Default `None`: only the program's own short calls show that a node hangs, and long calls in progress at
-        /// such a node are not cancelled. A client that `riak-client` configures sends `RpbPingReq::OPERATION`.
+        /// such a node are not cancelled. A [cluster for Riak](crate::client::Cluster::for_riak) sends Riak's ping.
         ///
         /// If the ping or the probe has [`served_by`](Operation::served_by), all streams and long calls count as Riak's.
         /// Riak forwards requests, so the failure of one node then also cancels quiet, retryable calls at the others.
@@ -78,10 +75,10 @@ settings! {
         /// node responds. A call that finds a probe due starts the probe in the background, and does not wait for it.
         ///
         /// Default `None`: the ping is the probe. Without a ping either, such a call is itself the probe, and is made at
-        /// another node if it fails. A client that `riak-client` configures reads an object that does not exist.
+        /// another node if it fails. A cluster for Riak reads an object that does not exist.
         pub probe: Option<Probe> = None,
-        /// Whether a client that `riak-client` configures asks each node for the id of its cluster, and leaves out the
-        /// nodes of other clusters. Default `true`.
+        /// Whether a [cluster for Riak](crate::client::Cluster::for_riak) asks each node for the id of its cluster, and leaves
+        /// out the nodes of other clusters. Default `true`.
         ///
         /// With `false`, no call waits for ids, and each listed node counts as a member. That is safe only if every
         /// listed node is a member: a node that has not joined the cluster, or has lost its data, acknowledges writes
@@ -95,13 +92,6 @@ impl ClusterConfig {
     #[inline]
     pub(crate) fn query_timeout_of(&self, request: &Outgoing<'_>) -> Option<Duration> {
         self.query_timeout.filter(|_| request.uses_query_timeout && request.deadline().is_none())
-    }
-
-    /// Reports whether the ping or the probe is a request of Riak, as in the clusters that `riak-client` configures.
-    /// Checking each call is not enough, because a program's own requests to Riak may lack `served_by`.
-    pub(crate) fn is_for_riak(&self) -> bool {
-        let operations = [self.ping, self.probe.map(|probe| probe.operation)];
-        operations.into_iter().flatten().any(|operation| operation.served_by.is_some())
     }
 }
 

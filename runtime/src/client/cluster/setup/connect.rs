@@ -73,7 +73,7 @@ impl Cluster {
         let members = self.inner.members();
         // A frozen node still accepts connections, so a ping has to tell it from the others. That is not needed for a
         // single node, or if the membership check sends each node a request anyway.
-        let ping = self.inner.config.ping.filter(|_| members.len() > 1 && !is_membership_checked(&self.inner));
+        let ping = self.inner.protocol.ping().filter(|_| members.len() > 1 && !is_membership_checked(&self.inner));
         for member in members.iter().map(Arc::clone) {
             tasks.spawn(async move {
                 let result = connect_node(&member, ping, time_limit).await;

@@ -48,6 +48,9 @@ pub(crate) fn start_tasks_if_due(cluster: &Arc<ClusterInner>, now: Instant) {
 #[cold]
 pub(crate) fn start_tasks(cluster: &Arc<ClusterInner>) {
     for member in cluster.members().iter().filter(|member| !member.pool.is_closed()) {
+        if cluster.protocol.is_for_riak() {
+            member.pool.record_riak();
+        }
         keep_watching(cluster, member);
         expire_old_answer(cluster, member);
         keep_asking(cluster, member);

@@ -19,6 +19,7 @@
 //! gate opens.
 
 use std::convert::Infallible;
+use std::sync::atomic::Ordering;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
@@ -26,8 +27,9 @@ use tokio::time::{sleep, timeout};
 
 use super::ask_for_peers::should_ask_for_peers;
 use super::gate::is_gate_open;
+use super::identify::RiakNode;
 use super::record::{end_inquiry, mark_silent_nodes_overdue, record_answer, record_peers};
-use super::{Identify, Standing, reports_of};
+use super::{Standing, reports_of};
 use crate::client::cluster::ClusterInner;
 use crate::client::cluster::nodes::Member;
 
@@ -53,7 +55,7 @@ struct Inquirer {
     /// The client's state for this node, including its last answers.
     member: Weak<Member>,
     /// Sends the requests of steps 1 and 2 to the node.
-    identify: Box<dyn Identify>,
+    node: RiakNode,
 }
 
 /// The error that ends the task: the client has been dropped, or the node has been removed from its list.
@@ -79,7 +81,7 @@ impl Inquirer {
 
     /// Step 1.
     async fn ask_for_cluster(&mut self) -> Result<(), Dropped> {
-        let answer = self.identify.identity().await;
+        let answer = self.node.identity().await;
         self.with_state(|cluster, member| record_answer(cluster, member, answer))
     }
 
@@ -91,8 +93,8 @@ impl Inquirer {
         }
         // Checked again, because the other nodes may have made a majority meanwhile.
         if self.with_state(is_request_for_peers_due)? {
-            let peers = self.identify.peers().await;
-            self.with_state(|cluster, member| record_peers(cluster, member, peers, self.identify.node_name()))?;
+            let peers = self.node.peers().await;
+            self.with_state(|cluster, member| record_peers(cluster, member, peers, self.node.name()))?;
         }
         Ok(())
     }
@@ -122,10 +124,12 @@ impl Inquirer {
 /// Starts the task for a node, unless it is running. No task is needed if the membership check is off, or if there
 /// is no other node to compare with.
 pub(crate) fn keep_asking(cluster: &Arc<ClusterInner>, member: &Arc<Member>) {
-    let Some(new_identify) = cluster.membership.identify.get().filter(|_| cluster.members().len() > 1) else { return };
+    if !cluster.membership.is_enabled.load(Ordering::Relaxed) || cluster.members().len() <= 1 {
+        return;
+    }
     member.pool.keep_running(&member.membership.task, || {
-        let identify = new_identify(member.pool.clone());
-        let inquirer = Inquirer { cluster: Arc::downgrade(cluster), member: Arc::downgrade(member), identify };
+        let node = RiakNode::new(member.pool.clone());
+        let inquirer = Inquirer { cluster: Arc::downgrade(cluster), member: Arc::downgrade(member), node };
         async { _ = inquirer.run().await }
     });
 }

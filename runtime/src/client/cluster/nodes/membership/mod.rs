@@ -6,6 +6,7 @@
 //! | file | |
 //! |--|--|
 //! | `inquiry` | a task for each node asks it |
+//! | `identify` | makes the requests of Riak for that |
 //! | `record` | writes the answers to the node's [`Report`] |
 //! | `election` | decides from all reports which cluster is used |
 //! | `standing` | then decides the standing of each node |
@@ -26,6 +27,7 @@ mod by_peers;
 mod cluster_build;
 mod election;
 mod gate;
+mod identify;
 mod inquiry;
 mod inquiry_clock;
 mod record;
@@ -39,40 +41,25 @@ pub(crate) use gate::wait_until_open_or_all_silent;
 pub(crate) use inquiry::keep_asking;
 pub(crate) use record::expire_old_answer;
 
-use std::future::Future;
-use std::pin::Pin;
-use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
 use tokio::sync::Notify;
 
 use super::member::Member;
 use crate::Blob;
+use crate::client::cluster::ClusterInner;
 use crate::client::cluster::reporting::observe;
-use crate::client::cluster::{Cluster, ClusterInner};
 use crate::client::connection::{Mutex, MutexGuard, lock};
-use crate::client::error::CallError;
-use crate::client::pool::{Pool, SoleTask};
+use crate::client::pool::SoleTask;
 use gate::wake_gate_after;
 use inquiry_clock::InquiryClock;
 use report::Report;
 use standing::new_standing;
 
-/// Asks one node about its cluster, in the protocol of the server: see [`Cluster::enable_membership_check`].
-pub trait Identify: Send {
-    /// Asks which cluster the node belongs to. Fails if the node does not respond in time.
-    fn identity(&mut self) -> Pin<Box<dyn Future<Output = Result<Identity, CallError>> + Send + '_>>;
-
-    /// Asks whether the node's cluster has other nodes.
-    fn peers(&mut self) -> Pin<Box<dyn Future<Output = Peers> + Send + '_>>;
-
-    /// Returns the name that the node has last given for itself; `None` if other nodes may have the same name.
-    fn node_name(&self) -> Option<Blob>;
-}
-
 /// What a node says when it is asked for its cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Identity {
+enum Identity {
     /// It belongs to the cluster with this id.
     Cluster(Blob),
     /// It refuses the request, either because it is starting, or for ever because its build lacks the request.
@@ -83,7 +70,7 @@ pub enum Identity {
 
 /// Whether a node's cluster has other nodes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Peers {
+enum Peers {
     /// The node names no other node, as an empty node does.
     Absent,
     /// The node has named its release, but does not serve its storage yet.
@@ -127,8 +114,8 @@ impl AtomicStanding {
 /// The part of the state that belongs to the whole cluster.
 #[derive(Debug, Default)]
 pub(crate) struct Membership {
-    /// Creates the [`Identify`] for a node. If it is not set, all nodes are inside.
-    identify: OnceLock<fn(Pool) -> Box<dyn Identify>>,
+    /// Whether the nodes are asked. Otherwise all are inside.
+    is_enabled: AtomicBool,
     /// The id of the cluster that gets the calls. It stays locked while standings are updated.
     chosen: Mutex<Option<Blob>>,
     /// Wakes the calls that wait at the gate.
@@ -180,32 +167,33 @@ fn reports_of(members: &[Arc<Member>]) -> Vec<Report> {
     members.iter().map(|member| member.report().clone()).collect()
 }
 
-impl Cluster {
-    /// Sends calls only to the nodes that belong to the same cluster as most others. `identify` is called with the pool
-    /// of each node. The nodes are asked from the first call on, so no runtime is needed yet. Does nothing if the setting
-    /// `membership_check` is off.
-    #[doc(hidden)]
-    pub fn enable_membership_check(&self, identify: fn(Pool) -> Box<dyn Identify>) {
-        if self.inner.config.membership_check && self.inner.membership.identify.set(identify).is_ok() {
-            unconfirm_unasked_nodes(&self.inner);
-        }
+/// From now on, sends calls only to the nodes that belong to the same cluster as most others. The nodes are asked from the
+/// next call on, so no runtime is needed yet. Does nothing if the setting `membership_check` is off.
+pub(crate) fn enable_membership_check(cluster: &ClusterInner) {
+    if cluster.config.membership_check {
+        cluster.membership.is_enabled.store(true, Ordering::Relaxed);
+        unconfirm_unasked_nodes(cluster);
     }
 }
 
 /// Reports whether there is anything to compare: the list has several nodes, or DNS may yet turn its only name into
 /// several.
 pub(crate) fn is_membership_checked(cluster: &ClusterInner) -> bool {
-    cluster.membership.identify.get().is_some() && (cluster.members().len() > 1 || cluster.discovery.is_awaited())
+    cluster.membership.is_enabled.load(Ordering::Relaxed)
+        && (cluster.members().len() > 1 || cluster.discovery.is_awaited())
 }
 
 /// Makes the nodes unconfirmed that are inside only because nothing was compared so far. Called when the membership
 /// check or discovery by DNS is turned on.
 pub(super) fn unconfirm_unasked_nodes(cluster: &ClusterInner) {
+    // Waits for an election that has begun before the change, because it would make all nodes inside again.
+    let election = lock(&cluster.membership.chosen);
     for member in cluster.members().iter() {
         if is_membership_checked(cluster) && !member.report().has_answered() {
             member.set_standing(Standing::Unconfirmed);
         }
     }
+    drop(election);
     update_standings(cluster);
 }
 

@@ -1,17 +1,18 @@
 //! [`Release`]: the release of Riak that a node runs.
 
-use crate::riak::RpbGetServerInfoResp;
+use super::fields::Fields;
+use super::schema::server_info;
 
 /// The three numbers of a release, such as 3.0.16.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Release(pub(crate) [u32; 3]);
 
 impl Release {
-    /// Returns the release that a node reports; `None` if its version does not begin with a number.
-    pub(crate) fn of(info: &RpbGetServerInfoResp) -> Option<Self> {
+    /// Returns the release in an `RpbGetServerInfoResp`; `None` if its version does not begin with a number.
+    pub(crate) fn of(info: Fields<'_>) -> Option<Self> {
         // Some releases have names such as `3.0.17-nhse`, and 3.0.0 and 3.0.1 report `3.0`.
         let number = |part: &str| part.split(|char: char| !char.is_ascii_digit()).next()?.parse().ok();
-        let version = info.server_version.as_ref()?.to_string_lossy();
+        let version = String::from_utf8_lossy(info.bytes(server_info::SERVER_VERSION)?);
         let mut numbers = version.split('.').map_while(number);
         Some(Self([numbers.next()?, numbers.next().unwrap_or(0), numbers.next().unwrap_or(0)]))
     }
@@ -35,10 +36,11 @@ impl Release {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::client::riak::fields::{Raw, encode};
 
     fn has_cluster_id(version: &'static str) -> bool {
-        let info = RpbGetServerInfoResp { server_version: Some(version.into()), ..RpbGetServerInfoResp::default() };
-        Release::of(&info).is_some_and(Release::has_cluster_id)
+        let info = encode([(server_info::SERVER_VERSION, Raw::Delimited(version.as_bytes()))]);
+        Release::of(Fields(&info)).is_some_and(Release::has_cluster_id)
     }
 
     #[test]

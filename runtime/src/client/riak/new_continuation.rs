@@ -6,24 +6,31 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use riak_runtime::Blob;
 
 use super::erlang_term::{BINARY, LARGE_BIG_INTEGER, SMALL_TUPLE, VERSION};
-use crate::index::IndexEntry;
-use crate::typed::TermKind;
+use crate::Blob;
 
-/// Returns the continuation with which a query goes on after `entry`. In a query for a range of terms, the entry has to
-/// have its term.
-pub(crate) fn continuation_after(entry: &IndexEntry, kind: TermKind) -> Blob {
+/// The term of an entry, as Riak's response has it.
+#[derive(Clone, Copy, Debug)]
+pub enum EntryTerm<'t> {
+    /// The decimal text of a term of an `_int` index.
+    Integer(&'t [u8]),
+    /// A term of another index.
+    Bytes(&'t [u8]),
+}
+
+/// Returns the continuation with which a query goes on after an entry. A query for a range of terms needs the entry's term.
+#[must_use]
+pub fn continuation_after(term: Option<EntryTerm<'_>>, key: &[u8]) -> Blob {
     let mut encoded = vec![VERSION];
-    if let Some(term) = &entry.term {
+    if let Some(term) = term {
         encoded.extend([SMALL_TUPLE, 2]);
-        encoded.extend(match kind {
-            TermKind::Integer => encode_integer(term),
-            TermKind::Bytes => encode_bytes(term),
+        encoded.extend(match term {
+            EntryTerm::Integer(text) => encode_integer(text),
+            EntryTerm::Bytes(bytes) => encode_bytes(bytes),
         });
     }
-    encoded.extend(encode_bytes(&entry.key));
+    encoded.extend(encode_bytes(key));
     STANDARD.encode(encoded).into()
 }
 

@@ -11,9 +11,9 @@
 use base64::Engine as _;
 use base64::alphabet::STANDARD;
 use base64::engine::{DecodePaddingMode, GeneralPurpose, GeneralPurposeConfig};
-use riak_runtime::client::NotSent;
 
-use super::erlang_term::{IndexTerm, Position};
+use crate::client::NotSent;
+use crate::client::riak::erlang_term::{IndexTerm, Position};
 
 /// Where the range of a query begins.
 pub(super) enum RangeStart<'q> {
@@ -55,8 +55,7 @@ pub(super) fn check(continuation: &[u8], start: &RangeStart<'_>) -> Result<Check
     // A space may have been a `+` before a URL changed it. Otherwise it means nothing, because Riak ignores spaces.
     let terms = [text.replace(' ', "+"), text].map(|text| decode_base64(&text));
     let Some((term, position)) = terms.iter().flatten().find_map(|term| Some((term, Position::decode(term)?))) else {
-        let reason = "the continuation is damaged, or was not returned by Riak: begin without one";
-        return Err(NotSent::Refused { reason });
+        return Err(refusal!("the continuation is damaged, or was not returned by Riak: begin without one"));
     };
     if start.is_after(&position) {
         return Ok(CheckedContinuation::BeforeRange);

@@ -10,20 +10,18 @@
 
 use std::time::Duration;
 
-use futures_util::FutureExt;
-use futures_util::future::BoxFuture;
-use riak_runtime::client::{CallError, CallOptions, Identify, Identity, Outgoing, Peers, Pool, With};
-use riak_runtime::{Blob, Owned, Quorum};
 use tokio::time::Instant;
 
-use crate::checked::replication;
-use crate::config::PROBE_BUCKET;
-use crate::release::Release;
-use crate::riak_kv::{
-    RpbBucketKeyPreflistItem, RpbGetBucketKeyPreflistReq, RpbGetReq, RpbGetResp, RpbMembershipReq, RpbMembershipResp,
+use super::{Identity, Peers};
+use crate::client::riak::checks::replication;
+use crate::client::riak::fields::{Fields, Raw, TRUE};
+use crate::client::riak::release::Release;
+use crate::client::riak::requests::{
+    CLUSTER_ID, GET, MEMBERSHIP, PREFLIST, PROBE_BUCKET, SERVER_INFO, about_object, send,
 };
-use crate::riak_repl::{RpbReplGetClusterIdReq, RpbReplGetClusterIdResp};
-use crate::{Riak, ServerErrorKind};
+use crate::client::riak::schema::{cluster_id, get, membership, preflist, preflist_item, server_info};
+use crate::client::{Call, CallError, CallOptions, FrameStream, Outgoing, Pool, ServerErrorKind, With, random};
+use crate::{Blob, Quorum};
 
 /// The limit for requests that the node is known to serve.
 const LONG_TIMEOUT: Duration = Duration::from_secs(10);
@@ -37,7 +35,7 @@ const MIN_MEMBERS_TIMEOUT: Duration = Duration::from_millis(50);
 /// The name of each node whose operator has not chosen one.
 const DEFAULT_NODE_NAME: &str = "riak@127.0.0.1";
 
-pub(crate) struct RiakNode {
+pub(super) struct RiakNode {
     pool: Pool,
     /// `None` before the node's first response.
     process: Option<Process>,
@@ -66,21 +64,35 @@ impl Process {
 }
 
 impl RiakNode {
-    pub(crate) fn boxed(pool: Pool) -> Box<dyn Identify> {
-        Box::new(Self { pool, process: None, name: None })
+    pub(super) fn new(pool: Pool) -> Self {
+        Self { pool, process: None, name: None }
+    }
+
+    /// Asks which cluster the node belongs to. Fails if the node does not respond in time.
+    pub(super) async fn identity(&mut self) -> Result<Identity, CallError> {
+        match self.read_identity().await {
+            // A node that is starting responds with an error to both requests, and a build without ids to the second.
+            Err(error) if error.server_error().is_some() => Ok(Identity::Refused),
+            result => result,
+        }
+    }
+
+    /// Returns the name that the node has last given for itself; `None` if other nodes may have the same name.
+    pub(super) fn name(&self) -> Option<Blob> {
+        self.name.clone().filter(|name| *name != *DEFAULT_NODE_NAME)
     }
 
     /// Returns a client whose calls may take a multiple of the node's response time, and at least `min_timeout`.
-    fn client(&self, min_timeout: Duration) -> Riak<With<&Pool>> {
+    fn client(&self, min_timeout: Duration) -> With<&Pool> {
         let response_time = self.process.map_or(Duration::ZERO, |process| process.response_time);
-        Riak::over(With::new(&self.pool, CallOptions::new().timeout(min_timeout.max(4 * response_time))))
+        With::new(&self.pool, CallOptions::new().timeout(min_timeout.max(4 * response_time)))
     }
 
     async fn read_process(&mut self) -> Result<Process, CallError> {
         let started_at = Instant::now();
-        let info = self.client(LONG_TIMEOUT).server().get_server_info().await?;
-        let release = Release::of(&info);
-        self.name = info.node;
+        let info = send(&self.client(LONG_TIMEOUT), SERVER_INFO, Blob::new()).await?;
+        let release = Release::of(Fields(&info));
+        self.name = Fields(&info).bytes(server_info::NODE).map(Blob::from);
         let (generation, response_time) = (self.pool.generation(), started_at.elapsed());
         Ok(Process { generation, release, response_time, has_named_cluster: false })
     }
@@ -97,11 +109,11 @@ impl RiakNode {
             return Ok(Identity::Unsupported);
         }
         match self.read_cluster_id(process).await {
-            Ok(id) => {
+            Ok(Some(id)) => {
                 self.process = Some(Process { has_named_cluster: true, ..process });
                 Ok(Identity::Cluster(id))
             }
-            Err(CallError::Decode(_)) => Ok(Identity::Refused),
+            Ok(None) => Ok(Identity::Refused),
             // A proxy may drop a request that it does not know, or close the connection.
             Err(CallError::Timeout { sent: true, .. } | CallError::Lost(_)) if !process.has_named_cluster => {
                 Ok(Identity::Refused)
@@ -110,19 +122,21 @@ impl RiakNode {
         }
     }
 
-    async fn read_cluster_id(&self, process: Process) -> Result<Blob, CallError> {
+    /// Returns `None` if the response has no id.
+    async fn read_cluster_id(&self, process: Process) -> Result<Option<Blob>, CallError> {
         let client = self.client(if process.has_named_cluster { LONG_TIMEOUT } else { MIN_TIMEOUT });
-        let request = RpbReplGetClusterIdReq::default();
-        let response = replication::unary_for(process.release, client.carrier(), &Outgoing::unary(&request)).await?;
-        Ok(RpbReplGetClusterIdResp::decode_blob(response.body()).map_err(CallError::Decode)?.cluster_id)
+        let responses =
+            replication::send_for(process.release, &client, &Outgoing::own(CLUSTER_ID, &Blob::new())).await?;
+        Ok(Fields(&responses.into_only_response()?.body).bytes(cluster_id::CLUSTER_ID).map(Blob::from))
     }
 
-    async fn read_peers(&self) -> Peers {
+    /// Asks whether the node's cluster has other nodes.
+    pub(super) async fn peers(&self) -> Peers {
         if self.process.is_some_and(|process| !process.release.is_some_and(Release::has_preflist)) {
             return Peers::Unknown;
         }
         match self.read_preflist().await {
-            Ok(replicas) if replicas.iter().any(|replica| replica.node != replicas[0].node) => Peers::Present,
+            Ok(replicas) if replicas.iter().any(|replica| *replica != replicas[0]) => Peers::Present,
             Ok(replicas) if replicas.len() > 1 => Peers::Absent,
             // The list of a key with one replica names one node in any cluster.
             Ok(_) => self.peers_without_preflist().await,
@@ -131,9 +145,11 @@ impl RiakNode {
         }
     }
 
-    async fn read_preflist(&self) -> Result<Vec<RpbBucketKeyPreflistItem>, CallError> {
-        let request = RpbGetBucketKeyPreflistReq::new(PROBE_BUCKET, "0");
-        Ok(self.client(MIN_TIMEOUT).kv().preflist(request).await?.preflist)
+    /// Returns the name of the node of each replica of a key.
+    async fn read_preflist(&self) -> Result<Vec<Option<Blob>>, CallError> {
+        let response = send(&self.client(MIN_TIMEOUT), PREFLIST, about_object(PROBE_BUCKET, b"0", &[])).await?;
+        let replicas = Fields(&response).messages(preflist::PREFLIST);
+        Ok(replicas.map(|replica| replica.bytes(preflist_item::NODE).map(Blob::from)).collect())
     }
 
     async fn peers_without_preflist(&self) -> Peers {
@@ -155,9 +171,9 @@ impl RiakNode {
         let is_refusal =
             |error: CallError| error.server_error().is_some() && !error.is(ServerErrorKind::PermissionDenied);
         match self.read_probe_key(Quorum::ONE).await {
-            Ok(_) if self.read_preflist().await.is_err_and(is_refusal) => Peers::Unknown,
+            Ok(()) if self.read_preflist().await.is_err_and(is_refusal) => Peers::Unknown,
             Err(error) if error.is(ServerErrorKind::NotServed) && self.process.is_some() => Peers::Starting,
-            Ok(_) | Err(_) => Peers::Unanswered,
+            Ok(()) | Err(_) => Peers::Unanswered,
         }
     }
 
@@ -171,22 +187,23 @@ impl RiakNode {
 
     /// Reads a key that does not exist, from one replica or from all primaries. The key is random, so that repeated reads
     /// cover all nodes.
-    async fn read_probe_key(&self, replicas: Quorum) -> Result<RpbGetResp, CallError> {
-        let request = RpbGetReq {
-            r: Some(replicas),
-            pr: Some(if replicas == Quorum::ALL { replicas } else { Quorum::from(0) }),
-            notfound_ok: Some(true),
-            ..RpbGetReq::new(PROBE_BUCKET, fastrand::u32(..).to_string())
-        };
-        self.client(MIN_TIMEOUT).kv().get(request).await
+    async fn read_probe_key(&self, replicas: Quorum) -> Result<(), CallError> {
+        let primaries = if replicas == Quorum::ALL { replicas.0 } else { 0 };
+        let fields = [
+            (get::R, Raw::Varint(replicas.0.into())),
+            (get::PR, Raw::Varint(primaries.into())),
+            (get::NOTFOUND_OK, TRUE),
+        ];
+        let request = about_object(PROBE_BUCKET, random::number().to_string().as_bytes(), &fields);
+        send(&self.client(MIN_TIMEOUT), GET, request).await.map(drop)
     }
 
     async fn peers_from_members(&self) -> Peers {
-        // On a connection of its own, because Riak may never respond.
-        let (client, request) = (self.client(MIN_MEMBERS_TIMEOUT), RpbMembershipReq::default());
-        let response = replication::call_exclusively(client.carrier(), &Outgoing::unary(&request), &Blob::new()).await;
-        match response.map(|response| RpbMembershipResp::decode_blob(response.body())) {
-            Ok(Ok(members)) => match members.up_nodes.len() {
+        // As a stream, which has a connection of its own, because Riak may never respond.
+        let (client, body) = (self.client(MIN_MEMBERS_TIMEOUT), Blob::new());
+        let responses = client.stream(&Outgoing::raw_stream(MEMBERSHIP, &body).brief()).await;
+        match responses.and_then(FrameStream::into_only_response) {
+            Ok(members) => match Fields(&members.body).messages(membership::UP_NODES).count() {
                 // Riak names no node that listens on several addresses.
                 0 => Peers::Unknown,
                 1 => Peers::Absent,
@@ -194,24 +211,7 @@ impl RiakNode {
             },
             // Only a node with peers has anything to wait for.
             Err(CallError::Timeout { sent: true, .. }) => Peers::Unknown,
-            Ok(Err(_)) | Err(_) => Peers::Unanswered,
+            Err(_) => Peers::Unanswered,
         }
-    }
-}
-
-impl Identify for RiakNode {
-    fn identity(&mut self) -> BoxFuture<'_, Result<Identity, CallError>> {
-        // A node that is starting responds with an error to both requests, and a build without ids to the second.
-        let refusal =
-            |error: CallError| if error.server_error().is_some() { Ok(Identity::Refused) } else { Err(error) };
-        self.read_identity().map(move |result| result.or_else(refusal)).boxed()
-    }
-
-    fn peers(&mut self) -> BoxFuture<'_, Peers> {
-        self.read_peers().boxed()
-    }
-
-    fn node_name(&self) -> Option<Blob> {
-        self.name.clone().filter(|name| *name != *DEFAULT_NODE_NAME)
     }
 }

@@ -1,5 +1,6 @@
 //! A program's own types as objects.
 
+mod baselines;
 mod computed_indexes;
 mod documents;
 mod encodings;

@@ -56,7 +56,6 @@ struct Member {
     skills: MergeSet<String>,
 }
 
-/// Has only merging members, so that an assignment is refused.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, Merge)]
 struct Seat {
     holder: Latest<String>,
@@ -477,10 +476,11 @@ async fn a_new_struct_inherits_no_edit_and_one_that_was_read_keeps_it() {
 }
 
 #[tokio::test]
-async fn a_removal_wins_over_an_edit_that_assigns_all_that_can_change() {
+async fn a_removal_wins_over_an_edit_that_changes_all_members() {
     let assign = Update(|team| {
         let member = team.members.get_mut(&1)?;
-        (member.role, member.is_muted, member.skills) = ("new".into(), true.into(), MergeSet::new());
+        (member.role, member.is_muted) = ("new".into(), true.into());
+        member.skills.clear();
         Some(())
     });
     let remove = Update(change!(|team| team.members.clear()));
@@ -493,7 +493,7 @@ async fn an_assignment_that_may_be_an_edit_or_a_new_entry_is_refused() {
     teams.create(&full_team("old")).await.unwrap();
     let assign = |team: &mut Team| team.seats.values_mut().for_each(|old| *old = seat("bob"));
     let error = teams.update(0, assign).await.unwrap_err().to_string();
-    assert!(error.contains("`seats`: not stored, since all members of an entry were assigned"), "{error}");
+    assert!(error.contains("`seats`: not stored, since all merging members of an entry were assigned"), "{error}");
 }
 
 #[tokio::test]

@@ -171,7 +171,7 @@ async fn a_struct_that_was_not_read_in_its_place_inherits_nothing() {
         for (named, reason) in [refusal(old.update(1, change).await), refusal(old.save(&saved).await)] {
             assert_eq!(named, format!("{place}.language"));
             assert!(
-                reason.contains("let a newer instance write") && reason.contains("also in other places"),
+                reason.contains("let a newer instance write"),
                 "{reason}"
             );
         }

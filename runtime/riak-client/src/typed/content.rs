@@ -1,16 +1,29 @@
 //! Builds the content that each kind of write stores, from the program's object and the siblings that were read.
+//!
+//! A write has five steps. In this example, the type declares only `age`, and the program adds one to it:
+//!
+//! | step | where | returns | example |
+//! |--|--|--|--|
+//! | 1. read | [`read`](super::read) | a [`StoredObject`] | `{"age":36,"note":"x"}` is read as `age: 36` |
+//! | 2. stamp | [`stamping`](super::stamping) | a [`StampedObject`] | `age` is 37, and gets the time of the write |
+//! | 3. compare | `format::undeclared::compare` | the losses of each sibling | the type would lose `note` |
+//! | 4. patch | `format::undeclared::patch` | the content | `{"age":{"$at":…,"$value":37},"note":"x"}` |
+//! | 5. verify | [`verify`](super::verify) | that content, or a refusal | the content is read back as `age: 37` |
+//!
+//! [`content_replacing`] runs the steps 3 and 4. A write that keeps nothing of a stored object, such as `create`, leaves out the
+//! steps that it does not need.
 
 use std::collections::HashSet;
-use std::iter;
 
 use riak_runtime::Blob;
 use riak_runtime::client::Call;
 
-use super::merge::{Comparison, Rank};
-use super::object::{Purpose, Read, comparable_name};
-use super::read_notes::ReadNotes;
-use super::replace::Source;
-use super::{MergeRule, ObjectError, RiakObject, Typed, newest_value, older_values};
+use super::merge::{Start, Walk};
+use super::object::{Purpose, ReadClock, comparable_name};
+use super::read::{Result, StoredObject, StoredSiblings, newest_first};
+use super::replace::{Source, UndeclaredFields, content_replacing};
+use super::stamping::{Baseline, StampedObject};
+use super::{MergeRule, ObjectError, RiakObject, RiakTerm, Typed, ValueFault, newest_value};
 use crate::Fetched;
 use crate::object::Changed;
 use crate::riak::RpbPair;
@@ -32,78 +45,64 @@ pub(super) enum Need {
 
 impl<T: RiakObject, C: Call> Typed<T, C> {
     /// Returns the content of a `create`.
-    pub(super) fn encode_new(&self, object: &T) -> Result<RpbContent, ObjectError> {
-        self.encode(object, &[], &ReadNotes::default())
+    pub(super) fn encode_new(&self, object: &T) -> Result<RpbContent> {
+        self.patch_and_verify(&object.key().to_term(), object, &StoredSiblings::default(), Source::Program)
     }
 
     /// Returns the content of a `save_blindly`.
-    pub(super) fn encode_blind(&self, key: &Blob, object: &T) -> Result<RpbContent, ObjectError> {
-        let content = self.serialize(object, Purpose::Save)?;
-        self.check_content(key, object, &content, &[])?;
-        Ok(content)
+    pub(super) fn encode_blind(&self, key: &Blob, object: &T) -> Result<RpbContent> {
+        self.verify(key, object, self.serialize(object, Purpose::Save)?, &[])
     }
 
-    /// Returns the content with which a `save` replaces the siblings from which its object was read.
-    pub(super) fn encode_after_read(
-        &self,
-        key: &Blob,
-        object: &T,
-        read: &[RpbContent],
-    ) -> Result<RpbContent, ObjectError> {
-        let notes = ReadNotes::default();
-        let Some(stored) = self.unchanged(key, read, Some(&notes))? else { return self.encode(object, read, &notes) };
-        let mut stamped = self.copy(key, object)?;
-        // The copy is rounded as the type writes it. Unless the stored object is too, the rounding would count as a change.
-        let stored = if notes.are_round_trips_exact() {
-            stored
-        } else {
-            self.read_back(key, &stored, &self.serialize(&stored, Purpose::Save)?, Purpose::Verify)?
+    /// Returns the content with which a `save` replaces the `contents` from which its object was read.
+    pub(super) fn encode_after_read(&self, key: &Blob, object: &T, contents: &[RpbContent]) -> Result<RpbContent> {
+        let stored = if T::WALK_MEMBERS.is_some() { self.read(key, contents, None)? } else { None };
+        let Some(StoredObject { object: mut baseline, siblings }) = stored else {
+            return self.patch_and_verify(key, object, &self.read_siblings(key, contents), Source::Program);
         };
-        self.record_changes(key, &mut stamped, Some(&stored), Comparison::Update)?;
-        self.encode_after_merge(key, &stamped, read, &notes)
+        // The copy is rounded as the type writes it. Unless the baseline is too, the rounding would count as a change.
+        if !siblings.are_round_trips_exact() {
+            baseline = self.read_back(key, &baseline, &self.serialize(&baseline, Purpose::Save)?, Purpose::Verify)?;
+        }
+        let stamped = self.stamp(key, self.copy(key, object)?, Baseline::Stored(baseline))?;
+        self.encode_change(key, &stamped.object, &siblings)
     }
 
     /// Returns the content with which a `save` without a clock replaces what its read has found.
-    pub(super) fn encode_over(&self, key: &Blob, object: &T, found: &Fetched) -> Result<RpbContent, ObjectError> {
-        let notes = ReadNotes::default();
+    pub(super) fn encode_over(&self, key: &Blob, object: &T, found: &Fetched) -> Result<RpbContent> {
+        let contents = found.contents();
         if let MergeRule::Function(merge) = T::MERGE
-            && let Some(older) = self.merge_read(key, found.contents(), found.vclock(), Some(&notes))?
+            && let Some(stored) = Self::count_outcome(contents, self.read(key, contents, found.vclock()))?
         {
             let mut merged = self.copy(key, object)?;
-            merge(&mut merged, older);
-            return self.encode_with(&merged, found.contents(), &notes, Source::Merge);
+            merge(&mut merged, stored.object);
+            return self.patch_and_verify(key, &merged, &stored.siblings, Source::Merge);
         }
-        self.encode(object, found.contents(), &notes)
+        self.patch_and_verify(key, object, &self.read_siblings(key, contents), Source::Program)
     }
 
-    /// Returns the content with which a `replace` overwrites `siblings`.
-    pub(super) fn encode_replacement(
-        &self,
-        key: &Blob,
-        object: &T,
-        siblings: &[RpbContent],
-    ) -> Result<RpbContent, ObjectError> {
-        // Without stamps, a concurrent write of any member would restore all others. Unreadable siblings have none.
-        let (mut stamped, mut rank) = (None, None);
-        if T::RECORD_CHANGES.is_some() {
-            let stored = self.unchanged(key, siblings, None).ok().flatten();
-            let stamped = stamped.insert(self.copy(key, object)?);
-            self.record_changes(key, stamped, stored.as_ref(), Comparison::Replacement)?;
-            rank = Some(Rank::replacement_entry(siblings).map_err(|fault| self.bucket.refusal(key, None, fault))?);
+    /// Returns the content with which a `replace` overwrites `contents`.
+    pub(super) fn encode_replacement(&self, key: &Blob, object: &T, contents: &[RpbContent]) -> Result<RpbContent> {
+        if T::RECORD_CHANGES.is_none() {
+            return self.verify(key, object, self.serialize(object, Purpose::Save)?, contents);
         }
-        let object = stamped.as_ref().unwrap_or(object);
-        let mut content = self.serialize(object, Purpose::Save)?;
-        self.check_content(key, object, &content, siblings)?;
-        content.usermeta.extend(rank);
+        // Without stamps, a concurrent write of any member would restore all others.
+        let StampedObject { object, rank } =
+            self.stamp(key, self.copy(key, object)?, Baseline::Overwritten(contents))?;
+        let mut content = self.verify(key, &object, self.serialize(&object, Purpose::Save)?, contents)?;
+        if let Some(rank) = rank {
+            content.usermeta.push(rank);
+        }
         Ok(content)
     }
 
     /// Returns the object from which `update_or_create` starts if nothing is stored.
-    pub(super) fn fallback(&self, key: &Blob, initial: &T) -> Result<T, ObjectError> {
+    pub(super) fn fallback(&self, key: &Blob, initial: &T) -> Result<T> {
         // Each round decodes its own copy, because `T` need not be `Clone`.
-        let mut copy = self.decode_as_stored(key, &self.serialize(initial, Self::COPY)?)?;
-        self.record_changes(key, &mut copy, None, Comparison::Insertion)?;
-        Ok(copy)
+        let copy = self.decode_as_stored(key, &self.serialize(initial, Self::COPY)?)?;
+        let mut fallback = self.mark_as_read(key, copy)?;
+        self.walk(key, &mut fallback, None, Walk::MarkStart(Start::Initial))?;
+        Ok(fallback)
     }
 
     /// Applies `change` to the object in `found`, or else to the result of `initial`.
@@ -111,24 +110,29 @@ impl<T: RiakObject, C: Call> Typed<T, C> {
         &self,
         key: &Blob,
         found: &Fetched,
-        initial: impl Fn() -> Result<T, ObjectError>,
+        initial: impl Fn() -> Result<T>,
         change: impl Fn(&mut T) -> Result<R, E>,
     ) -> Result<Changed<Updated<T, R>>, E> {
-        let (stored, notes) = (found.contents(), ReadNotes::default());
-        let mut object = self.merge_read(key, stored, found.vclock(), Some(&notes))?.map_or_else(&initial, Ok)?;
+        let contents = found.contents();
+        let stored_baseline = self.stored_baseline(key, contents);
+        let stored = Self::count_outcome(contents, self.read(key, contents, found.vclock()))?;
+        let baseline = match stored {
+            None if T::RECORD_CHANGES.is_some() => Baseline::Fallback(initial()?),
+            _ => stored_baseline?,
+        };
+        let (mut object, siblings) = match stored {
+            Some(stored) => (stored.object, stored.siblings),
+            None => (initial()?, StoredSiblings::default()),
+        };
         let result = change(&mut object)?;
-        let mut rank = None;
-        if let Some(stored) = self.unchanged(key, stored, None)? {
-            self.record_changes(key, &mut object, Some(&stored), Comparison::Update)?;
-        } else if T::RECORD_CHANGES.is_some() {
-            self.record_changes(key, &mut object, Some(&initial()?), Comparison::Fallback)?;
-            rank = Some(Rank::fallback_entry());
+        let mut stamped = self.stamp(key, object, baseline)?;
+        self.check_same_key(key, &stamped.object)?;
+        let mut content = self.encode_change(key, &stamped.object, &siblings)?;
+        if let Some(rank) = stamped.rank {
+            content.usermeta.push(rank);
         }
-        self.check_same_key(key, &object)?;
-        let mut content = self.encode_after_merge(key, &object, stored, &notes)?;
-        content.usermeta.extend(rank);
-        object.forget_read();
-        Ok(Changed { content: Some(content), result: Updated { object, result } })
+        stamped.object.forget_read();
+        Ok(Changed { content: Some(content), result: Updated { object: stamped.object, result } })
     }
 
     /// Applies `merge` to the siblings in `found`, if there are several.
@@ -137,44 +141,82 @@ impl<T: RiakObject, C: Call> Typed<T, C> {
         key: &Blob,
         found: &Fetched,
         merge: impl Fn(Vec<T>) -> T,
-    ) -> Result<Changed<Option<T>>, ObjectError> {
-        let Some(newest) = newest_value(found.contents()) else {
-            return Ok(Changed { content: None, result: None });
-        };
-        let values = iter::once(newest).chain(older_values(found.contents(), newest));
-        let (read, notes) = (Read::new(found.vclock(), found.contents()), ReadNotes::default());
-        let decoded = values.map(|content| self.decode_with_notes(key, content, read.as_ref(), Some(&notes)));
-        let mut siblings: Vec<T> = decoded.collect::<Result<_, ObjectError>>()?;
-        if siblings.len() == 1 {
-            return Ok(Changed { content: None, result: siblings.pop() });
+    ) -> Result<Changed<Option<T>>> {
+        let (contents, mut values) = (found.contents(), Vec::new());
+        let (baseline, clock) = (self.stored_baseline(key, contents), ReadClock::new(found.vclock(), contents));
+        let decode = |content| self.mark_as_read(key, self.decode(key, content, clock.as_ref(), Some(&mut values))?);
+        let mut objects: Vec<T> = newest_first(contents).map(decode).collect::<Result<_>>()?;
+        if objects.len() <= 1 {
+            return Ok(Changed { content: None, result: objects.pop() });
         }
-        let mut merged = merge(siblings);
         SiblingOutcome::Merged.count(T::BUCKET);
-        if let Some(stored) = self.unchanged(key, found.contents(), None)? {
-            self.record_changes(key, &mut merged, Some(&stored), Comparison::Update)?;
-        }
+        let mut merged = self.stamp(key, merge(objects), baseline?)?.object;
         self.check_same_key(key, &merged)?;
-        let content = Some(self.encode(&merged, found.contents(), &notes)?);
+        let content = self.patch_and_verify(key, &merged, &StoredSiblings { contents, values }, Source::Program)?;
         merged.forget_read();
-        Ok(Changed { content, result: Some(merged) })
+        Ok(Changed { content: Some(content), result: Some(merged) })
     }
 
     /// Returns the merge of several siblings by the rule of the type, if it has to be stored.
     pub(super) fn encode_merge_of(
         &self,
         key: &Blob,
-        siblings: &[RpbContent],
+        contents: &[RpbContent],
         need: Need,
-    ) -> Result<Option<RpbContent>, ObjectError> {
-        let notes = ReadNotes::default();
-        let merged = match self.merge_read(key, siblings, None, Some(&notes)) {
+    ) -> Result<Option<RpbContent>> {
+        let baseline = self.stored_baseline(key, contents);
+        let merged = match Self::count_outcome(contents, self.read(key, contents, None)) {
             Ok(Some(merged)) => merged,
             Err(error) if need == Need::Always => return Err(error),
             // Siblings that cannot be read have no merge that a query could miss. Each read reports them.
             _ => return Ok(None),
         };
-        let is_listed = have_all_terms(siblings, &self.serialize(&merged, Purpose::Terms)?.indexes);
-        (need == Need::Always || !is_listed).then(|| self.encode_merged(key, merged, siblings, &notes)).transpose()
+        let is_listed = have_all_terms(contents, &self.serialize(&merged.object, Purpose::Terms)?.indexes);
+        (need == Need::Always || !is_listed).then(|| self.encode_merge(key, merged, baseline?)).transpose()
+    }
+
+    /// Returns the content that replaces siblings with their merge.
+    fn encode_merge(&self, key: &Blob, merged: StoredObject<'_, T>, baseline: Baseline<'_, T>) -> Result<RpbContent> {
+        // This stamps nothing. But it finds each nested struct where it was read, so that the struct keeps its undeclared fields.
+        let stamped = self.stamp(key, merged.object, baseline)?;
+        self.patch_and_verify(key, &stamped.object, &merged.siblings, Source::Program)
+    }
+
+    /// Returns the content that replaces `siblings` with an object that the program has made from their merge.
+    fn encode_change(&self, key: &Blob, object: &T, siblings: &StoredSiblings<'_>) -> Result<RpbContent> {
+        // A write is refused if it may have moved a part with undeclared data. A removal by the merge and an insertion by the
+        // program would look like such a move, and the merge could also hide one. So the two are applied one after the other.
+        let may_keep_data = self.undeclared_fields == UndeclaredFields::Keep && !siblings.are_round_trips_exact();
+        if siblings.values.len() > 1 && may_keep_data {
+            let baseline = self.stored_baseline(key, siblings.contents)?;
+            if let Some(merged) = self.read(key, siblings.contents, None)? {
+                let merged = self.encode_merge(key, merged, baseline)?;
+                return self.encode_change(key, object, &self.read_siblings(key, &[merged]));
+            }
+        }
+        self.patch_and_verify(key, object, siblings, Source::Program)
+    }
+
+    /// Runs the steps 3 to 5.
+    fn patch_and_verify(
+        &self,
+        key: &Blob,
+        object: &T,
+        siblings: &StoredSiblings<'_>,
+        source: Source,
+    ) -> Result<RpbContent> {
+        let content = content_replacing(object, &siblings.values, self.undeclared_fields, source).map_err(|fault| {
+            let content_type = newest_value(siblings.contents).and_then(|newest| newest.content_type.as_ref());
+            self.bucket.refusal(key, content_type, fault)
+        })?;
+        self.verify(key, object, content, siblings.contents)
+    }
+
+    /// Fails unless `object` has the key under which it was read.
+    fn check_same_key(&self, key: &Blob, object: &T) -> Result<()> {
+        let reason = "an update cannot change the key: while nobody writes the object, `create` it with the new key, and if \
+                      that succeeds, delete the old key";
+        if object.key().has_term(key) { Ok(()) } else { Err(self.bucket.refusal(key, None, ValueFault::new(reason))) }
     }
 }
 

@@ -63,9 +63,9 @@ pub fn check_round_trip<T: RiakObject + PartialEq + fmt::Debug>(
         check_term(object.key()).map_err(|fault| fault.of("key"))?;
         let content = stored_content(object)?;
         let (bucket, key) = (Blob::from(T::BUCKET), object.key().to_term());
-        let (bucket_type, read, notes) = (None, None, None);
+        let (bucket_type, clock, notes) = (None, None, None);
         let read =
-            T::read_from(&ObjectReader { bucket_type, bucket: &bucket, key: &key, content: &content, read, notes })?;
+            T::read_from(&ObjectReader { bucket_type, bucket: &bucket, key: &key, content: &content, clock, notes })?;
         check_same_terms(&|writer| read.write_to(writer), &content)?;
         Ok(read)
     })

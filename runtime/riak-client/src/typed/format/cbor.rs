@@ -24,7 +24,7 @@ use super::cursor::{
     unread_data, unread_elements, visit_each_byte,
 };
 use super::item::Notation;
-use super::partial_reads::{Container, PartialRead, PartialReads, Target};
+use super::partial_reads::{ContainerKind, PartialRead, PartialReads, Target};
 use super::{Format, ValueFault, read_back, undeclared};
 
 /// CBOR, by `serde`: `application/cbor`.
@@ -95,15 +95,15 @@ fn check_partial_reads<T: Serialize + DeserializeOwned>(
     let rewritten = PartialReads::default();
     // After an error, `rewritten` is incomplete, which only makes the comparison stricter.
     if let Ok(bytes) = Cbor::encode_unchecked(&value) {
-        let _ = T::deserialize(&mut Cursor::at_value(&bytes, CborSyntax { partial_reads: &rewritten }));
+        let _ = T::deserialize(&mut CborCursor::at_value(&bytes, CborSyntax { partial_reads: &rewritten }));
     }
     stored.first_loss(rewritten).map_or(Ok(value), |loss| Err(describe_loss(&loss, bytes)))
 }
 
 fn describe_loss(loss: &PartialRead, bytes: &[u8]) -> ValueFault {
-    let fault = ValueFault::from(if loss.container == Container::Enum { unread_data() } else { unread_elements() });
+    let fault = ValueFault::from(if loss.container == ContainerKind::Enum { unread_data() } else { unread_elements() });
     let syntax = CborSyntax { partial_reads: &PartialReads::default() };
-    match Cursor::at_value(bytes, syntax).path_to(loss.bytes_to_end) {
+    match CborCursor::at_value(bytes, syntax).path_to(loss.bytes_to_end) {
         Ok(path) if !path.is_empty() => fault.of(path.strip_prefix('.').unwrap_or(&path)),
         _ => fault,
     }
@@ -114,18 +114,18 @@ struct CborSyntax<'pass> {
     partial_reads: &'pass PartialReads,
 }
 
-type Cursor<'de, 'pass> = cursor::Cursor<'de, CborSyntax<'pass>>;
+type CborCursor<'de, 'pass> = cursor::Cursor<'de, CborSyntax<'pass>>;
 
 impl<'pass> Syntax for CborSyntax<'pass> {
     const MAX_DEPTH: u16 = 128;
     const NOTATION: Notation = Notation::Cbor;
 
     #[inline]
-    fn deserializer<'de>(cursor: &mut Cursor<'de, 'pass>) -> impl Deserializer<'de, Error = Error> {
+    fn deserializer<'de>(cursor: &mut CborCursor<'de, 'pass>) -> impl Deserializer<'de, Error = Error> {
         cursor
     }
 
-    fn skip(cursor: &mut Cursor<'_, 'pass>) -> Result<(), Error> {
+    fn skip(cursor: &mut CborCursor<'_, 'pass>) -> Result<(), Error> {
         // If the type has begun to read this item, it has ignored an error, and keeps nothing of the item.
         cursor.syntax.partial_reads.remove_within(cursor.bytes());
         let (header, body) = cursor.untagged_header()?;
@@ -146,7 +146,7 @@ impl<'pass> Syntax for CborSyntax<'pass> {
 
 /// In these methods, `body` is where the header of the current item ends. `len` is the length in that header, and `None`
 /// for an indefinite length.
-impl<'de> Cursor<'de, '_> {
+impl<'de> CborCursor<'de, '_> {
     /// Returns the first header of the current item that is not a tag, and the bytes after that header.
     #[inline]
     fn untagged_header(&self) -> Result<(Header, &'de [u8]), Error> {
@@ -248,8 +248,8 @@ impl<'de> Cursor<'de, '_> {
 
     /// Records that the type has asked neither for the current item of `inner`, nor for the items after it.
     #[cold]
-    fn record_partial_read(&self, inner: &mut Self, container: Container, target: Target) -> Result<(), Error> {
-        let is_null_data = container == Container::Enum && inner.is_null();
+    fn record_partial_read(&self, inner: &mut Self, container: ContainerKind, target: Target) -> Result<(), Error> {
+        let is_null_data = container == ContainerKind::Enum && inner.is_null();
         let mut unread_items = 1;
         while inner.advance()? {
             unread_items += 1;
@@ -286,7 +286,7 @@ impl<'de> Cursor<'de, '_> {
         Err(malformed())
     }
 
-    fn visit_array<V: Visitor<'de>>(&mut self, container: Container, visitor: V) -> Result<V::Value, Error> {
+    fn visit_array<V: Visitor<'de>>(&mut self, container: ContainerKind, visitor: V) -> Result<V::Value, Error> {
         match self.untagged_header()? {
             (Header::Array(len), body) => {
                 let mut inner = self.enter_array(body, len)?;
@@ -364,7 +364,7 @@ macro_rules! deserialize_scalars {
     )+)+};
 }
 
-impl<'de> Deserializer<'de> for &mut Cursor<'de, '_> {
+impl<'de> Deserializer<'de> for &mut CborCursor<'de, '_> {
     type Error = Error;
 
     deserialize_scalars! {
@@ -482,11 +482,11 @@ impl<'de> Deserializer<'de> for &mut Cursor<'de, '_> {
     }
 
     fn deserialize_seq<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
-        self.visit_array(Container::Array, visitor)
+        self.visit_array(ContainerKind::Array, visitor)
     }
 
     fn deserialize_tuple<V: Visitor<'de>>(self, _: usize, visitor: V) -> Result<V::Value, Error> {
-        self.visit_array(Container::Tuple, visitor)
+        self.visit_array(ContainerKind::Tuple, visitor)
     }
 
     fn deserialize_tuple_struct<V: Visitor<'de>>(self, _: &str, _: usize, visitor: V) -> Result<V::Value, Error> {
@@ -500,7 +500,7 @@ impl<'de> Deserializer<'de> for &mut Cursor<'de, '_> {
         };
         let value = visitor.visit_map(&mut inner)?;
         if inner.advance()? {
-            self.record_partial_read(&mut inner, Container::Map, Target::new(discriminant(&value)))?;
+            self.record_partial_read(&mut inner, ContainerKind::Map, Target::new(discriminant(&value)))?;
         }
         self.leave_map(&mut inner).map(|()| value)
     }
@@ -522,7 +522,7 @@ impl<'de> Deserializer<'de> for &mut Cursor<'de, '_> {
         let variant = inner.bytes();
         let value = visitor.visit_enum(&mut inner)?;
         if inner.advance()? && inner.is_data_of_known_variant(variant, variants) {
-            self.record_partial_read(&mut inner, Container::Enum, Target::new(discriminant(&value)))?;
+            self.record_partial_read(&mut inner, ContainerKind::Enum, Target::new(discriminant(&value)))?;
         }
         while inner.advance()? {}
         if inner.count() == expected_count { self.leave(&mut inner).map(|()| value) } else { Err(not_one_variant()) }
@@ -533,7 +533,7 @@ impl<'de> Deserializer<'de> for &mut Cursor<'de, '_> {
     }
 }
 
-impl<'de> VariantAccess<'de> for &mut Cursor<'de, '_> {
+impl<'de> VariantAccess<'de> for &mut CborCursor<'de, '_> {
     type Error = Error;
 
     fn unit_variant(self) -> Result<(), Error> {
@@ -545,7 +545,7 @@ impl<'de> VariantAccess<'de> for &mut Cursor<'de, '_> {
         match self.variant_data() {
             Ok(data) => seed.deserialize(data),
             // A unit variant was stored. A type that ignores errors can read it, because it accepts an empty input.
-            Err(error) => seed.deserialize(&mut Cursor::at_value(&[], syntax)).map_err(|_| error),
+            Err(error) => seed.deserialize(&mut CborCursor::at_value(&[], syntax)).map_err(|_| error),
         }
     }
 
@@ -563,7 +563,7 @@ impl<'de> VariantAccess<'de> for &mut Cursor<'de, '_> {
 struct TagAccess<'a, 'de, 'pass> {
     /// The tag, until it has been read.
     tag: Option<u64>,
-    item: &'a mut Cursor<'de, 'pass>,
+    item: &'a mut CborCursor<'de, 'pass>,
 }
 
 impl TagAccess<'_, '_, '_> {

@@ -75,18 +75,18 @@ struct MessagePackSyntax {
     enum_depth: u16,
 }
 
-type Cursor<'de> = cursor::Cursor<'de, MessagePackSyntax>;
+type MessagePackCursor<'de> = cursor::Cursor<'de, MessagePackSyntax>;
 
 impl Syntax for MessagePackSyntax {
     const MAX_DEPTH: u16 = 127;
     const NOTATION: Notation = Notation::MessagePack;
 
     #[inline]
-    fn deserializer<'de>(cursor: &mut Cursor<'de>) -> impl Deserializer<'de, Error = Error> {
+    fn deserializer<'de>(cursor: &mut MessagePackCursor<'de>) -> impl Deserializer<'de, Error = Error> {
         cursor
     }
 
-    fn skip(cursor: &mut Cursor<'_>) -> Result<(), Error> {
+    fn skip(cursor: &mut MessagePackCursor<'_>) -> Result<(), Error> {
         let marker = cursor.marker()?;
         let inner = match marker {
             Marker::FixArray(_) | Marker::Array16 | Marker::Array32 => cursor.enter_array(marker),
@@ -97,7 +97,7 @@ impl Syntax for MessagePackSyntax {
     }
 }
 
-impl<'de> Cursor<'de> {
+impl<'de> MessagePackCursor<'de> {
     #[inline]
     fn marker(&self) -> Result<Marker, Error> {
         self.bytes().first().map(|&byte| Marker::from_u8(byte)).ok_or_else(truncated)
@@ -290,7 +290,7 @@ macro_rules! deserialize_primitives {
 }
 
 /// The methods that pass an item to `rmp-serde` need not consume it, because the cursor skips an unread item.
-impl<'de> Deserializer<'de> for &mut Cursor<'de> {
+impl<'de> Deserializer<'de> for &mut MessagePackCursor<'de> {
     type Error = Error;
 
     deserialize_primitives! {
@@ -420,7 +420,7 @@ impl<'de> Deserializer<'de> for &mut Cursor<'de> {
     }
 }
 
-impl<'de> VariantAccess<'de> for &mut Cursor<'de> {
+impl<'de> VariantAccess<'de> for &mut MessagePackCursor<'de> {
     type Error = Error;
 
     #[inline]

@@ -16,7 +16,7 @@ use std::mem::Discriminant;
 
 /// An array, a map or an enum whose last items the type has not asked for.
 pub(super) struct PartialRead {
-    pub(super) container: Container,
+    pub(super) container: ContainerKind,
     pub(super) target: Target,
     pub(super) unread_items: usize,
     /// Whether the unread item is the null in `{"Variant": null}`. In a stored value, that is no loss. In the type's own
@@ -28,7 +28,7 @@ pub(super) struct PartialRead {
 
 /// What the type has asked the deserializer for.
 #[derive(Clone, Copy, PartialEq)]
-pub(super) enum Container {
+pub(super) enum ContainerKind {
     /// A tuple without a name, or a `[T; N]`.
     Tuple,
     /// Any other array, such as a tuple struct.
@@ -96,7 +96,7 @@ impl PartialReads {
             Some(allowance) if allowance.containers > 0 => {
                 // Unrelated types can be read through the same tuple, as with `#[serde(from)]`, so tuples are counted.
                 // Other types are not, because a set merges elements that differ only in their unread items.
-                allowance.containers -= usize::from(read.container == Container::Tuple);
+                allowance.containers -= usize::from(read.container == ContainerKind::Tuple);
                 read.unread_items > allowance.items_per_container
             }
             _ => true,

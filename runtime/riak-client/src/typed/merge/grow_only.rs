@@ -6,7 +6,10 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet, VecDeque, btree_map, hash_map};
 use std::hash::{BuildHasher, Hash};
 
-use super::{MergeMember, Recording, ValueFault};
+use serde::Serialize;
+
+use super::plain_members::refuse_nan;
+use super::{MergeMember, ValueFault, Walk};
 
 /// A collection with `#[riak(merge = grow_only)]`, or a value in such a map.
 #[diagnostic::on_unimplemented(
@@ -19,12 +22,12 @@ pub trait GrowOnly: Sized {
     /// Adds the elements that only an older sibling has.
     fn unite(&mut self, older: Self);
 
-    /// Does what [`MergeMember::record_changes`] does.
+    /// Does what [`MergeMember::walk`] does.
     ///
     /// # Errors
     ///
     /// Fails if an element of `stored` is missing.
-    fn record_growth(&mut self, stored: Option<&Self>, recording: Recording) -> Result<(), ValueFault>;
+    fn walk_collection(&mut self, stored: Option<&Self>, walk: Walk) -> Result<(), ValueFault>;
 }
 
 const NOT_GROWN: &str = "not stored, since an element was removed or edited, which `merge = grow_only` would undo after a \
@@ -37,8 +40,8 @@ impl<T: MergeMember> GrowOnly for T {
         self.merge_sibling(older);
     }
 
-    fn record_growth(&mut self, stored: Option<&Self>, recording: Recording) -> Result<(), ValueFault> {
-        self.record_changes(stored, recording)
+    fn walk_collection(&mut self, stored: Option<&Self>, walk: Walk) -> Result<(), ValueFault> {
+        self.walk(stored, walk)
     }
 }
 
@@ -50,9 +53,9 @@ macro_rules! sets {
                 self.extend(older);
             }
 
-            fn record_growth(&mut self, stored: Option<&Self>, recording: Recording) -> Result<(), ValueFault> {
+            fn walk_collection(&mut self, stored: Option<&Self>, walk: Walk) -> Result<(), ValueFault> {
                 // `contains` would miss an edit of an element whose `Ord` compares only an id.
-                recording.refuse_if(|| stored.into_iter().flatten().any(|element| self.get(element) != Some(element)), NOT_GROWN)
+                walk.refuse_if(|| stored.into_iter().flatten().any(|element| self.get(element) != Some(element)), NOT_GROWN)
             }
         }
     )*};
@@ -75,18 +78,19 @@ macro_rules! maps {
                 }
             }
 
-            fn record_growth(&mut self, stored: Option<&Self>, recording: Recording) -> Result<(), ValueFault> {
-                recording.refuse_if(|| stored.into_iter().flatten().any(|(key, _)| !self.contains_key(key)), NOT_GROWN)?;
-                self.iter_mut()
-                    .try_for_each(|(key, value)| value.record_growth(stored.and_then(|map| map.get(key)), recording))
+            fn walk_collection(&mut self, stored: Option<&Self>, walk: Walk) -> Result<(), ValueFault> {
+                walk.refuse_if(|| stored.into_iter().flatten().any(|(key, _)| !self.contains_key(key)), NOT_GROWN)?;
+                self.iter_mut().try_for_each(|(key, value)| {
+                    value.walk_collection(stored.and_then(|map| map.get(key)), walk.of_child(|map| map.entry(key, None)))
+                })
             }
         }
     )*};
 }
 
 maps! {
-    impl[K: Ord, V: GrowOnly] BTreeMap<K, V>, in btree_map;
-    impl[K: Eq + Hash, V: GrowOnly, S: BuildHasher] HashMap<K, V, S>, in hash_map;
+    impl[K: Ord + Serialize, V: GrowOnly] BTreeMap<K, V>, in btree_map;
+    impl[K: Eq + Hash + Serialize, V: GrowOnly, S: BuildHasher] HashMap<K, V, S>, in hash_map;
 }
 
 /// The union has each element as often as the sibling that has it more often. Those of the older list are appended.
@@ -98,12 +102,12 @@ impl<T: PartialEq> GrowOnly for Vec<T> {
         );
     }
 
-    fn record_growth(&mut self, stored: Option<&Self>, recording: Recording) -> Result<(), ValueFault> {
-        recording.refuse_nan(self)?;
-        recording.refuse_if(|| stored.is_some_and(|stored| are_missing(stored, self).contains(&true)), NOT_GROWN)?;
+    fn walk_collection(&mut self, stored: Option<&Self>, walk: Walk) -> Result<(), ValueFault> {
+        refuse_nan(self, walk)?;
+        walk.refuse_if(|| stored.is_some_and(|stored| are_missing(stored, self).contains(&true)), NOT_GROWN)?;
         let reason = "not stored, since the order of the list has changed, which `merge = grow_only` would undo after a \
                       concurrent write: add elements with `push`, and sort a copy when you read them, or use a `BTreeSet`";
-        recording.refuse_if(|| stored.is_some_and(|stored| !self.starts_with(stored)), reason)
+        walk.refuse_if(|| stored.is_some_and(|stored| !self.starts_with(stored)), reason)
     }
 }
 

@@ -1,92 +1,85 @@
-//! [`Identity`]: whether a `Latest`, `MergeSet` or `MergeMap` is the one that was read in its place.
+//! [`Identity`]: whether a struct with `#[derive(Merge)]` is the stored one, or a new struct in its place.
 //!
-//! A struct with `#[derive(Merge)]` keeps its undeclared fields only if it has such a member. Otherwise the program has made
-//! a new struct, or has moved one from another place, and that struct must not inherit them.
+//! A new struct must inherit neither the concurrent edits nor the undeclared fields of the stored struct. The rule is: **a
+//! struct is the stored one if one of its merging members was read at that [`Path`]**. The *merging members* are those of the
+//! types `Latest`, `MergeSet` and `MergeMap`. Each remembers its path, also when it is moved or cloned:
 //!
-//! Each value that is decoded from a stored object gets a number. An update decodes the object twice, so a value is in its
-//! place if its counterpart in the second object has the same number.
+//! | the program puts under the key 1 of `seats` | its members were read at | the struct is |
+//! |--|--|--|
+//! | `Seat { role: "admin".into(), ..seats[&1].clone() }` | no path, and `seats/1/holder` | the stored one |
+//! | `seats[&2].clone()` | `seats/2/role` and `seats/2/holder` | new |
+//! | `waiting[&1].clone()` | `waiting/1/role` and `waiting/1/holder` | new |
 
-use std::cell::Cell;
+use std::hash::Hash;
+use std::num::NonZeroU64;
 
-use super::{Comparison, Recording};
-use crate::typed::format::item::hash;
+use serde::Serialize;
 
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Identity {
-    /// Made by the program, or decoded from other bytes than a stored object.
-    New,
-    /// Decoded from a stored object, and not yet compared with it.
-    Read(u32),
-    /// Found in the place in which it was read.
-    InPlace,
-    /// Found in the place in which another value was read.
-    Foreign,
-}
+use super::stamp::Stamp;
+use super::{Recording, Start, WriteKind};
+use crate::typed::format::item::{Notation, hash};
+use crate::typed::format::trace;
+use crate::typed::thread_state::Placement;
 
-thread_local! {
-    /// The number of the next value that is decoded; `None` unless a stored object is being decoded. `Deserialize` has no
-    /// argument that could carry it.
-    static NEXT_NUMBER: Cell<Option<u32>> = const { Cell::new(None) };
-    static SERIALIZED: Cell<SerializedMembers> = const { Cell::new(SerializedMembers { in_place: 0, foreign: 0 }) };
-}
+/// A hash of an object's location, and of the members and keys that lead to a value in that object.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub struct Path(NonZeroU64);
 
-/// Runs `decode`, and numbers the values that it reads from these stored `bytes`.
-pub(in crate::typed) fn read_from_store<T>(bytes: &[u8], decode: impl FnOnce() -> T) -> T {
-    /// Restores the previous state, also if `decode` panics.
-    struct Restore(Option<u32>);
-
-    impl Drop for Restore {
-        fn drop(&mut self) {
-            NEXT_NUMBER.set(self.0);
-        }
+impl Path {
+    /// Returns the path of a whole object.
+    pub(in crate::typed) fn of(location: impl Hash) -> Self {
+        Self(NonZeroU64::MIN | hash(location))
     }
 
-    // The first number depends on the bytes, so that the values of other objects and siblings get other numbers.
-    #[expect(clippy::cast_possible_truncation, reason = "any bits of a hash will do")]
-    let _restore = Restore(NEXT_NUMBER.replace(Some(hash(bytes) as u32)));
-    decode()
+    /// Returns the path of a struct's member.
+    #[must_use]
+    pub fn member(self, name: &str) -> Self {
+        Self::of((self, name))
+    }
+
+    /// Returns the path of a map's entry. It includes the last removal of the key, because an entry that was inserted after a
+    /// removal is another entry.
+    pub(super) fn entry(self, key: &impl Serialize, last_removal: Option<&Stamp>) -> Self {
+        // A key need not be `Hash`. If it cannot be serialized, the write fails later.
+        Self::of((self, trace(key, Notation::Json).ok(), last_removal.filter(|stamp| !stamp.is_none())))
+    }
+}
+
+/// Where a merging member comes from, and where the last write has found it.
+#[derive(Clone, Copy)]
+pub(super) struct Identity {
+    /// `None` unless the member is from a stored object.
+    pub(super) read_at: Option<Path>,
+    /// Whether the member is a set that was decoded. The default of an absent field was not.
+    pub(super) is_decoded: bool,
+    /// `None` in a new entry, and before a write has seen the member.
+    pub(super) placement: Option<Placement>,
 }
 
 impl Identity {
-    /// Returns the identity of a value that is being decoded, or of the default for an absent field.
-    pub(super) fn next() -> Self {
-        let number = NEXT_NUMBER.get();
-        NEXT_NUMBER.set(number.map(|number| number.wrapping_add(1)));
-        number.map_or(Self::New, Self::Read)
+    /// The identity of a member that the program has made.
+    pub(super) const NEW: Self = Self { read_at: None, is_decoded: false, placement: None };
+    pub(super) const DECODED: Self = Self { is_decoded: true, ..Self::NEW };
+
+    /// With `None`, reports whether the member was read at any path.
+    pub(super) fn was_read_at(self, path: Option<Path>) -> bool {
+        self.read_at.is_some_and(|read_at| path.is_none_or(|path| path == read_at))
     }
 
-    /// Compares the identity with that of the `other` value of a [`Comparison`].
-    pub(super) fn record(&mut self, other: Option<Self>, recording: Recording) {
-        *self = match (recording.comparison, *self) {
-            (Comparison::ReadBack, _) => other.unwrap_or(Self::New),
-            (Comparison::Insertion, own) => own,
-            (_, own @ Self::Read(_)) if other == Some(own) => Self::InPlace,
-            _ if matches!(other, Some(Self::Read(_))) => Self::Foreign,
-            _ => Self::New,
-        };
+    /// Reports whether an update has copied or moved the member from another place to the one that it is recording.
+    pub(super) fn is_copy(self, recording: Recording) -> bool {
+        recording.kind == WriteKind::Update && self.read_at.is_some_and(|read_at| read_at != recording.path)
     }
 
-    pub(super) fn count_as_serialized(self) {
-        let mut members = SERIALIZED.get();
-        match self {
-            Self::InPlace => members.in_place = members.in_place.wrapping_add(1),
-            Self::Foreign => members.foreign = members.foreign.wrapping_add(1),
-            Self::New | Self::Read(_) => return,
+    pub(super) fn mark_start(&mut self, start: Start) {
+        if let Start::Read(path) = start {
+            self.read_at = Some(path);
         }
-        SERIALIZED.set(members);
     }
-}
 
-/// How many compared values of the merging types this thread has serialized. The difference between the start and the end of a struct
-/// shows its members, which a serializer cannot tell from plain values.
-#[derive(Clone, Copy)]
-pub(in crate::typed) struct SerializedMembers {
-    pub(in crate::typed) in_place: u32,
-    pub(in crate::typed) foreign: u32,
-}
-
-impl SerializedMembers {
-    pub(in crate::typed) fn so_far() -> Self {
-        SERIALIZED.get()
+    /// Records that a write has found the member at `path`. `was_occupied` is whether that path had a member before.
+    pub(super) fn place_at(&mut self, path: Path, was_occupied: bool) {
+        let placement = if self.read_at == Some(path) { Placement::InPlace } else { Placement::Replacing };
+        self.placement = was_occupied.then_some(placement);
     }
 }

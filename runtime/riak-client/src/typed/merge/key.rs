@@ -1,4 +1,4 @@
-//! [`Key`]: the key of a map, which is read before it is known whether it is a marker such as `$at`, or a key of the program.
+//! [`MapKey`]: the key of a map, which is read before it is known whether it is a marker such as `$at`, or a key of the program.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -11,7 +11,7 @@ use super::plain_form::{Mismatch, Replay, with_quoted_types};
 
 /// The key of a map, read without knowing its type.
 #[derive(PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(super) enum Key<'de> {
+pub(super) enum MapKey<'de> {
     Text(Cow<'de, str>),
     Bytes(Vec<u8>),
     Unsigned(u64),
@@ -19,7 +19,7 @@ pub(super) enum Key<'de> {
     Bool(bool),
 }
 
-impl<'de> Key<'de> {
+impl<'de> MapKey<'de> {
     pub(super) fn text(&self) -> Option<&str> {
         if let Self::Text(text) = self { Some(text) } else { None }
     }
@@ -35,7 +35,7 @@ impl<'de> Key<'de> {
     }
 }
 
-impl<'de> Deserialize<'de> for Key<'de> {
+impl<'de> Deserialize<'de> for MapKey<'de> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         deserializer.deserialize_any(KeyVisitor)
     }
@@ -45,30 +45,30 @@ struct KeyVisitor;
 
 macro_rules! visit_key {
     ($($method:ident($value:ident: $type:ty) => $key:expr;)*) => {$(
-        fn $method<E: de::Error>(self, $value: $type) -> Result<Key<'de>, E> {
+        fn $method<E: de::Error>(self, $value: $type) -> Result<MapKey<'de>, E> {
             Ok($key)
         }
     )*};
 }
 
 impl<'de> Visitor<'de> for KeyVisitor {
-    type Value = Key<'de>;
+    type Value = MapKey<'de>;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("a key that is text, a number or bytes")
     }
 
     visit_key! {
-        visit_borrowed_str(text: &'de str) => Key::Text(text.into());
-        visit_str(text: &str) => Key::Text(text.to_owned().into());
-        visit_bytes(bytes: &[u8]) => Key::Bytes(bytes.into());
-        visit_u64(number: u64) => Key::Unsigned(number);
-        visit_i64(number: i64) => Key::Signed(number);
-        visit_bool(value: bool) => Key::Bool(value);
+        visit_borrowed_str(text: &'de str) => MapKey::Text(text.into());
+        visit_str(text: &str) => MapKey::Text(text.to_owned().into());
+        visit_bytes(bytes: &[u8]) => MapKey::Bytes(bytes.into());
+        visit_u64(number: u64) => MapKey::Unsigned(number);
+        visit_i64(number: i64) => MapKey::Signed(number);
+        visit_bool(value: bool) => MapKey::Bool(value);
     }
 }
 
-pub(super) struct KeyDeserializer<'de, E>(Key<'de>, PhantomData<E>);
+pub(super) struct KeyDeserializer<'de, E>(MapKey<'de>, PhantomData<E>);
 
 macro_rules! unquote {
     ($($method:ident $visit:ident)*) => {$(
@@ -86,18 +86,18 @@ impl<'de, E: de::Error> Deserializer<'de> for KeyDeserializer<'de, E> {
 
     fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, E> {
         match self.0 {
-            Key::Text(Cow::Borrowed(text)) => visitor.visit_borrowed_str(text),
-            Key::Text(Cow::Owned(text)) => visitor.visit_string(text),
-            Key::Bytes(bytes) => visitor.visit_byte_buf(bytes),
-            Key::Unsigned(number) => visitor.visit_u64(number),
-            Key::Signed(number) => visitor.visit_i64(number),
-            Key::Bool(value) => visitor.visit_bool(value),
+            MapKey::Text(Cow::Borrowed(text)) => visitor.visit_borrowed_str(text),
+            MapKey::Text(Cow::Owned(text)) => visitor.visit_string(text),
+            MapKey::Bytes(bytes) => visitor.visit_byte_buf(bytes),
+            MapKey::Unsigned(number) => visitor.visit_u64(number),
+            MapKey::Signed(number) => visitor.visit_i64(number),
+            MapKey::Bool(value) => visitor.visit_bool(value),
         }
     }
 
     fn deserialize_enum<V: Visitor<'de>>(self, _: &str, _: &[&str], visitor: V) -> Result<V::Value, E> {
         match self.0 {
-            Key::Text(variant) => visitor.visit_enum(variant.into_deserializer()),
+            MapKey::Text(variant) => visitor.visit_enum(variant.into_deserializer()),
             _ => self.deserialize_any(visitor),
         }
     }

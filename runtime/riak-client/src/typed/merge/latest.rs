@@ -6,13 +6,16 @@ use std::ops::{Deref, DerefMut};
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use super::identity::Identity;
-use super::key_path::{KeyPath, MemberCounts};
-use super::plain_form::{Form, Marked};
+use super::identity::{Identity, Path};
+use super::origin::Origin;
+use super::plain_form::{Form, Marked, reads_absent_field};
+use super::plain_members::has_nan;
 use super::stamp::Stamp;
-use super::{Comparison, MergeMember, Recording, check_stamps, has_nan};
+use super::tracking::check_stamps;
+use super::{MergeMember, Recording, Start, Walk, WriteKind};
 use crate::typed::format::item::Notation;
 use crate::typed::format::trace;
+use crate::typed::thread_state::count_placement;
 use crate::typed::{Terms, ValueFault};
 
 /// A value of which the last change wins. A concurrent write that has not changed the value cannot undo a change.
@@ -43,6 +46,9 @@ use crate::typed::{Terms, ValueFault};
 /// `==` alone decides about the order of a list or a tuple inside the value, and about a value that has a nonce, or a map whose
 /// keys JSON cannot hold.
 ///
+/// A fallback, or the default of an absent field, is not stored. So there, [`set`](Self::set) is a change even if the value stays
+/// equal. A change through `*` or a method of `T` counts only if the value differs afterwards.
+///
 /// A change wins over each change that it has seen, and over the value with which another writer has created the object.
 /// Between concurrent changes, the clocks of the writers decide.
 ///
@@ -54,31 +60,34 @@ pub struct Latest<T> {
     value: T,
     changed_at: Stamp,
     origin: Origin,
-    /// `None` unless the value was decoded.
-    key_path: Option<KeyPath>,
     identity: Identity,
 }
 
-/// Where a value comes from. If nothing is stored in its place, the origin decides whether the value is a change.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Origin {
-    /// The value is a default, or has come with a new entry or a fallback object, and is untouched since.
-    Initial,
-    /// The value was decoded, and is untouched since.
-    Decoded,
-    /// The program has given the value, or has had a mutable reference to it.
-    Program,
+/// What a write has done to a [`Latest`].
+#[derive(Clone, Copy)]
+enum Change {
+    None,
+    /// The write has filled an absent field with a value that was read elsewhere.
+    Copy,
+    Edit,
 }
 
 impl<T> Latest<T> {
     /// Wraps a value.
     pub const fn new(value: T) -> Self {
-        Self { value, changed_at: Stamp::NONE, origin: Origin::Program, key_path: None, identity: Identity::New }
+        Self { value, changed_at: Stamp::NONE, origin: Origin::Program, identity: Identity::NEW }
+    }
+
+    /// Returns a value as if it had been decoded, also one that JSON cannot hold.
+    #[cfg(test)]
+    pub(super) fn decoded(value: T) -> Self {
+        Self { origin: Origin::Decoded, ..Self::new(value) }
     }
 
     /// Replaces the value.
     pub fn set(&mut self, value: T) {
-        **self = value;
+        self.value = value;
+        self.origin = Origin::Program;
     }
 
     /// Returns the value.
@@ -99,42 +108,72 @@ impl<T: PartialEq + Serialize> MergeMember for Latest<T> {
         }
     }
 
-    fn record_changes(&mut self, stored: Option<&Self>, recording: Recording) -> Result<(), ValueFault> {
-        self.identity.record(stored.map(|stored| stored.identity), recording);
-        let previous = stored.map_or(Stamp::NONE, |stored| stored.changed_at);
-        if recording.comparison == Comparison::ReadBack {
-            (self.origin, self.key_path) = stored.map_or((self.origin, self.key_path), |it| (it.origin, it.key_path));
-            return check_stamps(stored.is_none() || self.changed_at == previous);
+    fn walk(&mut self, other: Option<&Self>, walk: Walk) -> Result<(), ValueFault> {
+        match walk {
+            Walk::MarkStart(start) => self.mark_start(start),
+            Walk::RecordChanges(recording) => self.record_changes(other, recording)?,
+            Walk::CheckReadBack => self.check_read_back(other)?,
         }
-        if recording.comparison == Comparison::Insertion {
-            self.origin = if recording.is_inserted_entry { Origin::Program } else { Origin::Initial };
-            return Ok(());
-        }
-        let is_change = match (stored, recording.comparison) {
-            _ if recording.keeps_plain && previous.is_none() => false,
-            (_, Comparison::Replacement) => true,
-            (None, _) => self.origin != Origin::Initial,
-            (Some(_), Comparison::Fallback) if self.origin != Origin::Initial => true,
-            (Some(stored), _) => !self.is_same(stored),
-        };
-        // A fallback can be an object that was read, whose stamps must not count.
-        let unchanged = if recording.comparison == Comparison::Fallback { Stamp::NONE } else { previous };
-        self.changed_at = if is_change { previous.next()? } else { unchanged };
         Ok(())
     }
 
-    fn count_members(&self, stored: &Self) -> MemberCounts {
-        MemberCounts::of(self.key_path, stored.key_path)
+    fn was_read_at(&self, path: Option<Path>) -> bool {
+        self.identity.was_read_at(path)
     }
 }
 
 impl<T: PartialEq + Serialize> Latest<T> {
+    fn mark_start(&mut self, start: Start) {
+        self.identity.mark_start(start);
+        self.origin = self.origin.at_start(start, &self.value);
+    }
+
+    fn record_changes(&mut self, baseline: Option<&Self>, recording: Recording) -> Result<(), ValueFault> {
+        self.identity.place_at(recording.path, baseline.is_some());
+        let previous = baseline.map_or(Stamp::NONE, |baseline| baseline.changed_at);
+        self.changed_at = match self.change_from(baseline, recording) {
+            _ if recording.keeps_plain && previous.is_none() => Stamp::NONE,
+            Change::Edit => previous.next()?,
+            Change::Copy => Stamp::COPY,
+            // A fallback can be an object that was read, whose stamps must not count.
+            Change::None if recording.kind == WriteKind::Fallback => Stamp::NONE,
+            Change::None => previous,
+        };
+        Ok(())
+    }
+
+    /// Fails unless the stamp is that of `original`. Takes over what no encoding has, so that this value can serve as a copy.
+    fn check_read_back(&mut self, original: Option<&Self>) -> Result<(), ValueFault> {
+        let Some(original) = original else { return Ok(()) };
+        self.identity = original.identity;
+        self.origin = original.origin.after_borrow(&original.value);
+        check_stamps(self.changed_at == original.changed_at)
+    }
+
+    /// Decides whether this value is a change. `baseline` is the value before the write; `None` in a new entry of a map.
+    fn change_from(&self, baseline: Option<&Self>, recording: Recording) -> Change {
+        let is_same = || baseline.is_some_and(|baseline| self.is_same(baseline, recording.path));
+        let if_different = |change| if is_same() { Change::None } else { change };
+        let is_stored = baseline.is_some_and(|baseline| baseline.origin == Origin::Decoded);
+        let is_copy = baseline.is_some() && self.identity.is_copy(recording);
+        match self.origin.after_borrow(&self.value) {
+            _ if recording.kind == WriteKind::Replacement => Change::Edit,
+            _ if is_stored => if_different(Change::Edit),
+            // From here on, any baseline is a fallback or a default. A default can vary, so an untouched one is not compared.
+            Origin::Initial(_) if baseline.is_none() || self.was_read_at(Some(recording.path)) => Change::None,
+            Origin::Initial(_) | Origin::Decoded if is_copy => if_different(Change::Copy),
+            Origin::Initial(_) | Origin::Borrowed(_) => if_different(Change::Edit),
+            Origin::Decoded | Origin::Program => Change::Edit,
+        }
+    }
+
     /// Reports whether the value is equal to the stored one, and is stored alike. `==` alone ignores the offset of a time, for
     /// example.
-    fn is_same(&self, stored: &Self) -> bool {
+    fn is_same(&self, stored: &Self, path: Path) -> bool {
         let is_equal = self.value == stored.value;
         // Most values of an update are untouched, and need not be serialized.
-        if is_equal && self.origin == Origin::Decoded && self.identity == Identity::InPlace {
+        let is_untouched = self.origin == Origin::Decoded && self.changed_at == stored.changed_at;
+        if is_equal && is_untouched && self.was_read_at(Some(path)) {
             return true;
         }
         if !(is_equal || has_nan(&self.value) && has_nan(&stored.value)) {
@@ -175,7 +214,7 @@ impl<T> Marked for Stamped<T> {
 impl<T: Serialize> Serialize for Latest<T> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let Self { value, changed_at, .. } = self;
-        self.identity.count_as_serialized();
+        count_placement(self.identity.placement);
         if changed_at.is_none() {
             value.serialize(serializer)
         } else {
@@ -190,19 +229,14 @@ impl<'de, T: Deserialize<'de>> Deserialize<'de> for Latest<T> {
             Form::Plain(value) => (value, Stamp::NONE),
             Form::Marked(Stamped { changed_at, value }) => (value, changed_at),
         };
-        Ok(Self {
-            value,
-            changed_at,
-            origin: Origin::Decoded,
-            key_path: Some(KeyPath::current()),
-            identity: Identity::next(),
-        })
+        let origin = if reads_absent_field::<D>() { Origin::DEFAULT } else { Origin::Decoded };
+        Ok(Self { value, changed_at, origin, identity: Identity::NEW })
     }
 }
 
 impl<T: Default> Default for Latest<T> {
     fn default() -> Self {
-        Self { origin: Origin::Initial, identity: Identity::next(), ..Self::new(T::default()) }
+        Self { origin: Origin::DEFAULT, ..Self::new(T::default()) }
     }
 }
 
@@ -228,7 +262,7 @@ impl<T> Deref for Latest<T> {
 
 impl<T> DerefMut for Latest<T> {
     fn deref_mut(&mut self) -> &mut T {
-        self.origin = Origin::Program;
+        self.origin = self.origin.borrowed();
         &mut self.value
     }
 }

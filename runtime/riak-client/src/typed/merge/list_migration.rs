@@ -8,7 +8,7 @@ use serde::de::{IgnoredAny, MapAccess, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 
 use super::Latest;
-use super::key::Key;
+use super::key::MapKey;
 use super::removals::{FORGOTTEN, REMOVED};
 
 /// Reads a list that may already be stored as a [`MergeMap`](super::MergeMap), for `#[serde(deserialize_with)]`.
@@ -93,7 +93,7 @@ impl<'de, T: Deserialize<'de>> Visitor<'de> for ListVisitor<T> {
 
     fn visit_map<A: MapAccess<'de>>(self, mut stored: A) -> Result<Vec<T>, A::Error> {
         let mut list = Vec::new();
-        while let Some(key) = stored.next_key::<Key<'de>>()? {
+        while let Some(key) = stored.next_key::<MapKey<'de>>()? {
             match key.text() {
                 Some(REMOVED | FORGOTTEN) => _ = stored.next_value::<IgnoredAny>()?,
                 _ => list.push(stored.next_value::<Latest<T>>()?.into_inner()),

@@ -9,14 +9,14 @@ use serde::de::{self, DeserializeOwned, MapAccess, SeqAccess, Visitor};
 use serde::ser::{self, SerializeMap};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use super::entry::{self, Arrival, Entry, EntryChange};
-use super::identity::Identity;
-use super::key::Key;
-use super::key_path::{KeyPath, MemberCounts};
+use super::entry::{Arrival, Entry, EntryChange, mark_start};
+use super::identity::{Identity, Path};
+use super::key::MapKey;
 use super::removals::{FORGOTTEN, REMOVED, Removals};
 use super::stamp::Stamp;
-use super::{Comparison, MergeMember, Recording};
+use super::{MergeMember, Recording, Start, Walk};
 use crate::typed::ValueFault;
+use crate::typed::thread_state::count_placement;
 
 /// A map whose merge keeps each insertion, edit and removal. Read and change it like a `BTreeMap`, inside an update.
 ///
@@ -44,11 +44,13 @@ use crate::typed::ValueFault;
 /// Use the map in place of a list, with ids that no two writers choose alike, and that begin with the time, such as UUIDs of
 /// version 7. The entries are then in the order of their creation.
 ///
-/// A new struct in place of an entry is a removal and an insertion, so it inherits no concurrent edit. A struct stays the same
-/// entry if one of its members was read under that key, also through a clone or `collect`. Replace an entry with
-/// [`insert`](Self::insert), and edit it with `set`. `*entry = other` looks like an assignment to each member. So a write fails if
-/// it has assigned all members of a struct with several `Latest`, `MergeSet` or `MergeMap` members and no others. In any other
-/// struct, that is an edit.
+/// Replace an entry with [`insert`](Self::insert), and edit it with `set`. A new struct in place of an entry is a removal and an
+/// insertion, so it inherits no concurrent edit. Under a key that was once removed, an inserted struct also replaces an entry that
+/// a concurrent [`entry`](Self::entry) has added.
+///
+/// A struct stays the same entry if one of its `Latest`, `MergeSet` or `MergeMap` members was read in that object, in that map
+/// and under that key, also through a clone or `collect`. `*entry = other` looks like an assignment to each member. So a write
+/// fails if it has assigned all of several such members. If the struct has only one, the assignment is an edit.
 ///
 /// The map is stored as a plain map. After a removal, it also has the entry `"$removed":{"01JH3-ada":1799152415123456}`. A
 /// removed key stays there, without its value, until you call [`forget_removals`](Self::forget_removals). A write fails if
@@ -59,8 +61,6 @@ pub struct MergeMap<K, V> {
     removals: Removals<K>,
     /// How the program has added entries since the map was read.
     arrivals: BTreeMap<K, Arrival>,
-    /// `None` unless the map was decoded.
-    key_path: Option<KeyPath>,
     identity: Identity,
 }
 
@@ -68,13 +68,7 @@ impl<K, V> MergeMap<K, V> {
     /// Returns an empty map.
     #[must_use]
     pub const fn new() -> Self {
-        Self {
-            entries: BTreeMap::new(),
-            removals: Removals::new(),
-            arrivals: BTreeMap::new(),
-            key_path: None,
-            identity: Identity::New,
-        }
+        Self { entries: BTreeMap::new(), removals: Removals::new(), arrivals: BTreeMap::new(), identity: Identity::NEW }
     }
 }
 
@@ -102,12 +96,19 @@ impl<K: Ord, V> MergeMap<K, V> {
     }
 }
 
-impl<K: Ord + Clone, V: MergeMember> MergeMap<K, V> {
+impl<K: Ord + Clone + Serialize, V: MergeMember> MergeMap<K, V> {
     /// Inserts a value, and returns the previous one. A `Latest` is a change. The members of a struct under a new key are a
     /// *creation*: they win over the fallback of a concurrent [`entry`](Self::entry), and lose to a concurrent change.
-    pub fn insert(&mut self, key: K, value: V) -> Option<V> {
-        self.arrivals.insert(key.clone(), Arrival::Insertion);
-        self.entries.insert(key, entry::inserted(value))
+    pub fn insert(&mut self, key: K, mut value: V) -> Option<V> {
+        // Marking a struct that is put back would hide what the program has changed in it. A new map does not know its path
+        // yet, so there any struct that was read may be put back.
+        let path = self.identity.read_at.map(|map| map.entry(&key, self.removals.removed_at.get(&key)));
+        let may_be_put_back = V::IS_STRUCT && value.was_read_at(path);
+        self.arrivals.insert(key.clone(), if may_be_put_back { Arrival::Unmarked } else { Arrival::Insertion });
+        if !may_be_put_back {
+            mark_start(&mut value, Start::InsertedEntry);
+        }
+        self.entries.insert(key, value)
     }
 
     /// Moves all entries of `other` into this map, as [`insert`](Self::insert) does.
@@ -123,24 +124,72 @@ impl<K: Ord + Clone, V: MergeMember> MergeMap<K, V> {
         Entry(self.entries.entry(key))
     }
 
-    /// Returns how the entry with this key has come into the map.
-    fn arrival(&self, key: &K, is_stored: bool) -> Arrival {
-        match self.arrivals.get(key) {
-            Some(arrival) => *arrival,
-            None if !is_stored && self.removals.initial_keys.contains(key) => Arrival::Fallback,
-            None if self.key_path.is_none() => Arrival::Collected,
-            None => Arrival::InPlace,
+    fn mark_start(&mut self, start: Start) {
+        self.identity.mark_start(start);
+        if !matches!(start, Start::Read(_)) {
+            self.removals.initial_keys = Some(self.keys().cloned().collect());
+            self.arrivals.clear();
         }
+        for (key, value) in &mut self.entries {
+            let entry_path = |map: Path| map.entry(key, self.removals.removed_at.get(key));
+            _ = value.walk(None, Walk::MarkStart(start).of_child(entry_path));
+        }
+    }
+
+    fn record_changes(&mut self, baseline: Option<&Self>, recording: Recording) -> Result<(), ValueFault> {
+        self.identity.place_at(recording.path, baseline.is_some());
+        let (initial_keys, empty) = (self.removals.initial_keys.take().unwrap_or_default(), Self::new());
+        let baseline = baseline.unwrap_or(&empty);
+        let mut value_of = ascending_lookup(&self.entries);
+        let mut removed: BTreeSet<K> = baseline.keys().filter(|key| value_of(key).is_none()).cloned().collect();
+        removed.extend(initial_keys.iter().filter(|key| !self.contains_key(key)).cloned());
+        drop(value_of);
+        self.removals.record(&baseline.removals, removed, recording)?;
+
+        let (arrivals, mut old_value_of) = (mem::take(&mut self.arrivals), ascending_lookup(baseline));
+        for (key, value) in &mut self.entries {
+            let old_value = old_value_of(key);
+            let arrival = match arrivals.get(key) {
+                Some(&arrival) => arrival,
+                None if old_value.is_none() && initial_keys.contains(key) => Arrival::Fallback,
+                None if self.identity.was_read_at(Some(recording.path)) => Arrival::InPlace,
+                None => Arrival::Unmarked,
+            };
+            let path = recording.path.entry(key, baseline.removals.removed_at.get(key));
+            let change = EntryChange::record(value, old_value, arrival, Recording { path, ..recording })?;
+            if change != EntryChange::Edit {
+                self.removals.mark(key.clone(), change)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Fails unless the stamps are those of `original`. Takes over what no encoding has, so that this map can serve as a copy.
+    fn check_read_back(&mut self, original: Option<&Self>) -> Result<(), ValueFault> {
+        let Some(original) = original else { return Ok(()) };
+        (self.identity, self.arrivals) = (original.identity, original.arrivals.clone());
+        let mut original_value_of = ascending_lookup(original);
+        self.entries.iter_mut().try_for_each(|(key, value)| value.walk(original_value_of(key), Walk::CheckReadBack))?;
+        self.removals.check_read_back(&original.removals)
     }
 }
 
-impl<K: Ord + Clone, V: MergeMember> Extend<(K, V)> for MergeMap<K, V> {
+/// Returns a function that does what `map.get` does, for keys in ascending order. All its calls together take one pass.
+fn ascending_lookup<'m, K: Ord, V>(map: &'m BTreeMap<K, V>) -> impl FnMut(&K) -> Option<&'m V> {
+    let mut entries = map.iter().peekable();
+    move |wanted| {
+        while entries.next_if(|(key, _)| *key < wanted).is_some() {}
+        entries.next_if(|(key, _)| *key == wanted).map(|(_, value)| value)
+    }
+}
+
+impl<K: Ord + Clone + Serialize, V: MergeMember> Extend<(K, V)> for MergeMap<K, V> {
     fn extend<I: IntoIterator<Item = (K, V)>>(&mut self, entries: I) {
         entries.into_iter().for_each(|(key, value)| _ = self.insert(key, value));
     }
 }
 
-impl<K: Ord + Clone, V: MergeMember> MergeMember for MergeMap<K, V> {
+impl<K: Ord + Clone + Serialize, V: MergeMember> MergeMember for MergeMap<K, V> {
     fn merge_sibling(&mut self, mut older: Self) {
         self.entries.retain(|key, _| !older.removals.is_removed_since(&self.removals, key));
         older.entries.retain(|key, _| !self.removals.is_removed_since(&older.removals, key));
@@ -158,55 +207,26 @@ impl<K: Ord + Clone, V: MergeMember> MergeMember for MergeMap<K, V> {
         self.removals.merge(older.removals);
     }
 
-    fn record_changes(&mut self, stored: Option<&Self>, recording: Recording) -> Result<(), ValueFault> {
-        self.identity.record(stored.map(|stored| stored.identity), recording);
-        let (empty, of_entries) = (Self::new(), recording.of_children());
-        let stored = stored.unwrap_or(&empty);
-        if recording.comparison == Comparison::Insertion {
-            self.removals.initial_keys = self.keys().cloned().collect();
-            self.arrivals.clear();
-            return self.values_mut().try_for_each(|value| value.record_changes(None, of_entries));
+    fn walk(&mut self, other: Option<&Self>, walk: Walk) -> Result<(), ValueFault> {
+        match walk {
+            Walk::MarkStart(start) => self.mark_start(start),
+            Walk::RecordChanges(recording) => self.record_changes(other, recording)?,
+            Walk::CheckReadBack => self.check_read_back(other)?,
         }
-        let initial_keys = self.removals.initial_keys.iter();
-        let mut removed: BTreeSet<K> = initial_keys.filter(|key| !self.contains_key(key)).cloned().collect();
-        let (mut entries, mut new_structs) = (mem::take(&mut self.entries), Vec::new());
-        // Both maps are sorted, so one pass pairs their entries.
-        let mut stored_entries = stored.iter().peekable();
-        for (key, value) in &mut entries {
-            while let Some((removed_key, _)) = stored_entries.next_if(|(stored_key, _)| *stored_key < key) {
-                removed.insert(removed_key.clone());
-            }
-            let old = stored_entries.next_if(|(stored_key, _)| *stored_key == key).map(|(_, value)| value);
-            let change = EntryChange::of(value, old, self.arrival(key, old.is_some()), recording)?;
-            if change != EntryChange::Edit {
-                new_structs.push((key.clone(), change));
-                // `insert` has marked the initial values already, so that later changes differ from them.
-                if !self.arrivals.contains_key(key) {
-                    value.record_changes(None, Comparison::Insertion.into())?;
-                }
-            }
-            value.record_changes(old.filter(|_| change == EntryChange::Edit), of_entries)?;
-        }
-        removed.extend(stored_entries.map(|(key, _)| key.clone()));
-        (self.entries, self.arrivals) = (entries, BTreeMap::new());
-        if recording.comparison == Comparison::ReadBack {
-            (self.arrivals, self.key_path) = (stored.arrivals.clone(), stored.key_path);
-        }
-        self.removals.record(&stored.removals, removed, recording)?;
-        new_structs.into_iter().try_for_each(|(key, change)| self.removals.mark(key, change))
+        Ok(())
     }
 
-    fn count_members(&self, stored: &Self) -> MemberCounts {
-        MemberCounts::of(self.key_path, stored.key_path)
+    fn was_read_at(&self, path: Option<Path>) -> bool {
+        self.identity.was_read_at(path)
     }
 }
 
 impl<K: Ord + Serialize + DeserializeOwned, V: Serialize> Serialize for MergeMap<K, V> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let Self { entries, removals: Removals { removed_at, forgotten_until, .. }, .. } = self;
-        self.identity.count_as_serialized();
+        count_placement(self.identity.placement);
         for reserved in [REMOVED, FORGOTTEN] {
-            if Key::parse::<K>(reserved).is_some_and(|key| entries.contains_key(&key)) {
+            if MapKey::parse::<K>(reserved).is_some_and(|key| entries.contains_key(&key)) {
                 return Err(ser::Error::custom(format!("a `MergeMap` cannot have the key {reserved}: choose another")));
             }
         }
@@ -248,33 +268,25 @@ impl<'de, K: Ord + Deserialize<'de>, V: Deserialize<'de>> Visitor<'de> for MapVi
 
     fn visit_map<A: MapAccess<'de>>(self, mut stored: A) -> Result<Self::Value, A::Error> {
         let (mut entries, mut removals) = (Vec::new(), Removals::new());
-        let decode = |key: Key<'de>| K::deserialize(key.replay::<A::Error>(self.is_human_readable));
-        while let Some(key) = stored.next_key::<Key<'de>>()? {
+        let decode = |key: MapKey<'de>| K::deserialize(key.replay::<A::Error>(self.is_human_readable));
+        while let Some(key) = stored.next_key::<MapKey<'de>>()? {
             match key.text() {
-                // Under `flatten`, `serde` has buffered the keys as text, from which only a `Key` reads a number.
+                // Under `flatten`, `serde` has buffered the keys as text, from which only a `MapKey` reads a number.
                 Some(REMOVED) => {
-                    for (key, stamp) in stored.next_value::<BTreeMap<Key<'de>, Stamp>>()? {
+                    for (key, stamp) in stored.next_value::<BTreeMap<MapKey<'de>, Stamp>>()? {
                         removals.removed_at.insert(decode(key)?, stamp);
                     }
                 }
                 Some(FORGOTTEN) => removals.forgotten_until = stored.next_value()?,
-                _ => {
-                    let _in_entry = KeyPath::enter(&key);
-                    entries.push((decode(key)?, stored.next_value()?));
-                }
+                _ => entries.push((decode(key)?, stored.next_value()?)),
             }
         }
-        Ok(MergeMap {
-            removals,
-            key_path: Some(KeyPath::current()),
-            identity: Identity::next(),
-            ..entries.into_iter().collect()
-        })
+        Ok(MergeMap { removals, ..entries.into_iter().collect() })
     }
 
     fn visit_seq<A: SeqAccess<'de>>(self, mut stored: A) -> Result<Self::Value, A::Error> {
         let key_of = self.key_of.ok_or_else(|| de::Error::invalid_type(de::Unexpected::Seq, &self))?;
-        let mut map = MergeMap { key_path: Some(KeyPath::current()), identity: Identity::next(), ..MergeMap::new() };
+        let mut map = MergeMap::new();
         while let Some(element) = stored.next_element()? {
             if map.entries.insert(key_of(&element), element).is_some() {
                 return Err(de::Error::custom(
@@ -289,7 +301,7 @@ impl<'de, K: Ord + Deserialize<'de>, V: Deserialize<'de>> Visitor<'de> for MapVi
 
 impl<K, V> Default for MergeMap<K, V> {
     fn default() -> Self {
-        Self { identity: Identity::next(), ..Self::new() }
+        Self::new()
     }
 }
 

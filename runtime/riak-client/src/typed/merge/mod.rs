@@ -27,19 +27,27 @@
 //! Only a change has a stamp. A merge takes all other single values, the `immutable` ones included, from the first of two objects
 //! or entries. The stronger kind comes first, and of two creations, that in the newer sibling.
 //!
-//! Invariant: no built-in merge undoes a change that an update has written. An update that such a merge could undo is
-//! refused. The exception is [`max`], whose name says which value wins.
+//! A *copy* is a clone of a `Latest` or `MergeSet` that was read, such as `book.origin = book.source.clone()`. If it fills a field that is not
+//! stored yet, it loses to each change of that field. A `Latest` gets the stamp 1 for that.
+//!
+//! So for each field, element and entry, a merge gives what running the two writes one after the other would give, if a write
+//! counts as the values that it sets. That rule does not cover `delete`, `save_blindly`, `max`, `newest`, merges of your own, the
+//! structs in a `grow_only` map, and what `replace` drops from a `grow_only` field or without having read it.
+//!
+//! Invariant: no built-in merge undoes a change that an update has written, except in favour of a concurrent change. An update
+//! that such a merge could undo is refused.
 
 mod check;
 mod entry;
 mod grow_only;
 mod identity;
 mod key;
-mod key_path;
 mod latest;
 mod list_migration;
 mod map;
+mod origin;
 mod plain_form;
+mod plain_members;
 #[doc(hidden)]
 pub mod probe;
 mod rank;
@@ -49,19 +57,24 @@ mod stamp;
 pub(super) mod stored_form;
 #[cfg(test)]
 mod tests;
+mod tracking;
 
 pub use self::check::{MergeFault, check_merge};
 pub use self::entry::Entry;
-#[doc(hidden)]
-pub use self::grow_only::GrowOnly;
-pub(super) use self::identity::{SerializedMembers, read_from_store};
-#[doc(hidden)]
-pub use self::key_path::MemberCounts;
 pub use self::latest::Latest;
 pub use self::list_migration::deserialize_list_or_map;
 pub use self::map::MergeMap;
+pub use self::plain_members::max;
 pub(super) use self::rank::Rank;
 pub use self::set::MergeSet;
+pub(super) use self::tracking::WriteKind;
+#[doc(hidden)]
+pub use self::{
+    grow_only::GrowOnly,
+    identity::Path,
+    plain_members::{keep_newer, keep_plain, refuse_change, refuse_decrease},
+    tracking::{Recording, Start, Walk, WalkMembers, within},
+};
 use super::ValueFault;
 
 /// What becomes of the siblings of an object, which are concurrent writes. The derive's attribute
@@ -140,7 +153,7 @@ pub trait Merge {
     note = "for counts, use `#[derive(RiakMap)]`"
 )]
 pub trait MergeMember: Sized {
-    /// Whether `record_changes` does anything. It costs an update a second decoding.
+    /// Whether `walk` does anything. It costs an update a second decoding.
     #[doc(hidden)]
     const RECORDS_CHANGES: bool = true;
 
@@ -148,142 +161,35 @@ pub trait MergeMember: Sized {
     #[doc(hidden)]
     const IS_STRUCT: bool = false;
 
+    /// How many values of the types `Latest`, `MergeSet` and `MergeMap` the type consists of, without the entries of maps.
+    #[doc(hidden)]
+    const MERGING_MEMBERS: usize = 1;
+
     /// Merges the value of an older sibling into this one.
     #[doc(hidden)]
     fn merge_sibling(&mut self, older: Self);
 
-    /// Stamps the differences from `stored`, which is `None` in a new entry of a map. Fails if a merge could undo one.
+    /// Takes a walk through the value. [`Walk`] says what `other` is.
     #[doc(hidden)]
-    fn record_changes(&mut self, stored: Option<&Self>, recording: Recording) -> Result<(), ValueFault>;
+    fn walk(&mut self, other: Option<&Self>, walk: Walk) -> Result<(), ValueFault>;
 
-    /// Counts the members that were read in the place of `stored`, and those that are new. A value that is no struct counts as one.
+    /// Reports whether the value, or one of its merging members, was read at `path`. With `None`, any path counts.
     #[doc(hidden)]
-    fn count_members(&self, _stored: &Self) -> MemberCounts {
-        MemberCounts::UNKNOWN
+    fn was_read_at(&self, _path: Option<Path>) -> bool {
+        false
     }
 }
 
 #[diagnostic::do_not_recommend]
 impl<T: Merge> MergeMember for T {
     const RECORDS_CHANGES: bool = false;
+    const MERGING_MEMBERS: usize = 0;
 
     fn merge_sibling(&mut self, older: Self) {
         self.merge(older);
     }
 
-    fn record_changes(&mut self, _: Option<&Self>, _: Recording) -> Result<(), ValueFault> {
+    fn walk(&mut self, _: Option<&Self>, _: Walk) -> Result<(), ValueFault> {
         Ok(())
-    }
-}
-
-/// [`MergeMember::record_changes`] for a whole object.
-#[doc(hidden)]
-pub type RecordChanges<T> = fn(&mut T, Option<&T>, Recording) -> Result<(), ValueFault>;
-
-/// How [`MergeMember::record_changes`] treats differences.
-#[doc(hidden)]
-#[derive(Clone, Copy, Debug)]
-pub struct Recording {
-    comparison: Comparison,
-    /// Whether values without stamps get none, so that programs with the plain types can still read them.
-    keeps_plain: bool,
-    /// Whether the value is a whole entry that the program inserts into a map, and so is meant as a change.
-    is_inserted_entry: bool,
-}
-
-/// Which two versions of an object are compared.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Comparison {
-    /// A changed object, and the stored one.
-    Update,
-    /// A changed object, and the fallback that it was made from. That is not stored, so setting even an equal value is a change.
-    Fallback,
-    /// An object that overwrites each member, and the stored one, if there is any.
-    Replacement,
-    /// No comparison: the value begins as an entry of a map, or as a fallback. Its members are marked as initial values.
-    Insertion,
-    /// An object that was encoded and decoded, and the original. Nothing is stamped, and lost stamps are an error.
-    ReadBack,
-}
-
-impl From<Comparison> for Recording {
-    fn from(comparison: Comparison) -> Self {
-        Self { comparison, keeps_plain: false, is_inserted_entry: false }
-    }
-}
-
-impl Recording {
-    /// Returns the recording for the members of a struct with `#[derive(Merge)]`, or for the entries of a map.
-    #[must_use]
-    pub fn of_children(self) -> Self {
-        Self { is_inserted_entry: false, ..self }
-    }
-
-    /// Fails if a member whose merge compares its values contains a NaN, because no comparison shows whether it has changed.
-    fn refuse_nan(self, value: &impl PartialEq) -> Result<(), ValueFault> {
-        let reason = "not stored, since the member contains a NaN, which `merge = immutable` and `merge = grow_only` cannot \
-                      compare: make the member a `Latest` or a `MergeMap` with `#[riak(merge)]`, or write `None` for a NaN, \
-                      and `replace` an object that has one";
-        // An insertion has no way to report the error. The write that follows it reports it.
-        let is_write = self.comparison != Comparison::Insertion;
-        if is_write && has_nan(value) { Err(ValueFault::new(reason)) } else { Ok(()) }
-    }
-
-    /// Fails with `reason` if a change that a member does not allow was made by an update.
-    fn refuse_if(self, is_forbidden_change: impl FnOnce() -> bool, reason: &str) -> Result<(), ValueFault> {
-        let is_update = matches!(self.comparison, Comparison::Update | Comparison::Fallback);
-        if is_update && is_forbidden_change() { Err(ValueFault::new(reason)) } else { Ok(()) }
-    }
-}
-
-/// Fails unless the stamps of a member were read back.
-fn check_stamps(are_read_back: bool) -> Result<(), ValueFault> {
-    let reason = "not stored, since the stamps of this member would not be read back, so a concurrent write could undo its \
-                  change: remove `serde`'s `skip_serializing_if`, `serialize_with` or `with`";
-    if are_read_back { Ok(()) } else { Err(ValueFault::new(reason)) }
-}
-
-/// Records the changes of a member with `#[riak(merge = keep_plain)]`.
-#[doc(hidden)]
-pub fn record_if_stamped<T: MergeMember>(
-    value: &mut T,
-    stored: Option<&T>,
-    recording: Recording,
-) -> Result<(), ValueFault> {
-    value.record_changes(stored, Recording { keeps_plain: true, ..recording })
-}
-
-/// Merges a member with `#[riak(merge = immutable)]`. Siblings differ in it only if they have begun differently.
-#[doc(hidden)]
-pub fn keep_newer<T>(_newer: &mut T, _older: T) {}
-
-/// Fails if a member with `#[riak(merge = immutable)]` has changed.
-#[doc(hidden)]
-pub fn refuse_change<T: PartialEq>(value: &mut T, stored: Option<&T>, recording: Recording) -> Result<(), ValueFault> {
-    let reason = "not stored, since the member has changed, but has `merge = immutable`: to change it, or to give it a \
-                  default that varies, such as the present time, make it a `Latest` with `#[riak(merge)]`";
-    recording.refuse_nan(value)?;
-    recording.refuse_if(|| stored.is_some_and(|stored| stored != value), reason)
-}
-
-/// Reports whether a value contains a NaN, and so is not even equal to itself.
-#[expect(clippy::eq_op)]
-fn has_nan<T: PartialEq>(value: &T) -> bool {
-    value != value
-}
-
-/// Puts the name of a member before the place of a fault inside that member.
-#[doc(hidden)]
-pub fn within(member: &str, result: Result<(), ValueFault>) -> Result<(), ValueFault> {
-    result.map_err(|ValueFault { field, reason }| {
-        let field = field.map_or_else(|| member.to_owned(), |inner| format!("{member}.{inner}"));
-        ValueFault { field: Some(field), reason }
-    })
-}
-
-/// Keeps the greater value: `#[riak(merge = max)]`.
-pub fn max<T: Ord>(newer: &mut T, older: T) {
-    if older > *newer {
-        *newer = older;
     }
 }

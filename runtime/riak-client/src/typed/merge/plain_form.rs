@@ -4,6 +4,7 @@
 //! [`Replay`] hands the start that was read to the value's type, followed by the rest. `#[serde(untagged)]` would buffer the
 //! whole value instead, and lose the errors of its type, keys that are numbers, and the binary forms of CBOR.
 
+use std::any::type_name;
 use std::fmt;
 use std::marker::PhantomData;
 
@@ -11,7 +12,7 @@ use serde::de::value::{MapAccessDeserializer, SeqAccessDeserializer};
 use serde::de::{self, DeserializeSeed, IntoDeserializer, MapAccess, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, forward_to_deserialize_any};
 
-use super::key::Key;
+use super::key::MapKey;
 
 #[derive(Serialize)]
 #[serde(untagged)]
@@ -33,6 +34,13 @@ impl<'de, T: Deserialize<'de>, M: Marked + Deserialize<'de>> Deserialize<'de> fo
         let is_optional = visitor.null::<Mismatch>().is_ok();
         if is_optional { deserializer.deserialize_option(visitor) } else { deserializer.deserialize_any(visitor) }
     }
+}
+
+/// Reports whether `D` is the deserializer from which `serde`'s derive reads an absent field. To a visitor, that deserializer
+/// looks exactly like a stored null, so only its name can tell.
+pub(super) fn reads_absent_field<D>() -> bool {
+    // Comparing the size first saves nearly all searches.
+    size_of::<D>() == size_of::<&str>() && type_name::<D>().contains("::MissingFieldDeserializer<")
 }
 
 struct FormVisitor<T, M> {
@@ -88,8 +96,8 @@ impl<'de, T: Deserialize<'de>, M: Marked + Deserialize<'de>> Visitor<'de> for Fo
     }
 
     fn visit_map<A: MapAccess<'de>>(self, mut rest: A) -> Result<Self::Value, A::Error> {
-        let first_key: Option<Key<'de>> = rest.next_key()?;
-        let is_marked = first_key.as_ref().and_then(Key::text).is_some_and(|key| M::KEYS.contains(&key));
+        let first_key: Option<MapKey<'de>> = rest.next_key()?;
+        let is_marked = first_key.as_ref().and_then(MapKey::text).is_some_and(|key| M::KEYS.contains(&key));
         let next = first_key.map_or(NextKey::End, NextKey::Buffered);
         let map = MapAccessDeserializer::new(ResumedMap { next, rest, is_human_readable: self.is_human_readable });
         if is_marked { M::deserialize(map).map(Form::Marked) } else { self.plain(map) }
@@ -104,7 +112,7 @@ struct ResumedMap<'de, A> {
 }
 
 enum NextKey<'de> {
-    Buffered(Key<'de>),
+    Buffered(MapKey<'de>),
     InRest,
     /// The map is empty, and its end has been read.
     End,
@@ -154,7 +162,7 @@ macro_rules! with_quoted_types {
 
 pub(super) use with_quoted_types;
 
-/// Passes on the type that is asked for, because a [`Key`] needs it to remove the quotes.
+/// Passes on the type that is asked for, because a [`MapKey`] needs it to remove the quotes.
 macro_rules! forward {
     ($($method:ident $visit:ident)*) => {$(
         fn $method<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, D::Error> {

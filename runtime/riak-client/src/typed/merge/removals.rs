@@ -22,7 +22,8 @@ use std::time::Duration;
 
 use super::entry::EntryChange;
 use super::stamp::Stamp;
-use super::{Comparison, Recording, ValueFault, check_stamps};
+use super::tracking::check_stamps;
+use super::{Recording, ValueFault};
 
 /// The key under which the removals are stored.
 pub(super) const REMOVED: &str = "$removed";
@@ -37,20 +38,16 @@ pub(super) struct Removals<K> {
     /// The last removal that the program has forgotten. A merge ignores the removals up to it that a sibling still has,
     /// because they would remove a key that was inserted after it was forgotten.
     pub(super) forgotten_until: Stamp,
-    /// The keys that the collection had as a part of a new entry. An update can remove them, although they were never stored.
-    pub(super) initial_keys: BTreeSet<K>,
+    /// The keys with which the collection has started, if a stored collection may not show them. They let a write remove a key
+    /// from a new entry, or from a copy.
+    pub(super) initial_keys: Option<BTreeSet<K>>,
     /// Whether the update forgets its own removals, too, which are known only at its end.
     forgets_all: bool,
 }
 
 impl<K> Removals<K> {
     pub(super) const fn new() -> Self {
-        Self {
-            removed_at: BTreeMap::new(),
-            forgotten_until: Stamp::NONE,
-            initial_keys: BTreeSet::new(),
-            forgets_all: false,
-        }
+        Self { removed_at: BTreeMap::new(), forgotten_until: Stamp::NONE, initial_keys: None, forgets_all: false }
     }
 
     /// Reports whether nothing was ever removed, so that the collection is stored in its plain form.
@@ -95,35 +92,6 @@ impl<K: Ord> Removals<K> {
         self.removed_at.retain(|_, removed_at| removed_at.is_none() || *removed_at > self.forgotten_until);
     }
 
-    /// Replaces the removals with those of `stored` and of the keys that an update has `removed`. What the update
-    /// has forgotten stays forgotten.
-    pub(super) fn record(&mut self, stored: &Self, removed: BTreeSet<K>, recording: Recording) -> Result<(), ValueFault>
-    where
-        K: Clone,
-    {
-        if recording.comparison == Comparison::ReadBack {
-            (self.initial_keys, self.forgets_all) = (stored.initial_keys.clone(), stored.forgets_all);
-            return check_stamps(
-                self.removed_at == stored.removed_at && self.forgotten_until == stored.forgotten_until,
-            );
-        }
-        // Old instances can read the collection only while it has no removals.
-        if recording.keeps_plain && stored.is_plain() {
-            *self = Self::new();
-            return Ok(());
-        }
-        self.removed_at.clone_from(&stored.removed_at);
-        self.forget_until(stored.forgotten_until);
-        self.initial_keys.clear();
-        if mem::take(&mut self.forgets_all) {
-            // No sibling has this update's removals. Forgetting up to their time would also void those of concurrent writes.
-            self.forget_until(self.removed_at.values().copied().max().unwrap_or_default());
-            self.removed_at.retain(|key, _| !removed.contains(key));
-            return Ok(());
-        }
-        removed.into_iter().try_for_each(|key| self.mark(key, EntryChange::Replacement))
-    }
-
     /// Stores the mark of a creation, or a removal of the entry that the key has had.
     pub(super) fn mark(&mut self, key: K, change: EntryChange) -> Result<(), ValueFault> {
         let stamp = match (change, self.removed_at.get(&key)) {
@@ -133,5 +101,37 @@ impl<K: Ord> Removals<K> {
         };
         self.removed_at.insert(key, stamp);
         Ok(())
+    }
+}
+
+impl<K: Ord + Clone> Removals<K> {
+    /// Replaces the removals with the `earlier` ones, and with those of the keys that a write has `removed`. What the write has
+    /// forgotten stays forgotten.
+    pub(super) fn record(
+        &mut self,
+        earlier: &Self,
+        removed: BTreeSet<K>,
+        recording: Recording,
+    ) -> Result<(), ValueFault> {
+        // Old instances can read the collection only while it has no removals.
+        if recording.keeps_plain && earlier.is_plain() {
+            *self = Self::new();
+            return Ok(());
+        }
+        self.removed_at.clone_from(&earlier.removed_at);
+        self.forget_until(earlier.forgotten_until);
+        if mem::take(&mut self.forgets_all) {
+            // No sibling has this update's removals. Forgetting up to their time would also void those of concurrent writes.
+            self.forget_until(self.removed_at.values().copied().max().unwrap_or_default());
+            self.removed_at.retain(|key, _| !removed.contains(key));
+            return Ok(());
+        }
+        removed.into_iter().try_for_each(|key| self.mark(key, EntryChange::Replacement))
+    }
+
+    /// Fails unless the stamps are those of `original`. Takes over what no encoding has.
+    pub(super) fn check_read_back(&mut self, original: &Self) -> Result<(), ValueFault> {
+        (self.initial_keys, self.forgets_all) = (original.initial_keys.clone(), original.forgets_all);
+        check_stamps(self.removed_at == original.removed_at && self.forgotten_until == original.forgotten_until)
     }
 }

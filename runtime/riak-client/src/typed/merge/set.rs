@@ -7,12 +7,12 @@ use std::time::Duration;
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use super::identity::Identity;
-use super::key_path::{KeyPath, MemberCounts};
+use super::identity::{Identity, Path};
 use super::plain_form::{Form, Marked};
 use super::removals::{FORGOTTEN, REMOVED, Removals};
 use super::stamp::Stamp;
-use super::{Comparison, MergeMember, Recording};
+use super::{MergeMember, Recording, Start, Walk};
+use crate::typed::thread_state::count_placement;
 use crate::typed::{RiakTerm, Terms, ValueFault};
 
 /// A set whose merge keeps each insertion and each removal. Read and change it like a `BTreeSet`, inside an update.
@@ -45,8 +45,6 @@ use crate::typed::{RiakTerm, Terms, ValueFault};
 pub struct MergeSet<T> {
     elements: BTreeSet<T>,
     removals: Removals<T>,
-    /// `None` unless the set was decoded.
-    key_path: Option<KeyPath>,
     identity: Identity,
 }
 
@@ -54,7 +52,7 @@ impl<T> MergeSet<T> {
     /// Returns an empty set.
     #[must_use]
     pub const fn new() -> Self {
-        Self { elements: BTreeSet::new(), removals: Removals::new(), key_path: None, identity: Identity::New }
+        Self { elements: BTreeSet::new(), removals: Removals::new(), identity: Identity::NEW }
     }
 }
 
@@ -72,27 +70,38 @@ impl<T: Ord + Clone> MergeMember for MergeSet<T> {
         older.elements.retain(|element| !self.removals.is_removed_since(&older.removals, element));
         self.elements.extend(older.elements);
         self.removals.merge(older.removals);
+        self.identity.is_decoded |= older.identity.is_decoded;
     }
 
-    fn record_changes(&mut self, stored: Option<&Self>, recording: Recording) -> Result<(), ValueFault> {
-        self.identity.record(stored.map(|stored| stored.identity), recording);
-        let empty = Self::new();
-        let stored = stored.unwrap_or(&empty);
-        match recording.comparison {
-            Comparison::Insertion => {
-                self.removals.initial_keys.clone_from(&self.elements);
-                return Ok(());
+    fn walk(&mut self, other: Option<&Self>, walk: Walk) -> Result<(), ValueFault> {
+        match (walk, other) {
+            (Walk::MarkStart(start @ Start::Read(_)), _) => self.identity.mark_start(start),
+            (Walk::MarkStart(_), _) => self.removals.initial_keys = Some(self.elements.clone()),
+            (Walk::RecordChanges(recording), baseline) => self.record_changes(baseline, recording)?,
+            (Walk::CheckReadBack, Some(original)) => {
+                self.identity = original.identity;
+                self.removals.check_read_back(&original.removals)?;
             }
-            Comparison::ReadBack => self.key_path = stored.key_path,
-            _ => {}
+            (Walk::CheckReadBack, None) => {}
         }
-        let [removed, removed_initial] =
-            [&stored.elements, &self.removals.initial_keys].map(|earlier| earlier.difference(&self.elements));
-        self.removals.record(&stored.removals, removed.chain(removed_initial).cloned().collect(), recording)
+        Ok(())
     }
 
-    fn count_members(&self, stored: &Self) -> MemberCounts {
-        MemberCounts::of(self.key_path, stored.key_path)
+    fn was_read_at(&self, path: Option<Path>) -> bool {
+        self.identity.was_read_at(path)
+    }
+}
+
+impl<T: Ord + Clone> MergeSet<T> {
+    fn record_changes(&mut self, baseline: Option<&Self>, recording: Recording) -> Result<(), ValueFault> {
+        self.identity.place_at(recording.path, baseline.is_some());
+        let fills_absent_field = baseline.is_some_and(|it| !it.identity.is_decoded) && self.identity.is_copy(recording);
+        let (initial, empty) = (self.removals.initial_keys.take().unwrap_or_default(), Self::new());
+        let baseline = baseline.unwrap_or(&empty);
+        let removed = baseline.difference(self).chain(initial.difference(self)).cloned().collect();
+        // A copy keeps the removals of its source, so that an earlier copy in a sibling restores nothing.
+        let of_source = (fills_absent_field && !recording.keeps_plain).then(|| self.removals.clone());
+        self.removals.record(of_source.as_ref().unwrap_or(&baseline.removals), removed, recording)
     }
 }
 
@@ -113,7 +122,7 @@ impl<T> Marked for Marker<T> {
 impl<T: Serialize> Serialize for MergeSet<T> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let Self { elements, removals: Removals { removed_at, forgotten_until, .. }, .. } = self;
-        self.identity.count_as_serialized();
+        count_placement(self.identity.placement);
         let removed = removed_at.iter().map(|(element, stamp)| Marker::Removed(element, *stamp));
         let forgotten = (!forgotten_until.is_none()).then_some(Marker::Forgotten(*forgotten_until));
         serializer.collect_seq(elements.iter().map(Form::Plain).chain(removed.chain(forgotten).map(Form::Marked)))
@@ -130,18 +139,13 @@ impl<'de, T: Ord + Deserialize<'de>> Deserialize<'de> for MergeSet<T> {
                 Form::Marked(Marker::Forgotten(stamp)) => removals.forgotten_until = stamp,
             }
         }
-        Ok(Self {
-            elements: elements.into_iter().collect(),
-            removals,
-            key_path: Some(KeyPath::current()),
-            identity: Identity::next(),
-        })
+        Ok(Self { elements: elements.into_iter().collect(), removals, identity: Identity::DECODED })
     }
 }
 
 impl<T> Default for MergeSet<T> {
     fn default() -> Self {
-        Self { identity: Identity::next(), ..Self::new() }
+        Self::new()
     }
 }
 
@@ -153,8 +157,12 @@ impl<T> Deref for MergeSet<T> {
     }
 }
 
-impl<T> DerefMut for MergeSet<T> {
+impl<T: Clone> DerefMut for MergeSet<T> {
     fn deref_mut(&mut self) -> &mut BTreeSet<T> {
+        // If the program then copies the set into an absent field, only these elements show what it has removed.
+        if self.identity.was_read_at(None) {
+            self.removals.initial_keys.get_or_insert_with(|| self.elements.clone());
+        }
         &mut self.elements
     }
 }

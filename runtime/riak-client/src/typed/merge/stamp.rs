@@ -1,6 +1,7 @@
 //! [`Stamp`]: the time of a change, which decides between concurrent changes.
 //!
-//! Invariant: a change has a greater stamp than the change that it replaces, whatever the clocks say.
+//! Invariant: a change has a greater stamp than the change that it replaces, whatever the clocks say. If the clock of a writer
+//! shows 90, its change of a value with the stamp 70 gets the stamp 90, and that of a value with the stamp 100 gets 101.
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
@@ -9,13 +10,16 @@ use serde::{Deserialize, Deserializer, Serialize, de};
 use crate::typed::ValueFault;
 
 /// Microseconds since 1970, which JavaScript's numbers still hold exactly.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 #[serde(transparent)]
 pub(in crate::typed) struct Stamp(pub(super) u64);
 
 impl Stamp {
     /// The stamp of a value that was never changed, and of a key that was never removed.
     pub(super) const NONE: Self = Self(0);
+
+    /// The stamp of a value that was copied into an absent field. It wins over the default, and loses to each change.
+    pub(super) const COPY: Self = Self(1);
 
     /// Returns the time `age` before now.
     pub(super) fn ago(age: Duration) -> Self {

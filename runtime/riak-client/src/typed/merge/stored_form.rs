@@ -1,8 +1,11 @@
 //! Reads stamps and removals in an encoded value, for a write whose type may not declare the members that have them.
+//!
+//! For example, two siblings have `"gp":{"$at":5,"$value":"Lee"}` and `"gp":{"$at":7,"$value":"Kim"}`. A type without the field
+//! `gp` cannot merge them, but [`stamp_of`] shows that the write has to keep Kim.
 
 use super::removals::{FORGOTTEN, REMOVED, Removals};
 use super::stamp::Stamp;
-use crate::typed::format::item::Item;
+use crate::typed::format::item::{Item, Kind};
 
 const AT: &str = "$at";
 const VALUE: &str = "$value";
@@ -35,6 +38,19 @@ pub(in crate::typed) fn without_stamp(item: Item<'_>) -> Item<'_> {
 /// Reports whether the merging types use this key for their stamps and removals.
 pub(in crate::typed) fn is_reserved_key(key: Item<'_>) -> bool {
     [AT, VALUE, REMOVED, FORGOTTEN].iter().any(|marker| key.is_text(marker))
+}
+
+/// Reports whether an element of a list is no element of its [`MergeSet`](super::MergeSet), but the marker of a removal.
+pub(in crate::typed) fn is_removal_marker(element: Item<'_>) -> bool {
+    element.first_key().is_some_and(|key| key.is_text(REMOVED) || key.is_text(FORGOTTEN))
+}
+
+/// Reports whether an item is a `Latest` with a stamp, or a `MergeSet` or `MergeMap` with removals.
+pub(in crate::typed) fn has_own_stamps(item: Item<'_>) -> bool {
+    match item.kind {
+        Kind::Array => item.children().any(is_removal_marker),
+        _ => item.entries().any(|entry| is_reserved_key(entry.key)),
+    }
 }
 
 /// The removals of a [`MergeMap`](super::MergeMap). Any other map has none.

@@ -17,6 +17,10 @@ thread_local! {
     pub(super) static CLOCK: Cell<Option<u64>> = const { Cell::new(None) };
 }
 
+fn update() -> Walk {
+    Walk::RecordChanges(Recording { kind: WriteKind::Update, path: Path::of("object"), keeps_plain: false })
+}
+
 fn json(value: &impl Serialize) -> String {
     serde_json::to_string(value).unwrap()
 }
@@ -28,9 +32,10 @@ fn parse<T: DeserializeOwned>(json: &str) -> T {
 /// Returns what an update at this time would store.
 fn updated<T: MergeMember + Serialize + DeserializeOwned>(stored: &T, time: u64, change: impl FnOnce(&mut T)) -> T {
     CLOCK.set(Some(time));
-    let mut changed = parse(&json(stored));
+    let [mut changed, baseline]: [T; 2] = [(); 2].map(|()| parse(&json(stored)));
+    changed.walk(None, Walk::MarkStart(Start::Read(Path::of("object")))).unwrap();
     change(&mut changed);
-    changed.record_changes(Some(stored), Comparison::Update.into()).unwrap();
+    changed.walk(Some(&baseline), update()).unwrap();
     parse(&json(&changed))
 }
 
@@ -114,11 +119,11 @@ fn a_tie_does_not_depend_on_the_order_of_a_hash_map() {
 fn an_equal_value_is_no_change() {
     let closed = updated(&Latest::<String>::from("open"), 5, |status| *status = "closed".into());
     assert_eq!(json(&updated(&closed, 9, |status| *status = "closed".into())), json(&closed));
-    let (mut nan, stored) = (Latest::new([f64::NAN, 1.0]), Latest::new([f64::NAN, 1.0]));
-    nan.record_changes(Some(&stored), Comparison::Update.into()).unwrap();
+    let (mut nan, stored) = (Latest::new([f64::NAN, 1.0]), Latest::decoded([f64::NAN, 1.0]));
+    nan.walk(Some(&stored), update()).unwrap();
     assert_eq!(json(&nan), "[null,1.0]");
     nan[1] = 2.0;
-    nan.record_changes(Some(&stored), Comparison::Update.into()).unwrap();
+    nan.walk(Some(&stored), update()).unwrap();
     assert_eq!(json(&nan), r#"{"$at":9,"$value":[null,2.0]}"#);
 }
 
@@ -157,7 +162,7 @@ fn keep_plain_stamps_only_what_has_stamps() {
     let write = |stored: &str| {
         CLOCK.set(Some(9));
         let mut changed = Map::from([(1, 7.into()), (3, 3.into())]);
-        record_if_stamped(&mut changed, Some(&parse(stored)), Comparison::Update.into()).unwrap();
+        keep_plain(&mut changed, Some(&parse(stored)), update()).unwrap();
         json(&changed)
     };
     assert_eq!(write(r#"{"1":1,"2":2}"#), r#"{"1":7,"3":3}"#);
@@ -250,7 +255,7 @@ fn check_value<T: Clone + Ord + Debug + Serialize + DeserializeOwned>(value: T) 
     check_reads(&value, &Latest::new(value.clone()));
     check_reads(&vec![value.clone()], &MergeSet::from([value.clone()]));
     let mut stamped = Latest::new(value.clone());
-    stamped.record_changes(None, Comparison::Update.into()).unwrap();
+    stamped.walk(None, update()).unwrap();
     check_reads(&stamped, &stamped);
     let removed = updated(&MergeSet::from([value]), 5, |set| set.clear());
     check_reads(&removed, &removed);
@@ -315,7 +320,7 @@ fn a_list_with_a_repeated_key_is_refused() {
 }
 
 fn may_grow<T: GrowOnly>(stored: &T, mut changed: T) -> bool {
-    changed.record_growth(Some(stored), Comparison::Update.into()).is_ok()
+    changed.walk_collection(Some(stored), update()).is_ok()
 }
 
 #[test]
@@ -396,7 +401,7 @@ fn an_equal_value_with_a_nonce_is_no_change() {
     }
 
     let mut secret = Latest::new(Secret);
-    secret.record_changes(Some(&Secret.into()), Comparison::Update.into()).unwrap();
+    secret.walk(Some(&Latest::decoded(Secret)), update()).unwrap();
     assert!(!json(&secret).contains("$at"));
 }
 
@@ -421,7 +426,7 @@ fn a_change_that_cannot_get_a_greater_stamp_is_refused() {
         let stored = stored.replace("MAX", &u64::MAX.to_string());
         let mut changed = parse(&stored);
         change(&mut changed);
-        changed.record_changes(Some(&parse(&stored)), Comparison::Update.into()).err()
+        changed.walk(Some(&parse(&stored)), update()).err()
     }
     let latest = r#"{"$at":MAX,"$value":1}"#;
     assert!(fault::<Latest<u8>>(latest, |value| value.set(2)).unwrap().reason.contains("greatest possible"));

@@ -11,7 +11,7 @@ use serde::de::value::Error;
 use serde::ser::{self, Serialize, Serializer};
 
 use crate::typed::format::item::hash;
-use crate::typed::merge::SerializedMembers;
+use crate::typed::thread_state::{PLACEMENTS, PlacementCounts};
 
 /// Why a type is refused that only `serde_json` can serialize. Other formats would store it as a map with a private key.
 const PRIVATE_TO_JSON: &str = "not stored, since only JSON can hold a `RawValue`, or a number in a `serde_json::Value` while \
@@ -148,7 +148,7 @@ impl Tracer {
 
     #[inline]
     fn container(&mut self, label: impl Hash, variant: Option<&'static str>) -> Container<'_> {
-        let (label, shape, members_before) = (hash(label), Shape::Whole, SerializedMembers::so_far());
+        let (label, shape, members_before) = (hash(label), Shape::Whole, PLACEMENTS.get());
         Container { tracer: self, label, variant, is_struct: false, shape, members_before, len: 0, sum: 0, key: 0 }
     }
 }
@@ -161,7 +161,7 @@ pub(in crate::typed) struct Container<'t> {
     variant: Option<&'static str>,
     is_struct: bool,
     shape: Shape,
-    members_before: SerializedMembers,
+    members_before: PlacementCounts,
     len: usize,
     /// The sum of the hashes of the children with their roles.
     sum: u64,
@@ -191,10 +191,10 @@ impl Container<'_> {
         let (label, whole) = (self.label, hash((self.label, self.sum)));
         if let Some(nodes) = &mut self.tracer.nodes {
             let children = nodes.split_off(nodes.len() - self.len);
-            let (before, after) = (self.members_before, SerializedMembers::so_far());
+            let (before, after) = (self.members_before, PLACEMENTS.get());
             let shape = match self.shape {
                 Shape::Whole if after.in_place != before.in_place => Shape::ReadStruct,
-                Shape::Whole if after.foreign != before.foreign => Shape::NewStruct,
+                Shape::Whole if after.replacing != before.replacing => Shape::NewStruct,
                 shape => shape,
             };
             nodes.push(Node { hash: whole, label, is_struct: self.is_struct, shape, children, ..Node::default() });

@@ -1,56 +1,36 @@
-//! [`Variation`]: finds the members that a type writes differently each time, such as a nonce, or a `HashSet` in a text.
+//! Leaves the members that vary by themselves, such as a nonce, out of the comparison of two traced values.
 //!
-//! Such members cannot be compared, so they are erased from the traces, and all other members are still compared. A member
-//! is identified by its *place*: a hash of its path, in which all elements of a sequence have the same step.
+//! | | written | read back |
+//! |--|--|--|
+//! | as traced | `{id: 7, nonce: "9f03"}` | `{id: 7, nonce: "c47b"}` |
+//! | after a [`Sampler`] has found that `nonce` varies, and [`erase`] | `{id: 7, nonce: _}` | `{id: 7, nonce: _}` |
 
 use super::tracer::Node;
-use crate::typed::format::item::{ByHash, Hashes, hash};
+use crate::typed::format::item::{Place, ROOT, hash};
+use crate::typed::format::sampler::{Sample, Sampler, add_to_sample};
 
-pub(super) struct Variation {
-    /// The [`contents`] of the first trace.
-    first: ByHash<u64>,
-    varying_places: Hashes,
-}
-
-impl Variation {
-    pub(super) fn new(first: &Node) -> Self {
-        Self { first: contents(first), varying_places: Hashes::default() }
-    }
-
-    /// Compares the first trace with another one of the same value. Returns `true` if more places turn out to vary.
-    pub(super) fn add_sample(&mut self, sample: &Node) -> bool {
-        let known = self.varying_places.len();
-        let differing = contents(sample).into_iter().filter(|(place, content)| self.first.get(place) != Some(content));
-        self.varying_places.extend(differing.map(|(place, _)| place));
-        self.varying_places.len() > known
-    }
-
-    /// Makes all nodes at varying places equal.
-    pub(super) fn erase(&self, root: &mut Node) {
-        self.erase_at(root, 0);
-    }
-
-    fn erase_at(&self, node: &mut Node, place: u64) {
-        if self.varying_places.contains(&place) {
-            *node = Node { role: node.role, ..Node::default() };
-        } else if !node.children.is_empty() {
-            node.hash = node.label;
-            for child in &mut node.children {
-                self.erase_at(child, hash((place, child.role)));
-                node.hash = node.hash.wrapping_add(hash((child.role, child.hash)));
-            }
-        }
-    }
-}
-
-/// Returns a hash for each place, of the nodes there without their children.
-fn contents(root: &Node) -> ByHash<u64> {
-    let (mut contents, mut pending) = (ByHash::<u64>::default(), vec![(root, 0)]);
+/// Returns the sample of a traced value. It has a hash of each node without the node's children. The place of a child is
+/// derived from its role, which all elements of a sequence share.
+pub(super) fn sample_of(root: &Node) -> Sample {
+    let mut sample = Sample::default();
+    let mut pending = vec![(root, ROOT)];
     while let Some((node, place)) = pending.pop() {
-        let own = if node.children.is_empty() { node.hash } else { hash((node.label, node.children.len())) };
-        let content = contents.entry(place).or_default();
-        *content = content.wrapping_add(own);
+        let own_hash = if node.children.is_empty() { node.hash } else { hash((node.label, node.children.len())) };
+        add_to_sample(&mut sample, place, own_hash);
         pending.extend(node.children.iter().map(|child| (child, hash((place, child.role)))));
     }
-    contents
+    sample
+}
+
+/// Empties the nodes at the places that vary, and updates the hashes of their ancestors. `node` is at `place`.
+pub(super) fn erase(node: &mut Node, place: Place, sampler: &Sampler) {
+    if sampler.varying_places.contains(&place) {
+        *node = Node { role: node.role, ..Node::default() };
+    } else if !node.children.is_empty() {
+        node.hash = node.label;
+        for child in &mut node.children {
+            erase(child, hash((place, child.role)), sampler);
+            node.hash = node.hash.wrapping_add(hash((child.role, child.hash)));
+        }
+    }
 }

@@ -3,6 +3,14 @@
 //! A message *keeps* the fields that its type does not declare if it has a member with `#[riak(unknown)]`, and otherwise
 //! *discards* them. This project's decoder reports both, also if a format of the program's own calls it. The fields that
 //! another decoder discards, such as that of prost, show as a difference between the stored and the reencoded message.
+//!
+//! For the stored message `{1: 36, 2: "x"}`, and a type that declares only the field 1:
+//!
+//! | the type | the program | result |
+//! |--|--|--|
+//! | keeps unknown fields | sets the field 1 to 37 | `{1: 37, 2: "x"}` |
+//! | discards them | changes nothing | the stored bytes |
+//! | discards them | sets the field 1 to 37 | is refused |
 
 use riak_runtime::wire::{Ignore, UnknownFields, varint};
 use riak_runtime::{Blob, Decode};

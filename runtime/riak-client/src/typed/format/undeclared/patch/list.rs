@@ -1,91 +1,127 @@
-//! [`Patch::list`]: lets a list gain, lose and reorder whole elements, which keep their undeclared fields.
+//! Patches a list element by element, so that elements keep their undeclared fields when others are added, removed or moved.
 //!
-//! An element has no identity but its value. Equal elements are matched in their order: in `[a, b, a]`, the second `a` gets
-//! the undeclared fields of the second `a` of each sibling.
+//! An element has no identity but its value as the type sees it. For a type that declares only `city`:
+//!
+//! | | first element | second element |
+//! |--|--|--|
+//! | stored | `{"city":"Ulm","zip":1}` | |
+//! | *new*: what the program writes | `{"city":"Bonn"}` | `{"city":"Ulm"}` |
+//! | result | `{"city":"Bonn"}` | `{"city":"Ulm","zip":1}` |
+//!
+//! Equal elements are matched in their order: in `[a, b, a]`, the second `a` gets the undeclared fields of the second stored `a`.
 
-use super::{Part, Patch, Patched, Presence, Problem, Refusal, first_lost};
-use crate::typed::format::item::{ByHash, Hashes, Item, Place, element_place};
+use super::{Patch, Patched, Presence, Problem, Refusal, Slot, StoredPart, first_lossy};
+use crate::typed::format::item::{ByHash, Hashes, Item, element_place};
 
-/// Returns a hash of an element as the type sees it, or 0 if the type drops it. Elements that differ only in the order of their
-/// arrays count as equal, because the comparison cannot tell which of them has been read from which stored element.
-fn identity(element: &Part<'_>) -> u64 {
+/// Returns a hash of a stored element as the type sees it, or 0 if the type drops it. The order of nested arrays does not count,
+/// because that of a `HashSet` differs each time.
+fn value_id(element: &StoredPart<'_>) -> u64 {
     element.reencoded.map_or(0, |reencoded| reencoded.unordered_hash)
 }
 
-/// Returns the stored list and the added elements, if the program has done nothing but append. Returns `None` if an added
-/// container equals an old element, because it could also have been inserted before that element.
-fn appended<'v>(parts: &[Part<'v>], new: Item<'v>) -> Option<(Item<'v>, Vec<Item<'v>>)> {
-    let [Part { stored, reencoded: Some(read), .. }] = *parts else { return None };
-    let (mut new, old): (_, Hashes) = (new.children(), read.children().map(|element| element.hash).collect());
-    let is_prefix = read.children().all(|old| new.next().is_some_and(|new| new.hash == old.hash));
-    let added: Vec<_> = new.collect();
-    (is_prefix && !added.iter().any(|it| it.is_container() && old.contains(&it.hash))).then_some((stored, added))
+/// How a new list relates to the stored lists.
+struct ListChange {
+    /// How often the new list has each [`value_id`].
+    new_counts: ByHash<usize>,
+    /// Whether the list comes from a single stored list, and not from a merge of different ones.
+    has_one_source: bool,
+    /// Whether the stored elements that the new list has are still in their stored order.
+    keeps_order: bool,
+}
+
+impl ListChange {
+    /// Reports whether the program has removed any of a `group` of stored elements that are equal for the type. Fails if they have
+    /// undeclared data, and it is not certain which of them the new list has.
+    fn removes_from<'v>(&self, group: &[StoredPart<'v>]) -> Result<bool, Refusal<'v>> {
+        let Some(lossy) = first_lossy(group) else { return Ok(false) };
+        let new_count = self.new_counts.get(&value_id(&lossy)).copied().unwrap_or(0);
+        let old_count = group.chunk_by(|one, other| one.sibling == other.sibling).map(<[_]>::len).max().unwrap_or(0);
+        let are_distinct = old_count > 1 && group.iter().any(|element| element.stored.hash != lossy.stored.hash);
+        let are_untouched = new_count == old_count && self.has_one_source && self.keeps_order;
+        match new_count {
+            // An additional equal element may be a copy, which would lack the undeclared fields, or a new element.
+            _ if new_count > old_count => Err(Refusal(Problem::EQUAL_ELEMENTS, lossy.loss)),
+            // Elements that differ only in undeclared data cannot be told apart after a change.
+            1.. if are_distinct && !are_untouched => Err(Refusal(Problem::EQUAL_ELEMENTS, lossy.loss)),
+            // The type's merge may have dropped the element, without seeing its undeclared data.
+            _ if new_count < old_count && !self.has_one_source => Err(Refusal(Problem::SIBLINGS_DIFFER, lossy.loss)),
+            _ => Ok(new_count < old_count),
+        }
+    }
 }
 
 impl<'v> Patch<'_, 'v> {
-    /// Returns the patched list. `new` is an array, and so are the stored and the reencoded form of all `parts`.
-    pub(super) fn list(&mut self, parts: &[Part<'v>], new: Item<'v>, place: Place, presence: Presence) -> Patched<'v> {
-        // If the type alters elements, it is uncertain which element has the undeclared data, so the list can only grow.
-        if parts.iter().any(|part| part.loss.first.is_some() && part.loss.is_altered) {
-            let Some((stored, added)) = appended(parts, new) else {
-                return self.whole(parts, Some(new), place, presence);
-            };
+    /// `new` is an array, and so are the stored and the reencoded form of each part in `slot`.
+    pub(super) fn build_list(&mut self, slot: Slot<'v>, new: Item<'v>) -> Patched<'v> {
+        // Appending needs no matching of elements, so it works however the type alters them.
+        if let Some((stored, added)) = appended_to_altered(&slot.parts, new) {
             self.changes.written.extend(&added);
             return Ok(Some(new.with_children(stored.children().chain(added).map(|element| element.bytes)).into()));
         }
-        let mut stored = Vec::new();
-        for part in parts {
-            self.siblings[part.sibling].elements(part.stored, part.reencoded.unwrap_or(new), place, Some(&mut stored));
+        // If the type drops, unites or adds elements, it is uncertain which of its elements has the undeclared data.
+        let len = |array: Item<'_>| array.children().count();
+        if slot.parts.iter().any(|list| is_altered(list) && list.reencoded.map(len) != Some(len(list.stored))) {
+            return self.build(self.decide_whole(&slot)?, slot);
         }
-        // Groups equal elements by sibling. Within one sibling, the order of the addresses is the stored order.
-        stored.sort_unstable_by_key(|element| (identity(element), element.sibling, element.stored.bytes.as_ptr()));
+        let mut stored = Vec::new();
+        for list in &slot.parts {
+            let reencoded = list.reencoded.unwrap_or(new);
+            self.siblings[list.sibling].compare_arrays(list.stored, reencoded, slot.place, Some(&mut stored));
+        }
+        // Within one sibling, the order of the addresses is the stored order.
+        stored.sort_unstable_by_key(|element| (value_id(element), element.sibling, element.stored.bytes.as_ptr()));
 
-        // Gives each new element the stored bytes of its match. `sources` has the addresses of these matches.
-        let (mut new_counts, mut sources, mut children) = (ByHash::<usize>::default(), Vec::new(), Vec::new());
+        let (mut children, mut new_counts, mut addresses) = (Vec::new(), ByHash::default(), Vec::new());
         for element in new.children() {
-            let count = new_counts.entry(element.unordered_hash).or_default();
-            let nth_in = |part: &Part<'v>| {
-                let key = |it: &Part<'v>| (identity(it), it.sibling);
-                let wanted = (element.unordered_hash, part.sibling);
-                stored
-                    .get(stored.partition_point(|it| key(it) < wanted) + *count)
-                    .filter(|it| key(it) == wanted)
-                    .copied()
-            };
-            let matches: Vec<_> = parts.iter().filter_map(nth_in).collect();
+            let (id, count) = (element.unordered_hash, new_counts.entry(element.unordered_hash).or_insert(0));
+            let parts: Vec<_> =
+                slot.parts.iter().filter_map(|list| nth_equal(&stored, id, list.sibling, *count)).collect();
             *count += 1;
-            sources.extend(matches.first().map(|source| source.stored.bytes.as_ptr()));
-            self.changes.written.extend(matches.is_empty().then_some(element));
-            children.extend(match first_lost(&matches) {
-                Some(_) => self.part(matches, Some(element), element_place(place), presence)?,
-                None => Some(element.bytes.into()),
+            match parts.first() {
+                Some(matched) => addresses.push(matched.stored.bytes.as_ptr()),
+                None => self.changes.written.push(element),
+            }
+            children.push(match first_lossy(&parts) {
+                Some(_) => {
+                    let child = Slot { place: element_place(slot.place), parts, new: Some(element), ..slot };
+                    self.fill(child)?.unwrap_or_default()
+                }
+                None => element.bytes.into(),
             });
         }
 
-        // Checks each group of equal elements that has undeclared data.
-        let (has_one_source, has_same_order) =
-            (parts.len() == 1 && presence == Presence::InAllSiblings, sources.is_sorted());
-        let mut groups: Vec<_> = stored.chunk_by(|one, other| identity(one) == identity(other)).collect();
+        let has_one_source = slot.parts.len() == 1 && slot.presence == Presence::InAllSiblings;
+        let change = ListChange { new_counts, has_one_source, keeps_order: addresses.is_sorted() };
+        let mut groups: Vec<_> = stored.chunk_by(|one, other| value_id(one) == value_id(other)).collect();
         // In the stored order, so that an error names the first element.
-        groups.sort_unstable_by_key(|equal| (equal[0].sibling, equal[0].stored.bytes.as_ptr()));
-        for equal in groups {
-            let Some(lost) = first_lost(equal) else { continue };
-            let new_count = new_counts.get(&identity(&equal[0])).copied().unwrap_or(0);
-            let stored_count =
-                equal.chunk_by(|one, other| one.sibling == other.sibling).map(<[_]>::len).max().unwrap_or(0);
-            // Elements that are equal for the type, but are stored differently, cannot be told apart after a change.
-            let is_ambiguous = stored_count > 1 && equal.iter().any(|it| it.stored.hash != equal[0].stored.hash);
-            let is_unchanged = new_count == stored_count && has_one_source && has_same_order;
-            // An additional equal element may be a copy, which would lack the undeclared fields, or a new element.
-            if new_count > stored_count || is_ambiguous && new_count > 0 && !is_unchanged {
-                return Err(Refusal(Problem::EQUAL_ELEMENTS, lost));
+        groups.sort_unstable_by_key(|group| (group[0].sibling, group[0].stored.bytes.as_ptr()));
+        for group in groups {
+            if change.removes_from(group)? {
+                group.iter().for_each(|&element| self.changes.record_removed(element));
             }
-            // The type's merge may have dropped the element, without seeing its undeclared data.
-            if new_count < stored_count && !has_one_source {
-                return Err(Refusal(Problem::SIBLINGS_DIFFER, lost));
-            }
-            self.changes.remove(equal.iter().copied().filter(|_| new_count < stored_count));
         }
         Ok(Some(new.with_children(children).into()))
     }
+}
+
+/// Returns the element of a sibling that has this value id, after `skipped` others with that id. `stored` is sorted by both.
+fn nth_equal<'v>(stored: &[StoredPart<'v>], id: u64, sibling: usize, skipped: usize) -> Option<StoredPart<'v>> {
+    let first = stored.partition_point(|element| (value_id(element), element.sibling) < (id, sibling));
+    stored.get(first + skipped).copied().filter(|element| value_id(element) == id && element.sibling == sibling)
+}
+
+/// Reports whether a list has undeclared data, and the type does more to the list than leave that data out.
+fn is_altered(list: &StoredPart<'_>) -> bool {
+    list.loss.first.is_some() && list.loss.is_altered
+}
+
+/// Returns the stored list and the added elements, if there is a single altered list, and the program has only appended to it.
+fn appended_to_altered<'v>(lists: &[StoredPart<'v>], new: Item<'v>) -> Option<(Item<'v>, Vec<Item<'v>>)> {
+    let [list] = lists else { return None };
+    let (read, mut new_elements) = (list.reencoded.filter(|_| is_altered(list))?, new.children());
+    let is_prefix = read.children().all(|old| new_elements.next().is_some_and(|new| new.hash == old.hash));
+    let (added, old_hashes): (Vec<_>, Hashes) = (new_elements.collect(), read.children().map(|old| old.hash).collect());
+    // An added container that equals an old element could also have been inserted before that element.
+    let is_ambiguous = added.iter().any(|element| element.is_container() && old_hashes.contains(&element.hash));
+    (is_prefix && !is_ambiguous).then_some((list.stored, added))
 }

@@ -1,55 +1,57 @@
-//! [`apply`]: builds the value to store from the *new form*, which is the encoding of the program's changed object, and from
-//! the stored parts that the program has not changed.
+//! Step 4 of a write, **patch**: combines what the program has changed with the stored parts that its type would lose.
 //!
-//! The walk follows the new form. For each item, it has the [`Part`]s of the siblings in the same place, and the item's
-//! [`Shape`] decides what becomes of them:
+//! For a type that declares only `age` and `home.city`:
 //!
-//! | shape | a change is applied |
-//! |--|--|
-//! | the outermost struct, a merging struct that was read, or a map | field by field, in [`map`] |
-//! | a list | element by element, in [`list`] |
-//! | any other | to the whole part, and is refused if that would lose undeclared data |
+//! | | `age` | `home` | `note` |
+//! |--|--|--|--|
+//! | *stored*: the bytes in Riak | `36` | `{"city":"Ulm","zip":1}` | `"x"` |
+//! | *reencoded*: what the type writes for them | `36` | `{"city":"Ulm"}` | |
+//! | *new*: what it writes after the program's change | `37` | `{"city":"Ulm"}` | |
+//! | result | `37` | `{"city":"Ulm","zip":1}` | `"x"` |
 //!
-//! A *merging struct* has `#[derive(Merge)]`. It is a *new struct* if the program has made it, or moved it from another place.
-//! A new struct must not inherit the undeclared fields of the stored one.
-//!
-//! A part with undeclared data can be removed. Whether it may have moved instead is checked after the walk, in [`moves`].
+//! A [`Patch`] walks through the new value. At each place, it first [decides](decide) what to store, which changes nothing, and
+//! then builds the bytes for that [`Decision`]. At the end, [`moves`] checks the changes of all places together.
 
+mod decide;
 mod list;
 mod map;
 mod moves;
 
 use std::borrow::Cow;
+use std::cell::OnceCell;
 
+use self::decide::Decision;
 use self::moves::Changes;
-use super::comparison::{Comparison, Fields, Part};
-use super::{Problem, Shapes, ValueFault};
-use crate::typed::format::item::{ByHash, Hashes, Item, Kind, Place, ROOT};
-use crate::typed::format::read_back::tracer::Shape;
+use super::compare::{Comparison, Loss, StoredPart};
+use super::{Codec, Problem, Refusal, Shapes};
+use crate::typed::format::item::{Hashes, Item, Place, ROOT};
 use crate::typed::merge::stored_form::{stamp_of, without_stamp};
 
-/// Returns the bytes to store in place of the `siblings`. `shapes` are those of `new`.
+/// Returns the bytes to store in place of the `siblings`. `shapes` are those of the `new` value.
 pub(super) fn apply<'v>(
+    codec: Codec,
     siblings: &mut [Comparison<'v>],
     new: Item<'v>,
     shapes: &Shapes,
-) -> Result<Vec<u8>, ValueFault> {
+) -> Result<Vec<u8>, Refusal<'v>> {
     let parts: Vec<_> = siblings.iter().map(|sibling| sibling.root).collect();
-    let (has_undeclared_data, has_new_struct) = (first_lost(&parts).is_some(), shapes.has_new_struct());
-    let (stored_shapes, changes) = Default::default();
-    let mut patch = Patch { siblings, shapes, has_undeclared_data, has_new_struct, stored_shapes, changes };
-    let result = patch.part(parts, Some(new), ROOT, Presence::InAllSiblings).and_then(|result| {
-        patch.changes.check_moves(patch.siblings)?;
-        Ok(result.unwrap_or_default().into_owned())
-    });
-    result.map_err(|Refusal(problem, lost)| {
-        let sibling = patch.siblings.iter().find(|sibling| sibling.root.stored.contains(lost));
-        problem.at(sibling.and_then(|sibling| sibling.root.stored.path_to(lost)))
-    })
+    let (has_undeclared_data, has_new_struct) = (first_lossy(&parts).is_some(), shapes.has_new_struct());
+    let (stored_shapes, changes) = (parts.iter().map(|_| OnceCell::new()).collect(), Changes::default());
+    let mut patch = Patch { codec, siblings, shapes, stored_shapes, has_undeclared_data, has_new_struct, changes };
+    let bytes = patch.fill(Slot { place: ROOT, parts, new: Some(new), presence: Presence::InAllSiblings })?;
+    patch.changes.check_moves(patch.siblings)?;
+    Ok(bytes.unwrap_or_default().into_owned())
 }
 
-/// A problem, and the stored bytes of the undeclared data that it concerns.
-struct Refusal<'v>(Problem, &'v [u8]);
+/// One place in the value, with all that competes for it.
+struct Slot<'v> {
+    place: Place,
+    /// What the siblings have stored here. Empty if the program has added the item.
+    parts: Vec<StoredPart<'v>>,
+    /// What the program writes here; `None` if it has removed the item, or if its type does not declare it.
+    new: Option<Item<'v>>,
+    presence: Presence,
+}
 
 /// Which siblings have a part. If only some do, the type's merge may have dropped the part, without seeing its undeclared data.
 #[derive(Clone, Copy, PartialEq)]
@@ -58,119 +60,61 @@ enum Presence {
     InSomeSiblings,
 }
 
-/// The bytes to store for an item; `None` leaves it out.
+/// The bytes to store in a slot; `None` leaves the slot empty.
 type Patched<'v> = Result<Option<Cow<'v, [u8]>>, Refusal<'v>>;
 
+/// The state of the walk.
 struct Patch<'p, 'v> {
+    codec: Codec,
     siblings: &'p mut [Comparison<'v>],
+    /// Which containers of the new value are lists, maps and structs with `#[derive(Merge)]`.
     shapes: &'p Shapes,
+    /// The same for each sibling as its type reads it. These take another decoding, so they are computed on first use.
+    stored_shapes: Vec<OnceCell<Shapes>>,
+    /// Whether any sibling has data that the type would lose.
     has_undeclared_data: bool,
+    /// Whether the program has put a new struct with `#[derive(Merge)]` in the place of a stored one, anywhere.
     has_new_struct: bool,
-    /// The shapes of each sibling's reencoded form. They are computed only for [`Patch::is_removal`].
-    stored_shapes: ByHash<Shapes>,
     changes: Changes<'v>,
 }
 
-/// Returns the first undeclared data in these parts.
-fn first_lost<'v>(parts: &[Part<'v>]) -> Option<&'v [u8]> {
-    parts.iter().find_map(|part| part.loss.first)
-}
-
 impl<'v> Patch<'_, 'v> {
-    /// Returns what to store in a place where the siblings have these `parts`, and the program wants `new`.
-    fn part(
-        &mut self,
-        mut parts: Vec<Part<'v>>,
-        new: Option<Item<'v>>,
-        place: Place,
-        presence: Presence,
-    ) -> Patched<'v> {
+    fn fill(&mut self, mut slot: Slot<'v>) -> Patched<'v> {
         // Only the `Latest` with the greatest stamp counts, even in an undeclared field. Any stamp is greater than `None`.
-        let latest = parts.iter().filter_map(|part| stamp_of(part.stored)).max();
-        let superseded = parts.extract_if(.., |part| stamp_of(part.stored) < latest);
-        self.changes.remove(superseded.filter(|part| part.reencoded.is_some()));
+        let latest_stamp = slot.parts.iter().filter_map(|part| stamp_of(part.stored)).max();
+        let outdated = slot.parts.extract_if(.., |part| stamp_of(part.stored) < latest_stamp);
+        // The program cannot have moved a part that its type does not read.
+        outdated.filter(|part| part.reencoded.is_some()).for_each(|part| self.changes.record_removed(part));
         // Siblings that agree in a part count as one.
         let mut seen = Hashes::default();
-        parts.retain(|part| seen.insert(part.stored.hash));
+        slot.parts.retain(|part| seen.insert(part.stored.hash));
+        self.build(self.decide(&slot)?, slot)
+    }
 
-        let is_unchanged = |part: &Part<'v>| part.reencoded.map(|it| it.bytes) == new.map(|it| it.bytes);
-        // Even an unchanged part can contain a new struct, or be the outermost one, with dropped or converted fields.
-        let needs_walk = place == ROOT || self.has_new_struct && first_lost(&parts).is_some();
-        let value = match (&parts[..], new) {
-            ([only], _) if is_unchanged(only) && !needs_walk => return Ok(Some(only.stored.bytes.into())),
-            (_, None) => return self.whole(&parts, None, place, presence),
-            (_, Some(new)) => without_stamp(new),
-        };
-        // If `new` has a stamp, the value inside is patched, and then put back beside the new stamp.
-        if let Some(stamped) = new.filter(|new| new.bytes.len() != value.bytes.len()) {
-            for part in parts.iter_mut().filter(|part| part.reencoded.is_some()) {
-                (part.stored, part.reencoded) = (without_stamp(part.stored), part.reencoded.map(without_stamp));
+    /// Returns the bytes for a slot, and records what they remove and write.
+    fn build(&mut self, decision: Decision<'v>, mut slot: Slot<'v>) -> Patched<'v> {
+        match decision {
+            Decision::Keep(item) => Ok(Some(item.bytes.into())),
+            Decision::Write { overwritten } => {
+                overwritten.into_iter().for_each(|part| self.changes.record_removed(part));
+                let Some(new) = slot.new else { return Ok(None) };
+                self.changes.written.push(new);
+                Ok(Some(new.bytes.into()))
             }
-            let bytes = self.part(parts, Some(value), place, presence)?.unwrap_or_default();
-            return Ok(Some(stamped.with_replaced(value, &bytes).into()));
-        }
-        let has_same_kind =
-            |it: &Part<'v>| it.stored.kind == value.kind && it.reencoded.is_some_and(|it| it.kind == value.kind);
-        match (parts.iter().all(has_same_kind).then_some(value.kind), self.shapes.at(place)) {
-            (Some(Kind::Map), _) if self.shapes.is_changed_by_field(place) => self.map(&parts, value, place, presence),
-            (Some(Kind::Array), Shape::List) if self.has_undeclared_data => self.list(&parts, value, place, presence),
-            _ => self.whole(&parts, new, place, presence),
-        }
-    }
-
-    /// Keeps, replaces or removes a part as a whole.
-    fn whole(&mut self, parts: &[Part<'v>], new: Option<Item<'v>>, place: Place, presence: Presence) -> Patched<'v> {
-        let is_unchanged = |part: &Part<'v>| part.reencoded.map(|it| it.hash) == new.map(|it| it.hash);
-        let Some((lossy, lost)) = parts.iter().find_map(|part| Some((*part, part.loss.first?))) else {
-            self.changes.written.extend(new.filter(|_| !parts.iter().any(is_unchanged)));
-            // The type writes nothing for an undeclared null or an omitted empty value, which stay.
-            let unwritten = parts.first().filter(|_| parts.iter().all(|part| part.reencoded.is_none()));
-            return Ok(new.or_else(|| unwritten.map(|part| part.stored)).map(|item| item.bytes.into()));
-        };
-        // An unchanged part stays only if no other sibling could claim its place: with undeclared data, or with other stored
-        // bytes that the type reads as the same value, such as a null.
-        let is_exact =
-            |part: &Part<'v>| part.reencoded.is_some_and(|it| it.unordered_hash == part.stored.unordered_hash);
-        let claims = parts.iter().filter(|it| it.loss.first.is_some() || is_unchanged(it) && !is_exact(it));
-        let is_new_struct = self.shapes.at(place) == Shape::NewStruct;
-        if is_unchanged(&lossy) && claims.count() == 1 && !is_new_struct {
-            return Ok(Some(lossy.stored.bytes.into()));
-        }
-        let is_single_value = !lossy.stored.is_container() && !lossy.reencoded.is_some_and(Item::is_container);
-        let problem = match new {
-            // The type's merge has chosen between the siblings without seeing their undeclared data.
-            _ if parts.len() > 1 || presence == Presence::InSomeSiblings => Problem::SIBLINGS_DIFFER,
-            // Overwriting an unknown variant, for example, loses only the value that the program has replaced.
-            _ if is_single_value || lossy.stored.is_blank() => return Ok(self.overwrite(lossy, new)),
-            // The program has seen a substitute or a default, and not what is stored.
-            _ if lossy.loss.is_altered || lossy.reencoded.is_none() => Problem::ALTERED,
-            // The program has removed the container, and with it the undeclared fields inside.
-            _ if self.is_removal(lossy, new) => return Ok(self.overwrite(lossy, new)),
-            _ if is_new_struct => Problem::NEW_STRUCT,
-            _ => Problem::CHANGED,
-        };
-        Err(Refusal(problem, lost))
-    }
-
-    fn overwrite(&mut self, part: Part<'v>, new: Option<Item<'v>>) -> Option<Cow<'v, [u8]>> {
-        self.changes.remove([part]);
-        self.changes.written.extend(new);
-        new.map(|new| new.bytes.into())
-    }
-
-    /// Reports whether the program has removed a container. A struct that `skip_serializing_if` leaves out is absent, too,
-    /// but still exists.
-    fn is_removal(&mut self, part: Part<'v>, new: Option<Item<'v>>) -> bool {
-        let Comparison { codec, root, .. } = self.siblings[part.sibling];
-        let stored_shapes = || Shapes::of(root.stored.notation, || (codec.recode)(root.stored.bytes));
-        match new {
-            Some(new) => new.kind == Kind::Null,
-            // An entry of a map is absent only if it was removed.
-            None if part.field_name.is_none() => true,
-            None => {
-                let shape = self.stored_shapes.entry(part.sibling as u64).or_insert_with(stored_shapes).at(part.place);
-                matches!(shape, Shape::Optional | Shape::List | Shape::Map)
+            Decision::InsideStamp(new) => {
+                for part in slot.parts.iter_mut().filter(|part| part.reencoded.is_some()) {
+                    (part.stored, part.reencoded) = (without_stamp(part.stored), part.reencoded.map(without_stamp));
+                }
+                let value = self.fill(Slot { new: Some(without_stamp(new)), ..slot })?.unwrap_or_default();
+                Ok(Some(new.with_replaced(without_stamp(new), &value).into()))
             }
+            Decision::ByField(new) => self.build_map(slot, new),
+            Decision::ByElement(new) => self.build_list(slot, new),
         }
     }
+}
+
+/// Returns the first part with data that the type would lose.
+fn first_lossy<'v>(parts: &[StoredPart<'v>]) -> Option<StoredPart<'v>> {
+    parts.iter().copied().find(|part| part.loss.first.is_some())
 }

@@ -1,61 +1,70 @@
 //! [`Changes::check_moves`]: refuses a write that may have moved or copied a part without its undeclared data.
 //!
-//! A program moves an address by removing it in one place and adding it in another, and may edit it on the way. That looks
-//! like the removal of one address and the addition of another, so both are refused.
+//! For a type that does not declare `zip`:
+//!
+//! | | `home` | `former` |
+//! |--|--|--|
+//! | stored | `{"city":"Ulm","zip":1}` | `[]` |
+//! | the program writes | `null` | `[{"city":"Ulm"}]` |
+//!
+//! Each of the two changes is allowed alone, but together they lose the `zip` of an address that still exists. The program may
+//! also edit an address on the way. So a write that removes undeclared data must not add or change any struct.
 
-use super::{Comparison, Part, Problem, Refusal};
+use super::{Comparison, Loss, Problem, Refusal, StoredPart};
 use crate::typed::format::item::{ByHash, Item, Kind, ROOT, walk};
-use crate::typed::merge::stored_form;
+use crate::typed::merge::stored_form::{is_removal_marker, is_reserved_key, without_stamp};
 
+/// What a write does in all places together.
 #[derive(Default)]
 pub(super) struct Changes<'v> {
-    /// The containers with undeclared data that the write removes.
-    removed: Vec<(&'v [u8], Container)>,
-    /// The items that the write adds or changes.
+    /// The losses of the containers that the write removes with their undeclared data.
+    removed: Vec<Loss<'v>>,
+    /// The items and keys that the write adds or changes.
     pub(super) written: Vec<Item<'v>>,
 }
 
-/// What a removed part can be in another place.
-#[derive(Clone, Copy)]
-enum Container {
-    /// Only a struct has undeclared fields.
-    Struct,
-    Any,
-}
-
 impl<'v> Changes<'v> {
-    pub(super) fn remove(&mut self, parts: impl IntoIterator<Item = Part<'v>>) {
-        for part in parts.into_iter().filter(|part| stored_form::without_stamp(part.stored).is_container()) {
-            let container = if part.loss.is_altered { Container::Any } else { Container::Struct };
-            self.removed.extend(part.loss.first.map(|lost| (lost, container)));
+    /// Records that the write removes or overwrites a part.
+    pub(super) fn record_removed(&mut self, part: StoredPart<'v>) {
+        // A scalar that the program moves is found among the substitutes.
+        if part.loss.first.is_some() && without_stamp(part.stored).is_container() {
+            self.removed.push(part.loss);
         }
     }
 
+    /// Fails if a written item could be a removed part, or has a value that the type has read in place of stored data.
     pub(super) fn check_moves(&self, siblings: &[Comparison<'v>]) -> Result<(), Refusal<'v>> {
-        let substitutes: ByHash<_> = siblings.iter().flat_map(|sibling| sibling.substitutes.iter().copied()).collect();
-        let (mut copied, mut has_struct) = (None, false);
-        for &written in self.written.iter().filter(|_| !substitutes.is_empty() || !self.removed.is_empty()) {
+        // Such as the stored `"Paid"`, under the hash of the `"Other"` that the type has read for it.
+        let substituted: ByHash<_> = siblings.iter().flat_map(|sibling| sibling.substitutes.iter().copied()).collect();
+        if substituted.is_empty() && self.removed.is_empty() {
+            return Ok(());
+        }
+        let (mut copied, mut has_struct, mut has_struct_in_marker) = (None, false, false);
+        for &written in &self.written {
             walk(written, ROOT, &mut |item, _| {
-                let mut scalars = item.entries().map(|entry| entry.key).chain([item]);
-                copied = copied.or_else(|| scalars.find_map(|scalar| substitutes.get(&scalar.hash)));
+                let mut keys_and_item = item.entries().map(|entry| entry.key).chain([item]);
+                copied = copied.or_else(|| keys_and_item.find_map(|scalar| substituted.get(&scalar.hash).copied()));
                 has_struct |= is_struct_of_program(item);
+                // A `MergeSet` writes each removed element again, inside a marker.
+                has_struct_in_marker |= is_struct_of_program(item) && is_removal_marker(written);
             });
         }
+        // Undeclared fields are always in a struct. But a part that the type alters can be written as any container.
         let has_container = self.written.iter().any(|item| item.is_container());
-        let moved = self.removed.iter().find(|(_, container)| match container {
-            Container::Struct => has_struct,
-            Container::Any => has_container,
-        });
+        let moved = self.removed.iter().find(|loss| if loss.is_altered { has_container } else { has_struct });
         match (copied, moved) {
-            (Some(lost), _) => Err(Refusal(Problem::SUBSTITUTED, lost)),
-            (None, Some((lost, _))) => Err(Refusal(Problem::MAYBE_MOVED, lost)),
+            // Many rows can have the same substitute, so the error names the row that the program has edited.
+            (Some(_), Some(&loss)) if loss.is_altered => Err(Refusal(Problem::SUBSTITUTED, loss)),
+            (Some(_), _) => Err(Refusal(Problem::SUBSTITUTED, Loss { first: copied, is_altered: true })),
+            (None, Some(&loss)) if has_struct_in_marker => Err(Refusal(Problem::REMOVED_FROM_SET, loss)),
+            (None, Some(&loss)) => Err(Refusal(Problem::MAYBE_MOVED, loss)),
             (None, None) => Ok(()),
         }
     }
 }
 
-/// Excludes stamps, removals and a `SystemTime`, which are also maps, and change in most updates.
+/// Stamps, removals and a `SystemTime` are also encoded as maps. They do not count, because they change in most updates.
 fn is_struct_of_program(item: Item<'_>) -> bool {
-    let is_known = |key: Item<'_>| stored_form::is_reserved_key(key) || key.is_text("secs_since_epoch");
-    item.kind == Kind::Map && !item.first_key().is_some_and(is_known)
+    let is_known_key = |key: Item<'_>| is_reserved_key(key) || key.is_text("secs_since_epoch");
+    item.kind == Kind::Map && !item.first_key().is_some_and(is_known_key)
 }

@@ -66,10 +66,7 @@ fn an_outermost_earlier_version_is_replaced_only_with_converts() {
     let stored = json!({"version": 1, "amount": 2, "note": "x"});
     let add = |price: &mut Price| price.amount += 5;
     let error = update(&stored, add).unwrap_err();
-    assert!(
-        error.contains("`#[riak(converts)]`") && error.contains("drops all undeclared data in that member"),
-        "{error}"
-    );
+    assert!(error.contains("`#[riak(converts)]`") && error.contains("drops the undeclared data inside"), "{error}");
     assert_eq!(convert(Conversion::Struct, &stored, add), Ok(json!({"version": 2, "amount": 205, "note": "x"})));
 
     let add = |prices: &mut Vec<Price>| prices[0].amount += 5;

@@ -253,13 +253,13 @@ fn the_elements_of_a_hashed_set_can_get_a_default_that_equals_another_field() {
 }
 
 #[test]
-fn a_list_with_an_unknown_variant_can_grow_at_its_end() {
+fn a_list_with_an_unknown_variant_can_gain_known_ones() {
     use super::wrong_guesses::State;
 
     let stored = json!(["Open", "Paid"]);
     assert_eq!(update(&stored, |all: &mut Vec<State>| all.push(State::Open)), Ok(json!(["Open", "Paid", "Open"])));
     assert_refused(update(&stored, |all: &mut Vec<State>| all.push(State::Other)), "[1]");
-    assert_refused(update(&stored, |all: &mut Vec<State>| all.insert(0, State::Open)), "[1]");
+    assert_eq!(update(&stored, |all: &mut Vec<State>| all.insert(0, State::Open)), Ok(json!(["Open", "Open", "Paid"])));
 }
 
 #[test]

@@ -92,7 +92,7 @@ fn an_unknown_variant_is_never_stored_as_other() {
 #[test]
 fn a_union_of_siblings_does_not_store_an_unknown_variant_as_other() {
     let unite = |states: &mut BTreeSet<State>| _ = states.insert(State::Other);
-    assert_refused(merge(&[json!(["Open"]), json!(["Paid"])], unite), "[0]");
+    assert_eq!(merge(&[json!(["Open"]), json!(["Paid"])], unite), Ok(json!(["Open", "Paid"])));
     assert_refused(merge(&[json!(["Held"]), json!(["Paid"])], unite), "[0]");
 }
 

@@ -125,6 +125,13 @@ pub(crate) enum Shape {
     Unknown,
 }
 
+impl Shape {
+    /// Returns the depth of such a message inside a message at `depth`. As in the decoder, map entries do not count.
+    pub(crate) fn depth_inside(self, depth: u32) -> u32 {
+        if matches!(self, Self::MapEntry { .. }) { depth } else { depth + 1 }
+    }
+}
+
 /// The schema's information about a field.
 pub(crate) struct FieldInfo<'a> {
     name: &'a str,
@@ -374,7 +381,7 @@ impl<'a> Reader<'a> {
         match (raw, info.nested(raw)) {
             _ if info.kind == Kind::Secret => push(Value::Secret),
             (Raw::Delimited(bytes) | Raw::Group(bytes), Some(nested)) => {
-                push(Value::Message(self.message(nested, bytes, depth + 1)));
+                push(Value::Message(self.message(nested, bytes, nested.depth_inside(depth))));
             }
             (Raw::Delimited(bytes), _) if matches!(info.ty, Type::String | Type::Bytes) => push(Value::Bytes(bytes)),
             (Raw::Delimited(bytes), _) => {

@@ -71,7 +71,7 @@ impl Protocol {
             let mut copy = Vec::new();
             let raw = match (raw, nested) {
                 (Raw::Delimited(bytes), Some(nested)) => {
-                    self.copy(nested, bytes, is_secret, depth + 1, &mut copy)?;
+                    self.copy(nested, bytes, is_secret, nested.depth_inside(depth), &mut copy)?;
                     Raw::Delimited(&copy)
                 }
                 (Raw::Group(bytes), nested) if is_secret || nested.is_some() => {

@@ -70,6 +70,7 @@ fn main() -> Result<(), Box<dyn Error>> {
         .field_attribute(".unknown_fields", "#[serde(skip)]")?
         .out_dir(out.join("recipe"))
         .compile(&["shop.proto"], &[ATTRIBUTES])?;
+    Config::new().json(true).out_dir(out.join("nesting")).compile(&["nesting.proto"], &["."])?;
     Config::new().out_dir(out.join("jobs")).compile(&["jobs.proto"], &["."])?;
     Config::new()
         .extern_path(".leases.Role", "crate::leases::Role")?

@@ -4,8 +4,10 @@
 use std::{fmt, iter};
 
 use serde::de::value::{Error as ValueError, MapDeserializer, SeqDeserializer};
-use serde::de::{Deserialize, Deserializer, Error, IntoDeserializer, MapAccess, SeqAccess, Visitor};
+use serde::de::{DeserializeSeed, Deserializer, Error, IntoDeserializer, MapAccess, SeqAccess, Visitor};
 use serde::forward_to_deserialize_any;
+
+use crate::table::{MAX_DEPTH, too_deep_error};
 
 /// The entries of an object.
 pub(super) type Object = Vec<(String, Json)>;
@@ -24,8 +26,9 @@ pub(super) enum Json {
 }
 
 /// Reads all entries of an object.
-pub(super) fn read_object<'de, A: MapAccess<'de>>(mut map: A) -> Result<Object, A::Error> {
-    iter::from_fn(|| map.next_entry().transpose()).collect()
+pub(super) fn read_object<'de, A: MapAccess<'de>>(map: A) -> Result<Object, A::Error> {
+    // Each message takes at most two levels: its object, and a list or a map in it.
+    AnyJson { levels_left: 2 * (MAX_DEPTH + 1) }.entries(map)
 }
 
 /// Returns the digits of a number, if `entries` is the object that `serde_json` passes for a number where a crate of
@@ -37,13 +40,33 @@ pub(super) fn as_number(entries: &[(String, Json)]) -> Option<&str> {
     }
 }
 
-impl<'de> Deserialize<'de> for Json {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        deserializer.deserialize_any(AnyJson)
+/// Reads a [`Json`]. It limits the depth itself, because not every deserializer does.
+#[derive(Clone, Copy)]
+struct AnyJson {
+    levels_left: usize,
+}
+
+impl AnyJson {
+    fn nested<E: Error>(self) -> Result<Self, E> {
+        Ok(Self { levels_left: self.levels_left.checked_sub(1).ok_or_else(|| E::custom(too_deep_error()))? })
+    }
+
+    fn entries<'de, A: MapAccess<'de>>(self, mut map: A) -> Result<Object, A::Error> {
+        let (value, mut entries) = (self.nested()?, Vec::new());
+        while let Some(name) = map.next_key()? {
+            entries.push((name, map.next_value_seed(value)?));
+        }
+        Ok(entries)
     }
 }
 
-struct AnyJson;
+impl<'de> DeserializeSeed<'de> for AnyJson {
+    type Value = Json;
+
+    fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<Json, D::Error> {
+        deserializer.deserialize_any(self)
+    }
+}
 
 impl<'de> Visitor<'de> for AnyJson {
     type Value = Json;
@@ -81,11 +104,12 @@ impl<'de> Visitor<'de> for AnyJson {
     }
 
     fn visit_seq<A: SeqAccess<'de>>(self, mut list: A) -> Result<Json, A::Error> {
-        iter::from_fn(|| list.next_element().transpose()).collect::<Result<_, _>>().map(Json::List)
+        let element = self.nested()?;
+        iter::from_fn(|| list.next_element_seed(element).transpose()).collect::<Result<_, _>>().map(Json::List)
     }
 
     fn visit_map<A: MapAccess<'de>>(self, map: A) -> Result<Json, A::Error> {
-        read_object(map).map(Json::Object)
+        self.entries(map).map(Json::Object)
     }
 }
 

@@ -46,6 +46,10 @@
 //! | an unquoted integer of 2^53 or more with a fraction or an exponent, which the parser rounds | Write it in quotes. |
 //! | `"value": null` in an `Any` that does not hold a `google.protobuf.Value` | Write the value, or leave the `Any` out. |
 //!
+//! As in decoding, messages can nest 100 levels deep, and the message in an `Any` counts as a level. Deeper messages are
+//! neither written nor read. `serde_json` also refuses to parse 128 levels of objects and lists, unless you call its
+//! `disable_recursion_limit`.
+//!
 //! An enum value with the option `(pb.enumvalue.json).string` is written as that string, and also read by its declared
 //! name.
 //!

@@ -11,7 +11,8 @@ use crate::{Message, varint};
 pub(crate) struct BinaryBuilder<'o> {
     pub(crate) options: &'o ProtoOptions,
     pub(crate) registry: TypeRegistry<'o>,
-    pub(crate) depth: usize,
+    /// The number of messages that have begun and not ended.
+    depth: usize,
     /// The message and the field that are being read, for errors.
     pub(crate) current: (&'static Table, Option<&'static Field>),
     /// Whether that field, or a field around its message, is a secret, whose values errors must not quote.
@@ -72,27 +73,17 @@ impl<'o> BinaryBuilder<'o> {
         written
     }
 
-    /// Writes a nested message.
+    /// Writes the fields of a message. If programs can see the bytes, converts them to [`canonical`] form, so that a
+    /// message that was written as JSON or text is read back with the same bytes.
     pub(crate) fn message<T, E>(
         &mut self,
         table: &'static Table,
         write: impl FnOnce(&mut Self) -> Result<T, E>,
     ) -> Result<T, E> {
-        self.depth += 1;
-        let written = self.fields(table, write)?;
-        self.depth -= 1;
-        Ok(written)
-    }
-
-    /// Writes the fields of a message. If programs can see the bytes, converts them to [`canonical`] form, so that a
-    /// message that was written as JSON or text is read back with the same bytes.
-    pub(crate) fn fields<T, E>(
-        &mut self,
-        table: &'static Table,
-        write: impl FnOnce(&mut Self) -> Result<T, E>,
-    ) -> Result<T, E> {
         let (start, outer_has_extensions) = (self.bytes.len(), replace(&mut self.has_extensions, false));
+        self.depth += 1;
         let written = write(self)?;
+        self.depth -= 1;
         let has_extensions = replace(&mut self.has_extensions, outer_has_extensions);
         if (self.has_visible_bytes || has_extensions)
             && let Ok(Cow::Owned(fields)) = canonical(table, &self.registry, &self.bytes[start..])

@@ -29,14 +29,19 @@ pub(crate) use slot_set::SlotSet;
 pub(crate) use special::SpecialJson;
 pub(crate) use walk::{MapEntry, WireField, fields, split_at_malformed_field};
 
-use crate::Excerpt;
-use crate::Message;
 use crate::wire::DELIMITED;
 pub(crate) use crate::wire::raw::{Cursor, Malformed, Raw, put, put_value, put_varint};
+use crate::{DecodeLimits, Excerpt, Message};
 
-/// The maximum nesting of messages, as in other implementations. An `Any` of a few kilobytes could have thousands of
-/// levels, and overflow the stack.
-pub(crate) const MAX_DEPTH: usize = 100;
+/// How many levels of messages may be nested in the outermost message: the default limit of the decoder, in which map
+/// entries do not count. The message in an `Any` or an extension counts here, although the decoder keeps it as bytes,
+/// because a few kilobytes could have thousands of levels, and overflow the stack.
+pub(crate) const MAX_DEPTH: usize = DecodeLimits::DEFAULT.depth as usize;
+
+/// Returns the error for messages that exceed [`MAX_DEPTH`].
+pub(crate) fn too_deep_error() -> String {
+    format!("messages nest more than {MAX_DEPTH} levels deep")
+}
 
 /// Returns the table of a message. Tables refer to each other by functions, because the table of a recursive message
 /// refers to itself.
@@ -151,10 +156,10 @@ impl Table {
         matches!(self.special, Some(SpecialJson::Missing))
     }
 
-    /// Checks that there is a table, and that messages are nested no deeper than [`MAX_DEPTH`].
+    /// Checks that there is a table, and that `depth`, the number of messages around this one, is at most [`MAX_DEPTH`].
     pub(crate) fn check(&self, depth: usize) -> Result<(), String> {
         match depth {
-            MAX_DEPTH.. => Err("messages nest more than 100 levels deep".to_owned()),
+            _ if depth > MAX_DEPTH => Err(too_deep_error()),
             _ if self.is_missing() => Err(format!(
                 "{} has no table, which JSON and text need: generate it with the setting `json`, or derive it with the \
                  feature `json`; Riak's own messages have tables with the feature `json` of `riak-client`",

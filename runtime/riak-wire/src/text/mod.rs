@@ -29,10 +29,14 @@
 //! Bytes that are not protobuf, such as the body of a raw message, are left out. The text then ends with a comment:
 //! `# bytes that are not protobuf: 3`.
 //!
+//! As in decoding, messages can nest 100 levels deep, and the message in an `Any` counts as a level. A deeper `Any` is
+//! written like one of unknown type, and another message as a string.
+//! [`without_secrets`](ProtoOptions::without_secrets) leaves out the content of both.
+//!
 //! A `string` field that is stored as bytes need not be UTF-8. In an extension or inside an `Any`, reading such a
 //! string is an error all the same, because tables do not tell how a field is stored.
 //!
-//! Invariant: a written message is read back unchanged, except for its unknown fields, and such bytes and strings.
+//! Invariant: a written message is read back unchanged, except for its unknown fields, and such bytes, strings and levels.
 
 mod error;
 mod number;

@@ -35,7 +35,7 @@ impl<M: FromWire> MessageReader<'_, M> {
     pub fn text(self, text: &str) -> Result<M, TextError> {
         let (mut scanner, mut builder) = (Scanner::new(text), BinaryBuilder::new::<M::Message>(self.options));
         let table = M::Message::TABLE;
-        let read = builder.fields(table, |builder| scanner.read_fields(None, table, builder));
+        let read = builder.message(table, |builder| scanner.read_fields(None, table, builder));
         read.map_err(|fault| scanner.error_at(scanner.start, fault))?;
         M::from_wire(builder.bytes).map_err(|error| match &scanner.non_utf8_errors[..] {
             // The decoder's error has no line and column. They are known only if a single string can have caused it.

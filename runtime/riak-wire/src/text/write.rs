@@ -20,7 +20,7 @@ impl<M: Message> fmt::Display for MessageWriter<'_, M> {
         let registry = self.options.registry::<M>();
         let bytes = self.binary();
         let (well_formed, malformed) = split_at_malformed_field(M::TABLE, &registry, &bytes);
-        let mut writer = TextWriter { options: self.options, registry, depth: 0, has_begun: false, out: f };
+        let mut writer = TextWriter { options: self.options, registry, depth: 0, indent: 0, has_begun: false, out: f };
         writer.fields(M::TABLE, &canonical(M::TABLE, &registry, well_formed).unwrap_or_default())?;
         if !malformed.is_empty() {
             writer.begin(&format!("# bytes that are not protobuf: {}", malformed.len()))?;
@@ -32,7 +32,10 @@ impl<M: Message> fmt::Display for MessageWriter<'_, M> {
 struct TextWriter<'w, 'f> {
     options: &'w ProtoOptions,
     registry: TypeRegistry<'w>,
+    /// The number of messages around the current message.
     depth: usize,
+    /// The number of open braces, which map entries have too.
+    indent: usize,
     has_begun: bool,
     out: &'w mut fmt::Formatter<'f>,
 }
@@ -92,14 +95,21 @@ impl TextWriter<'_, '_> {
         self.value(&number.to_string(), ty, raw)
     }
 
-    /// Returns the type URL, the table and the fields of the message in an `Any`, if its type is known and the text can
-    /// be read back.
+    /// Returns the type URL, the table and the fields of the message in an `Any`, if its type is known, it is not
+    /// nested too deep, and the text can be read back.
     fn packed_message<'b>(&self, bytes: &'b [u8]) -> Option<(&'b str, &'static Table, Cow<'b, [u8]>)> {
         // An `Any` has a field 1 and a field 2, as map entries do.
         let MapEntry { key: mut url, mut value } = MapEntry::parse(&Type::String, &Type::Bytes, bytes).ok()??;
         let url = std::str::from_utf8(url.delimited().ok()?).ok().filter(|url| is_url(url))?;
         let table = self.registry.packed_table(url).ok()?;
-        Some((url, table, canonical(table, &self.registry.inside(table), value.delimited().ok()?).ok()?))
+        Some((url, table, self.nested_fields(table, value.delimited().ok()?)?))
+    }
+
+    /// Returns the canonical form of a message inside the current one. Returns `None` if the message is malformed, is
+    /// nested too deep, or has no table.
+    fn nested_fields<'b>(&self, table: &Table, bytes: &'b [u8]) -> Option<Cow<'b, [u8]>> {
+        table.check(self.depth + 1).ok()?;
+        canonical(table, &self.registry.inside(table), bytes).ok()
     }
 
     /// Starts a new line, or adds a space in the one-line format, and writes `name`.
@@ -108,15 +118,17 @@ impl TextWriter<'_, '_> {
         if std::mem::replace(&mut self.has_begun, true) {
             self.out.write_char(if has_lines { '\n' } else { ' ' })?;
         }
-        let indent = if has_lines { 2 * self.depth } else { 0 };
+        let indent = if has_lines { 2 * self.indent } else { 0 };
         write!(self.out, "{:indent$}{name}", "")
     }
 
-    /// Writes a nested message, whose bytes are in canonical form.
+    /// Writes a nested message, whose bytes are from [`Self::nested_fields`].
     fn message(&mut self, table: &'static Table, bytes: &[u8]) -> fmt::Result {
         let outer = self.registry;
         self.registry = outer.inside(table);
+        self.depth += 1;
         self.block(|writer| writer.fields(table, bytes))?;
+        self.depth -= 1;
         self.registry = outer;
         Ok(())
     }
@@ -124,17 +136,16 @@ impl TextWriter<'_, '_> {
     /// Writes fields between braces.
     fn block(&mut self, fields: impl FnOnce(&mut Self) -> fmt::Result) -> fmt::Result {
         self.out.write_str(" {")?;
-        self.depth += 1;
+        self.indent += 1;
         fields(self)?;
-        self.depth -= 1;
+        self.indent -= 1;
         self.begin("}")
     }
 
     fn value(&mut self, name: &str, ty: Type, raw: Raw<'_>) -> fmt::Result {
         self.begin(name)?;
         if let Type::Message(table) | Type::Group(table) = ty {
-            let bytes = canonical(table(), &self.registry.inside(table()), raw.bytes());
-            match bytes.ok().filter(|_| table().check(self.depth).is_ok()) {
+            match self.nested_fields(table(), raw.bytes()) {
                 Some(bytes) => return self.message(table(), &bytes),
                 None if self.options.omits_secrets => return self.block(|_| Ok(())),
                 None => {}

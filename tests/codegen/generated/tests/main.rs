@@ -10,6 +10,7 @@ mod extensions;
 mod forms;
 mod json;
 mod leases;
+mod nesting;
 mod openriak;
 mod own_constants;
 mod presence;

@@ -82,7 +82,7 @@ impl<'a> JsonMessage<'a> {
         let BinaryMessage { context, table, depth, .. } = binary;
         let needs_preparation = context.origin == Origin::Received
             || table.special.is_some()
-            || depth >= MAX_DEPTH
+            || depth > MAX_DEPTH
             || context.registry.changes_inside(table);
         Self { binary, needs_preparation }
     }

@@ -27,6 +27,7 @@ pub(crate) struct History<'s> {
     /// The most connections that a running node has had at once.
     pub(crate) peak_connections: usize,
     /// The requests that the nodes were sent until the jobs had ended.
+    #[allow(dead_code, reason = "only the program `print_measures` uses it")]
     pub(crate) requests: usize,
 }
 

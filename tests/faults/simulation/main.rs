@@ -26,7 +26,7 @@
 //! | how nodes fail | `world`, `conditions` |
 //! | how the client is set up | `client`, `node_list`, `forwarder` |
 //! | the order of a run, and what it records | `run`, `survey`, `history`, `trace` |
-//! | what is compared with an earlier commit | `measures` |
+//! | what is compared with an earlier commit | `measures`, and the program `print_measures` |
 
 mod calls;
 mod client;
@@ -36,7 +36,6 @@ mod draw;
 mod exceptions;
 mod forwarder;
 mod history;
-mod measures;
 mod method;
 mod node_list;
 mod plain;
@@ -145,14 +144,5 @@ fn the_same_seed_gives_the_same_run() {
         let scenario = draw::scenario(seed);
         let [first, second] = [(); 2].map(|()| format!("{:?}", run::run(&scenario)));
         assert!(first == second, "seed {seed}:\n{first}\n{second}");
-    }
-}
-
-#[test]
-#[ignore = "is run by .ci/compare-client"]
-fn print_measures() {
-    type_caches::fill();
-    for seed in fixed_seeds() {
-        println!("{}", measures::to_json(&run::run(&draw::scenario(seed))));
     }
 }

@@ -267,6 +267,7 @@ impl Scenario {
     }
 
     /// Describes the cluster, the client and the faults in one line.
+    #[allow(dead_code, reason = "only the program `print_measures` uses it")]
     pub(crate) fn summary(&self) -> String {
         let ClientSetup { start, route, nodes, listing, timeout, pool_max, .. } = &self.client;
         let changes = self.steps.iter().filter_map(|step| match step.action {

@@ -2,7 +2,8 @@
 //! provides.
 //!
 //! Riak's schemas are in the crate `riak-proto`, and the standard files in `standard/`. Each file can be imported, or
-//! passed to the generator, by its name. A file of that name in an include directory takes precedence.
+//! passed to the generator, by its name. A file of that name in an include directory takes precedence. Once
+//! such a file changes Riak's messages, the other files with Riak's messages have to be in an include directory too.
 
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
@@ -17,14 +18,19 @@ pub(crate) const OPTIONS_FILE: &str = "riak_options.proto";
 /// The overlay that adds message codes and methods to Riak's schemas.
 pub(crate) const SERVICES_FILE: &str = "riak_services.proto";
 
-/// Returns the built-in text of [`SERVICES_FILE`].
-pub(crate) fn services_text() -> &'static str {
-    FILES.iter().find(|(name, _)| *name == SERVICES_FILE).expect("the overlay is built in").1
-}
-
 /// Reports whether a file is one of Riak's own schemas.
 pub(crate) fn is_riak_schema(name: &str) -> bool {
     name != OPTIONS_FILE && FILES.iter().any(|(known, _)| *known == name)
+}
+
+/// Reports whether a file is one of those that a release of Riak has: they declare its messages.
+pub(crate) fn is_message_file(name: &str) -> bool {
+    is_riak_schema(name) && name != SERVICES_FILE
+}
+
+/// Reports whether `text` is that of the built-in file `name`, except for line ends, which Git may have changed.
+pub(crate) fn is_built_in_text(name: &str, text: &str) -> bool {
+    FILES.iter().any(|(known, built_in)| *known == name && built_in.lines().eq(text.lines()))
 }
 
 /// The file that declares protobuf's built-in options.

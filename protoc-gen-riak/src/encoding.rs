@@ -10,11 +10,10 @@ use riak_wire::wire::raw::{self, Cursor, Raw};
 use riak_wire::{Decode, DecodeError, DecodeErrorKind};
 
 use crate::Diagnostic;
-use crate::descriptor::FileDescriptorProto;
 use crate::descriptor::plugin::CodeGeneratorRequest;
+use crate::descriptor::wire::{self, Entry};
+use crate::descriptor::{FileDescriptorProto, fields};
 use crate::lookup::last_part;
-use crate::resolve::options::foreign::fields;
-use crate::resolve::options::wire::{self, Entry};
 use crate::source::field_types_in_descriptors;
 
 /// The number of the field `proto_file` in `CodeGeneratorRequest`.
@@ -81,8 +80,11 @@ pub(crate) fn damaged_fields(file: &FileDescriptorProto) -> impl Iterator<Item =
     let is_damaged = |text: &str| text.contains(char::REPLACEMENT_CHARACTER);
     let damaged = fields(file).filter(move |field| is_damaged(field.default_value()) || is_damaged(field.json_name()));
     damaged.map(|field| {
-        let text =
-            format!("the default or the json_name of `{}` is not UTF-8 text: save the file as UTF-8", field.name());
+        let text = format!(
+            "the default or the json_name of `{}` is not UTF-8 text: correct escapes such as \\xff, or declare the \
+             field as `bytes`. If the text has no escapes, save the file as UTF-8",
+            field.name()
+        );
         Diagnostic::new(file.name(), 0, 0, text)
     })
 }

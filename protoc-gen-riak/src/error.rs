@@ -98,10 +98,7 @@ impl fmt::Display for Error {
                 "no .proto files were named: name at least one; if you use a pattern, check that it matches a file"
                     .to_owned()
             }
-            Self::Request { message } => format!(
-                "standard input is not a CodeGeneratorRequest ({message}): let protoc start this program, and save \
-                 schemas as UTF-8"
-            ),
+            Self::Request { message } => format!("standard input is not a usable CodeGeneratorRequest: {message}"),
             Self::Emit { file, message } => {
                 format!("{file}: the generated text is not valid Rust ({message}): please report this")
             }

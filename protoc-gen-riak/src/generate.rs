@@ -31,7 +31,8 @@ pub(crate) fn resolve(loaded: &Loaded, settings: &Settings) -> Result<(Schema, e
     match resolve::resolve_for(&emit, set, to_generate, &options) {
         Ok((mut schema, mut warnings)) => {
             warnings.extend(empty_table_warnings(settings, &options));
-            if settings.emit.codes {
+            // The selected messages may have no codes, although others do.
+            if settings.emit.codes && options.only.is_empty() {
                 warnings.extend(missing_codes::warning(&schema, to_generate));
             }
             if !settings.codes.is_empty() && (emit.client || emit.server) {

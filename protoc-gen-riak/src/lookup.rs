@@ -5,6 +5,10 @@
 
 use std::iter;
 
+/// The maximum length of a name in bytes, including its dots. It limits the work for each name, and is far above the
+/// length of real names.
+pub(crate) const MAX_NAME_LEN: usize = 1024;
+
 /// Looks up a name from a scope outwards, or from the root if it has a leading dot.
 ///
 /// `symbol` returns the declaration with a full name. `has_members` reports whether a declaration can contain other
@@ -61,6 +65,16 @@ pub(crate) fn with_enclosing_names(name: &str) -> impl Iterator<Item = &str> {
 /// Returns a scope and its enclosing scopes, innermost first. The last one is the root.
 pub(crate) fn scopes(scope: &str) -> impl Iterator<Item = &str> {
     with_enclosing_names(scope).chain([""])
+}
+
+/// Returns the part of a full name after its `package`.
+pub(crate) fn without_package<'n>(full_name: &'n str, package: &str) -> &'n str {
+    without_dot(full_name.strip_prefix(package).unwrap_or(full_name))
+}
+
+/// Reports whether a value of the setting `only` names a declaration in `package`, or something that contains it.
+pub(crate) fn is_selected_by(only: &str, package: &str, full_name: &str) -> bool {
+    [full_name, without_package(full_name, package)].iter().any(|name| is_within(name, without_dot(only)))
 }
 
 /// Reports whether `name` is the full name of `scope`, or of a declaration in it.

@@ -5,18 +5,20 @@
 
 use std::io::{Read, Write};
 
-use riak_wire::Message as _;
 use riak_wire::wire::Enumeration as _;
+use riak_wire::{DecodeError, DecodeErrorKind, Message as _};
 
 use crate::builtin::SERVICES_FILE;
 use crate::descriptor::plugin::code_generator_response::{self, Feature};
 use crate::descriptor::plugin::{CodeGeneratorRequest, CodeGeneratorResponse};
 use crate::descriptor::{Edition, FileDescriptorSet};
 use crate::generate::{self, GeneratorOutput};
-use crate::resolve::options::foreign;
 use crate::settings::Settings;
 use crate::source::{Loaded, riaks_overlay};
 use crate::{Diagnostic, Diagnostics, Error, encoding};
+
+/// The advice for input that `protoc` cannot have sent.
+const START_ADVICE: &str = "let protoc start this program";
 
 /// Reads a request of `protoc` from `input`, writes the response to `output`, and passes warnings to `notice`. Errors
 /// in the schema are reported in the response.
@@ -43,18 +45,16 @@ pub fn run(mut input: impl Read, mut output: impl Write, notice: impl FnMut(&Dia
 pub fn respond(request: &[u8], mut notice: impl FnMut(&Diagnostic)) -> Result<Vec<u8>, Error> {
     if request.is_empty() {
         // An empty request is valid protobuf, but `protoc` never sends an empty request.
-        return Err(Error::Request { message: "it is empty".to_owned() });
+        return Err(Error::Request { message: format!("it is empty; {START_ADVICE}") });
     }
     let bytes = request;
-    let mut request = encoding::parse(bytes).map_err(|error| Error::Request { message: error.to_string() })?;
+    let mut request = encoding::parse(bytes).map_err(|error| request_error(&error))?;
     let mut errors = Vec::new();
     for file in encoding::non_utf8_files(bytes, &request) {
         notice(&Diagnostic::new(file.name(), 0, 0, encoding::NOT_UTF_8_WARNING));
         errors.extend(encoding::damaged_fields(file));
     }
-    if foreign::has_number_conflict(&request.proto_file) {
-        restore_options(&mut request);
-    }
+    restore_options(&mut request);
     let mut response = CodeGeneratorResponse {
         supported_features: Some(Feature::Proto3Optional as u64 | Feature::SupportsEditions as u64),
         minimum_edition: Some(Edition::Proto2.number()),
@@ -76,7 +76,20 @@ pub fn respond(request: &[u8], mut notice: impl FnMut(&Diagnostic)) -> Result<Ve
     Ok(response.encode_to_vec())
 }
 
+/// Returns the error for a request that cannot be decoded.
+fn request_error(error: &DecodeError) -> Error {
+    let message = match error.kind() {
+        DecodeErrorKind::TooManyElements => "it takes too much memory; pass fewer schemas, or allow more memory".into(),
+        _ => format!("{error}; {START_ADVICE}"),
+    };
+    Error::Request { message }
+}
+
 /// Replaces the descriptors of the input files by those in `source_file_descriptors`, whose options are unchanged.
+///
+/// In the others, `protoc` has removed the options with `RETENTION_SOURCE`, which can mark secrets. For that, it encodes
+/// all values again, with the first declaration of each number, so that a foreign `bool` can turn `(riak.code) = 240`
+/// into 1. It leaves the imported files unchanged.
 fn restore_options(request: &mut CodeGeneratorRequest) {
     for original in std::mem::take(&mut request.source_file_descriptors) {
         if let Some(file) = request.proto_file.iter_mut().find(|file| file.name == original.name) {
@@ -91,7 +104,7 @@ fn generate(request: CodeGeneratorRequest) -> Result<GeneratorOutput, Error> {
     let mut loaded = Loaded { set, to_generate: request.file_to_generate, ..Loaded::default() };
     let advice = overlay_advice(&loaded.set);
     if !settings.overlays.is_empty() {
-        riaks_overlay::add_services_file(&mut loaded)?;
+        riaks_overlay::add_services_file(&mut loaded, &settings.resolve.only)?;
     }
     let generated = generate::generate(&mut loaded, &settings);
     let GeneratorOutput { files, warnings } = generated.map_err(|error| with_overlay_advice(error, advice))?;
@@ -166,6 +179,7 @@ mod tests {
     use riak_wire::Decode as _;
 
     use super::*;
+    use crate::descriptor::{DescriptorProto, FieldDescriptorProto, FileDescriptorProto};
 
     #[test]
     fn parameters_are_settings() {
@@ -180,6 +194,31 @@ mod tests {
         assert!(parameters("borrowed").is_err());
         assert_eq!(parameters("overlay = riak_services.proto").unwrap().overlays.len(), 1);
         assert!(parameters("overlay=x.proto").unwrap_err().to_string().contains("to protoc"));
+    }
+
+    #[test]
+    fn a_request_that_exceeds_the_memory_gets_its_own_advice() {
+        let text = request_error(&DecodeError::new(DecodeErrorKind::TooManyElements, 0)).to_string();
+        assert!(text.ends_with("pass fewer schemas, or allow more memory") && !text.contains("UTF-8"), "{text}");
+    }
+
+    #[test]
+    fn a_field_with_only_the_name_of_its_type_has_that_type() {
+        let generate_with = |type_name: Option<&str>| {
+            let type_name = type_name.map(str::to_owned);
+            let field =
+                FieldDescriptorProto { name: Some("next".into()), number: Some(1), type_name, ..Default::default() };
+            let message = DescriptorProto { name: Some("A".into()), field: vec![field], ..Default::default() };
+            let file =
+                FileDescriptorProto { name: Some("a.proto".into()), message_type: vec![message], ..Default::default() };
+            generate(CodeGeneratorRequest {
+                file_to_generate: vec!["a.proto".into()],
+                proto_file: vec![file],
+                ..Default::default()
+            })
+        };
+        assert!(generate_with(Some(".A")).unwrap().files[0].text.contains("pub next: Option<Box<A>>"));
+        assert!(generate_with(None).is_err_and(|error| error.to_string().contains("of A.next is not known")));
     }
 
     #[test]

@@ -18,8 +18,7 @@ fn the_name_of_riaks_overlay_gives_all_of_riaks_code() {
     let schemas = Schemas { dir: dir.path().to_owned(), files: vec!["riak_services.proto".into()] };
     assert_same(&by_command(&schemas, &[]), &expected, "the command differs from a run with the files");
 
-    let no_includes: [&str; 0] = [];
-    let report = Config::new().out_dir(dir.path()).compile(&["riak_services.proto"], &no_includes).unwrap();
+    let report = Config::new().out_dir(dir.path()).compile(&["riak_services.proto"], &[dir.path()]).unwrap();
     assert_eq!((report.read, report.notices), (vec![], vec![]));
     assert_same(&texts(dir.path()), &expected, "the library differs from a run with the files");
 }

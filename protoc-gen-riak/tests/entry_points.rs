@@ -72,7 +72,9 @@ fn a_default_or_json_name_that_is_not_utf_8_is_an_error() {
         for program in [crate::generating::command, crate::generating::protoc] {
             let output = program(&files.schemas(), &[], tempfile::tempdir().unwrap().path());
             let errors = String::from_utf8_lossy(&output.stderr);
-            assert!(!output.status.success() && errors.contains("is not UTF-8 text"), "{errors}");
+            assert!(!output.status.success() && errors.contains("not UTF-8 text"), "{errors}");
+            // Saving the file in another encoding does not change an escape.
+            assert!(!option.contains(&b'\\') || errors.contains(": correct "), "{errors}");
         }
     }
 }

@@ -1,6 +1,8 @@
 //! Tests the limits on names, and on how much of its input an error quotes.
 
 use protoc_gen_riak::Config;
+use protoc_gen_riak::resolve::{Options, resolve};
+use protoc_gen_riak::source::{Sources, load};
 
 use crate::generating::{by_library, command};
 use crate::source::Files;
@@ -73,4 +75,20 @@ fn thousands_of_ranges_are_checked_against_each_other() {
             "a.proto:5003:20: the number 9000 of `a` is reserved in line 4501: choose another",
         ]
     );
+}
+
+#[test]
+fn long_chains_of_imports_do_not_overflow_the_stack() {
+    const FILE_COUNT: usize = 3_000;
+    // Each file imports the next one.
+    let file = |index| {
+        let import = if index + 1 < FILE_COUNT { format!("import \"{}.proto\";\n", index + 1) } else { String::new() };
+        (format!("{index}.proto"), format!("syntax = \"proto3\";\n{import}"))
+    };
+    let files: Vec<(String, String)> = (0..FILE_COUNT).map(file).collect();
+    let builtin: Vec<(&str, &str)> = files.iter().map(|(name, text)| (&**name, &**text)).collect();
+    let sources = Sources { overlays: vec!["0.proto".into()], builtin: &builtin, ..Sources::default() };
+    let loaded = load(&sources).unwrap();
+    let (schema, _) = resolve(&loaded.set, &loaded.to_generate, &Options::default()).unwrap();
+    assert_eq!(schema.files.last().unwrap().name, "0.proto");
 }

@@ -7,6 +7,7 @@ mod source;
 
 mod attributes;
 mod built_in_inputs;
+mod check;
 mod edited_options;
 mod entry_points;
 mod errors;
@@ -15,8 +16,10 @@ mod fresh;
 mod limits;
 mod linear_work;
 mod omissions;
+mod only;
 mod option_modules;
 mod output_directory;
+mod own_files;
 mod protocol_page;
 mod rebuilds;
 mod refused_operations;

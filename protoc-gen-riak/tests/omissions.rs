@@ -50,7 +50,9 @@ fn an_addition_to_a_copy_of_riaks_schemas_causes_a_notice_if_riak_client_hides_i
         let schemas = files.schemas().only(&["shop.proto"]);
         let out = tempfile::tempdir().unwrap();
         let output = generating::command(&schemas, &[("riak_client", riak_client)], out.path());
-        files.without_dir(&String::from_utf8(output.stderr).unwrap())
+        let notices = files.without_dir(&String::from_utf8(output.stderr).unwrap());
+        // Beside the copy, Riak's other files are missing.
+        notices.split_inclusive('\n').filter(|line| !line.contains("older release")).collect::<String>()
     };
     for (copy, expected) in [
         (

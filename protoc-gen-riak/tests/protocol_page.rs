@@ -3,7 +3,7 @@
 #![cfg(unix)]
 
 use std::path::Path;
-use std::process::Command;
+use std::process::{Command, Output};
 use std::{env, fs};
 
 use protoc_gen_riak::{Config, OutputFile};
@@ -19,18 +19,23 @@ fn block<'p>(page: &'p str, language: &str, part: &str) -> &'p str {
     blocks.find(|block| block.contains(part)).unwrap_or_else(|| panic!("the page has no {part}"))
 }
 
-/// Runs a page's commands for `protoc` in `dir`, and checks that they write the `expected` files.
-fn assert_commands_generate(page: &str, dir: &Path, expected: &[OutputFile]) {
+/// Runs commands of a page in `dir`, with the plugin and `protoc` installed.
+fn run_commands(commands: &str, dir: &Path) -> Output {
     // Cargo has already built the plugin.
     let plugin = env!("CARGO_BIN_EXE_protoc-gen-riak").as_ref();
     let protoc = protoc_bin_vendored::protoc_bin_path().unwrap();
     let programs = [plugin, &*protoc].map(|program: &Path| program.parent().unwrap().to_owned());
     let path = env::join_paths(programs.into_iter().chain(env::split_paths(&env::var_os("PATH").unwrap()))).unwrap();
-    let (install, commands) = block(page, "sh", "--riak_out").split_once('\n').unwrap();
-    assert!(install.starts_with("cargo install"), "{install}");
     let includes = protoc_bin_vendored::include_path().unwrap();
     let commands = commands.replace("protoc --", &format!("protoc -I {} --", includes.display()));
-    let output = Command::new("sh").args(["-ec", &commands]).env("PATH", path).current_dir(dir).output().unwrap();
+    Command::new("sh").args(["-ec", &commands]).env("PATH", path).env("TMPDIR", dir).current_dir(dir).output().unwrap()
+}
+
+/// Runs a page's commands for `protoc` in `dir`, and checks that they write the `expected` files.
+fn assert_commands_generate(page: &str, dir: &Path, expected: &[OutputFile]) {
+    let (install, commands) = block(page, "sh", "--riak_out").split_once('\n').unwrap();
+    assert!(install.starts_with("cargo install"), "{install}");
+    let output = run_commands(commands, dir);
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
 
     assert!(expected.len() > 2);
@@ -48,12 +53,21 @@ fn the_commands_for_protoc_give_the_code_of_the_build_script() {
     fs::write(&file, block(&page("docs/your-own-protocol.md"), "proto", "service Thermostat")).unwrap();
 
     let expected = Config::new().generate(&[&file], &[dir.path().join("proto")]).unwrap();
-    assert_commands_generate(&page("docs/generating.md"), dir.path(), &expected);
+    let page = page("docs/generating.md");
+    assert_commands_generate(&page, dir.path(), &expected);
+
+    let check = || run_commands(block(&page, "sh", "diff -r"), dir.path());
+    assert!(check().status.success(), "{:?}", check());
+    let generated = dir.path().join("src/generated");
+    fs::rename(generated.join("thermostat.rs"), generated.join("old.rs")).unwrap();
+    let output = check();
+    let differences = String::from_utf8(output.stdout).unwrap();
+    assert!(!output.status.success() && differences.contains("thermostat.rs") && differences.contains("old.rs"));
 }
 
 #[test]
 fn the_commands_in_the_readme_give_the_code_of_its_build_script() {
     let dir = tempfile::tempdir().unwrap();
-    let expected = Config::new().generate(&["riak_services.proto"], &[dir.path()]).unwrap();
+    let expected = Config::new().only("RiakKv.Get").generate(&["riak_services.proto"], &[dir.path()]).unwrap();
     assert_commands_generate(&page("README.md"), dir.path(), &expected);
 }

@@ -28,6 +28,7 @@ fn model(schemas: &Schemas, codes: bool) -> Schema {
         files: schemas.files.clone(),
         overlays,
         builtin: protoc_gen_riak::builtin::FILES,
+        ..Sources::default()
     };
     let loaded = load(&sources).unwrap_or_else(|errors| panic!("{errors}"));
     let table = codes.then(|| {

@@ -120,24 +120,6 @@ fn without_copies_the_plugin_takes_the_built_in_schemas() {
 }
 
 #[test]
-fn a_copy_that_only_adds_a_field_replaces_one_built_in_schema() {
-    let text = std::fs::read_to_string(riak_schemas().dir.join("riak_kv.proto")).unwrap();
-    let text = text.replace("message RpbGetReq {", "message RpbGetReq { optional bool ours = 99;");
-    let (code, warnings) = run(command, &services_beside(&Files::new(&[("riak_kv.proto", text)])), &[]);
-    assert!(code["riak_kv.rs"].contains("pub ours: Option<bool>"));
-    assert!(code.contains_key("riak_dt.rs") && code.contains_key("riak_repl.rs"));
-    assert_eq!(warnings, [""; 0]);
-}
-
-#[test]
-fn the_overlay_applies_to_a_built_in_schema_that_a_copy_imports() {
-    let files = Files::new(&[("riak_kv.proto", RIAK_KV)]);
-    let (code, _) = run(command, &services_beside(&files), &[]);
-    assert!(code["message_code.rs"].contains("RpbErrorResp = 0"));
-    assert_same(&code, &run(protoc, &files.schemas(), OVERLAY).0, "the command differs from the plugin");
-}
-
-#[test]
 fn an_error_in_an_overlay_that_protoc_has_read_names_the_setting() {
     let text = std::fs::read_to_string(riak_schemas().dir.join("riak_kv.proto")).unwrap();
     let files = Files::new(&[("riak_kv.proto", text.replace("node_confirms", "renamed"))]);
@@ -299,22 +281,6 @@ fn other_files_without_codes_cause_no_warning() {
     for file in [("riak.proto", "message Mine {}"), ("a.proto", "import \"riak.proto\"; message A {}")] {
         assert_eq!(run(command, &Files::new(&[file]).schemas(), &[]).1, [""; 0]);
     }
-}
-
-#[test]
-fn the_command_says_when_an_input_is_built_in() {
-    let files = Files::new(&[("proto/riak.proto", RIAK), ("proto/riak_kv.proto", RIAK_KV)]);
-    let says_so = |arguments: &[&str]| {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_protoc-gen-riak"));
-        let output = command.args(arguments).current_dir(files.dir()).output().unwrap();
-        assert!(output.status.success());
-        let expected = format!("{}: this is the built-in schema", arguments.last().unwrap());
-        String::from_utf8(output.stderr).unwrap().contains(&expected)
-    };
-    assert!(says_so(&["generate", "-o", "out", "riak_kv.proto"]));
-    assert!(says_so(&["codes", "riak_services.proto"]));
-    assert!(!says_so(&["generate", "-o", "out", "-I", "proto", "riak_kv.proto"]));
-    assert!(!says_so(&["codes", "-I", "proto", "riak_services.proto"]));
 }
 
 /// Returns files with the declarations of `OpenRiak` 3.4.1 in `riak_pb/src`, and a user's schema that imports them.

@@ -233,27 +233,27 @@ fn a_redacted_enum_value_anywhere_in_the_options_of_a_field_hides_it() {
 }
 
 #[test]
-fn a_redacted_enum_value_in_an_option_that_is_a_group_hides_the_field() {
-    let option = "optional group Policy = 50000 { optional Level level = 1; }";
-    let fields = "string pin = 1 [(policy).level = PRIVATE]; string name = 2 [(policy).level = PUBLIC];";
-    for program in [command, protoc] {
-        let (code, _) = run(program, &with_levels(option, fields).schemas(), &[]);
-        assert!(hides(&code, "login.rs", "pin") && !hides(&code, "login.rs", "name"));
-    }
-}
-
-#[test]
-fn a_redacting_option_that_descriptors_may_lack_causes_a_warning() {
-    for (option, count) in [
-        ("optional group Policy = 50000 { optional Rule rule = 1; }", 1),
-        ("optional Level level = 50000 [retention = RETENTION_SOURCE];", 1),
-        ("optional Draft draft = 50000;", 1),
-        ("optional group Policy = 50000 [retention = RETENTION_SOURCE] { optional int32 rank = 1; }", 0),
+fn an_option_that_is_a_group_or_only_for_parsers_hides_the_field() {
+    for (option, value) in [
+        ("optional group Policy = 50000 { optional Level level = 1; }", "(policy).level"),
+        ("optional Level level = 50000 [retention = RETENTION_SOURCE];", "(level)"),
+        ("optional Draft draft = 50000;", "(draft).rule.level"),
     ] {
-        for program in [command, protoc] {
-            let (_, warnings) = run(program, &with_levels(option, "Rule rule = 1;").schemas(), &[]);
-            assert_eq!(warnings.len(), count, "{option}: {warnings:?}");
-            assert!(warnings.iter().all(|it| it.contains("can be printed in spite of")), "{warnings:?}");
+        let files =
+            with_levels(option, &format!("string pin = 1 [{value} = PRIVATE]; string name = 2 [{value} = PUBLIC];"));
+        fs::write(files.dir().join("top.proto"), "syntax = \"proto3\"; import public \"login.proto\";").unwrap();
+        // `protoc` treats inputs and imports differently.
+        for input in ["login.proto", "top.proto"] {
+            let schemas = files.schemas().only(&[input]);
+            let (code, warnings) = run(command, &schemas, &[]);
+            assert!(hides(&code, "login.rs", "pin") && !hides(&code, "login.rs", "name"), "{option}");
+            assert_eq!(warnings, [""; 0]);
+            assert_eq!(run(protoc, &schemas, &[]), (code.clone(), warnings), "{option} in {input}");
+            #[cfg(feature = "protoc")]
+            {
+                let config = protoc_gen_riak::Config::new().protoc(protoc_bin_vendored::protoc_bin_path().unwrap());
+                assert_eq!(crate::generating::by_library(&schemas, &config).unwrap(), code, "{option} in {input}");
+            }
         }
     }
 }

@@ -27,6 +27,7 @@ fn read_with_overlay(overlay: &str) -> Result<Loaded, Diagnostics> {
         files: vec![files.dir().join("old.proto")],
         overlays: vec![files.dir().join("over.proto")],
         builtin: builtin::FILES,
+        ..Sources::default()
     });
     let found: &[Diagnostic] = match &loaded {
         Ok(loaded) => &loaded.notices,
@@ -130,6 +131,7 @@ message RpbIndexResp { repeated bytes keys = 1; }",
         files: files.paths(),
         overlays: vec![PathBuf::from(overlay)],
         builtin: builtin::FILES,
+        ..Sources::default()
     };
     let loaded = load(&sources("riak_services.proto")).unwrap_or_else(|errors| panic!("{errors}"));
     let names: Vec<&str> = loaded.set.file.iter().map(protoc_gen_riak::descriptor::FileDescriptorProto::name).collect();
@@ -167,7 +169,13 @@ fn riaks_overlay_applies_to_the_built_in_schemas() {
 /// their methods.
 fn read_own_overlay(files: &Files, inputs: Vec<PathBuf>, overlay: PathBuf) -> Vec<String> {
     let include = vec![files.dir().to_owned()];
-    let loaded = load(&Sources { include, files: inputs, overlays: vec![overlay], builtin: builtin::FILES });
+    let loaded = load(&Sources {
+        include,
+        files: inputs,
+        overlays: vec![overlay],
+        builtin: builtin::FILES,
+        ..Sources::default()
+    });
     let loaded = loaded.unwrap_or_else(|errors| panic!("{errors}"));
     let overlay = loaded.set.file.iter().find(|file| file.name() == "riak_services.proto").unwrap();
     overlay.service.iter().map(|service| format!("{} {}", service.name(), service.method.len())).collect()

@@ -52,8 +52,8 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
 
 /// Does what the README's build script does, and copies the README's programs.
 fn readme(out: &Path) -> Result<(), Box<dyn std::error::Error>> {
-    code_block(README, "rust", r#"Config::new().compile(&["riak_services.proto"], &["."])?;"#)?;
-    protoc_gen_riak::Config::new().out_dir(out).compile(&["riak_services.proto"], &["."])?;
+    code_block(README, "rust", r#"Config::new().only("RiakKv.Get").compile(&["riak_services.proto"], &["."])?;"#)?;
+    protoc_gen_riak::Config::new().only("RiakKv.Get").out_dir(out).compile(&["riak_services.proto"], &["."])?;
 
     for [part, file] in [
         ["RiakKv::new", "generated_program.rs"],
@@ -70,7 +70,8 @@ fn readme(out: &Path) -> Result<(), Box<dyn std::error::Error>> {
 fn without_client(out: &Path) -> Result<(), Box<dyn std::error::Error>> {
     let block = |part| code_block("../../docs/generated-code.md", "rust", part);
     let frames = code_block("../../runtime/README.md", "rust", "RpbListKeysReq")?;
-    protoc_gen_riak::Config::new().setters(true).out_dir(out).compile(&["riak_services.proto"], &["."])?;
+    let config = protoc_gen_riak::Config::new().only("RiakKv.Get").only("RiakKv.Put").only("RiakKv.Index");
+    config.only("RiakKv.ListKeys").setters(true).out_dir(out).compile(&["riak_services.proto"], &["."])?;
 
     let example_nodes = r#""riak-1.example.com:8087".parse()?, "riak-2.example.com:8087".parse()?"#;
     let calls = block("RpbPutReq")?.replace(example_nodes, r#""127.0.0.1:8087".parse()?"#);

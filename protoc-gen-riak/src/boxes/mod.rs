@@ -10,6 +10,7 @@ use sizes::Sizes;
 
 use crate::Diagnostic;
 use crate::lookup::{is_within, join, without_dot};
+use crate::resolve::is_generated;
 
 /// The size in bytes above which a message causes a warning.
 const LARGE_MESSAGE_SIZE: u64 = 4096;
@@ -78,7 +79,7 @@ pub(crate) fn suggest(schema: &Schema) -> Vec<Diagnostic> {
         stack.pop();
         let (mut layout, boxed) = (sizes.of_message(message, false), sizes.of_message(message, true));
         let is_large = layout.size > LARGE_MESSAGE_SIZE && layout.size - boxed.size >= MIN_SAVED_SIZE;
-        if is_large && message.path.root.is_none() {
+        if is_large && is_generated(schema, message) {
             let (name, kib) = (&message.full_name, layout.size.saturating_add(512) / 1024);
             let text = format!(
                 "the message {name} takes about {kib} KiB, for example on the stack: set boxed=.{name} to put the \

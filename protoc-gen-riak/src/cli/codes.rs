@@ -16,8 +16,9 @@ use crate::printable::printable;
 /// Runs the command.
 pub(super) fn run(args: &[OsString]) -> Result<(), Failure> {
     let flags = Flags::parse(args)?;
-    if flags.out.is_some() {
-        return Err(Failure::Usage("only the command generate has the option -o".to_owned()));
+    if flags.out.is_some() || flags.check {
+        let option = if flags.check { "--check" } else { "-o" };
+        return Err(Failure::Usage(format!("only the command generate has the option {option}")));
     }
     let format = match flags.format.as_deref() {
         None | Some("text") => format_text,
@@ -26,7 +27,6 @@ pub(super) fn run(args: &[OsString]) -> Result<(), Failure> {
             return Err(Failure::Usage(format!("there is no format {other}: write text or json")));
         }
     };
-    flags.print_built_in_inputs();
     let (schema, warnings) = flags.config.schema(&flags.files, &flags.include)?;
     flags.error_format.print_warnings(&warnings);
     print_result(&format(&schema))

@@ -28,6 +28,8 @@ enum FlagValue {
     File,
     OneOf(&'static [&'static str]),
     Text,
+    /// The flag takes no value.
+    Absent,
 }
 
 struct Flag {
@@ -40,6 +42,7 @@ fn flags() -> Vec<Flag> {
     let command_flags = [
         ("include", FlagValue::Directory, "search imports here, as -I"),
         ("out", FlagValue::Directory, "write to this directory, as -o"),
+        ("check", FlagValue::Absent, "write nothing, and fail if the output is outdated"),
         ("format", FlagValue::OneOf(&["text", "json"]), "how the command codes prints its table"),
         ("error-format", FlagValue::OneOf(&ErrorFormat::NAMES), "how errors are printed"),
     ];
@@ -64,6 +67,7 @@ fn bash() -> String {
             FlagValue::File => "-f".to_owned(),
             FlagValue::OneOf(words) => format!("-W '{}'", words.join(" ")),
             FlagValue::Text => "-W ''".to_owned(),
+            FlagValue::Absent => continue,
         };
         let _ = writeln!(cases, "        --{}) COMPREPLY=($(compgen {words} -- \"$word\")); return ;;", flag.name);
     }
@@ -94,14 +98,15 @@ fn zsh() -> String {
     let mut specs = String::new();
     for flag in flags() {
         let action = match flag.value {
-            FlagValue::Directory => "directory:_files -/".to_owned(),
-            FlagValue::File => "file:_files".to_owned(),
-            FlagValue::OneOf(words) => format!("value:({})", words.join(" ")),
-            FlagValue::Text => "value:".to_owned(),
+            FlagValue::Directory => ":directory:_files -/".to_owned(),
+            FlagValue::File => ":file:_files".to_owned(),
+            FlagValue::OneOf(words) => format!(":value:({})", words.join(" ")),
+            FlagValue::Text => ":value:".to_owned(),
+            FlagValue::Absent => String::new(),
         };
         // Brackets and colons are separators in this syntax.
         let help = flag.help.replace(['[', ']', ':'], "").replace('\'', "’");
-        let _ = writeln!(specs, "    '*--{}[{help}]:{action}' \\", flag.name);
+        let _ = writeln!(specs, "    '*--{}[{help}]{action}' \\", flag.name);
     }
     format!(
         "#compdef protoc-gen-riak
@@ -128,6 +133,7 @@ fn fish() -> String {
             FlagValue::File => "-r".to_owned(),
             FlagValue::OneOf(words) => format!("-x -a '{}'", words.join(" ")),
             FlagValue::Text => "-x".to_owned(),
+            FlagValue::Absent => String::new(),
         };
         let help = flag.help.replace('\'', "’");
         let _ = writeln!(script, "complete -c protoc-gen-riak -l {} {value} -d '{help}'", flag.name);

@@ -8,7 +8,6 @@ use std::path::PathBuf;
 use super::Failure;
 use super::report::ErrorFormat;
 use crate::Config;
-use crate::source::files;
 
 /// The parsed arguments of a command.
 #[derive(Default)]
@@ -17,6 +16,8 @@ pub(super) struct Flags {
     pub(super) include: Vec<PathBuf>,
     pub(super) files: Vec<PathBuf>,
     pub(super) out: Option<PathBuf>,
+    /// Whether to compare the output directory with the code, instead of writing to it.
+    pub(super) check: bool,
     pub(super) format: Option<String>,
     pub(super) error_format: ErrorFormat,
 }
@@ -37,6 +38,10 @@ impl Flags {
                 options_ended = true;
                 continue;
             }
+            if text == "--check" {
+                flags.check = true;
+                continue;
+            }
             let Some(text) = arg.to_str() else {
                 let text = format!("{text} is not UTF-8: write the value as an argument of its own");
                 return Err(Failure::Usage(text));
@@ -49,12 +54,6 @@ impl Flags {
             return Err(Failure::Usage("no .proto files were named".to_owned()));
         }
         Ok(flags)
-    }
-
-    /// Says which inputs are built in. A build script does not, because cargo would repeat the warning at each build.
-    pub(super) fn print_built_in_inputs(&self) {
-        let sources = self.config.sources(&self.files, &self.include);
-        self.error_format.print_warnings(&files::built_in_input_warnings(&sources).collect::<Vec<_>>());
     }
 
     /// Records the value of a flag that cannot have several values, and returns it.

@@ -104,10 +104,11 @@ protoc-gen-riak: typed Rust from Riak's protobuf schemas, or anyone's
 
   protoc --riak_out=OUT --riak_opt=KEY=VALUE,… -I proto proto/*.proto
       as a plugin of protoc or buf
-  protoc-gen-riak generate [-I DIR …] -o OUT [--KEY VALUE …] FILE.proto …
+  protoc-gen-riak generate [-I DIR …] -o OUT [--check] [--KEY VALUE …] FILE.proto …
       without protoc; imports are relative to DIR, or to the current directory;
       FILE.proto may name a built-in schema: riak_services.proto is all of Riak's,
-      generated from your copies of Riak's files if DIR has them
+      generated from your copies of Riak's files if DIR has them;
+      --check writes nothing, and fails if a file in OUT is missing, outdated or left over
   protoc-gen-riak codes [-I DIR …] [--format text|json] [--KEY VALUE …] FILE.proto …
       print the message-code table
   protoc-gen-riak include-dir

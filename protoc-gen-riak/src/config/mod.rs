@@ -11,7 +11,7 @@ use crate::build_script::BuildScript;
 use crate::generate::{self, GeneratorOutput};
 use crate::output::LostOutput;
 use crate::settings::Settings;
-use crate::source::{self, FailedLoad, Loaded, Sources, files, riaks_overlay};
+use crate::source::{self, FailedLoad, Loaded, Sources, files};
 use crate::{BytesType, Diagnostic, Diagnostics, Error, OutputFile, build_script, builtin, output};
 
 /// The number of errors in files above which a run does not look for errors in their options.
@@ -85,6 +85,32 @@ impl Config {
         self
     }
 
+    /// Generates only this service, method or message, and the types that it needs. Call this method once for each
+    /// name. Default: everything is generated.
+    ///
+    /// ```
+    /// # let dir = tempfile::tempdir()?;
+    /// let config = protoc_gen_riak::Config::new().only("RiakKv.Get").only("RiakDt");
+    /// let files = config.generate(&["riak_services.proto"], &[dir.path()])?;
+    /// assert!(files.iter().all(|file| file.name != "riak_ts.rs"));
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
+    ///
+    /// A name selects all that is declared in it, so it can also be a package. The first dot and the package may be left
+    /// out. A request gets a method only if its method or service is named.
+    ///
+    /// A method needs its request, all of its responses and the error message. A message needs the types of its fields and
+    /// its extensions, and a nested type needs the message around it. Name the types that an `Any` may hold. `MessageCode`
+    /// and `AnyMessage` have only the generated messages.
+    ///
+    /// The whole schema is still checked, but only the selected parts cause warnings. The run fails if a name matches
+    /// nothing, such as a method that your release of Riak lacks, or only types of another crate.
+    #[must_use]
+    pub fn only(mut self, name: &str) -> Self {
+        self.settings.resolve.only.push(name.to_owned());
+        self
+    }
+
     /// Reads message codes from a table of `code,name,file` lines, such as Riak's `riak_pb_messages.csv`. With a header
     /// that has these titles, the columns may be in any order. For requests that are in no service, the response and
     /// whether it is a stream are inferred from names. Each inference causes a warning, except for Riak's own requests.
@@ -101,7 +127,8 @@ impl Config {
     /// Adds an overlay: a file that imports published schemas, and adds options to them. Options for declarations that
     /// an older schema does not have are removed, each with a warning. `SECRET` for a missing field is an error.
     /// `riak_services.proto`, the overlay for Riak's schemas, is built in. A single warning lists the methods that it
-    /// loses with an older release.
+    /// loses with an older release. If the inputs or their imports include some of Riak's files, it adds only the
+    /// methods of these.
     #[must_use]
     pub fn overlay(mut self, file: impl Into<PathBuf>) -> Self {
         self.settings.overlays.push(file.into());
@@ -340,7 +367,10 @@ impl Config {
     /// ```
     ///
     /// If an include directory has the schemas of a release of Riak, such as `src` of `riak_pb`, the code is generated
-    /// from those, and `riak_services.proto` is their [overlay](Config::overlay).
+    /// from those, and `riak_services.proto` is their [overlay](Config::overlay). Once one such file differs from the
+    /// built-in text, no built-in messages of Riak are added. The run fails if it would use the built-in messages, although an
+    /// include directory is missing, or has such a file up to three levels below it. [`Config::riak_client`] turns off
+    /// that search.
     ///
     /// Schemas can be UTF-8, or UTF-16 with a byte order mark. Comments in another encoding cause a warning. Unlike
     /// `protoc`, the generator does not check the rules of editions 2024 and 2026 for the style of names, and for the
@@ -415,7 +445,7 @@ impl Config {
         self.run(&self.sources(files, includes)).map(|(_, generated)| generated.files)
     }
 
-    fn run(&self, sources: &Sources<'_>) -> Result<(Loaded, GeneratorOutput), Error> {
+    pub(crate) fn run(&self, sources: &Sources<'_>) -> Result<(Loaded, GeneratorOutput), Error> {
         let mut loaded = self.load(sources)?;
         let generated = generate::generate(&mut loaded, &self.settings)?;
         Ok((loaded, generated))
@@ -432,13 +462,16 @@ impl Config {
         Ok((schema, loaded.notices.into_iter().chain(warnings).collect()))
     }
 
-    pub(crate) fn sources(&self, files: &[impl AsRef<Path>], includes: &[impl AsRef<Path>]) -> Sources<'static> {
+    pub(crate) fn sources(&self, files: &[impl AsRef<Path>], includes: &[impl AsRef<Path>]) -> Sources<'_> {
         let include: Vec<PathBuf> = includes.iter().map(|dir| dir.as_ref().to_owned()).collect();
         Sources {
             include: if include.is_empty() { vec![PathBuf::from(".")] } else { include },
             files: files.iter().map(|file| file.as_ref().to_owned()).collect(),
             overlays: self.settings.overlays.clone(),
             builtin: builtin::FILES,
+            // With the types of another crate, the built-in schemas are meant.
+            searches_for_copies: self.settings.riak_client.is_none(),
+            only: &self.settings.resolve.only,
         }
     }
 
@@ -446,7 +479,6 @@ impl Config {
         if sources.files.is_empty() {
             return Err(Error::NoFiles);
         }
-        let sources = &riaks_overlay::make_overlay_if_needed(sources);
         let mut loaded = match &self.settings.protoc {
             None => source::read(sources).map_err(|failed| self.add_resolve_errors(*failed))?,
             #[cfg(feature = "protoc")]

@@ -1,4 +1,4 @@
-//! Protobuf's descriptors and the messages of a `protoc` plugin, as this generator emits them.
+//! Protobuf's descriptors, the messages of a `protoc` plugin and Riak's options, as this generator emits them.
 //!
 //! The code is checked in, because the generator cannot run before it is built. The test `descriptors_are_fresh` keeps it
 //! current. Generated messages have getters only for fields with a `default`, so this file adds the others that are used.
@@ -12,15 +12,21 @@ mod generated {
         pub mod plugin;
     }
     pub(super) mod descriptor;
+    pub mod option_numbers;
+    pub mod riak_options;
 }
+pub(crate) mod known_options;
+pub(crate) mod wire;
 
 use std::sync::LazyLock;
 
 pub use generated::compiler::plugin;
 pub use generated::descriptor::*;
+pub use generated::{option_numbers, riak_options};
 
 use field_descriptor_proto::{Label, Type};
 use plugin::CodeGeneratorRequest;
+use riak_options::Operation;
 use source_code_info::Location;
 
 /// Defines getters that return the default of a field's type if the field is absent.
@@ -65,5 +71,21 @@ getters! {
     FieldOptions { features: &FeatureSet }
     OneofOptions { features: &FeatureSet }
     EnumOptions { features: &FeatureSet }
+    Operation { handshake: bool, raw: bool, bodyless: bool }
     Location { leading_comments: str, trailing_comments: str }
+}
+
+/// Returns the messages of a file, including nested ones.
+pub(crate) fn messages(file: &FileDescriptorProto) -> impl Iterator<Item = &DescriptorProto> {
+    let mut pending: Vec<_> = file.message_type.iter().collect();
+    std::iter::from_fn(move || pending.pop().inspect(|message| pending.extend(&message.nested_type)))
+}
+
+/// Returns the fields and extensions of a file, including those of nested messages.
+pub(crate) fn fields(file: &FileDescriptorProto) -> impl Iterator<Item = &FieldDescriptorProto> {
+    messages(file).flat_map(|message| &message.field).chain(extensions(file))
+}
+
+pub(crate) fn extensions(file: &FileDescriptorProto) -> impl Iterator<Item = &FieldDescriptorProto> {
+    file.extension.iter().chain(messages(file).flat_map(|message| &message.extension))
 }

@@ -4,6 +4,7 @@
 //! whose text has not changed is not written again.
 
 mod existing;
+mod outdated;
 mod printer;
 mod spacing;
 mod written_files;
@@ -18,6 +19,7 @@ use riak_codegen::model::Schema;
 use riak_codegen::text::is_unprintable;
 
 pub(crate) use existing::{LostOutput, check_replaceable, lost_output};
+pub(crate) use outdated::outdated_files;
 use printer::Printer;
 pub(crate) use written_files::WRITTEN_FILES;
 

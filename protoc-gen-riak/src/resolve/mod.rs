@@ -1,6 +1,6 @@
 //! Resolves *descriptors*, which are parsed `.proto` files, to the [`Schema`] from which code is emitted.
 //!
-//! There are four phases, and each needs the results of those before it:
+//! There are five phases, and each needs the results of those before it:
 //!
 //! | phase         | result                                                                    | module         |
 //! |---------------|---------------------------------------------------------------------------|----------------|
@@ -8,6 +8,7 @@
 //! | 2. types      | the schema with its messages, fields and enums                            | `declarations` |
 //! | 3. operations | its services, and the *code* that identifies each message on the wire     | `operations`   |
 //! | 4. attributes | attributes that the user wants on the types, such as `#[derive(Hash)]`    | `declarations` |
+//! | 5. selection  | the schema without all that the setting `only` leaves out                 | `selection`    |
 //!
 //! Each step adds its errors and warnings to a `Report` and continues, so that the user sees all errors at once. The
 //! report sorts them by position. Steps named `check…` and `report…` change nothing but the report.
@@ -19,6 +20,7 @@ mod declarations;
 mod operations;
 pub(crate) mod options;
 mod report;
+mod selection;
 
 use std::collections::BTreeSet;
 
@@ -92,8 +94,9 @@ pub fn resolve_for(
             continue;
         }
 
-        // Phase 4 comes last, because attributes also apply to the messages that phase 3 has added.
+        // Phase 4 comes after phase 3, because attributes also apply to the messages that this has added.
         attributes::apply(options, &mut schema, &mut report);
+        selection::apply(&decls, options, &mut schema, &mut report);
 
         // Errors and warnings in the files to generate are listed before those in imports.
         let all_files = decls.files.iter().map(|file| file.proto.name());
@@ -137,6 +140,7 @@ fn schema_files(decls: &Decls<'_>, names: &Names) -> Vec<File> {
     files
         .map(|(decl, module)| File {
             name: decl.proto.name().to_owned(),
+            package: decl.proto.package().to_owned(),
             module: module.clone(),
             docs: decl.locations.file_docs(),
             emit: decl.emit,
@@ -172,6 +176,10 @@ fn add_operations(
         warning.report(schema, report);
     }
     name_conflicts::report_methods(decls, schema, report);
+    for file in &mut schema.files {
+        file.services.retain(|service| !service.operations.is_empty());
+        file.services.iter_mut().for_each(|it| it.errors_close_connection = error_frames::is_code_taken(it));
+    }
     error_frames::report_unsent_errors(schema, &registry, report);
     riak_codes::report_own_requests(decls, schema, &registry, report);
     field_rules::add_riaks_rules(schema, &registry, report);

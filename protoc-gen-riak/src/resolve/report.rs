@@ -15,6 +15,8 @@ pub(crate) struct SourceLocation {
     pub(crate) line: u32,
     /// The column, counted from 1, or 0 if unknown.
     pub(crate) column: u32,
+    /// The [path](crate::path) of the declaration in the descriptor of the file, if there is one.
+    pub(crate) path: Vec<i32>,
 }
 
 impl SourceLocation {
@@ -40,7 +42,7 @@ pub(crate) struct Report {
     errors: Vec<Diagnostic>,
     /// The messages of `errors`.
     error_texts: HashSet<String>,
-    warnings: Vec<Diagnostic>,
+    warnings: Vec<(SourceLocation, String)>,
 }
 
 impl Report {
@@ -61,7 +63,16 @@ impl Report {
 
     /// Reports a warning, for example about an inferred operation or an omitted part.
     pub(crate) fn warn(&mut self, location: &SourceLocation, message: impl Into<String>) {
-        self.warnings.push(diagnostic(location, message));
+        self.warnings.push((location.clone(), message.into()));
+    }
+
+    pub(crate) fn has_errors(&self) -> bool {
+        !self.errors.is_empty()
+    }
+
+    /// Removes the warnings at the positions that `is_dropped` accepts.
+    pub(crate) fn drop_warnings(&mut self, is_dropped: impl Fn(&SourceLocation) -> bool) {
+        self.warnings.retain(|(location, _)| !is_dropped(location));
     }
 
     /// Returns the warnings, or the errors if there are any, sorted in the order of `files`.
@@ -72,7 +83,8 @@ impl Report {
         if !self.errors.is_empty() {
             return Err(Diagnostics::sorted(self.errors, files));
         }
-        Ok(Diagnostics::sorted(self.warnings, files).into_iter().collect())
+        let warnings = self.warnings.into_iter().map(|(location, message)| diagnostic(&location, message));
+        Ok(Diagnostics::sorted(warnings.collect(), files).into_iter().collect())
     }
 }
 

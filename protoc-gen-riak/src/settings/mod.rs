@@ -45,6 +45,11 @@ pub(crate) struct Setting {
 
 /// Every setting that can be given as text: its name, the syntax of its value, and its help text.
 pub(crate) const SETTINGS: &[Setting] = &[
+    setting(
+        "only",
+        "PATH",
+        "emit only this service, method or message, and the types that it needs; the package may be left out, as in RiakKv.Get",
+    ),
     setting("riak_client", "RUST", "the crate whose types are used for Riak's own messages, usually ::riak_client"),
     setting(
         "extern_path",
@@ -158,6 +163,7 @@ impl Settings {
                 };
                 self.resolve.bytes.push((path.to_owned(), ty));
             }
+            "only" => self.resolve.only.push(value.to_owned()),
             "boxed" => self.boxed.push(value.to_owned()),
             "unknown_fields" => {
                 let (path, keep) = split_rule(value);

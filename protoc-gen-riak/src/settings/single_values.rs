@@ -23,7 +23,8 @@ impl SingleValues {
     /// Records the text of a setting, unless all of its values apply.
     pub(crate) fn record(&mut self, setting: &str, text: &str) {
         let (path, value) = match setting {
-            "codes" | "overlay" | "boxed" | "type_attribute" | "message_attribute" | "field_attribute" => return,
+            "only" | "codes" | "overlay" | "boxed" => return,
+            "type_attribute" | "message_attribute" | "field_attribute" => return,
             "bytes" | "unknown_fields" | "extern_path" => split_rule(text),
             _ => ("", text),
         };

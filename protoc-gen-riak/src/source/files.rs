@@ -9,11 +9,10 @@ use std::path::{self, Component, Path, PathBuf};
 
 use riak_codegen::suggest::nearest;
 
-use super::Sources;
-use super::lexer;
 use super::text::SourceText;
+use super::{Sources, lexer};
 use crate::Diagnostic;
-use crate::builtin::{SERVICES_FILE, STANDARD_FILES, is_riak_schema};
+use crate::builtin::STANDARD_FILES;
 use crate::encoding::{Decoded, decode_file};
 
 /// Returns the built-in text with this name.
@@ -23,30 +22,12 @@ pub(crate) fn built_in_text<'a>(texts: &[(&str, &'a str)], name: &str) -> Option
 
 /// Returns the path of the first file with this name in the include directories.
 pub(crate) fn find_on_disk(sources: &Sources<'_>, name: &str) -> Option<PathBuf> {
-    sources.include.iter().map(|dir| join_include(dir, name)).find(|path| path.is_file())
+    find_in(&sources.include, name)
 }
 
-/// Returns the paths of the user's copies of the schemas that `riak_services.proto` imports.
-pub(crate) fn copies_of_riaks_schemas(sources: &Sources<'_>) -> impl Iterator<Item = PathBuf> {
-    let names = sources.builtin.iter().map(|(name, _)| *name);
-    names.filter(|name| is_riak_schema(name) && *name != SERVICES_FILE).filter_map(|name| find_on_disk(sources, name))
-}
-
-/// Returns a warning for each input that is a built-in text, because the user may have a changed file of that name, and
-/// have forgotten its include directory.
-pub(crate) fn built_in_input_warnings(sources: &Sources<'_>) -> impl Iterator<Item = Diagnostic> {
-    // Beside the user's copies, `riak_services.proto` is expected to be built in.
-    let is_expected = |path: &Path| path.ends_with(SERVICES_FILE) && copies_of_riaks_schemas(sources).next().is_some();
-    let names = sources.files.iter().filter(move |path| !path.is_file() && !is_expected(path));
-    let built_in = names.filter_map(|path| read_input(sources, path).ok()).filter(|source| source.path.is_none());
-    built_in.map(|source| {
-        let text = format!(
-            "this is the built-in schema, because no include directory has the file (searched: {}): to use your own \
-             schemas, add their directory with -I",
-            list_dirs(&sources.include)
-        );
-        Diagnostic::new(source.name, 0, 0, text)
-    })
+/// Returns the path of the first file with this name in `dirs`.
+pub(super) fn find_in(dirs: &[PathBuf], name: &str) -> Option<PathBuf> {
+    dirs.iter().map(|dir| join_include(dir, name)).find(|path| path.is_file())
 }
 
 /// Returns the existing directories that a search for the file `name` can pass through: each include directory, and its
@@ -71,7 +52,7 @@ pub(crate) fn missing_dir_warnings(include: &[PathBuf]) -> impl Iterator<Item = 
 }
 
 /// Joins a directory and a name, without a leading `./`.
-fn join_include(dir: &Path, name: &str) -> PathBuf {
+pub(super) fn join_include(dir: &Path, name: &str) -> PathBuf {
     if dir == Path::new(".") { PathBuf::from(name) } else { dir.join(name) }
 }
 
@@ -215,7 +196,7 @@ pub(crate) fn display_path(path: &Path) -> String {
 }
 
 /// Returns the name of a file in import statements.
-fn name_under(include: &[PathBuf], path: &Path) -> Result<String, String> {
+pub(super) fn name_under(include: &[PathBuf], path: &Path) -> Result<String, String> {
     let absolute = |path: &Path| path::absolute(path).unwrap_or_else(|_| without_cur_dir(path));
     let absolute_path = absolute(path);
     // The name is empty if the file itself was given as an include directory.

@@ -24,6 +24,7 @@ mod overlay;
 mod parser;
 #[cfg(feature = "protoc")]
 pub(crate) mod protoc;
+mod release;
 pub(crate) mod riaks_overlay;
 mod text;
 mod types;
@@ -32,15 +33,11 @@ use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::path::PathBuf;
 
 use crate::descriptor::FileDescriptorSet;
-use crate::lookup::{join, last_part};
+use crate::lookup::last_part;
 use crate::{Diagnostic, Diagnostics, builtin};
 use ast::{FieldType, scalar_name};
 use graph::{Graph, Unit};
 use types::Types;
-
-/// The maximum length of a name in bytes, including its dots. It limits the work for each name, and is far above the
-/// length of real names.
-pub(crate) const MAX_NAME_LEN: usize = 1024;
 
 /// The files to read, and the directories to search.
 #[derive(Debug, Clone, Default)]
@@ -54,6 +51,10 @@ pub struct Sources<'a> {
     pub overlays: Vec<PathBuf>,
     /// The names and texts of files that are used if no include directory contains them.
     pub builtin: &'a [(&'a str, &'a str)],
+    /// Whether the use of Riak's built-in messages is an error if a subdirectory of an include directory has others.
+    pub searches_for_copies: bool,
+    /// The values of the setting `only`. Unless this is empty, the removal of other methods causes no warning.
+    pub only: &'a [String],
 }
 
 /// The files that were read.
@@ -90,16 +91,6 @@ pub fn load(sources: &Sources<'_>) -> Result<Loaded, Diagnostics> {
     read(sources).map_err(|failed| failed.errors)
 }
 
-/// Returns the numbers in the built-in `riak_options.proto`: of each field as `Message.field`, and of each enum value.
-pub(crate) fn numbers_in_riaks_options() -> BTreeMap<String, i64> {
-    let file = parse_built_in(builtin::FILES, builtin::OPTIONS_FILE);
-    let fields = file.messages.iter().flat_map(|message| {
-        message.fields.iter().map(|field| (join(&message.name.text, &field.name.text), field.number.value))
-    });
-    let values = file.enums.iter().flat_map(|declared| &declared.values);
-    fields.chain(values.map(|value| (value.name.text.clone(), value.number.value))).collect()
-}
-
 /// Returns the types of the fields of [`crate::descriptor`], by message and number. All names are short, such as `Location`.
 pub(crate) fn field_types_in_descriptors() -> HashMap<String, HashMap<i64, String>> {
     let names = ["google/protobuf/descriptor.proto", "google/protobuf/compiler/plugin.proto"];
@@ -134,13 +125,16 @@ fn parse_built_in(texts: &[(&str, &str)], name: &str) -> ast::File {
 /// As [`load`].
 pub fn load_with_riak(files: &[PathBuf], include: &[PathBuf]) -> Result<Loaded, Diagnostics> {
     let sources =
-        Sources { include: include.into(), files: files.into(), overlays: Vec::new(), builtin: builtin::FILES };
+        Sources { include: include.into(), files: files.into(), builtin: builtin::FILES, ..Sources::default() };
     let is_copy = |unit: &Unit| {
         builtin::is_riak_schema(&unit.source.name) && files::find_on_disk(&sources, &unit.source.name).is_some()
     };
-    let uses_copies = !files.is_empty() && Graph::read(&sources).units.iter().any(is_copy);
-    let graph = Graph::read_with_services(&sources, if uses_copies { include } else { &[] });
-    describe(graph, sources.builtin).map_err(|failed| failed.errors)
+    let graph = match (!files.is_empty()).then(|| Graph::read(&sources)) {
+        Some(own) if !own.errors.is_empty() => own,
+        Some(own) if own.units.iter().any(is_copy) => Graph::read_with_services(&sources, include),
+        _ => Graph::read_with_services(&sources, &[]),
+    };
+    describe(graph, &sources).map_err(|failed| failed.errors)
 }
 
 /// The errors of a run, and the parts of the files that could be read.
@@ -156,19 +150,19 @@ pub(crate) struct FailedLoad {
 
 /// Reads files and their imports. If there are errors, the error value also has the parts that could be read.
 pub(crate) fn read(sources: &Sources<'_>) -> Result<Loaded, Box<FailedLoad>> {
-    describe(Graph::read(sources), sources.builtin)
+    describe(Graph::read(sources), sources)
 }
 
-/// Checks the files of a graph, and creates their descriptors. Errors suggest imports from `builtin`.
-fn describe(mut graph: Graph, builtin: &[(&str, &str)]) -> Result<Loaded, Box<FailedLoad>> {
-    let mut notices = overlay::prune(&mut graph);
+/// Checks the files of a graph, and creates their descriptors. Errors suggest the built-in texts of `sources`.
+fn describe(mut graph: Graph, sources: &Sources<'_>) -> Result<Loaded, Box<FailedLoad>> {
+    let mut notices = overlay::prune(&mut graph, sources.only);
     notices.extend(graph.units.iter().filter_map(Unit::encoding_warning));
     let mut errors = std::mem::take(&mut graph.errors);
     errors.extend(graph.units.iter().filter_map(Unit::hidden_rest_error));
     let parsed = graph.units.iter_mut().map(|unit| unit.parsed.as_mut());
     let mut locations: Vec<_> =
         parsed.map(|parsed| parsed.map_or_else(Vec::new, |parsed| std::mem::take(&mut parsed.locations))).collect();
-    let types = Types::collect(&graph, builtin, &mut errors);
+    let types = Types::collect(&graph, sources.builtin, &mut errors);
     let mut set = descriptors::describe(&types, &mut locations, &mut errors);
     drop(types);
     let valid_files = valid_files(&graph, &errors);

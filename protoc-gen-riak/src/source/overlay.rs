@@ -25,43 +25,38 @@ use super::parser::comments_before;
 use super::text::Span;
 use super::types::{FieldInfo, Lookup, SymbolKind, Types, ValueType};
 use crate::Diagnostic;
-use crate::lookup::join;
-use crate::resolve::options::annotations::{alternative, error, fact, number, operation};
-use crate::resolve::options::foreign::is_riak_option;
-
-/// The number of `SECRET` in `riak.Kind`.
-const SECRET_KIND: i64 = 8;
+use crate::descriptor::known_options::is_riak_option;
+use crate::descriptor::option_numbers::{alternative, error_frame, field_fact, operation, option};
+use crate::descriptor::riak_options::Kind;
+use crate::lookup::{is_selected_by, join};
 
 /// The only secret in Riak's schemas. Old releases lack it, and it is hidden even without an option.
 const RIAKS_PASSWORD: &str = "RpbAuthReq.password";
 
-/// Removes the parts of overlays that refer to missing declarations. Returns the warnings about them.
-pub(crate) fn prune(graph: &mut Graph) -> Vec<Diagnostic> {
+/// Removes the parts of overlays that refer to missing declarations. Returns the warnings about them, except for
+/// methods that the setting `only` does not select.
+pub(crate) fn prune(graph: &mut Graph, only: &[String]) -> Vec<Diagnostic> {
     let overlays: Vec<usize> = (0..graph.units.len()).filter(|&at| graph.units[at].role == UnitRole::Overlay).collect();
     if overlays.is_empty() {
         return Vec::new();
     }
     // Errors are ignored here, because types are collected again from the remaining text.
     let types = Types::collect(graph, &[], &mut Vec::new());
-    let removals: Vec<Removals> = overlays.iter().map(|&index| Removals::find(&types, index)).collect();
+    let removals: Vec<Removals> = overlays.iter().map(|&index| Removals::find(&types, index, only)).collect();
     let mut warnings = Vec::new();
     for (index, removals) in overlays.into_iter().zip(removals) {
         let unit = &graph.units[index];
-        if unit.is_built_in_services_file() {
-            warnings.extend(lost_methods_warning(unit, &removals.lost_methods));
-        } else {
+        // Without own copies, the built-in overlay loses only the methods of files that the user has not asked for.
+        if !unit.is_built_in_services_file() {
             warnings.extend(removals.warnings);
+        } else if graph.has_own_copy {
+            warnings.extend(lost_methods_warning(unit, &removals.lost_methods));
         }
         if !removals.spans.is_empty() {
             graph.replace_overlay_text(index, blank_spans(unit.source.text(), &removals.spans));
         }
     }
     warnings
-}
-
-/// Reports whether the schemas have all declarations that the unit with this index refers to.
-pub(super) fn matches_schemas(graph: &Graph, index: usize) -> bool {
-    Removals::find(&Types::collect(graph, &[], &mut Vec::new()), index).spans.is_empty()
 }
 
 /// The parts of an overlay that refer to missing declarations.
@@ -76,11 +71,11 @@ struct Removals {
 }
 
 impl Removals {
-    fn find(types: &Types<'_>, unit_index: usize) -> Self {
+    fn find(types: &Types<'_>, unit_index: usize, only: &[String]) -> Self {
         let unit = &types.graph.units[unit_index];
         let Some(file) = unit.file() else { return Self::default() };
         let tokens = lexer::lex(unit.source.text()).tokens;
-        let mut pruner = Pruner { types, unit_index, unit, file, tokens, removals: Self::default() };
+        let mut pruner = Pruner { types, unit_index, unit, file, tokens, only, removals: Self::default() };
         pruner.prune_file();
         pruner.removals
     }
@@ -130,6 +125,7 @@ struct Pruner<'a> {
     unit: &'a Unit,
     file: &'a File,
     tokens: Vec<Token>,
+    only: &'a [String],
     removals: Removals,
 }
 
@@ -142,7 +138,10 @@ impl<'a> Pruner<'a> {
         let file = self.file;
         for (import, _) in file.imports.iter().zip(&self.unit.imports).filter(|(_, target)| target.is_none()) {
             let message = format!("the import of `{}` is left out: the schemas have no such file", import.name.text);
-            self.warn(import.name.span, message);
+            // The file may be needed only by methods that are not selected. The others get their own warnings.
+            if self.only.is_empty() {
+                self.warn(import.name.span, message);
+            }
             self.blank_statement(import.span);
         }
         let package = file.package();
@@ -156,22 +155,28 @@ impl<'a> Pruner<'a> {
 
     fn prune_service(&mut self, package: &str, service: &'a Service) {
         let scope = join(package, &service.name.text);
+        let (only, first_warning) = (self.only, self.removals.warnings.len());
+        let is_selected = |method: &Method| {
+            only.is_empty() || only.iter().any(|only| is_selected_by(only, package, &join(&scope, &method.name.text)))
+        };
         for option in &service.options {
             self.prune_error_frame(package, &scope, option);
         }
+        if !only.is_empty() && !service.methods.iter().any(is_selected) {
+            self.removals.warnings.truncate(first_warning);
+        }
         let (mut lost, mut has_methods) = (Vec::new(), false);
         for method in &service.methods {
-            let fields = method.options.iter().filter_map(|it| self.option_fields(&scope, it, number::OPERATION));
+            let first_warning = self.removals.warnings.len();
+            let fields = method.options.iter().filter_map(|it| self.option_fields(&scope, it, option::OPERATION));
             let fields: Vec<OptionField<'a>> = fields.flatten().collect();
-            let Some((span, reason)) = self.missing_requirement(&scope, method, &fields) else {
-                has_methods = true;
-                self.prune_operation(&scope, method, &fields);
-                continue;
-            };
-            self.warn(span, format!("the method `{}` is left out: {reason} in the schemas", method.name.text));
-            self.blank_statement(method.span);
+            let is_kept = self.prune_method(&scope, method, &fields);
+            has_methods |= is_kept;
             // The messages of replication are published apart from Riak's other schemas, so no release has them.
-            if field_text(&fields, operation::SERVED_BY).is_none_or(|(part, _)| part != "repl") {
+            let is_of_release = field_text(&fields, operation::SERVED_BY).is_none_or(|(part, _)| part != "repl");
+            if !is_selected(method) {
+                self.removals.warnings.truncate(first_warning);
+            } else if !is_kept && is_of_release {
                 lost.push(join(&service.name.text, &method.name.text));
             }
         }
@@ -179,6 +184,17 @@ impl<'a> Pruner<'a> {
             lost = vec![service.name.text.clone()];
         }
         self.removals.lost_methods.extend(lost);
+    }
+
+    /// Removes a method, or parts of its option `riak.operation`, which has these `fields`. Reports whether it stays.
+    fn prune_method(&mut self, scope: &str, method: &Method, fields: &[OptionField<'a>]) -> bool {
+        let Some((span, reason)) = self.missing_requirement(scope, method, fields) else {
+            self.prune_operation(scope, method, fields);
+            return true;
+        };
+        self.warn(span, format!("the method `{}` is left out: {reason} in the schemas", method.name.text));
+        self.blank_statement(method.span);
+        false
     }
 
     // Lookup.
@@ -256,8 +272,8 @@ impl<'a> Pruner<'a> {
     // Removal.
 
     fn prune_field_option(&mut self, scope: &str, option: &'a OptionAssignment) {
-        let fields = self.option_fields(scope, option, number::FIELD).unwrap_or_default();
-        if let Some((path, span)) = field_text(&fields, fact::PATH)
+        let fields = self.option_fields(scope, option, option::FIELD).unwrap_or_default();
+        if let Some((path, span)) = field_text(&fields, field_fact::PATH)
             && (!self.has_secret_kind(&fields) || path == RIAKS_PASSWORD)
             && let Some((message, field)) = path.rsplit_once('.')
             && let Some(reason) = self.missing_field(scope, message, Some(field))
@@ -270,26 +286,26 @@ impl<'a> Pruner<'a> {
 
     /// Reports whether the option `riak.field` with these fields has the kind `SECRET`, by its name or its number.
     fn has_secret_kind(&self, fields: &[OptionField<'_>]) -> bool {
-        fields.iter().filter(|field| field.has_number(fact::KIND)).any(|kind| {
+        fields.iter().filter(|field| field.has_number(field_fact::KIND)).any(|kind| {
             let number = match (&kind.value.kind, kind.field.ty) {
                 (ValueKind::Ident { text, .. }, ValueType::Enum(id)) => self.types.enums[id].number(text),
                 _ => kind.value.integer().and_then(|number| number.try_into().ok()),
             };
             // A misspelt kind may have been meant as `SECRET`.
-            number.is_none_or(|number| number == SECRET_KIND)
+            number.is_none_or(|number| number == Kind::Secret as i64)
         })
     }
 
     fn prune_error_frame(&mut self, package: &str, scope: &str, option: &'a OptionAssignment) {
-        let fields = self.option_fields(package, option, number::ERROR).unwrap_or_default();
-        let Some((name, span)) = field_text(&fields, error::TYPE) else { return };
-        let field = field_text(&fields, error::TEXT).map(|(field, _)| field);
+        let fields = self.option_fields(package, option, option::ERROR).unwrap_or_default();
+        let Some((name, span)) = field_text(&fields, error_frame::TYPE) else { return };
+        let field = field_text(&fields, error_frame::TEXT).map(|(field, _)| field);
         if let Some(reason) = self.missing_field(scope, &name, field.as_deref()) {
             let message = format!("the error frame is left out: {reason} in the schemas");
             self.warn(span, message);
             self.blank_statement(option.span);
         } else if let Lookup::Found(SymbolKind::Message(id)) = self.type_in_option(scope, &name) {
-            self.blank_if_missing(id, &fields, error::NUMBER, "the number of the error frame");
+            self.blank_if_missing(id, &fields, error_frame::NUMBER, "the number of the error frame");
         }
     }
 

@@ -3,14 +3,13 @@
 //! Files are found in the same way as without `protoc`. Built-in texts are written to a temporary directory, which is
 //! the last include directory, because `protoc` only reads files.
 
-use std::fs;
-use std::io;
-use std::path::Path;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::{fs, io};
 
-use protobuf::Message as _;
-
-use super::{Loaded, Sources, files, riaks_overlay};
-use crate::resolve::options::foreign;
+use super::graph::{Graph, UnitRole};
+use super::{Loaded, Sources, files, release, riaks_overlay};
+use crate::builtin::{SERVICES_FILE, is_message_file};
 use crate::{Diagnostic, Diagnostics, encoding};
 
 /// Reads files and their imports with the `protoc` at a path.
@@ -19,17 +18,22 @@ use crate::{Diagnostic, Diagnostics, encoding};
 ///
 /// Returns the errors that `protoc` reports, or the reason why it cannot be started.
 pub(crate) fn load(protoc: &Path, sources: &Sources<'_>) -> Result<Loaded, Diagnostics> {
-    let Some(position) =
-        sources.overlays.iter().position(|path| riaks_overlay::is_services_file_newer_than_copies(sources, path))
-    else {
-        return run(protoc, sources);
-    };
-    // `protoc` would reject the overlay, so it reads only the files that the overlay imports.
-    let mut schemas = sources.clone();
-    schemas.overlays.remove(position);
-    schemas.files.extend(files::copies_of_riaks_schemas(sources));
+    // The built-in parser only chooses among Riak's files. Its other errors are left to `protoc`.
+    let graph = Graph::read(sources);
+    if let Some(error) = release::unintended_built_in_error(&graph, sources) {
+        return Err(error.into());
+    }
+    let mut schemas = Sources { builtin: &release::importable(sources), ..sources.clone() };
+    if !graph.units.iter().any(|unit| unit.is_built_in_services_file() && unit.role == UnitRole::Overlay) {
+        return run(protoc, &schemas);
+    }
+    // `protoc` may reject the overlay, so it reads only the files that the overlay imports.
+    schemas.files.append(&mut schemas.overlays);
+    schemas.files.retain(|path| !path.ends_with(SERVICES_FILE));
+    let names = graph.units.iter().map(|unit| &unit.source.name);
+    schemas.files.extend(names.filter(|name| is_message_file(name)).map(PathBuf::from));
     let mut loaded = run(protoc, &schemas)?;
-    riaks_overlay::add_services_file(&mut loaded)?;
+    riaks_overlay::add_services_file(&mut loaded, sources.only)?;
     Ok(loaded)
 }
 
@@ -41,44 +45,37 @@ fn run(protoc: &Path, sources: &Sources<'_>) -> Result<Loaded, Diagnostics> {
     })?;
     let mut include = sources.include.clone();
     include.push(builtin.path().to_owned());
-    let find = |name: &Path| include.iter().map(|dir| dir.join(name)).find(|path| path.is_file());
-    let inputs = sources.files.iter().chain(&sources.overlays);
-    let inputs = inputs.map(|path| if path.is_file() { path.clone() } else { find(path).unwrap_or(path.clone()) });
-    let parse = |flags: &[&str]| -> Result<Loaded, String> {
-        let parsed = protobuf_parse::Parser::new()
-            .protoc()
-            .protoc_path(protoc)
-            .protoc_extra_args(flags.iter().chain(&["--include_source_info"]))
-            .capture_stderr()
-            .includes(&include)
-            .inputs(inputs.clone())
-            .parse_and_typecheck()
-            .map_err(|error| format!("{error:#}"))?;
-        let mut loaded = Loaded {
-            to_generate: parsed.relative_paths.iter().map(ToString::to_string).collect(),
-            ..Loaded::default()
-        };
-        // `protobuf-parse` has its own types for descriptors.
-        for file in parsed.file_descriptors {
-            let encoded = file.write_to_bytes().map_err(|error| error.to_string())?;
-            loaded.set.file.push(encoding::parse(&encoded).map_err(|error| error.to_string())?);
+    let inputs: Vec<&PathBuf> = sources.files.iter().chain(&sources.overlays).collect();
+    let output = builtin.path().join("descriptors");
+    let describe = |flags: &[&str]| {
+        let mut command = Command::new(protoc);
+        command.args(["--include_imports", "--include_source_info"]).args(flags).arg("-o").arg(&output);
+        command.args(include.iter().flat_map(|dir| [Path::new("-I"), dir])).args(&inputs);
+        let result = command.output().map_err(|error| format!("this program cannot be started: {error}"))?;
+        if !result.status.success() {
+            return Err(String::from_utf8_lossy(&result.stderr).trim().to_owned());
         }
-        Ok(loaded)
+        fs::read(&output).map_err(|error| format!("its output cannot be read: {error}"))
     };
-    let mut parsed = parse(&[]);
-    if parsed.as_ref().is_ok_and(|parsed| foreign::has_number_conflict(&parsed.set.file)) {
-        match parse(&["--retain_options"]) {
-            // Old versions of `protoc` lack the flag, because they retain all options.
-            Err(text) if text.contains("flag: --retain_options") => {}
-            retained => parsed = retained,
-        }
-    }
-    let mut loaded = parsed.map_err(|text| {
+    // By default, `protoc` removes the options with `RETENTION_SOURCE`, which can mark secrets.
+    let encoded = match describe(&["--retain_options"]) {
+        // Old versions of `protoc` lack the flag, because they retain all options.
+        Err(text) if text.contains("flag: --retain_options") => describe(&[]),
+        retained => retained,
+    };
+    let encoded = encoded.map_err(|text| {
         let errors: Vec<Diagnostic> = text.lines().filter_map(parse_error).collect();
         if errors.is_empty() { plain(text) } else { Diagnostics::sorted(errors, []) }
     })?;
+    let set = encoding::parse(&encoded).map_err(|error| plain(format!("its output cannot be read: {error}")))?;
+    // An input is a path, or the name that an import statement would have.
+    let name = |path: &&PathBuf| {
+        let under_include = files::name_under(&include, path).ok().filter(|_| path.is_file());
+        under_include.unwrap_or_else(|| files::display_path(path))
+    };
+    let mut loaded = Loaded { set, to_generate: inputs.iter().map(name).collect(), ..Loaded::default() };
     for file in &loaded.set.file {
-        let path = find(Path::new(file.name())).filter(|path| !path.starts_with(builtin.path()));
+        let path = files::find_on_disk(sources, file.name());
         let shown = path.as_deref().map_or_else(|| file.name().to_owned(), files::display_path);
         loaded.shown.insert(file.name().to_owned(), shown);
         loaded.read.extend(path);

@@ -109,7 +109,7 @@ fn errors_that_no_client_would_get_cause_a_warning() {
         "message Problem { option (riak.code) = 9; optional string text = 1; }",
         "option (riak.error) = { type: \"Problem\" text: \"text\" }; rpc Do(GetReq) returns (Problem);",
     );
-    assert!(!services[0].sends_errors());
+    assert!(services[0].errors_close_connection);
     assert_eq!(
         warnings,
         [

@@ -5,33 +5,28 @@
 use riak_client::operation::{
     self, Alternative, ErrorFlags, ErrorFrame, FieldRule, FieldTest, IntegerEncoding, Mode, Operation, StreamEnd,
 };
-use riak_codegen::model::{self, Field, Schema, Service, Type};
+use riak_codegen::model::{self, EndFlag, Schema, Service};
 
 /// Converts an operation of `service`. The result is leaked, because a schema is used until the program ends.
 pub(crate) fn convert(schema: &Schema, service: &Service, source: &model::Operation) -> &'static Operation {
-    let fields = |message| schema.message(message).fields.as_slice();
-    let (request, response) = (fields(source.request), fields(source.response));
-    let flag = |done: Option<usize>| done.map(|index| &response[index]);
+    let end = |done| stream_end(source.end_flag(schema, done));
     let mode = match source.mode {
         model::Mode::Unary => Mode::Unary,
-        model::Mode::Stream { done } => Mode::Stream(stream_end(flag(done))),
+        model::Mode::Stream { done } => Mode::Stream(end(done)),
         model::Mode::Conditional { done, stream_if } => {
-            Mode::Conditional { end: stream_end(flag(done)), stream_if: request[stream_if].number }
+            Mode::Conditional { end: end(done), stream_if: schema.message(source.request).fields[stream_if].number }
         }
     };
-    let alternatives = source.alternatives.iter().map(|&(code, message)| {
-        let end = match source.mode {
-            model::Mode::Unary => None,
-            model::Mode::Stream { done } | model::Mode::Conditional { done, .. } => {
-                alternative_stream_end(flag(done), fields(message))
-            }
-        };
-        Alternative { code, end }
+    let alternatives = source.alternatives.iter().map(|&(code, message)| Alternative {
+        code,
+        end: source.alternative_end_flag(schema, message).map(stream_end),
     });
+    let default_flags = service.has_default_error().then_some(ErrorFlags::DEFAULT_FIELD);
+    let timeout = source.timeout_field(schema);
     let operation = Operation {
         alternatives: alternatives.collect::<Vec<_>>().leak(),
         error: error_frame(schema, service),
-        error_flags: error_flags(schema, service),
+        error_flags: default_flags.or(service.declared_error_flags(schema)),
         mode,
         streams_by_default: source.streams_by_default(schema),
         cost: match source.cost {
@@ -56,12 +51,12 @@ pub(crate) fn convert(schema: &Schema, service: &Service, source: &model::Operat
         handshake: source.handshake,
         since: source.since.clone().map(leak),
         served_by: source.served_by.clone().map(leak),
-        timeout: source.timeout.map(|field| request[field].number),
-        timeout_encoding: match source.timeout.map(|field| request[field].ty) {
-            Some(Type::Sint32 | Type::Sint64) => IntegerEncoding::Zigzag,
-            Some(Type::Fixed32 | Type::Sfixed32) => IntegerEncoding::Fixed32,
-            Some(Type::Fixed64 | Type::Sfixed64) => IntegerEncoding::Fixed64,
-            _ => IntegerEncoding::Varint,
+        timeout: timeout.map(|timeout| timeout.number),
+        timeout_encoding: match timeout.map(|timeout| timeout.encoding) {
+            Some(model::IntegerEncoding::Varint) | None => IntegerEncoding::Varint,
+            Some(model::IntegerEncoding::Zigzag) => IntegerEncoding::Zigzag,
+            Some(model::IntegerEncoding::Fixed32) => IntegerEncoding::Fixed32,
+            Some(model::IntegerEncoding::Fixed64) => IntegerEncoding::Fixed64,
         },
         rules: source.rules.iter().map(field_rule).collect::<Vec<_>>().leak(),
         ..Operation::new(leak(format!("{}.{}", service.name, source.name)), source.request_code, source.response_code)
@@ -80,39 +75,20 @@ fn field_rule(rule: &model::FieldRule) -> FieldRule {
     FieldRule { if_set: convert(&rule.if_set), needs: convert(&rule.needs), reason: leak(rule.reason.clone()) }
 }
 
-/// Returns the number of the error frame's field for flags, if it has one.
-fn error_flags(schema: &Schema, service: &Service) -> Option<u32> {
-    let Some(error) = service.error else { return service.has_default_error().then_some(ErrorFlags::DEFAULT_FIELD) };
-    Some(schema.message(error.message).fields[error.flags?].number)
-}
-
 /// Returns the frame with which a service responds to a failed request; `None` if errors close the connection.
 pub(crate) fn error_frame(schema: &Schema, service: &Service) -> Option<ErrorFrame> {
-    if !service.sends_errors() {
-        return None;
-    }
-    let Some(error) = service.error else { return Some(ErrorFrame::RIAK) };
-    let fields = &schema.message(error.message).fields;
-    let number = error.number.map(|number| fields[number].number);
-    Some(ErrorFrame { code: error.code, text: fields[error.text].number, number })
+    service.error_fields(schema).map(|model::ErrorFields { code, text, number }| ErrorFrame { code, text, number })
 }
 
 fn leak(text: String) -> &'static str {
     text.leak()
 }
 
-/// Converts the field that marks the last response of a stream, if the schema declares one. Its default applies to
-/// responses without the field.
-fn stream_end(flag: Option<&Field>) -> StreamEnd {
-    flag.map_or(StreamEnd::NO_FLAG, |flag| StreamEnd { field: flag.number, when_absent: flag.is_true_by_default() })
-}
-
-/// Returns the end of a stream for an alternative response with these fields: a bool with the name of the regular
-/// response's `flag`. `None` if the alternative has none, and so never ends the stream.
-fn alternative_stream_end(flag: Option<&Field>, fields: &[Field]) -> Option<StreamEnd> {
-    let Some(flag) = flag else { return Some(StreamEnd::NO_FLAG) };
-    let same = fields.iter().find(|field| field.name == flag.name && field.ty == Type::Bool);
-    same.map(|same| stream_end(Some(same)))
+fn stream_end(flag: EndFlag) -> StreamEnd {
+    match flag {
+        EndFlag::NoField => StreamEnd::NO_FLAG,
+        EndFlag::Field { number, when_absent } => StreamEnd { field: number, when_absent },
+    }
 }
 
 #[cfg(test)]

@@ -50,8 +50,8 @@ impl Protocol {
             source::load(&Sources {
                 include: include.into(),
                 files: files.into(),
-                overlays: Vec::new(),
                 builtin: builtin::FILES,
+                ..Sources::default()
             })?
         };
         // Nothing here shows comments, and converting them to documentation would take a third of the time.

@@ -11,7 +11,7 @@ use super::form::Form;
 use super::impl_header::ImplHeader;
 use super::operation::stream_end;
 use super::scope::Scope;
-use crate::model::{Direction, Message};
+use crate::model::{Direction, EndFlag, Message};
 
 impl Emitter<'_> {
     /// Emits the `Flags` impl of the owned form. Borrowed forms do not need the impl, because responses are decoded as
@@ -23,7 +23,7 @@ impl Emitter<'_> {
         }
         let [flags_trait, end] = ["Flags", "StreamEnd"].map(|name| scope.item("operation", name));
         let flags = flags.into_iter().map(|field| {
-            let (name, end) = (&field.name, stream_end(scope, Some(field)));
+            let (name, end) = (&field.name, stream_end(scope, EndFlag::of(Some(field))));
             quote!((#name, #end))
         });
         let ImplHeader { generics, name, bounds } = self.plain_header(message, form);

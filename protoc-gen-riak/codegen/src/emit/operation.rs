@@ -9,7 +9,8 @@ use super::Emitter;
 use super::form::{Form, member};
 use super::scope::{Scope, ident};
 use crate::model::{
-    Field, FieldRule, FieldTest, Kind, Message, MessageId, Mode, Operation, Presence, Retry, Service, Type,
+    EndFlag, ErrorFields, Field, FieldRule, FieldTest, IntegerEncoding, Kind, Message, MessageId, Mode, Operation,
+    Presence, Retry, Service, Timeout, Type,
 };
 
 /// The properties of an operation's responses, as expressions. `None` means the default of the runtime's type
@@ -137,8 +138,7 @@ impl Emitter<'_> {
         properties.extend(operation.handshake.then(|| quote!(handshake: true,)));
         properties.extend(operation.since.as_ref().map(|since| quote!(since: #some(#since),)));
         properties.extend(operation.served_by.as_ref().map(|part| quote!(served_by: #some(#part),)));
-        let fields = &self.schema.message(operation.request).fields;
-        properties.extend(operation.timeout.map(|index| timeout_properties(scope, &fields[index])));
+        properties.extend(operation.timeout_field(self.schema).map(|timeout| timeout_properties(scope, timeout)));
         properties.extend(operation.streams_by_default(self.schema).then(|| quote!(streams_by_default: true,)));
         properties.extend(error_flags.as_ref().map(|number| quote!(error_flags: #some(#number),)));
         let rules = operation.rules.iter().map(|rule| field_rule(scope, rule));
@@ -161,54 +161,35 @@ impl Emitter<'_> {
 
     /// Emits the properties of a service's error frame. Returns `None` if errors close the connection.
     pub(super) fn error_frame(&self, scope: &Scope<'_>, service: &Service) -> Option<TokenStream> {
-        if !service.sends_errors() {
-            return None;
-        }
+        let error = service.error_fields(self.schema)?;
         let frame = scope.item("operation", "ErrorFrame");
-        let Some(error) = service.error else { return Some(quote!(#frame::RIAK)) };
-        let fields = &self.schema.message(error.message).fields;
-        let number = error.number.map(|index| fields[index].number);
-        if (error.code, fields[error.text].number, number) == (0, 1, Some(2)) {
+        if error == ErrorFields::RIAK {
             return Some(quote!(#frame::RIAK));
         }
-        let code = Literal::u8_unsuffixed(error.code);
-        let text = Literal::u32_unsuffixed(fields[error.text].number);
-        let number = option_expr(scope, number.map(Literal::u32_unsuffixed));
+        let (code, text) = (Literal::u8_unsuffixed(error.code), Literal::u32_unsuffixed(error.text));
+        let number = option_expr(scope, error.number.map(Literal::u32_unsuffixed));
         Some(quote!(#frame { code: #code, text: #text, number: #number }))
     }
 
     /// Emits the number of the error frame's field for the flags of errors, if there is one.
     pub(super) fn error_flags(&self, scope: &Scope<'_>, service: &Service) -> Option<TokenStream> {
-        let Some(error) = service.error else {
-            return service.has_default_error().then(|| default_error_flags(scope));
-        };
-        let number = self.schema.message(error.message).fields[error.flags?].number;
-        Some(Literal::u32_unsuffixed(number).to_token_stream())
+        if service.has_default_error() {
+            return Some(default_error_flags(scope));
+        }
+        Some(Literal::u32_unsuffixed(service.declared_error_flags(self.schema)?).to_token_stream())
     }
 
-    /// Emits an alternative response. If the responses are a stream, the end flag of the alternative has the same name
-    /// as the end flag of the regular response.
+    /// Emits an alternative response.
     fn alternative(&self, scope: &Scope<'_>, operation: &Operation, (code, message): (u8, MessageId)) -> TokenStream {
         let alternative = scope.item("operation", "Alternative");
         let code = Literal::u8_unsuffixed(code);
-        let end = match operation.mode {
-            Mode::Unary => None,
-            Mode::Stream { done: None } | Mode::Conditional { done: None, .. } => Some(stream_end(scope, None)),
-            Mode::Stream { done: Some(done) } | Mode::Conditional { done: Some(done), .. } => {
-                let regular = &self.schema.message(operation.response).fields[done];
-                let mut fields = self.schema.message(message).fields.iter();
-                let flag = fields.find(|field| field.name == regular.name && field.ty == Type::Bool);
-                flag.map(|flag| stream_end(scope, Some(flag)))
-            }
-        };
+        let end = operation.alternative_end_flag(self.schema, message).map(|flag| stream_end(scope, flag));
         let end = option_expr(scope, end);
         quote!(#alternative { code: #code, end: #end })
     }
 
     fn mode(&self, scope: &Scope<'_>, operation: &Operation) -> Option<TokenStream> {
-        let fields = &self.schema.message(operation.response).fields;
-        let end = |done: Option<usize>| stream_end(scope, done.map(|index| &fields[index]));
-        self.mode_with(scope, operation, end)
+        self.mode_with(scope, operation, |done| stream_end(scope, operation.end_flag(self.schema, done)))
     }
 
     /// Emits the mode. Returns `None` if there is a single response. `end` maps the index of the end flag to an
@@ -257,18 +238,13 @@ pub(super) fn default_error_flags(scope: &Scope<'_>) -> TokenStream {
 }
 
 /// Emits the number of the request's field for the server's timeout, and its encoding unless that is a plain varint.
-fn timeout_properties(scope: &Scope<'_>, field: &Field) -> TokenStream {
-    let encoding = match field.ty {
-        Type::Sint32 | Type::Sint64 => Some(quote!(Zigzag)),
-        Type::Fixed32 | Type::Sfixed32 => Some(quote!(Fixed32)),
-        Type::Fixed64 | Type::Sfixed64 => Some(quote!(Fixed64)),
-        _ => None,
-    };
-    let encoding = encoding.map(|variant| {
-        let ty = scope.item("operation", "IntegerEncoding");
+fn timeout_properties(scope: &Scope<'_>, Timeout { number, encoding }: Timeout) -> TokenStream {
+    let encoding = (encoding != IntegerEncoding::Varint).then(|| {
+        // The variants have the same names in the runtime.
+        let (ty, variant) = (scope.item("operation", "IntegerEncoding"), ident(&format!("{encoding:?}")));
         quote!(timeout_encoding: #ty::#variant,)
     });
-    let (some, number) = (scope.prelude("Some"), Literal::u32_unsuffixed(field.number));
+    let (some, number) = (scope.prelude("Some"), Literal::u32_unsuffixed(number));
     quote!(timeout: #some(#number), #encoding)
 }
 
@@ -295,11 +271,10 @@ pub(super) fn option_expr(scope: &Scope<'_>, value: Option<impl ToTokens>) -> To
 }
 
 /// Emits the `StreamEnd` for the flag that marks the last response of a stream, or for a stream without a flag.
-pub(super) fn stream_end(scope: &Scope<'_>, flag: Option<&Field>) -> TokenStream {
+pub(super) fn stream_end(scope: &Scope<'_>, flag: EndFlag) -> TokenStream {
     let end = scope.item("operation", "StreamEnd");
-    let Some(field) = flag else { return quote!(#end::NO_FLAG) };
-    let number = Literal::u32_unsuffixed(field.number);
-    let when_absent = field.is_true_by_default();
+    let EndFlag::Field { number, when_absent } = flag else { return quote!(#end::NO_FLAG) };
+    let number = Literal::u32_unsuffixed(number);
     quote!(#end { field: #number, when_absent: #when_absent })
 }
 

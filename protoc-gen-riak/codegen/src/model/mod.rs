@@ -11,6 +11,7 @@
 mod attribute;
 mod message;
 mod service;
+mod wire;
 
 pub use attribute::{Attribute, Attributes};
 pub use message::{
@@ -20,6 +21,7 @@ pub use service::{
     Absent, Cost, DEFAULT_ERROR_CODE, Direction, ErrorFrame, FieldRule, FieldTest, Frame, Mode, Operation, Retry,
     Service,
 };
+pub use wire::{EndFlag, ErrorFields, IntegerEncoding, Timeout};
 
 /// Index of a file in [`Schema::files`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord)]
@@ -55,6 +57,8 @@ pub struct Schema {
 pub struct File {
     /// The name that `import` statements use, such as `riak_kv.proto`.
     pub name: String,
+    /// The protobuf package, or an empty string.
+    pub package: String,
     /// The module that holds the file's items, such as `["google", "protobuf", "any"]`.
     pub module: Vec<String>,
     /// The comment above the `syntax` or `package` statement.

@@ -2,13 +2,15 @@
 //!
 //! The invariants of [`Schema`](super::Schema) hold here as well.
 
-use super::{Docs, MessageId, Schema};
+use super::{Docs, MessageId};
 
 /// One service.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Service {
     /// The protobuf name without package, which is also the name of the client struct.
     pub name: String,
+    /// The fully qualified protobuf name without a leading dot.
+    pub full_name: String,
     /// The name of the server trait, such as `RiakKvServer` or `RiakServerHandler`.
     pub server_name: String,
     /// The name of the struct that dispatches requests to a server trait by message code, such as `RiakKvService`.
@@ -17,37 +19,17 @@ pub struct Service {
     pub docs: Docs,
     /// Whether the schema marks the service deprecated.
     pub deprecated: bool,
-    /// The response to a failed request; `None` if it is Riak's error frame. See [`Service::sends_errors`].
+    /// The response to a failed request; `None` if it is Riak's error frame.
     pub error: Option<ErrorFrame>,
+    /// Whether a failed request closes the connection, because clients would take the error frame for a response with
+    /// the same code.
+    pub errors_close_connection: bool,
     /// The methods that are operations, in declaration order.
     pub operations: Vec<Operation>,
 }
 
 /// The code of the error frame of a service that declares no error frame.
 pub const DEFAULT_ERROR_CODE: u8 = 0;
-
-impl Service {
-    /// Reports whether the response to a failed request is Riak's error frame, because the service declares no error
-    /// frame. If a response has the code of Riak's error frame, an error closes the connection instead.
-    #[must_use]
-    pub fn has_default_error(&self) -> bool {
-        let has_code = |operation: &Operation| {
-            let codes = operation.alternatives.iter().map(|(code, _)| *code).chain([operation.response_code]);
-            codes.into_iter().any(|code| code == DEFAULT_ERROR_CODE)
-        };
-        self.error.is_none() && !self.operations.iter().any(has_code)
-    }
-
-    /// Reports whether a failed request gets an error frame. If a regular response has the code of the error frame, an
-    /// error closes the connection instead, because clients would take it for that response.
-    #[must_use]
-    pub fn sends_errors(&self) -> bool {
-        match self.error {
-            Some(error) => self.operations.iter().all(|operation| operation.response_code != error.code),
-            None => self.has_default_error(),
-        }
-    }
-}
 
 /// The response to a failed request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -110,15 +92,6 @@ pub struct Operation {
     pub docs: Docs,
     /// Whether the schema marks the method deprecated.
     pub deprecated: bool,
-}
-
-impl Operation {
-    /// Reports whether a request asks for a stream if its field for that is absent.
-    #[must_use]
-    pub fn streams_by_default(&self, schema: &Schema) -> bool {
-        let Mode::Conditional { stream_if, .. } = self.mode else { return false };
-        schema.message(self.request).fields[stream_if].is_true_by_default()
-    }
 }
 
 /// Says that some fields of a request need others, such as the bound of a range and the flag that enables the range.

@@ -17,7 +17,6 @@ use riak_codegen::model::{EnumId, Extension, FileId, Message, MessageId, Presenc
 
 use super::fields::{FieldDecl, FieldResolver};
 use super::names::Names;
-use super::redaction::FIELD_OPTIONS;
 use super::{DeclScope, Decls, TypeDecl};
 use crate::builtin::is_options_or_feature_set;
 use crate::descriptor::FieldDescriptorProto;
@@ -46,7 +45,6 @@ pub(crate) fn apply(resolver: &mut FieldResolver<'_>, messages: &mut [Message], 
     let decls = resolver.decls;
     let scopes = scopes(decls, resolver.names);
     record_utf8_extensions(&scopes, resolver, messages);
-    warn_about_unreadable_options(&scopes, resolver, report);
 
     let mut extensions = Vec::new();
     for mut scope in scopes.into_iter().filter(|scope| decls.files[scope.decl.file.0].emit) {
@@ -109,20 +107,6 @@ fn record_utf8_extensions(scopes: &[ExtensionScope<'_>], resolver: &FieldResolve
     for message in messages {
         message.text_extensions.sort_unstable();
         message.text_extensions.dedup();
-    }
-}
-
-/// Warns about each custom option that can make a field a secret, if its values may be missing from the descriptors.
-fn warn_about_unreadable_options(scopes: &[ExtensionScope<'_>], resolver: &FieldResolver<'_>, report: &mut Report) {
-    for ExtensionDecl { field, .. } in scopes.iter().flat_map(|scope| &scope.extensions) {
-        let (proto, ty) = (field.proto, field.proto.r#type());
-        let is_group = ty == Type::Group || ty == Type::Message && field.features.delimited;
-        if proto.extendee() == FIELD_OPTIONS && resolver.redaction.may_be_lost_in(proto, is_group) {
-            let text = "fields with this option can be printed in spite of `debug_redact`, because the option is encoded \
-                        as a group, or it or a field in it has RETENTION_SOURCE: change that, or set \
-                        `debug_redact` on the fields themselves";
-            report.warn(&field.name_location(), text);
-        }
     }
 }
 

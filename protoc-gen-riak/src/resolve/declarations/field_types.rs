@@ -38,7 +38,8 @@ pub(super) fn of(decls: &Decls<'_>, field: &FieldDecl<'_>, oneof: Option<usize>)
 
 /// Returns the type of a field that is not a map, or of the key or the value of a map. `full_name` is for errors.
 fn declared_type(decls: &Decls<'_>, proto: &FieldDescriptorProto, full_name: &str) -> Result<Type, String> {
-    Ok(match proto.r#type() {
+    // A descriptor may leave out the type of a field that has the name of a message or an enum.
+    Ok(match proto.r#type.unwrap_or(ProtoType::Message) {
         ProtoType::Int32 => Type::Int32,
         ProtoType::Int64 => Type::Int64,
         ProtoType::Uint32 => Type::Uint32,

@@ -21,6 +21,7 @@ use super::locations::Locations;
 use super::names::Names;
 use super::redaction::Redaction;
 use super::{DeclScope, Decls, default_value, field_types};
+use crate::descriptor::option_numbers::option;
 use crate::descriptor::{EnumValueDescriptorProto, FieldDescriptorProto as Descriptor};
 use crate::features::Features;
 use crate::lookup::without_dot;
@@ -70,7 +71,7 @@ pub(crate) struct FieldResolver<'r> {
     pub(crate) decls: &'r Decls<'r>,
     pub(crate) names: &'r Names,
     pub(crate) options: &'r Options,
-    pub(super) redaction: Redaction<'r>,
+    redaction: Redaction<'r>,
     /// The indexes of the `bytes` rules that apply to at least one field.
     pub(crate) used_bytes_rules: HashSet<usize>,
     files_with_utf8_warning: HashSet<FileId>,
@@ -115,7 +116,7 @@ impl<'r> FieldResolver<'r> {
         match annotations::read_kind(&decl.proto.options().unknown_fields, foreign_options) {
             Ok(kind) => kind.unwrap_or_default(),
             Err(error) => {
-                let option_path = child(&decl.path, &[path::field::OPTIONS, step(annotations::number::KIND)]);
+                let option_path = child(&decl.path, &[path::field::OPTIONS, step(option::KIND)]);
                 report.error(&decl.locations.find(&option_path), format!("the kind of {}: {error}", decl.full_name));
                 Kind::default()
             }
@@ -162,7 +163,8 @@ impl<'r> FieldResolver<'r> {
         if file.emit && has_strings && is_turned_off && self.files_with_utf8_warning.insert(decl.file) {
             let text = "Rust strings have to be UTF-8 in spite of `utf8_validation = NONE`: name each field whose \
                         values may have other bytes in the setting `bytes`, and set VERIFY for the others and for map keys";
-            report.warn(&decl.name_location(), text);
+            // Without its path, the warning stays if the setting `only` removes this field, but not the file's others.
+            report.warn(&SourceLocation { path: Vec::new(), ..decl.name_location() }, text);
         }
     }
 

@@ -5,8 +5,8 @@ use std::collections::HashMap;
 use riak_codegen::model::{Enum, Message};
 
 use super::Decls;
+use crate::descriptor::wire::{self, Entry};
 use crate::path::{child, enumeration, message, step};
-use crate::resolve::options::wire::{self, Entry};
 use crate::resolve::report::Report;
 
 /// The extension `pb.enumvalue.json` of `EnumValueOptions`, and its field `string`.
@@ -39,9 +39,9 @@ pub(crate) fn name_enum_values(decls: &Decls<'_>, enums: &mut [Enum], emits_json
         let file = &decls.files[decl.file.0];
         let mut numbers: HashMap<_, _> = item.values.iter().map(|value| (value.name.clone(), value.number)).collect();
         for (index, (proto, value)) in decl.proto.value.iter().zip(&mut item.values).enumerate() {
-            let option = wire::message(&proto.options().unknown_fields, ENUM_VALUE_JSON).unwrap_or_default();
-            let string = option.iter().rfind(|entry| entry.number == ENUM_VALUE_JSON_STRING);
-            let Some(name) = string.and_then(Entry::text) else { continue };
+            let parts = wire::messages(&proto.options().unknown_fields, ENUM_VALUE_JSON);
+            let strings = parts.into_iter().flat_map(wire::entries).filter(|it| it.number == ENUM_VALUE_JSON_STRING);
+            let Some(name) = strings.last().as_ref().and_then(Entry::text) else { continue };
             if *numbers.entry(name.clone()).or_insert(value.number) == value.number {
                 value.json_name = Some(name);
             } else if emits_json && file.emit {

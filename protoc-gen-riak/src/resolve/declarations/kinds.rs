@@ -8,10 +8,12 @@ use riak_codegen::model::{Field, FileId, Kind, Message, MessageId, Presence, Sch
 use super::Decls;
 use super::externs::is_generated;
 use super::fields::field_named;
+use crate::descriptor::option_numbers::option;
+use crate::descriptor::riak_options::FieldFact;
 use crate::lookup::last_part;
 use crate::path::{child, field, file, step};
 use crate::resolve::options::Options;
-use crate::resolve::options::annotations::{self, FieldFact, kind_name, number};
+use crate::resolve::options::annotations::{self, kind_name};
 use crate::resolve::report::Report;
 use crate::riak_schema::RIAK_SCHEMA;
 
@@ -20,8 +22,8 @@ pub(crate) fn apply(decls: &Decls<'_>, schema: &mut Schema, options: &Options, r
     check_kinds_at_fields(decls, schema, report);
     for (file_index, file) in decls.files.iter().enumerate() {
         let facts = annotations::read_facts(&file.proto.options().unknown_fields, &file.foreign_options);
-        for (index, fact) in facts.into_iter().enumerate() {
-            let location = || file.locations.find(&[file::OPTIONS, step(number::FIELD), step(index)]);
+        for (index, fact) in facts.iter().enumerate() {
+            let location = || file.locations.find(&[file::OPTIONS, step(option::FIELD), step(index)]);
             match set_kind(decls, schema, file.proto.package(), fact) {
                 Ok(None) => {}
                 Ok(Some(changed)) => {
@@ -99,9 +101,9 @@ fn set_kind(
     decls: &Decls<'_>,
     schema: &mut Schema,
     scope: &str,
-    fact: FieldFact,
+    fact: &FieldFact,
 ) -> Result<Option<ChangedField>, String> {
-    let (Some(path), Some(kind)) = (fact.path, fact.kind) else {
+    let (Some(path), Some(kind)) = (&fact.path, annotations::kind_in(fact)) else {
         return Err("a riak.field option needs a path and a kind".into());
     };
     let Some((message, field)) = path.rsplit_once('.').filter(|(message, _)| !message.is_empty()) else {
@@ -131,7 +133,7 @@ fn check_kinds_at_fields(decls: &Decls<'_>, schema: &mut Schema, report: &mut Re
             let Some(requirement) = unmet_requirement(field.kind, field) else {
                 continue;
             };
-            let option = child(&decl.field_path(&field.name), &[field::OPTIONS, step(number::KIND)]);
+            let option = child(&decl.field_path(&field.name), &[field::OPTIONS, step(option::KIND)]);
             let locations = &decls.files[decl.file.0].locations;
             let full_name = format!("{}.{}", decl.full_name, field.name);
             let text = mismatch_text(&full_name, field.kind, requirement);

@@ -34,16 +34,10 @@ impl<'a> Locations<'a> {
 
     /// Returns the position of a path, or of the nearest enclosing path.
     pub(crate) fn find(&self, path: &[i32]) -> SourceLocation {
-        let mut enclosing_path = path;
-        loop {
-            if let Some(position) = self.by_path.get(enclosing_path).and_then(|found| self.start(found)) {
-                return position;
-            }
-            match enclosing_path {
-                [] | [_] => return self.whole_file(),
-                [rest @ .., _] => enclosing_path = rest,
-            }
-        }
+        let mut enclosing_paths = (1..=path.len()).rev().map(|len| &path[..len]);
+        let start = enclosing_paths.find_map(|enclosing| Self::start(self.by_path.get(enclosing)?));
+        let (line, column) = start.unwrap_or_default();
+        SourceLocation { file: self.file.to_owned(), line, column, path: path.to_vec() }
     }
 
     /// Returns the position of a declaration's name, for example of a message or a method.
@@ -56,15 +50,10 @@ impl<'a> Locations<'a> {
         SourceLocation::whole_file(self.file)
     }
 
-    fn start(&self, location: &Location) -> Option<SourceLocation> {
-        let [line, column, ..] = location.span[..] else {
-            return None;
-        };
-        Some(SourceLocation {
-            file: self.file.to_owned(),
-            line: u32::try_from(line).ok()? + 1,
-            column: u32::try_from(column).ok()? + 1,
-        })
+    /// Returns the line and the column at which a location starts.
+    fn start(location: &Location) -> Option<(u32, u32)> {
+        let [line, column, ..] = location.span[..] else { return None };
+        Some((u32::try_from(line).ok()? + 1, u32::try_from(column).ok()? + 1))
     }
 
     /// Returns the comments before and after a declaration.

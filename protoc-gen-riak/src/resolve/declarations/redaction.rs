@@ -10,16 +10,14 @@
 //!
 //! A descriptor has custom options only in encoded form, so they are decoded with the declarations of the schema.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::HashMap;
 
 use super::{Decls, TypeDecl};
-use crate::descriptor::field_options::OptionRetention;
-use crate::descriptor::{EnumValueDescriptorProto, FieldDescriptorProto};
+use crate::descriptor::{EnumValueDescriptorProto, FieldDescriptorProto, wire};
 use crate::resolve::options::foreign::ForeignOptions;
-use crate::resolve::options::wire;
 
 /// The message that the custom options of fields extend.
-pub(super) const FIELD_OPTIONS: &str = ".google.protobuf.FieldOptions";
+const FIELD_OPTIONS: &str = ".google.protobuf.FieldOptions";
 
 /// Searches the options of fields for `debug_redact`. Names of types are full names with a leading dot.
 pub(super) struct Redaction<'a> {
@@ -54,20 +52,6 @@ impl<'a> Redaction<'a> {
             }
         }
         field.options().debug_redact()
-    }
-
-    /// Reports whether a custom option can contain a value with `debug_redact` that is missing from the descriptors.
-    /// `protoc` drops every field with `RETENTION_SOURCE`. With the setting `protoc`, the crate `protobuf-parse` also drops
-    /// an option that is a group.
-    pub(super) fn may_be_lost_in(&self, option: &FieldDescriptorProto, is_group: bool) -> bool {
-        let (mut pending, mut reached) = (vec![(option, is_group)], HashSet::new());
-        while let Some((field, is_dropped)) = pending.pop() {
-            let is_dropped = is_dropped || field.options().retention == Some(OptionRetention::RetentionSource);
-            if reached.insert((field.type_name(), is_dropped)) {
-                pending.extend(self.fields_of(field.type_name()).map(|inner| (inner, is_dropped)));
-            }
-        }
-        reached.iter().any(|&(ty, is_dropped)| is_dropped && self.redacted_values(ty).next().is_some())
     }
 
     /// Returns the fields and extensions of a message. Other types have none.

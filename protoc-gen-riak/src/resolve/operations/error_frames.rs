@@ -13,11 +13,12 @@
 //! `flags` for bits such as "a retry may succeed". Only `type` and `text` are required.
 //! Constants such as `key::TEXT` identify these keys of the option, so that an error can point at the key.
 
-use riak_codegen::model::{DEFAULT_ERROR_CODE, ErrorFrame, MessageId, Presence, Schema, Type};
+use riak_codegen::model::{DEFAULT_ERROR_CODE, ErrorFrame, MessageId, Presence, Schema, Service, Type};
 
 use super::frames::{Claim, CodeRegistry, Role};
 use super::services::{DeclSite, Resolved, ServiceResolver};
-use crate::resolve::options::annotations::{ErrorFrame as ErrorOption, error as key};
+use crate::descriptor::option_numbers::error_frame as key;
+use crate::descriptor::riak_options::ErrorFrame as ErrorOption;
 use crate::resolve::report::Report;
 
 /// The indexes of the message's fields that the option names.
@@ -30,7 +31,7 @@ struct NamedFields {
 impl ServiceResolver<'_, '_> {
     /// Resolves the `option` of the service at `site`. Registers the code of the message.
     pub(super) fn error_frame(&mut self, site: &DeclSite<'_>, option: &ErrorOption) -> Resolved<ErrorFrame> {
-        let type_name = option.type_name.as_deref().unwrap_or_default();
+        let type_name = option.r#type.as_deref().unwrap_or_default();
         let message = self.decls.message_named(&site.full_name, type_name);
         let message = message.or_else(|text| self.report_error(&site.error_location(key::TYPE), text))?;
 
@@ -77,11 +78,22 @@ impl ServiceResolver<'_, '_> {
     }
 }
 
+/// Reports whether a client would take the error frame of a service for one of its responses.
+pub(crate) fn is_code_taken(service: &Service) -> bool {
+    service.operations.iter().any(|operation| match service.error {
+        Some(error) => operation.response_code == error.code,
+        None => {
+            let alternatives = operation.alternatives.iter().map(|&(code, _)| code);
+            alternatives.chain([operation.response_code]).any(|code| code == DEFAULT_ERROR_CODE)
+        }
+    })
+}
+
 /// Adds a warning for each service that cannot send errors, because a regular response has the code of its error frame.
 /// A client would take the error for that response. `registry` has the message with each code, and its position.
 pub(crate) fn report_unsent_errors(schema: &Schema, registry: &CodeRegistry, report: &mut Report) {
     let emitted = schema.files.iter().filter(|file| file.emit).flat_map(|file| &file.services);
-    for service in emitted.filter(|service| !service.sends_errors()) {
+    for service in emitted.filter(|service| service.errors_close_connection) {
         let (code, reason, advice) = match service.error {
             Some(error) => (error.code, "as errors do", "respond with another message, or name another one"),
             None => (

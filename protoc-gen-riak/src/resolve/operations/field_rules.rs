@@ -19,9 +19,10 @@ use riak_codegen::model::{Field, FieldRule, FieldTest, Message, MessageId, Prese
 use super::frames::CodeRegistry;
 use super::method::DeclaredMethod;
 use super::services::{Resolved, ServiceResolver};
+use crate::descriptor::option_numbers::operation;
+use crate::descriptor::riak_options;
 use crate::lookup::last_part;
 use crate::resolve::declarations::fields::field_named;
-use crate::resolve::options::annotations::{self, operation};
 use crate::resolve::report::Report;
 use crate::riak_schema::RIAK_SCHEMA;
 
@@ -31,7 +32,7 @@ const RIAKS_REQUESTS_WITH_RULES: [&str; 2] = ["RpbAaeFoldReapTombsReq", "RpbAaeF
 impl ServiceResolver<'_, '_> {
     /// Resolves the rules that the options of a method declare.
     pub(super) fn field_rules(&mut self, method: &DeclaredMethod<'_>, request: MessageId) -> Resolved<Vec<FieldRule>> {
-        let rules = resolve_all(self.schema.message(request), &method.options.rules);
+        let rules = resolve_all(self.schema.message(request), &method.options.rule);
         rules.or_else(|text| self.report_error(&method.site.operation_location(operation::RULE), text))
     }
 }
@@ -65,7 +66,7 @@ pub(crate) fn add_riaks_rules(schema: &mut Schema, registry: &CodeRegistry, repo
 }
 
 /// Returns the built-in rules of one of Riak's requests, as they are written in its options.
-fn built_in_rules(request_name: &str) -> Vec<annotations::FieldRule> {
+fn built_in_rules(request_name: &str) -> Vec<riak_options::FieldRule> {
     let mut rules = Vec::new();
     for operation in RIAK_SCHEMA.services().flat_map(|service| &service.operations) {
         let request = RIAK_SCHEMA.message(operation.request);
@@ -74,22 +75,24 @@ fn built_in_rules(request_name: &str) -> Vec<annotations::FieldRule> {
             request.fields.iter().filter(is_tested).map(|field| field.name.clone()).collect()
         };
         rules.extend(operation.rules.iter().filter(|_| request.full_name == request_name).map(|rule| {
-            annotations::FieldRule {
+            riak_options::FieldRule {
                 if_set: names(&rule.if_set),
                 needs: names(&rule.needs),
-                reason: rule.reason.clone(),
+                reason: Some(rule.reason.clone()),
+                ..Default::default()
             }
         }));
     }
     rules
 }
 
-fn resolve_all(request: &Message, rules: &[annotations::FieldRule]) -> Result<Vec<FieldRule>, String> {
+fn resolve_all(request: &Message, rules: &[riak_options::FieldRule]) -> Result<Vec<FieldRule>, String> {
     rules.iter().map(|rule| resolve(request, rule)).collect()
 }
 
-fn resolve(request: &Message, rule: &annotations::FieldRule) -> Result<FieldRule, String> {
-    if rule.if_set.is_empty() || rule.needs.is_empty() || rule.reason.is_empty() {
+fn resolve(request: &Message, rule: &riak_options::FieldRule) -> Result<FieldRule, String> {
+    let reason = rule.reason.clone().unwrap_or_default();
+    if rule.if_set.is_empty() || rule.needs.is_empty() || reason.is_empty() {
         return Err(format!(
             "a rule for {} is incomplete: write \"if_set\", \"needs\" and \"reason\"",
             request.full_name
@@ -99,7 +102,7 @@ fn resolve(request: &Message, rule: &annotations::FieldRule) -> Result<FieldRule
         names.iter().map(|name| testable_field(request, name).map(test)).collect()
     };
     let (if_set, needs) = (tests(&rule.if_set, test_if_set)?, tests(&rule.needs, test_if_needed)?);
-    Ok(FieldRule { if_set, needs, reason: rule.reason.clone() })
+    Ok(FieldRule { if_set, needs, reason })
 }
 
 /// Returns the field with this name, unless it has a default, which an encoded request does not show.

@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use riak_codegen::ident::{Scope, upper_camel_case};
 use riak_codegen::model::{Direction, Frame, Message, MessageId, Schema, Type};
 
+use crate::descriptor::option_numbers::option;
 use crate::lookup::last_part;
 use crate::path::{child, message, step};
 use crate::resolve::declarations::Decls;
@@ -156,7 +157,7 @@ pub(crate) fn claim_declared(decls: &Decls<'_>, schema: &Schema, registry: &mut 
         let options = &decl.proto.options().unknown_fields;
         let file = &decls.files[decl.file.0];
         let Some(number) = annotations::read_code(options, &file.foreign_options) else { continue };
-        let option = [message::OPTIONS, step(annotations::number::CODE)];
+        let option = [message::OPTIONS, step(option::CODE)];
         let location = file.locations.find(&child(&decl.path, &option));
         match code(number, &decl.full_name) {
             Ok(code) => {

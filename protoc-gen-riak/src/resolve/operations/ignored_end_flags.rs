@@ -10,7 +10,6 @@ use super::message_codes::CodeSource;
 use super::method::DeclaredMethod;
 use super::riak_codes::imports_riak_messages;
 use super::services::ServiceResolver;
-use crate::resolve::options::annotations::EndFlag;
 
 /// How a method ignores the field `done` of its response.
 enum IgnoredEndFlag {
@@ -44,7 +43,7 @@ impl ServiceResolver<'_, '_> {
         let has_end_flag = flag_named(self.schema.message(response), "done").is_some();
         let is_in_table = || self.message_codes.get(&response).is_some_and(|code| code.source == CodeSource::Table);
         let may_be_riaks = || is_in_table() || imports_riak_messages(self.decls, method.site.file);
-        if method.options.done != EndFlag::Unset || !has_end_flag || !may_be_riaks() {
+        if method.options.done.is_some() || !has_end_flag || !may_be_riaks() {
             return None;
         }
         let is_stream = method.proto.server_streaming();

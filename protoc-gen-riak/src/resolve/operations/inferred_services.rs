@@ -18,6 +18,7 @@ use riak_codegen::text::is_unprintable;
 use super::frames::{Claim, Role};
 use super::infer::Inference;
 use super::table_rows::files_named;
+use crate::lookup::join;
 use crate::resolve::declarations::docs;
 use crate::resolve::options::codes::CodeRow;
 use crate::riak_schema::is_in_riaks_table;
@@ -81,8 +82,16 @@ impl Inference<'_> {
         let file_name = self.schema.files[file.0].name.replace(is_unprintable, " ");
         let docs =
             docs::from_comment(&format!("The operations of {file_name}, inferred from the names of its messages."));
+        let full_name = join(&self.schema.files[file.0].package, &names.name);
         let services = &mut self.schema.files[file.0].services;
-        services.push(Service { name: names.name, server_name: names.server, docs, error, ..Service::default() });
+        services.push(Service {
+            name: names.name,
+            full_name,
+            server_name: names.server,
+            docs,
+            error,
+            ..Service::default()
+        });
         ServiceId { file, index: services.len() - 1 }
     }
 

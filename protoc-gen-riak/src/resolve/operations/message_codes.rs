@@ -40,12 +40,12 @@ pub(super) fn message_codes(
     let mut codes: HashMap<MessageId, MessageCode> = codes.collect();
     let operations = decls.files.iter().flat_map(|file| {
         let methods = file.proto.service.iter().flat_map(|service| &service.method);
-        methods.filter_map(move |method| Some((method, operation_options(file, method)?)))
+        methods.filter_map(move |method| Some((method, operation_options(file, method)?.ok()?)))
     });
     for (method, operation) in operations {
         for (name, code) in [(method.input_type(), operation.request), (method.output_type(), operation.response)] {
             if let (Some(TypeDecl::Message(id)), Some(code)) = (decls.symbol(name), code) {
-                codes.entry(id).or_insert(in_option(code));
+                codes.entry(id).or_insert(in_option(code.into()));
             }
         }
     }

@@ -6,22 +6,23 @@ use riak_codegen::model::{Field, Kind, MessageId, Mode, Operation, Presence, Ret
 
 use super::frames::{Claim, Role};
 use super::services::{DeclSite, Resolved, ServiceResolver};
-use crate::descriptor::MethodDescriptorProto;
 use crate::descriptor::method_options::IdempotencyLevel;
+use crate::descriptor::option_numbers::operation;
+use crate::descriptor::{MethodDescriptorProto, riak_options};
 use crate::resolve::declarations::TypeDecl;
-use crate::resolve::options::annotations::{self, EndFlag, operation};
+use crate::resolve::options::annotations;
 
 /// A method, with its position and its options.
 pub(super) struct DeclaredMethod<'s> {
     pub(super) site: DeclSite<'s>,
     pub(super) proto: &'s MethodDescriptorProto,
     /// The values of the option `riak.operation`, or their defaults.
-    pub(super) options: annotations::Operation,
+    pub(super) options: riak_options::Operation,
 }
 
 impl ServiceResolver<'_, '_> {
-    pub(super) fn operation(&mut self, method: DeclaredMethod<'_>) -> Resolved<Operation> {
-        let DeclaredMethod { site, proto, options } = &method;
+    pub(super) fn operation(&mut self, method: &DeclaredMethod<'_>) -> Resolved<Operation> {
+        let DeclaredMethod { site, proto, options } = method;
         let request = self.method_type(site, proto.input_type())?;
         let response = self.method_type(site, proto.output_type())?;
         if proto.client_streaming() {
@@ -31,16 +32,16 @@ impl ServiceResolver<'_, '_> {
         }
         let request_code = self.code(&site.operation_location(operation::REQUEST), options.request, request);
         let response_code = self.code(&site.operation_location(operation::RESPONSE), options.response, response);
-        self.report_ignored_end_flag(&method, response);
-        let mode = self.mode(&method, request, response);
+        self.report_ignored_end_flag(method, response);
+        let mode = self.mode(method, request, response);
         let timeout = (request, options.timeout.as_deref());
         let timeout = self.operation_field(site, operation::TIMEOUT, timeout, "a singular integer", Type::is_integer);
-        let retry = self.retry(&method, request);
-        let rules = self.field_rules(&method, request);
-        let bodyless_check = self.check_bodyless(&method, request);
-        let alternatives = self.alternatives(&method, response);
+        let retry = self.retry(method, request);
+        let rules = self.field_rules(method, request);
+        let bodyless_check = self.check_bodyless(method, request);
+        let alternatives = self.alternatives(method, response);
         let alternative_messages = alternatives.iter().map(|&(_, message)| message);
-        let raw_check = self.check_raw_bodies(&method, [request, response].into_iter().chain(alternative_messages));
+        let raw_check = self.check_raw_bodies(method, [request, response].into_iter().chain(alternative_messages));
         // All errors have been reported, so the function can return at the first of them.
         let (request_code, response_code) = (request_code?, response_code?);
         let (mode, timeout, retry, rules) = (mode?, timeout?, retry?, rules?);
@@ -52,12 +53,11 @@ impl ServiceResolver<'_, '_> {
             (response_code, response, Role::Response, operation::RESPONSE),
         ] {
             let location = site.operation_location(field);
-            self.claim(&Claim { code, message, role, raw: options.raw, emit: site.file.emit, location })?;
+            self.claim(&Claim { code, message, role, raw: options.raw(), emit: site.file.emit, location })?;
         }
-        if options.bodyless {
+        if options.bodyless() {
             self.schema.messages[request.0].bodyless = true;
         }
-        let DeclaredMethod { site, proto, options } = method;
         Ok(Operation {
             name: proto.name().to_owned(),
             rust_name: String::new(),
@@ -68,14 +68,14 @@ impl ServiceResolver<'_, '_> {
             mode,
             alternatives,
             answer_name: String::new(),
-            absent: options.absent,
-            cost: options.cost,
+            absent: annotations::absent(options),
+            cost: annotations::cost(options),
             retry,
-            since: options.since,
-            served_by: options.served_by,
-            handshake: options.handshake,
-            raw: options.raw,
-            bodyless: options.bodyless,
+            since: options.since.clone(),
+            served_by: options.served_by.clone(),
+            handshake: options.handshake(),
+            raw: options.raw(),
+            bodyless: options.bodyless(),
             timeout,
             rules,
             docs: site.file.locations.docs(&site.path),
@@ -86,10 +86,8 @@ impl ServiceResolver<'_, '_> {
     /// Returns whether the response is a stream, and how its last frame is marked.
     fn mode(&mut self, method: &DeclaredMethod<'_>, request: MessageId, response: MessageId) -> Resolved<Mode> {
         let DeclaredMethod { site, proto, options } = method;
-        let end_flag = match &options.done {
-            EndFlag::Field(name) => Some(name.as_str()),
-            EndFlag::Unset | EndFlag::NoField => None,
-        };
+        // An empty name says that no field ends the stream.
+        let end_flag = options.done.as_deref().filter(|name| !name.is_empty());
         if !proto.server_streaming() {
             for (field, name, is_set) in [
                 (operation::DONE, "done", end_flag.is_some()),
@@ -151,7 +149,7 @@ impl ServiceResolver<'_, '_> {
     /// Returns the retry class from `riak.operation`, or otherwise from protobuf's `idempotency_level`.
     fn retry(&mut self, method: &DeclaredMethod<'_>, request: MessageId) -> Resolved<Retry> {
         let DeclaredMethod { site, proto, options } = method;
-        let retry = match (options.retry, retry_of(proto)) {
+        let retry = match (annotations::retry(options), retry_of(proto)) {
             // `Safe` and `ReadOnly` do not contradict each other: `ReadOnly` applies, because it is more specific.
             (None | Some(Retry::Safe), Retry::ReadOnly) => Retry::ReadOnly,
             (declared, implied) => declared.unwrap_or(implied),
@@ -173,7 +171,7 @@ impl ServiceResolver<'_, '_> {
         let DeclaredMethod { site, options, .. } = method;
         let message = self.schema.message(request);
         let required = message.fields.iter().find(|field| field.presence == Presence::Required);
-        if let (true, Some(field)) = (options.bodyless, required) {
+        if let (true, Some(field)) = (options.bodyless(), required) {
             let text = format!(
                 "{} is sent without a body, and {} requires \"{}\": make the field optional, or remove \"bodyless\"",
                 site.full_name, message.full_name, field.name
@@ -186,9 +184,9 @@ impl ServiceResolver<'_, '_> {
     fn alternatives(&mut self, method: &DeclaredMethod<'_>, response: MessageId) -> Vec<(u8, MessageId)> {
         let DeclaredMethod { site, options, .. } = method;
         let mut found: Vec<(u8, MessageId)> = Vec::new();
-        for alternative in &options.alternatives {
+        for alternative in &options.alternative {
             let location = site.operation_location(operation::ALTERNATIVE);
-            let name = alternative.type_name.as_deref().unwrap_or_default();
+            let name = alternative.r#type.as_deref().unwrap_or_default();
             match self.decls.message_named(&site.full_name, name) {
                 Ok(message) if message == response || found.iter().any(|&(_, known)| known == message) => {
                     let name = &self.schema.message(message).full_name;
@@ -197,7 +195,7 @@ impl ServiceResolver<'_, '_> {
                 }
                 Ok(message) => {
                     let Ok(code) = self.code(&location, alternative.code, message) else { continue };
-                    let (role, raw, emit) = (Role::Response, options.raw, site.file.emit);
+                    let (role, raw, emit) = (Role::Response, options.raw(), site.file.emit);
                     if self.claim(&Claim { code, message, role, raw, emit, location }).is_ok() {
                         found.push((code, message));
                     }
@@ -216,7 +214,7 @@ impl ServiceResolver<'_, '_> {
     ) -> Resolved<()> {
         for id in messages {
             let message = self.schema.message(id);
-            if options.raw && !message.fields.is_empty() {
+            if options.raw() && !message.fields.is_empty() {
                 let text = format!(
                     "{} is raw, and {} has fields: the body of a raw frame is not protobuf",
                     site.full_name, message.full_name

@@ -19,18 +19,21 @@
 use std::collections::{BTreeMap, HashMap};
 
 use riak_codegen::model::{MessageId, Operation, Schema, Service, Type};
+use riak_wire::DecodeError;
 
 use super::frames::{self, Claim, CodeRegistry};
 use super::message_codes::{MessageCode, message_codes};
 use super::method::DeclaredMethod;
 use super::omitted_services::OmittedService;
 use crate::descriptor::MethodDescriptorProto;
+use crate::descriptor::option_numbers::option;
+use crate::descriptor::riak_options::Operation as OperationOption;
 use crate::lookup::join;
 use crate::path::{self, child, step};
 use crate::resolve::declarations::fields::field_named;
 use crate::resolve::declarations::names::Names;
 use crate::resolve::declarations::{Decls, FileDecl};
-use crate::resolve::options::annotations::{self, number};
+use crate::resolve::options::annotations;
 use crate::resolve::options::codes::CodeTable;
 use crate::resolve::report::{Report, SourceLocation};
 
@@ -109,8 +112,10 @@ impl<'r, 'd> ServiceResolver<'r, 'd> {
             // Chosen later, when all services are known.
             dispatcher_name: String::new(),
             docs: file.locations.docs(&site.path),
+            full_name: site.full_name,
             deprecated: proto.options().deprecated(),
             error,
+            errors_close_connection: false,
             operations,
         })
     }
@@ -120,8 +125,11 @@ impl<'r, 'd> ServiceResolver<'r, 'd> {
         let operations = methods.iter().enumerate().filter_map(|(index, proto)| {
             let path = child(&service.path, &[path::service::METHOD, step(index)]);
             let site = DeclSite { file: service.file, path, full_name: join(&service.full_name, proto.name()) };
-            let options = operation_options(service.file, proto).unwrap_or_default();
-            self.operation(DeclaredMethod { site, proto, options }).ok()
+            let options = operation_options(service.file, proto).transpose().or_else(|error| {
+                self.report_error(&site.name_location(), format!("the option riak.operation is malformed: {error}"))
+            });
+            let options = options.ok()?.unwrap_or_default();
+            self.operation(&DeclaredMethod { site, proto, options }).ok()
         });
         operations.collect()
     }
@@ -149,9 +157,9 @@ impl<'r, 'd> ServiceResolver<'r, 'd> {
 /// The steps that methods and error frames have in common. Each reports its error at the `location` of the option.
 impl ServiceResolver<'_, '_> {
     /// Returns the code of a message: the code in the `option`, or otherwise the code that the message has elsewhere.
-    pub(super) fn code(&mut self, location: &SourceLocation, option: Option<u64>, message: MessageId) -> Resolved<u8> {
+    pub(super) fn code(&mut self, location: &SourceLocation, option: Option<u32>, message: MessageId) -> Resolved<u8> {
         let name = &self.schema.message(message).full_name;
-        let Some(unchecked) = option.or_else(|| Some(self.message_codes.get(&message)?.number)) else {
+        let Some(unchecked) = option.map(u64::from).or_else(|| Some(self.message_codes.get(&message)?.number)) else {
             let text = format!("{name} has no message code: add the option riak.code to it, or name the code here");
             return self.report_error(location, text);
         };
@@ -211,12 +219,12 @@ impl DeclSite<'_> {
 
     /// Returns the position of a field of a method's `riak.operation`, or the nearest known position.
     pub(super) fn operation_location(&self, field: u32) -> SourceLocation {
-        self.file.locations.find(&child(&self.path, &[path::method::OPTIONS, step(number::OPERATION), step(field)]))
+        self.file.locations.find(&child(&self.path, &[path::method::OPTIONS, step(option::OPERATION), step(field)]))
     }
 
     /// Returns the position of a field of a service's `riak.error`, or the nearest known position.
     pub(super) fn error_location(&self, field: u32) -> SourceLocation {
-        self.file.locations.find(&child(&self.path, &[path::service::OPTIONS, step(number::ERROR), step(field)]))
+        self.file.locations.find(&child(&self.path, &[path::service::OPTIONS, step(option::ERROR), step(field)]))
     }
 
     /// Adds a warning about the generated code, unless the code is in another crate.
@@ -228,7 +236,10 @@ impl DeclSite<'_> {
 }
 
 /// Returns the option `riak.operation` of a method.
-pub(super) fn operation_options(file: &FileDecl<'_>, method: &MethodDescriptorProto) -> Option<annotations::Operation> {
+pub(super) fn operation_options(
+    file: &FileDecl<'_>,
+    method: &MethodDescriptorProto,
+) -> Option<Result<OperationOption, DecodeError>> {
     annotations::read_operation(&method.options().unknown_fields, &file.foreign_options)
 }
 

@@ -5,8 +5,7 @@
 
 use riak_wire::Message as _;
 
-use super::wire;
-use crate::descriptor::{Edition, FeatureSet, FileDescriptorProto};
+use crate::descriptor::{Edition, FeatureSet, FileDescriptorProto, wire};
 use crate::features::Features;
 
 /// The number of `FileDescriptorProto.edition`. An edition that [`Edition`] lacks is decoded as an unknown field.

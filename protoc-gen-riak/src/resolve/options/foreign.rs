@@ -10,70 +10,24 @@
 //!
 //! Foreign options stay in the descriptors, because their values can make a field a secret: see `redaction`.
 
-use std::collections::{BTreeMap, HashSet};
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::ptr;
 
 use riak_wire::wire::UnknownFields;
 
-use super::annotations::number;
-use super::wire;
 use crate::builtin::OPTIONS_FILE;
 use crate::descriptor::field_descriptor_proto::{Label, Type};
-use crate::descriptor::{DescriptorProto, FieldDescriptorProto, FileDescriptorProto};
+use crate::descriptor::known_options::{
+    RIAK_OPTIONS, RiakOption, is_options_file, is_riak_option, is_riak_option_name,
+};
+use crate::descriptor::option_numbers::{FIELDS_AND_VALUES, option};
+use crate::descriptor::{
+    DescriptorProto, FieldDescriptorProto, FileDescriptorProto, extensions, fields, messages, wire,
+};
 use crate::imports::visible_files;
 use crate::lookup::{join, last_part};
 use crate::resolve::report::{Report, SourceLocation};
-use crate::source::numbers_in_riaks_options;
-
-/// An option that `riak_options.proto` declares.
-#[derive(Debug)]
-struct RiakOption {
-    name: &'static str,
-    number: u32,
-    extendee: &'static str,
-    /// The short name of the option's message or enum. `None` for a scalar type, which unrelated options can have, too.
-    type_name: Option<&'static str>,
-}
-
-/// Invariant: the numbers differ, and `shares_wire_type_with` and `is_number_set_in` handle each of them.
-const RIAK_OPTIONS: [RiakOption; 5] = [
-    RiakOption {
-        name: "operation",
-        number: number::OPERATION,
-        extendee: ".google.protobuf.MethodOptions",
-        type_name: Some("Operation"),
-    },
-    RiakOption {
-        name: "error",
-        number: number::ERROR,
-        extendee: ".google.protobuf.ServiceOptions",
-        type_name: Some("ErrorFrame"),
-    },
-    RiakOption {
-        name: "field",
-        number: number::FIELD,
-        extendee: ".google.protobuf.FileOptions",
-        type_name: Some("FieldFact"),
-    },
-    RiakOption { name: "code", number: number::CODE, extendee: ".google.protobuf.MessageOptions", type_name: None },
-    RiakOption {
-        name: "kind",
-        number: number::KIND,
-        extendee: ".google.protobuf.FieldOptions",
-        type_name: Some("Kind"),
-    },
-];
-
-/// Reports whether an option with this short name and number is one of Riak's. `may_be_renamed` allows any name.
-pub(crate) fn is_riak_option(name: &str, number: u32, may_be_renamed: bool) -> bool {
-    RIAK_OPTIONS.iter().any(|option| option.number == number && (may_be_renamed || option.name == name))
-}
-
-/// Reports whether a file with these top-level messages is `riak_options.proto`, in any version, or a copy of it.
-pub(crate) fn is_options_file<'a>(message_names: impl Iterator<Item = &'a str>) -> bool {
-    message_names.filter(|name| matches!(*name, "ErrorFrame" | "FieldFact")).count() == 2
-}
 
 /// Reports each option, field and enum value to which a copy of `riak_options.proto` gives another number. They are
 /// read by number, so that a field with a renumbered `SECRET` would be printed.
@@ -92,10 +46,9 @@ pub(crate) fn check_copy_of_options(file: &FileDescriptorProto, report: &mut Rep
         .iter()
         .flat_map(|message| message.field.iter().map(|field| (join(message.name(), field.name()), field.number())));
     let values = file.enum_type.iter().flat_map(|it| &it.value).map(|value| (value.name().to_owned(), value.number()));
-    let originals = numbers_in_riaks_options();
     let members = fields.chain(values).filter_map(|(name, number)| {
-        let original = *originals.get(&name)?;
-        Some((name, number, original))
+        let &(_, original) = FIELDS_AND_VALUES.iter().find(|(known, _)| *known == name)?;
+        Some((name, number, i64::from(original)))
     });
     for (name, number, original) in options.chain(members) {
         if i64::from(number) != original {
@@ -110,21 +63,6 @@ pub(crate) fn check_copy_of_options(file: &FileDescriptorProto, report: &mut Rep
 
 fn is_complete_copy(file: &FileDescriptorProto) -> bool {
     is_options_file(file.message_type.iter().map(DescriptorProto::name))
-}
-
-/// Reports whether the built-in `riak_options.proto` declares an option with this full name, such as `riak.code`.
-pub(crate) fn is_riak_option_name(full_name: &str) -> bool {
-    RIAK_OPTIONS.iter().any(|option| full_name.strip_prefix("riak.") == Some(option.name))
-}
-
-/// Reports whether the files declare two options with the number and the extendee of one of Riak's.
-///
-/// If so, the caller needs descriptors in which `protoc` has retained all options. By default, `protoc` removes options
-/// with `RETENTION_SOURCE`, and for that encodes all values again, with the first declaration of each number. A foreign
-/// `bool` then turns `(riak.code) = 240` into 1.
-pub(crate) fn has_number_conflict(files: &[FileDescriptorProto]) -> bool {
-    let mut numbers = HashSet::new();
-    files.iter().flat_map(OptionDecl::all_in).any(|decl| !numbers.insert(decl.riak_option.number))
 }
 
 impl RiakOption {
@@ -150,7 +88,7 @@ impl RiakOption {
     /// Reports whether the values of `extension` can have the wire type of this option. Values of other wire types are
     /// never read as Riak's.
     fn shares_wire_type_with(&self, extension: &FieldDescriptorProto) -> bool {
-        let riak_uses_varint = matches!(self.number, number::CODE | number::KIND);
+        let riak_uses_varint = matches!(self.number, option::CODE | option::KIND);
         match extension.r#type() {
             Type::String | Type::Bytes | Type::Message | Type::Group => !riak_uses_varint,
             // Repeated numbers can be packed, which makes them length-delimited.
@@ -165,10 +103,10 @@ impl RiakOption {
         let is_set = |options: &UnknownFields| wire::values(options, self.number).next().is_some();
         let mut services = file.service.iter();
         match self.number {
-            number::OPERATION => services.flat_map(|it| &it.method).any(|it| is_set(&it.options().unknown_fields)),
-            number::ERROR => services.any(|it| is_set(&it.options().unknown_fields)),
-            number::FIELD => is_set(&file.options().unknown_fields),
-            number::CODE => messages(file).any(|it| is_set(&it.options().unknown_fields)),
+            option::OPERATION => services.flat_map(|it| &it.method).any(|it| is_set(&it.options().unknown_fields)),
+            option::ERROR => services.any(|it| is_set(&it.options().unknown_fields)),
+            option::FIELD => is_set(&file.options().unknown_fields),
+            option::CODE => messages(file).any(|it| is_set(&it.options().unknown_fields)),
             _ => fields(file).any(|it| is_set(&it.options().unknown_fields)),
         }
     }
@@ -259,19 +197,4 @@ impl<'a> ForeignOptions<'a> {
     fn with_number(&self, number: u32) -> impl Iterator<Item = &OptionDecl<'a>> {
         self.visible.iter().filter(move |decl| decl.riak_option.number == number)
     }
-}
-
-/// Returns the messages of a file, including nested ones.
-fn messages(file: &FileDescriptorProto) -> impl Iterator<Item = &DescriptorProto> {
-    let mut pending: Vec<_> = file.message_type.iter().collect();
-    std::iter::from_fn(move || pending.pop().inspect(|message| pending.extend(&message.nested_type)))
-}
-
-/// Returns the fields and extensions of a file, including those of nested messages.
-pub(crate) fn fields(file: &FileDescriptorProto) -> impl Iterator<Item = &FieldDescriptorProto> {
-    messages(file).flat_map(|message| &message.field).chain(extensions(file))
-}
-
-fn extensions(file: &FileDescriptorProto) -> impl Iterator<Item = &FieldDescriptorProto> {
-    file.extension.iter().chain(messages(file).flat_map(|message| &message.extension))
 }

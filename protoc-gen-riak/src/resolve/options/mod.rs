@@ -11,7 +11,6 @@ pub(crate) mod annotations;
 pub(crate) mod codes;
 mod descriptor_features;
 pub(crate) mod foreign;
-pub(crate) mod wire;
 
 use std::path::Path;
 
@@ -23,6 +22,8 @@ use codes::CodeTable;
 /// The options for resolving a schema. Each field is also a plugin parameter, a flag and a method of the same name.
 #[derive(Clone, Debug, Default)]
 pub struct Options {
+    /// The names of the services, methods and messages to generate. Empty for all.
+    pub only: Vec<String>,
     /// A message-code table that accompanies the schema.
     pub codes: Option<CodeTable>,
     /// Types that another crate has already generated. The key is a file (`riak_kv.proto`), a package

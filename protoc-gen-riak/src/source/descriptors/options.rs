@@ -10,9 +10,9 @@ use super::Describer;
 use super::default_text::{expected_values, unknown_value};
 use super::wire::{self, Encoded, Record};
 use crate::descriptor::field_descriptor_proto::Type;
+use crate::descriptor::known_options::is_riak_option_name;
 use crate::encoding;
 use crate::lookup::last_part;
-use crate::resolve::options::foreign::is_riak_option_name;
 use crate::source::ast::{Label, NamePart, OptionAssignment, Value, ValueKind, built_in_option, scalar_name};
 use crate::source::types::{FieldInfo, Lookup, SymbolKind, ValueType};
 

@@ -53,7 +53,7 @@ impl Graph {
 }
 
 /// Reports whether two files declare a message or an enum with the same full name.
-fn shares_names(one: &File, other: &File) -> bool {
+pub(crate) fn shares_names(one: &File, other: &File) -> bool {
     fn names(file: &File) -> impl Iterator<Item = &str> {
         let messages = file.messages.iter().map(|message| message.name.text.as_str());
         messages.chain(file.enums.iter().map(|declared| declared.name.text.as_str()))

@@ -7,13 +7,13 @@
 //! 3. The generator has a built-in text of that name: one of Riak's schemas, or a standard file of protobuf.
 //! 4. The file is missing. That is an error at the statement, unless the statement is in an overlay.
 //!
-//! An overlay may also skip step 3, which [`overlay_imports`] explains.
+//! Step 3 does not apply to Riak's messages if the user has their own copies, which [`release`] explains.
 
-use super::{Graph, Unit, UnitRole, overlay_imports};
+use super::{Graph, Unit, UnitRole};
 use crate::builtin::STANDARD_FILES;
 use crate::source::ast::Name;
 use crate::source::text::SourceText;
-use crate::source::{Sources, files};
+use crate::source::{Sources, files, release};
 
 impl Graph {
     /// Reads all files that the unit `root` imports, directly or indirectly. Sets [`Unit::imports`] of `root`, and of
@@ -21,6 +21,11 @@ impl Graph {
     pub(super) fn read_imports(&mut self, sources: &Sources<'_>, root: usize) {
         let mut pending = vec![root];
         while let Some(importer) = pending.pop() {
+            // Only an overlay can lose the methods that the user's release lacks. An edited file keeps its role, because
+            // a reference to something missing may be the user's mistake.
+            if self.has_own_copy && self.units[importer].is_built_in_services_file() {
+                self.units[importer].role = UnitRole::Overlay;
+            }
             let first_new_unit = self.units.len();
             let statements = self.units[importer].file().into_iter().flat_map(|file| &file.imports);
             let names: Vec<Name> = statements.map(|statement| statement.name.clone()).collect();
@@ -35,13 +40,10 @@ impl Graph {
         if let Some(&known) = self.by_name.get(&name.text) {
             return Some(known);
         }
-        let is_in_overlay = self.units[importer].role == UnitRole::Overlay;
-        if is_in_overlay && overlay_imports::is_skipped(sources, &name.text) {
-            return None;
-        }
         let added = self.add_imported_file(sources, &name.text);
-        if added.is_none() && !is_in_overlay {
-            let text = self.missing_import_text(sources, importer, &name.text);
+        if added.is_none() && self.units[importer].role != UnitRole::Overlay {
+            let text = release::missing_file_text(sources, &name.text)
+                .unwrap_or_else(|| self.missing_import_text(sources, importer, &name.text));
             self.errors.push(self.units[importer].source.diagnose(name.span.start, text));
         }
         added

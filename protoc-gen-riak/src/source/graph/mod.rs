@@ -22,11 +22,12 @@ mod unit;
 use std::collections::{HashMap, HashSet};
 use std::path::{Path, PathBuf};
 
+pub(crate) use duplicates::shares_names;
 pub(crate) use unit::{Unit, UnitRole};
 
 use super::ast::ImportKind;
 use super::text::SourceText;
-use super::{Sources, files, parser};
+use super::{Sources, files, parser, release};
 use crate::Diagnostic;
 use crate::builtin::{DESCRIPTOR_FILE, SERVICES_FILE, STANDARD_FILES};
 use crate::suggestions::SuggestionBudget;
@@ -38,6 +39,8 @@ pub(crate) struct Graph {
     /// The indexes of the roots and of all their imports. Each unit comes after the units that it imports.
     pub(crate) imports_first: Vec<usize>,
     pub(crate) errors: Vec<Diagnostic>,
+    /// Whether Riak's messages come from the user's files: see [`release`].
+    pub(crate) has_own_copy: bool,
     /// The index of each unit, by the name that an import statement would have for it.
     by_name: HashMap<String, usize>,
     /// Limits the searches for a similar name, which the error about a missing import suggests.
@@ -51,22 +54,33 @@ impl Graph {
         if sources.include.is_empty() {
             sources.include.push(PathBuf::from("."));
         }
-        let sources = &sources;
-        let mut graph = Self::default();
+        let builtin = release::importable(&sources);
+        let sources = &Sources { builtin: &builtin, ..sources };
+        let mut graph = Self { has_own_copy: release::own_copy(sources).is_some(), ..Self::default() };
         for path in &sources.files {
             graph.add_root(files::read_input(sources, path), path, UnitRole::Input);
         }
+        let input_count = graph.units.len();
         for path in &sources.overlays {
             graph.add_root(files::read_overlay(sources, path), path, UnitRole::Overlay);
         }
-        graph.completed(sources)
+        let services = (input_count..graph.units.len()).find(|&root| graph.units[root].is_built_in_services_file());
+        for root in (0..graph.units.len()).filter(|&root| Some(root) != services) {
+            graph.read_imports(sources, root);
+        }
+        if let Some(services) = services {
+            graph.read_imports_of_services_file(sources, services);
+        }
+        graph.errors.extend(release::unintended_built_in_error(&graph, sources));
+        graph.checked_and_ordered()
     }
 
     /// Reads the inputs of `sources`, and the overlay `riak_services.proto`. The overlay and its imports are looked up
     /// only in `riak_include`, and then among the built-in texts.
     pub(crate) fn read_with_services(sources: &Sources<'_>, riak_include: &[PathBuf]) -> Self {
         let riak_sources = Sources { include: riak_include.into(), builtin: sources.builtin, ..Sources::default() };
-        let mut graph = Self::default();
+        let riak_sources = Sources { builtin: &release::importable(&riak_sources), ..riak_sources };
+        let mut graph = Self { has_own_copy: release::own_copy(&riak_sources).is_some(), ..Self::default() };
         for path in &sources.files {
             graph.add_root(files::read_input(sources, path), path, UnitRole::Input);
         }
@@ -89,21 +103,14 @@ impl Graph {
         for (name, text, role) in roots {
             graph.parse_and_add(SourceText::new(name, name, text), role);
         }
-        graph.completed(&Sources { builtin, ..Sources::default() })
-    }
-
-    /// Adds the imports to a graph that has only its roots, and checks and orders the result.
-    fn completed(mut self, sources: &Sources<'_>) -> Self {
-        for root in 0..self.units.len() {
-            self.read_imports(sources, root);
+        for root in 0..graph.units.len() {
+            graph.read_imports(&Sources { builtin, ..Sources::default() }, root);
         }
-        self.checked_and_ordered()
+        graph.checked_and_ordered()
     }
 
     /// Checks and orders a graph whose imports have been read.
     fn checked_and_ordered(mut self) -> Self {
-        // The next two steps compare units with each other, so they need all units.
-        self.link_skipped_imports();
         self.merge_duplicates();
         // `descriptor.proto` declares protobuf's own options, so it is needed even if no file imports it.
         let descriptor = files::built_in_text(STANDARD_FILES, DESCRIPTOR_FILE);

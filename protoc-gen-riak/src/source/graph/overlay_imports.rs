@@ -1,37 +1,33 @@
-//! Keeps an overlay from mixing the schemas of two releases of Riak.
+//! Chooses which of Riak's files the built-in `riak_services.proto` imports, and removes an overlay's missing imports.
 //!
-//! An *overlay* is a file that adds services and options to the schemas that it imports. For example,
-//! `riak_services.proto` imports all of Riak's schemas. The newest release of these is built into the generator, but a
-//! user may have *copies* from an older release in an include directory.
+//! `riak_services.proto` imports all files with Riak's messages. If it is an input, or another file imports it, it gets
+//! all that can be found. If it is only listed as an overlay, it gets the same files as in the plugin, which knows only
+//! the files that `protoc` has read:
 //!
-//! Suppose that the user has copies of `riak.proto` and `riak_kv.proto`, but their release has no `riak_ts.proto`. With
-//! the built-in `riak_ts.proto`, the client would get methods that the user's Riak does not have. So the overlay goes
-//! without that file, in three steps:
-//!
-//! 1. While imports are read, the overlay's import is left unresolved: [`is_skipped`].
-//! 2. If another file has imported the built-in file, the overlay gets it after all: [`Graph::link_skipped_imports`].
-//! 3. Otherwise, the import statement is removed, with all that depends on it: [`Graph::replace_overlay_text`].
-//!
-//! Invariant: after each step, `Unit::imports` has one element for each import statement of the overlay.
+//! | the other roots and their imports include | the overlay imports |
+//! |-------------------------------------------|---------------------|
+//! | some of Riak's files                      | only these files    |
+//! | none of Riak's files                      | all that are found  |
 
-use super::{Graph, UnitRole};
-use crate::builtin::is_riak_schema;
-use crate::source::{Sources, files, parser};
-
-/// Reports whether `name` is one of Riak's schemas, and the user has copies of others, but not of this one.
-pub(super) fn is_skipped(sources: &Sources<'_>, name: &str) -> bool {
-    is_riak_schema(name)
-        && files::find_on_disk(sources, name).is_none()
-        && files::copies_of_riaks_schemas(sources).next().is_some()
-}
+use super::Graph;
+use crate::builtin::is_message_file;
+use crate::source::{Sources, parser};
 
 impl Graph {
-    /// Looks up the imports of each overlay again, now that the graph has all files.
-    pub(super) fn link_skipped_imports(&mut self) {
-        for overlay in self.units.iter_mut().filter(|unit| unit.role == UnitRole::Overlay) {
-            let statements = overlay.file().into_iter().flat_map(|file| &file.imports);
-            overlay.imports = statements.map(|statement| self.by_name.get(&statement.name.text).copied()).collect();
+    /// Reads the imports of the built-in overlay at `index`, which is no input. The imports of all other roots have to
+    /// be read first.
+    pub(super) fn read_imports_of_services_file(&mut self, sources: &Sources<'_>, index: usize) {
+        let is_imported = self.units.iter().any(|unit| unit.imports.contains(&Some(index)));
+        if is_imported || !self.has_message_files() {
+            return self.read_imports(sources, index);
         }
+        let builtin: Vec<_> = sources.builtin.iter().copied().filter(|(name, _)| !is_message_file(name)).collect();
+        self.read_imports(&Sources { builtin: &builtin, ..Sources::default() }, index);
+    }
+
+    /// Reports whether the graph has one of the files with Riak's messages.
+    pub(crate) fn has_message_files(&self) -> bool {
+        self.units.iter().any(|unit| is_message_file(&unit.source.name))
     }
 
     /// Replaces the text of the overlay at `index`. In `text`, the caller has overwritten the statements of all

@@ -49,7 +49,7 @@ impl Unit {
 
     /// Reports whether the unit is the built-in `riak_services.proto`, or an unchanged copy of it.
     pub(crate) fn is_built_in_services_file(&self) -> bool {
-        self.source.name == SERVICES_FILE && self.source.text() == builtin::services_text()
+        self.source.name == SERVICES_FILE && builtin::is_built_in_text(SERVICES_FILE, self.source.text())
     }
 
     /// Reports whether all names that the unit declares or imports are known. They are not if an import is missing, or

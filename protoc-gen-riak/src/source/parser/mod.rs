@@ -16,12 +16,12 @@ mod service;
 
 use riak_codegen::text::without_end;
 
-use super::MAX_NAME_LEN;
 use super::ast::{File, Name, Number, Syntax, Visibility};
 use super::comments::{self, Comment, Comments};
 use super::lexer::{self, SyntaxError, Token, TokenKind};
 use super::text::{SourceText, Span};
 use crate::escapes::unescape;
+use crate::lookup::MAX_NAME_LEN;
 use crate::path::{NAME, child};
 pub(crate) use recovery::SkippedStatements;
 
@@ -246,7 +246,7 @@ impl Parser<'_> {
     fn text_string(&mut self, expected: &str) -> Parsed<Name> {
         let (bytes, span) = self.string(expected)?;
         let text = String::from_utf8(bytes)
-            .map_err(|_| SyntaxError::new(span.start, "this string is not UTF-8 text: save the file as UTF-8"))?;
+            .map_err(|_| SyntaxError::new(span.start, "the escapes in this string are not UTF-8 text: correct them"))?;
         Ok(Name { text, span })
     }
 

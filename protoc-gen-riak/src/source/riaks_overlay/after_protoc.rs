@@ -19,15 +19,16 @@ use crate::Diagnostics;
 use crate::builtin::{self, OPTIONS_FILE, SERVICES_FILE, STANDARD_FILES, is_riak_schema};
 use crate::descriptor::FileDescriptorProto;
 use crate::source::graph::{Graph, UnitRole};
-use crate::source::{Loaded, describe};
+use crate::source::{Loaded, Sources, describe, files};
 
 /// Adds the pruned services file to `loaded`, which is the result of `protoc`, and marks it for code generation. Also
-/// adds those of its imports that `protoc` has not read, and a warning if an older release costs it methods.
+/// adds those of its imports that `protoc` has not read, and a warning if an older release costs it methods that
+/// the setting `only` selects.
 ///
 /// # Errors
 ///
 /// Returns an error for each message that both a user's file and an added file declare.
-pub(crate) fn add_services_file(loaded: &mut Loaded) -> Result<(), Diagnostics> {
+pub(crate) fn add_services_file(loaded: &mut Loaded, only: &[String]) -> Result<(), Diagnostics> {
     if !loaded.to_generate.iter().any(|name| name == SERVICES_FILE) {
         loaded.to_generate.push(SERVICES_FILE.to_owned());
     }
@@ -37,7 +38,7 @@ pub(crate) fn add_services_file(loaded: &mut Loaded) -> Result<(), Diagnostics> 
         return Ok(());
     }
 
-    let pruned = parse_services_file_for(from_protoc)?;
+    let pruned = parse_services_file_for(from_protoc, only)?;
     // The only warning of pruning lists the lost methods, and blames an older release. That would be false if a schema
     // merely imports the built-in `riak.proto`: methods are then lost because `protoc` has not read Riak's other files.
     if !pruned.notices.is_empty() && has_other_release(from_protoc)? {
@@ -56,11 +57,11 @@ pub(crate) fn add_services_file(loaded: &mut Loaded) -> Result<(), Diagnostics> 
 ///
 /// Returns an error only if a built-in file is invalid, which is a bug of the generator.
 pub(crate) fn parse_built_in_schemas() -> Result<Loaded, Diagnostics> {
-    parse_services_file(&[], builtin::FILES)
+    parse_services_file(&[], builtin::FILES, &[])
 }
 
 /// Returns the descriptors of the services file, pruned to fit the files that `protoc` has read, and of its imports.
-fn parse_services_file_for(from_protoc: &[FileDescriptorProto]) -> Result<Loaded, Diagnostics> {
+fn parse_services_file_for(from_protoc: &[FileDescriptorProto], only: &[String]) -> Result<Loaded, Diagnostics> {
     let stubs: Vec<Stub<'_>> = from_protoc.iter().filter(|file| needs_stub(file.name())).map(Stub::of).collect();
 
     let mut importable = builtin::FILES.to_vec();
@@ -69,18 +70,28 @@ fn parse_services_file_for(from_protoc: &[FileDescriptorProto]) -> Result<Loaded
     if from_protoc.iter().any(|file| is_riak_schema(file.name())) {
         importable.retain(|(name, _text)| !is_riak_schema(name));
     }
-    parse_services_file(&stubs, &importable)
+    parse_services_file(&stubs, &importable, only)
 }
 
 /// Parses and prunes the services file. Each of its imports is looked up among the `stubs`, and then among the
 /// `importable` files, which are pairs of a name and a text. Nothing is read from disk.
-fn parse_services_file(stubs: &[Stub<'_>], importable: &[(&str, &str)]) -> Result<Loaded, Diagnostics> {
+fn parse_services_file(
+    stubs: &[Stub<'_>],
+    importable: &[(&str, &str)],
+    only: &[String],
+) -> Result<Loaded, Diagnostics> {
     let inputs = stubs.iter().map(|stub| (stub.file_name, stub.text.as_str(), UnitRole::Input));
     // The parser prunes only files in this role.
-    let services_file = (SERVICES_FILE, builtin::services_text(), UnitRole::Overlay);
-    let graph = Graph::of_texts(inputs.chain([services_file]), importable);
+    let services_file = (
+        SERVICES_FILE,
+        files::built_in_text(builtin::FILES, SERVICES_FILE).expect("it is built in"),
+        UnitRole::Overlay,
+    );
+    let mut graph = Graph::of_texts(inputs.chain([services_file]), importable);
+    // This enables the warning about lost methods. `add_services_file` checks whether it is true.
+    graph.has_own_copy = true;
     // This step prunes the services file, checks all files, and creates their descriptors.
-    describe(graph, builtin::FILES).map_err(|failed| failed.errors)
+    describe(graph, &Sources { builtin: builtin::FILES, only, ..Sources::default() }).map_err(|failed| failed.errors)
 }
 
 /// Reports whether one of Riak's files that `protoc` has read declares other messages or fields than the built-in file

@@ -19,8 +19,8 @@ use super::descriptors::MAX_FIELD_NUMBER;
 use super::graph::{Graph, Unit};
 use crate::Diagnostic;
 use crate::descriptor::field_descriptor_proto::Type;
+use crate::descriptor::known_options::is_options_file;
 use crate::features::{Features, FieldPresence};
-use crate::resolve::options::foreign::is_options_file;
 use crate::suggestions::SuggestionBudget;
 
 use builtin_types::BuiltinTypes;

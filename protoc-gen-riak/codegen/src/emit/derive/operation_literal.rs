@@ -17,7 +17,7 @@ use crate::emit::Emitter;
 use crate::emit::operation::{ResponseExprs, default_error_flags, stream_end};
 use crate::emit::scope::Scope;
 use crate::emit::spans::respan;
-use crate::model::Operation;
+use crate::model::{EndFlag, Operation};
 
 /// The frames that may answer a request.
 #[derive(Clone, Debug)]
@@ -51,7 +51,7 @@ impl Emitter<'_> {
             let error_frame_type = scope.item("operation", "ErrorFrame");
             quote!(#error_frame_type::RIAK)
         });
-        let stream_end = responses.stream_end.clone().unwrap_or_else(|| stream_end(scope, None));
+        let stream_end = responses.stream_end.clone().unwrap_or_else(|| stream_end(scope, EndFlag::NoField));
         let expressions = ResponseExprs {
             response: respan(quote!(<#response_type as #coded_trait>::CODE), responses.regular_type_span),
             alternatives: responses.alternatives.clone(),

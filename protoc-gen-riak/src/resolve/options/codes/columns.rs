@@ -1,7 +1,7 @@
 //! [`Columns`]: which cells of a row have the code, the name and the file, according to the header.
 
 use super::records::Record;
-use crate::source::MAX_NAME_LEN;
+use crate::lookup::MAX_NAME_LEN;
 
 // The titles of the columns, in lower case and with only their letters and digits.
 const CODE_TITLES: &[&str] = &["code", "codes", "messagecode", "messagecodes", "msgcode"];

@@ -112,7 +112,7 @@ impl<'t> Reading<'t> {
         let file = file.map(str::trim_end).filter(|file| !file.is_empty());
         let location = |column| {
             let (line, column) = record.position(column);
-            SourceLocation { file: self.file.to_owned(), line, column }
+            SourceLocation { file: self.file.to_owned(), line, column, path: Vec::new() }
         };
         Ok(CodeRow {
             code,

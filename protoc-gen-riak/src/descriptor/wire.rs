@@ -54,14 +54,6 @@ pub(crate) fn messages(unknown: &UnknownFields, number: u32) -> Vec<&[u8]> {
     values(unknown, number).filter_map(|entry| entry.bytes()).collect()
 }
 
-/// Decodes the value of a singular message option into its fields. Returns `None` if the option is not set. An option
-/// that is written as `option (o).a = 1; option (o).b = 2;` has several encoded messages, which are merged by
-/// concatenation.
-pub(crate) fn message(unknown: &UnknownFields, number: u32) -> Option<Vec<Entry<'_>>> {
-    let pieces = messages(unknown, number);
-    if pieces.is_empty() { None } else { Some(pieces.into_iter().flat_map(entries).collect()) }
-}
-
 /// Returns the value of a singular integer, bool or enum option. If it is set several times, the last value applies.
 pub(crate) fn integer(unknown: &UnknownFields, number: u32) -> Option<u64> {
     values(unknown, number).filter_map(|entry| entry.integer()).last()
@@ -76,19 +68,6 @@ pub(crate) fn entries(bytes: &[u8]) -> impl Iterator<Item = Entry<'_>> {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn encoded_parts_of_a_message_are_merged() {
-        let mut unknown = UnknownFields::new();
-        unknown.push(&[0x3a, 5, 0x08, 9, 0x12, 1, b'a']);
-        unknown.push(&[0x42, 2, 0x08, 1]);
-        unknown.push(&[0x3a, 2, 0x10, 10]);
-        let fields = message(&unknown, 7).unwrap();
-        let read: Vec<_> = fields.iter().map(|entry| (entry.number, entry.integer(), entry.text())).collect();
-        assert_eq!(read, [(1, Some(9), None), (2, None, Some("a".to_owned())), (2, Some(10), None),]);
-        assert!(message(&unknown, 9).is_none());
-        assert_eq!(messages(&unknown, 7).len(), 2);
-    }
 
     #[test]
     fn the_last_value_of_an_integer_option_applies() {

@@ -8,7 +8,7 @@ use syn::{DeriveInput, Ident};
 
 use crate::attributes::Attributes;
 use crate::errors::Errors;
-use crate::names::{all_names, call_site_ident, without_brackets};
+use crate::names::{all_names, call_site_ident, with_static, without_brackets};
 
 /// The derived type and the settings of the derive.
 pub(crate) struct Context<'i> {
@@ -80,6 +80,7 @@ impl Context<'_> {
             lifetime,
             parameters: without_brackets(parameters.to_token_stream()),
             arguments: without_brackets(arguments.to_token_stream()),
+            static_arguments: with_static(without_brackets(arguments.to_token_stream()), generics),
             predicates: predicates.map(ToTokens::to_token_stream).collect(),
             of_types: generics.type_params().next().is_some(),
             names,

@@ -7,7 +7,6 @@ use quote::quote;
 use riak_codegen::emit::derive_oneof;
 use riak_codegen::model::{Field, Kind, Oneof, Presence, Schema};
 use syn::ext::IdentExt;
-use syn::spanned::Spanned;
 use syn::{DataEnum, Fields, Type, Variant};
 
 use crate::attributes::Attributes;
@@ -18,7 +17,6 @@ use crate::numbers::{FieldNumbers, Reservations, explicit_numbers};
 use crate::placeholders::{THIS_MESSAGE, empty_message, placeholder_message};
 use crate::requirements::Requirements;
 use crate::targets::Target;
-use crate::types::value_type;
 use crate::{description, forms, table};
 
 /// Emits the impls of a oneof.
@@ -39,9 +37,8 @@ pub(crate) fn derive(context: &Context<'_>, data: &DataEnum, errors: &mut Errors
         field::collect_names(ty, &attributes, &mut requirements.declared.names);
         let Some(field) = field(variant, ty, &attributes, &mut requirements, &mut numbers, errors) else { continue };
         let declared = &mut requirements.declared;
-        declared.spans.push(ty.span());
         declared.secret = declared.secret.or(attributes.span("secret"));
-        types.push(value_type(ty, field.with.is_some()));
+        types.push(requirements.add_field(&field, ty));
         variants.push((message.fields.len(), variant.ident.to_string()));
         message.fields.push(field);
     }

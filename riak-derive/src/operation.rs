@@ -5,7 +5,7 @@
 
 use proc_macro2::{Literal, Span, TokenStream};
 use quote::{ToTokens, quote, quote_spanned};
-use riak_codegen::emit::{Responses, derive_request};
+use riak_codegen::emit::{Pairing, Responses, derive_request};
 use riak_codegen::model::{Absent, Cost, Kind, Message, Mode, Operation, Retry};
 use riak_codegen::suggest::did_you_mean;
 use syn::ext::IdentExt;
@@ -55,9 +55,9 @@ pub(crate) fn derive(
         errors.add(&response, text);
         return Default::default();
     }
-    if derived.declared.lifetime.is_some() && !matches!(derived.declared.pairing, riak_codegen::emit::Pairing::Owned(_))
-    {
-        let text = "a request that borrows needs an owned form, which servers decode: add `owned = Foo`";
+    let declared = &derived.declared;
+    if declared.lifetime.is_some() && declared.of_types && !matches!(declared.pairing, Pairing::Owned(_)) {
+        let text = "a request that borrows and has type parameters needs an owned form: add `owned = Foo`";
         errors.add(entry, text);
         return Default::default();
     }

@@ -4,10 +4,10 @@
 
 use std::collections::{BTreeSet, HashSet};
 
-use proc_macro2::TokenStream;
+use proc_macro2::{Span, TokenStream};
 use quote::{ToTokens, format_ident, quote, quote_spanned};
 use riak_codegen::emit::Declared;
-use riak_codegen::model::{Enum, EnumId, Field, Presence};
+use riak_codegen::model::{Enum, EnumId, Field, Presence, Type};
 use syn::punctuated::Punctuated;
 use syn::spanned::Spanned;
 use syn::{DeriveInput, GenericParam, Generics, Ident, Token, TypeParamBound, WherePredicate};
@@ -15,9 +15,9 @@ use syn::{DeriveInput, GenericParam, Generics, Ident, Token, TypeParamBound, Whe
 use crate::context::Context;
 use crate::errors::Errors;
 use crate::foreign;
-use crate::names::{all_names, type_names, with_static, without_self};
+use crate::names::{all_names, type_names, with_span, with_static, without_self};
 use crate::placeholders::placeholder_enum;
-use crate::types::{Value, refers_to};
+use crate::types::{Value, refers_to, value_type};
 
 /// The requirements collected from the fields of a type.
 pub(crate) struct Requirements<'i> {
@@ -80,6 +80,24 @@ impl<'i> Requirements<'i> {
         } else {
             self.declared.dependent.push(ty);
         }
+    }
+
+    /// Records the position of a field whose member has the type `ty`. Returns the type of its values.
+    pub(crate) fn add_field(&mut self, field: &Field, ty: &syn::Type) -> TokenStream {
+        self.declared.spans.push(ty.span());
+        let value_type = value_type(ty, field.with.is_some());
+        // With type parameters, not every impl has the bounds that the check needs.
+        if !matches!(field.ty, Type::Message(_) | Type::Group(_)) || self.declared.of_types {
+            return value_type;
+        }
+        // The emitter reports errors about the field at this position.
+        let span = Span::call_site().located_at(ty.span());
+        let runtime = with_span(span, &self.runtime);
+        let value_type = quote_spanned!(span=> #runtime::wire::FieldType<#value_type>);
+        // Some impls have another name for the lifetime.
+        let checked = with_static(value_type.clone(), &self.input.generics);
+        self.declared.checks.extend(quote_spanned!(span=> #runtime::wire::check_nested::<#checked>();));
+        value_type
     }
 
     /// Records the type of an enum field, which may need a bound.

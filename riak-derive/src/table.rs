@@ -30,9 +30,12 @@ pub(crate) fn message(context: &Context<'_>, derived: &DerivedMessage) -> TokenS
     let reserved = &derived.reserved.names;
     let reserved = (!reserved.is_empty()).then(|| quote!(.reserved(&[#(#reserved),*])));
     let (table, name) = (quote!(#runtime::table::Table), quote!(<Self as #runtime::Message>::NAME));
+    let checks = &derived.declared.checks;
     quote! {
-        const TABLE: &'static #table =
-            &#table::new(#name, &#runtime::table::Types::NONE, #fields).separate_oneofs(#oneofs) #reserved #ambiguous;
+        const TABLE: &'static #table = {
+            #checks
+            &#table::new(#name, &#runtime::table::Types::NONE, #fields).separate_oneofs(#oneofs) #reserved #ambiguous
+        };
     }
 }
 
@@ -46,7 +49,8 @@ pub(crate) fn oneof(
     let runtime = context.runtime();
     let fields = fields(&runtime, members.iter().zip(types).collect());
     let fields = if declared.of_types { fields } else { with_static(fields, &context.input.generics) };
-    quote!(const FIELDS: &'static [#runtime::table::Field] = #fields;)
+    let checks = &declared.checks;
+    quote!(const FIELDS: &'static [#runtime::table::Field] = { #checks #fields };)
 }
 
 fn fields(runtime: &TokenStream, mut members: Vec<(&Field, &TokenStream)>) -> TokenStream {

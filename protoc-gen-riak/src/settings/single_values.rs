@@ -24,7 +24,7 @@ impl SingleValues {
     pub(crate) fn record(&mut self, setting: &str, text: &str) {
         let (path, value) = match setting {
             "only" | "codes" | "overlay" | "boxed" => return,
-            "type_attribute" | "message_attribute" | "field_attribute" => return,
+            _ if setting.ends_with("_attribute") => return,
             "bytes" | "unknown_fields" | "extern_path" => split_rule(text),
             _ => ("", text),
         };

@@ -15,7 +15,6 @@
 use proc_macro2::TokenStream;
 use riak_codegen::model::{Message, Schema, SeparateOneof};
 use syn::parse::Parse;
-use syn::spanned::Spanned;
 use syn::{Fields, Ident, LitInt, Token};
 
 use super::{DerivedMessage, MemberIndex, UNIQUE_KINDS};
@@ -135,10 +134,9 @@ impl MessageBuilder<'_> {
             }
         }
         let declared = &mut self.requirements.declared;
-        declared.spans.push(member.ty.span());
         declared.secret = declared.secret.or(member.attributes.span("secret"));
         let index = MemberIndex::Field(self.message.fields.len());
-        self.members.push((index, value_type(member.ty, field.with.is_some())));
+        self.members.push((index, self.requirements.add_field(&field, member.ty)));
         self.message.fields.push(field);
     }
 

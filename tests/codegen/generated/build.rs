@@ -71,6 +71,18 @@ fn main() -> Result<(), Box<dyn Error>> {
         .out_dir(out.join("recipe"))
         .compile(&["shop.proto"], &[ATTRIBUTES])?;
     Config::new().json(true).out_dir(out.join("nesting")).compile(&["nesting.proto"], &["."])?;
+    ["RiakKv.Get", "RiakKv.Put", "RiakKv.Index", "RiakKv.ListKeys"]
+        .into_iter()
+        .fold(Config::new().setters(true).json(true), Config::only)
+        .out_dir(out.join("selected"))
+        .compile(&["riak_services.proto"], &["."])?;
+    Config::new()
+        .json(true)
+        .only("nesting.Tree")
+        .only("json.Login")
+        .only("google.protobuf.Timestamp")
+        .out_dir(out.join("selected_messages"))
+        .compile(&["nesting.proto", "json.proto", "google/protobuf/timestamp.proto"], &["."])?;
     Config::new().out_dir(out.join("jobs")).compile(&["jobs.proto"], &["."])?;
     Config::new()
         .extern_path(".leases.Role", "crate::leases::Role")?

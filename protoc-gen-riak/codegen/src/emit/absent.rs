@@ -69,6 +69,7 @@ impl Emitter<'_> {
             return None;
         }
         let (decode, default) = (scope.runtime("Decode"), scope.prelude("Default"));
+        let checks = &declared.checks;
         // Not in debug builds, where inlined copies of the message would take stack at each level of nesting.
         let inline = quote!(#[cfg_attr(not(debug_assertions), inline(always))]);
         Some(quote! {
@@ -80,7 +81,7 @@ impl Emitter<'_> {
             }
 
             #inline
-            fn clear_wire_fields(&mut self) { #clears }
+            fn clear_wire_fields(&mut self) { #checks #clears }
         })
     }
 

@@ -36,6 +36,8 @@ pub struct Declared {
     pub parameters: TokenStream,
     /// The generic arguments, as written after the type's name: `'a, M, N, E`.
     pub arguments: TokenStream,
+    /// The same with `'static` for the lifetime: `'static, M, N, E`.
+    pub static_arguments: TokenStream,
     /// The predicates of the user's `where` clause: `[E: Copy]`.
     pub predicates: Vec<TokenStream>,
     /// The nested messages that depend on a type parameter, and for which the impls add a bound such as `M: Message`:
@@ -53,6 +55,9 @@ pub struct Declared {
     pub names: Vec<String>,
     /// The span of each field's type, in the order of [`Message::fields`](crate::model::Message::fields).
     pub spans: Vec<Span>,
+    /// Statements that fail to compile if the type of a nested message is no message. Each function and constant that uses
+    /// such a type begins with them, so that the compiler prints one error for the field.
+    pub checks: TokenStream,
     /// The members that are not encoded: `["hits"]`.
     pub skipped: Vec<String>,
     /// The span of the first `secret` attribute of a field, if any.
@@ -104,6 +109,11 @@ impl Declared {
 }
 
 impl Emitter<'_> {
+    /// Returns [`Declared::checks`] of a hand-written type.
+    pub(super) fn checks(&self) -> Option<&TokenStream> {
+        self.declared.map(|declared| &declared.checks)
+    }
+
     /// Emits `value` as the receiver of a method that takes `&mut self`: `(&mut value)` for a hand-written type.
     ///
     /// Only with the explicit borrow does the inherent method always win. Otherwise, a trait in the user's scope could take

@@ -33,6 +33,7 @@ impl Emitter<'_> {
         } else {
             self.merge_body(scope, message, form)
         };
+        let checks = self.checks();
         let absent_fields = self.absent_field_methods(scope, message, &lifetime);
         quote! {
             impl #generics #decode<#lifetime> for #name #bounds {
@@ -42,6 +43,7 @@ impl Emitter<'_> {
                     mut input: #reader<#lifetime>,
                     ctx: &mut #context<#lifetime>,
                 ) -> #result<(), #error> {
+                    #checks
                     #body
                 }
 

@@ -81,9 +81,10 @@ impl Emitter<'_> {
             [] => quote!(out),
             [earlier @ .., last] => quote!(#(let out = #earlier;)* #last),
         };
+        let checks = self.checks();
         quote! {
             #[inline]
-            fn #name<#lifetime>(&self, out: #writer_type<#lifetime>) -> #writer_type<#lifetime> { #body }
+            fn #name<#lifetime>(&self, out: #writer_type<#lifetime>) -> #writer_type<#lifetime> { #checks #body }
         }
     }
 
@@ -100,7 +101,9 @@ impl Emitter<'_> {
             self.with_field_span(message, field, quote!(#heap_size_of(|message: &Self| &message.#member)))
         });
         let heap_sizes: Vec<TokenStream> = heap_sizes.collect();
-        (!heap_sizes.is_empty()).then(|| quote!(const BEHIND: usize = #(#heap_sizes)+*;))
+        let sum = quote!(#(#heap_sizes)+*);
+        let sum = self.checks().filter(|checks| !checks.is_empty()).map_or(sum.clone(), |it| quote!({ #it #sum }));
+        (!heap_sizes.is_empty()).then(|| quote!(const BEHIND: usize = #sum;))
     }
 
     /// Reports whether a chain of required message fields, beginning with `field`, may lead to a `Box`.

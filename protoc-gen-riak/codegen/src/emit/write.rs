@@ -34,7 +34,8 @@ impl Emitter<'_> {
             if let Presence::Oneof(index) = field.presence {
                 // One write covers all fields of a oneof, so only the first of them emits it.
                 if written_oneofs.insert(index) {
-                    numbered_writes.push((field.number, write_oneof(scope, message, &message.oneofs[index], form)));
+                    numbered_writes
+                        .push((field.number, self.write_oneof(scope, message, &message.oneofs[index], form)));
                 }
             } else {
                 let member = member(field);
@@ -96,31 +97,35 @@ fn write_map(scope: &Scope<'_>, field: &Field, key_type: Type, map: &TokenStream
     }
 }
 
-/// Emits the write of a generated oneof: `match &self.payment { Some(Payment::Cents(value)) => …, None => out }`.
-fn write_oneof(scope: &Scope<'_>, message: &Message, oneof: &Oneof, form: Form) -> TokenStream {
-    let (member, enum_path) = (ident(&oneof.rust_name), oneof_path(scope, message, oneof, form));
-    let (some, none) = (scope.prelude("Some"), scope.prelude("None"));
-    let arms = variant_arms(scope, message, oneof, |variant| quote!(#some(#enum_path::#variant(value))));
-    quote!(match &self.#member { #arms #none => out, })
-}
+impl Emitter<'_> {
+    /// Emits the write of a generated oneof: `match &self.payment { Some(Payment::Cents(value)) => …, None => out }`.
+    fn write_oneof(&self, scope: &Scope<'_>, message: &Message, oneof: &Oneof, form: Form) -> TokenStream {
+        let (member, enum_path) = (ident(&oneof.rust_name), oneof_path(scope, message, oneof, form));
+        let (some, none) = (scope.prelude("Some"), scope.prelude("None"));
+        let arms = self.variant_arms(scope, message, oneof, |variant| quote!(#some(#enum_path::#variant(value))));
+        quote!(match &self.#member { #arms #none => out, })
+    }
 
-/// Emits the write with which a hand-written oneof encodes itself: `match self { Self::Cents(value) => … }`.
-pub(super) fn write_own_variant(scope: &Scope<'_>, message: &Message, oneof: &Oneof) -> TokenStream {
-    let arms = variant_arms(scope, message, oneof, |variant| quote!(Self::#variant(value)));
-    quote!(match self { #arms })
-}
+    /// Emits the write with which a hand-written oneof encodes itself: `match self { Self::Cents(value) => … }`.
+    pub(super) fn write_own_variant(&self, scope: &Scope<'_>, message: &Message, oneof: &Oneof) -> TokenStream {
+        let arms = self.variant_arms(scope, message, oneof, |variant| quote!(Self::#variant(value)));
+        quote!(match self { #arms })
+    }
 
-/// Emits a match arm for each variant of a oneof. `pattern` gets the name of the variant, and has to bind `value`.
-fn variant_arms(
-    scope: &Scope<'_>,
-    message: &Message,
-    oneof: &Oneof,
-    pattern: impl Fn(Ident) -> TokenStream,
-) -> TokenStream {
-    let arms = oneof.variants.iter().map(|(field_index, variant)| {
-        let write = write_field(scope, &message.fields[*field_index], &quote!(value));
-        let pattern = pattern(ident(variant));
-        quote!(#pattern => #write,)
-    });
-    arms.collect()
+    /// Emits a match arm for each variant of a oneof. `pattern` gets the name of the variant, and has to bind `value`.
+    fn variant_arms(
+        &self,
+        scope: &Scope<'_>,
+        message: &Message,
+        oneof: &Oneof,
+        pattern: impl Fn(Ident) -> TokenStream,
+    ) -> TokenStream {
+        let arms = oneof.variants.iter().map(|(field_index, variant)| {
+            let field = &message.fields[*field_index];
+            let write = write_field(scope, field, &quote!(value));
+            let pattern = pattern(ident(variant));
+            self.with_field_span(message, field, quote!(#pattern => #write,))
+        });
+        arms.collect()
+    }
 }

@@ -80,12 +80,12 @@ impl ServiceResolver<'_, '_> {
 
 /// Reports whether a client would take the error frame of a service for one of its responses.
 pub(crate) fn is_code_taken(service: &Service) -> bool {
-    service.operations.iter().any(|operation| match service.error {
-        Some(error) => operation.response_code == error.code,
-        None => {
-            let alternatives = operation.alternatives.iter().map(|&(code, _)| code);
-            alternatives.chain([operation.response_code]).any(|code| code == DEFAULT_ERROR_CODE)
-        }
+    if let Some(error) = service.error {
+        return service.operations.iter().any(|operation| operation.response_code == error.code);
+    }
+    service.operations.iter().any(|operation| {
+        let alternatives = operation.alternatives.iter().map(|&(code, _)| code);
+        alternatives.chain([operation.response_code]).any(|code| code == DEFAULT_ERROR_CODE)
     })
 }
 

@@ -56,20 +56,7 @@ pub const MAX_LEN: usize = i32::MAX as usize;
 /// [`Message::encode_to_vec`], or [`WriteBuffer`](crate::WriteBuffer) for frames.
 #[diagnostic::on_unimplemented(
     message = "`{Self}` is no message",
-    note = "for a scalar with the attribute `message`, which in prost is a wrapper such as \
-            `google.protobuf.StringValue`, keep `message`, and wrap the scalar in a struct that derives `Default` and \
-            `RiakMessage`: `struct StringValue(#[riak(tag = 1, implicit)] String);`",
-    note = "for a struct of your own, derive `Default` and `RiakMessage`",
-    note = "for an enum, write `#[riak(tag = …, enum)]` at the field, and \
-            `#[derive(Clone, Copy, Default, RiakMessage)]` and `#[riak(enum)]` at the enum",
-    note = "for a oneof, write `#[riak(oneof, tags(…))]` at the field, and `#[derive(RiakMessage)]` and \
-            `#[riak(oneof)]` at the enum",
-    note = "for a type of another crate, name a wire type, and a module whose `to_wire` and `from_wire` convert the \
-            value: `#[riak(tag = …, uint64, with = \"module\")]`; but `with` does not read a nested message, so \
-            replace a message such as `prost_types::Timestamp` with a struct of your own that has the same fields, \
-            each scalar of proto3 with `implicit`",
-    note = "for an alias such as `type Id = u64`, name the wire type: `#[riak(tag = …, uint64)]`; if an alias has an \
-            `Option`, a `Vec` or a map in it, write that at the field"
+    note = "for a struct of your own, derive `Default` and `RiakMessage`"
 )]
 pub trait Message {
     /// The protobuf name with its package, such as `RpbGetReq`.
@@ -162,21 +149,14 @@ pub trait Message {
 
 /// A message that can be decoded from bytes that live for `'a`. Owned forms can be decoded from bytes of any lifetime.
 #[diagnostic::on_unimplemented(
-    message = "`{Self}` is no message that can be decoded",
-    note = "for a scalar with the attribute `message`, which in prost is a wrapper such as \
-            `google.protobuf.StringValue`, keep `message`, and wrap the scalar in a struct that derives `Default` and \
-            `RiakMessage`: `struct StringValue(#[riak(tag = 1, implicit)] String);`",
-    note = "for a struct of your own, derive `Default` and `RiakMessage`",
-    note = "for an enum, write `#[riak(tag = …, enum)]` at the field, and \
-            `#[derive(Clone, Copy, Default, RiakMessage)]` and `#[riak(enum)]` at the enum",
-    note = "for a oneof, write `#[riak(oneof, tags(…))]` at the field, and `#[derive(RiakMessage)]` and \
-            `#[riak(oneof)]` at the enum",
-    note = "for a type of another crate, name a wire type, and a module whose `to_wire` and `from_wire` convert the \
-            value: `#[riak(tag = …, uint64, with = \"module\")]`; but `with` does not read a nested message, so \
-            replace a message such as `prost_types::Timestamp` with a struct of your own that has the same fields, \
-            each scalar of proto3 with `implicit`",
-    note = "for an alias such as `type Id = u64`, name the wire type: `#[riak(tag = …, uint64)]`; if an alias has an \
-            `Option`, a `Vec` or a map in it, write that at the field"
+    message = "`{Self}` is no message: for a type of another crate, write `#[riak(tag = …, bytes, with = \"module\")]` at \
+               its field; for a struct of your own, derive `Default` and `RiakMessage`",
+    note = "the module's `to_wire` and `from_wire` convert the value to `bytes` or another wire type; an alias such as \
+            `type Id = u64` needs only the wire type, and no `Option`, `Vec` or map in it",
+    note = "for an enum or a oneof, derive `RiakMessage` with `#[riak(enum)]` or `#[riak(oneof)]`, and write `enum` or \
+            `oneof, tags(…)` at the field",
+    note = "`with` does not read a nested message, so replace prost's wrappers and `prost_types` with structs of your \
+            own, each scalar with `implicit`: `struct StringValue(#[riak(tag = 1, implicit)] String);`"
 )]
 pub trait Decode<'a>: Message + Default {
     /// Merges the fields of `input` into this message, as protobuf specifies: singular

@@ -81,9 +81,9 @@ pub use {
     enumeration::{Enum, read_closed, read_packed_closed, read_repeated_closed, read_required_closed},
     map::{Map, put_map, put_message_map, read_map, read_map_closed},
     nested::{
-        Nested, behind, put_group, put_message, put_optional_group, put_optional_message, put_repeated_group,
-        put_repeated_message, read_group, read_member_group, read_member_message, read_message, read_optional_group,
-        read_optional_message, read_repeated_group, read_repeated_message,
+        FieldType, Nested, behind, check_nested, put_group, put_message, put_optional_group, put_optional_message,
+        put_repeated_group, put_repeated_message, read_group, read_member_group, read_member_message, read_message,
+        read_optional_group, read_optional_message, read_repeated_group, read_repeated_message,
     },
     oneof::{Oneof, ReadOneof, has_numbers, put_oneof, read_oneof},
     scalar::{Bool, Double, Fixed32, Fixed64, Float, Int32, Int64, Sfixed32, Sfixed64, Sint32, Sint64, Uint32, Uint64},

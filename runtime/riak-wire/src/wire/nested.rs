@@ -82,6 +82,18 @@ pub const fn behind<M, N: Message>(_member: fn(&M) -> &N) -> usize {
     N::BEHIND
 }
 
+/// Fails to compile if the type of a derived field is no message.
+///
+/// Each derived function that uses the field begins with this call. The compiler then omits the other errors at the same
+/// position, which this error implies, and prints the equal errors of all functions once.
+#[doc(hidden)]
+#[inline]
+pub const fn check_nested<'a, M: Decode<'a>>() {}
+
+/// Lets a derive give a type the position of its other errors, without changing how the type's own names are resolved.
+#[doc(hidden)]
+pub type FieldType<T> = T;
+
 /// Merges `body` into a message that may have been absent so far.
 #[inline]
 fn merge_optional<'a, M: Decode<'a>>(

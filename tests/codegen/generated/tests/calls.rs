@@ -8,9 +8,9 @@ use riak_runtime::server::{ErrorReply, Failure, Replies, Server, Service};
 use riak_runtime::{Coded, Frame, Quorum, Request};
 
 use super::generated::acme::calls::{
-    Bare, BareRef, Elsewhere, Empty, EmptyService, Fault, GetReq, GetReqRef, GetResp, Gone, GoneService, ListReq,
-    ListReqRef, ListResp, Login, LoginRef, Loose, PingReq, Pong, RawReq, RawReqRef, RawResp, ScanReq, ScanReqRef,
-    ScanResp, Store, StoreGetAnswer, StoreScanAnswer, StoreServer, StoreService, nested,
+    Bare, BareRef, Elsewhere, Fault, GetReq, GetReqRef, GetResp, Gone, GoneService, ListReq, ListReqRef, ListResp,
+    Login, LoginRef, Loose, PingReq, Pong, RawReq, RawReqRef, RawResp, ScanReq, ScanReqRef, ScanResp, Store,
+    StoreGetAnswer, StoreScanAnswer, StoreServer, StoreService, nested,
 };
 use super::generated::acme::stock::Item;
 use super::generated::acme::stock::part::{Part, PartRef};
@@ -164,15 +164,12 @@ async fn services_compose() {
         }
     }
     let both = (GoneService(LoosePing), StoreService(Shop));
-    assert!(both.serves(200) && both.serves(11) && !both.serves(12) && !EmptyService(NoOperations).serves(11));
+    assert!(both.serves(200) && both.serves(11) && !both.serves(12));
     let connection = connect(both).await;
     let loose = Loose { unix: Some(1), ..Loose::default() };
     assert_eq!(super::generated::acme::calls::Gone_::new(&connection).ping(&loose).await.unwrap(), loose);
     Store::new(&connection).ping().await.unwrap();
 }
-
-struct NoOperations;
-impl super::generated::acme::calls::EmptyServer for NoOperations {}
 
 #[test]
 fn operations_have_the_declared_properties() {
@@ -245,7 +242,6 @@ fn futures_are_send() {
     }
     let _ = calls::<Connection>;
     assert_send(BareRef::default());
-    assert_send(Empty::<Connection>::new);
     let _: fn() -> Quorum = Quorum::default;
     let _ = (Item::default(), Elsewhere::default());
 }

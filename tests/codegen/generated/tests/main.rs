@@ -19,6 +19,7 @@ mod reports;
 #[path = "../../../interop/agreement/src/round_trip.rs"]
 mod round_trip;
 mod secrets;
+mod selected;
 mod setters;
 mod well_known;
 

@@ -65,14 +65,14 @@ impl Shape {
             Self::List => field(2, inner),
             Self::Map => entry(3),
             Self::Group => group(4),
-            Self::Oneof => field(5, inner),
             Self::Any if level == 1 => field(6, inner),
             Self::Any if is_innermost => any("nesting.Tree"),
             Self::Any => any("google.protobuf.Any"),
             Self::Struct | Self::ListValue if level == 1 => field(7, inner),
             Self::ListValue if level > 2 => field(if level.is_multiple_of(2) { 1 } else { 6 }, inner),
             Self::Struct | Self::ListValue if level.is_multiple_of(2) => entry(1),
-            Self::Struct | Self::ListValue => field(5, inner),
+            // In a `Value`, the field 5 has the `Struct`.
+            Self::Oneof | Self::Struct | Self::ListValue => field(5, inner),
             Self::Extension => field(10, inner),
             Self::UnknownGroup => group(11),
             Self::UnknownMessage => field(11, inner),
@@ -162,8 +162,7 @@ fn use_in_every_way(tree: &Tree, bytes: &[u8]) {
     for log in [for_logs.write(tree).to_string(), for_logs.write(&borrowed).to_string(), json] {
         assert!(!log.contains(SECRET), "{log}");
     }
-    // `Debug` shows the bytes of an `Any`.
-    assert!(!format!("{tree:?} {framed:?}").contains(SECRET) || tree.any.is_some());
+    assert!(!format!("{tree:?} {framed:?}").contains(SECRET));
 }
 
 #[test]
@@ -205,7 +204,7 @@ fn deeper_bytes_are_refused_or_stay_encoded() {
             if shape == Shape::Any {
                 let text = ProtoText(&tree).to_string();
                 assert_eq!((text.matches('{').count().min(LIMIT), text.matches(" type_url: ").count()), (LIMIT, 1));
-                assert!(read_text(&text).unwrap() == tree);
+                assert_eq!(read_text(&text).unwrap(), tree);
             }
         }
     });

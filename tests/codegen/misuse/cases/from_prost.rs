@@ -8,15 +8,11 @@ use riak_runtime::RiakMessage;
 struct Wrappers {
     #[riak(tag = 1, message)]
     name: Option<String>,
-    //~^ ERROR: `String` is no message
-    //~| NOTE: `struct StringValue(#[riak(tag = 1, implicit)] String);`
-    //~| ERROR: `String` is no message that can be decoded
+    //~^ ERROR: `String` is no message: for a type of another crate, write
     //~| NOTE: `struct StringValue(#[riak(tag = 1, implicit)] String);`
     #[riak(tag = 2, message)]
     counts: BTreeMap<String, u64>,
-    //~^ ERROR: `u64` is no message
-    //~| NOTE: `struct StringValue(#[riak(tag = 1, implicit)] String);`
-    //~| ERROR: `u64` is no message that can be decoded
+    //~^ ERROR: `u64` is no message: for a type of another crate, write
     //~| NOTE: `struct StringValue(#[riak(tag = 1, implicit)] String);`
 }
 
@@ -28,9 +24,7 @@ struct Timestamp;
 struct Event {
     #[riak(tag = 1, message)]
     time: Option<Timestamp>,
-    //~^ ERROR: `Timestamp` is no message
-    //~| NOTE: `with` does not read a nested message
-    //~| ERROR: `Timestamp` is no message that can be decoded
+    //~^ ERROR: `Timestamp` is no message: for a type of another crate, write
     //~| NOTE: `with` does not read a nested message
 }
 

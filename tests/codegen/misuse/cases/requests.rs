@@ -38,8 +38,10 @@ mod responses {
 
     #[derive(Default, RiakMessage)]
     #[riak(code = 205, response = Response)]
-    //~^ ERROR: a request that borrows needs an owned form, which servers decode: add `owned = Foo`
-    struct Borrower<'a> {
+    //~^ ERROR: a request that borrows and has type parameters needs an owned form: add `owned = Foo`
+    struct Borrower<'a, M> {
+        #[riak(tag = 2)]
+        body: M,
         #[riak(tag = 1)]
         key: &'a [u8],
     }

@@ -11,13 +11,8 @@ enum Color {
 struct Message {
     #[riak(tag = 1)]
     color: Color,
-    //~^ ERROR: `Color` is no message
-    //~| NOTE: for an enum, write `#[riak(tag = …, enum)]` at the field, and `#[derive(Clone, Copy, Default, RiakMessage)]` and `#[riak(enum)]` at the enum
-    //~| ERROR: `Color` is no message
-    //~| NOTE: for an enum, write `#[riak(tag = …, enum)]` at the field, and `#[derive(Clone, Copy, Default, RiakMessage)]` and `#[riak(enum)]` at the enum
-    //~| ERROR: `Color` is no message that can be decoded
-    //~| NOTE: for an enum, write `#[riak(tag = …, enum)]` at the field, and `#[derive(Clone, Copy, Default, RiakMessage)]` and `#[riak(enum)]` at the enum
-    //~| ERROR: `Color` is no message that can be decoded
+    //~^ ERROR: `Color` is no message: for a type of another crate, write
+    //~| NOTE: for an enum or a oneof, derive `RiakMessage` with `#[riak(enum)]`
 }
 
 #[derive(Default, RiakMessage)]
@@ -41,10 +36,8 @@ enum Payment {
 struct Order {
     #[riak(tag = 1)]
     payment: Option<Payment>,
-    //~^ ERROR: `Payment` is no message
-    //~| NOTE: for a oneof, write `#[riak(oneof, tags(…))]` at the field, and `#[derive(RiakMessage)]` and `#[riak(oneof)]` at the enum
-    //~| ERROR: `Payment` is no message that can be decoded
-    //~| NOTE: for a oneof, write `#[riak(oneof, tags(…))]` at the field, and `#[derive(RiakMessage)]` and `#[riak(oneof)]` at the enum
+    //~^ ERROR: `Payment` is no message: for a type of another crate, write
+    //~| NOTE: `oneof, tags(…)` at the field
 }
 
 #[derive(Clone, Default, RiakMessage)]
@@ -95,16 +88,12 @@ type Id = u64;
 struct Event {
     #[riak(tag = 1)]
     time: Option<std::time::SystemTime>,
-    //~^ ERROR: `SystemTime` is no message
-    //~| NOTE: `#[riak(tag = …, uint64, with = "module")]`
-    //~| ERROR: `SystemTime` is no message that can be decoded
-    //~| NOTE: `#[riak(tag = …, uint64, with = "module")]`
+    //~^ ERROR: `SystemTime` is no message: for a type of another crate, write
+    //~| NOTE: the module's `to_wire` and `from_wire` convert the value
     #[riak(tag = 2)]
     id: Option<Id>,
-    //~^ ERROR: `u64` is no message
-    //~| NOTE: for an alias such as `type Id = u64`, name the wire type: `#[riak(tag = …, uint64)]`
-    //~| ERROR: `u64` is no message that can be decoded
-    //~| NOTE: for an alias such as `type Id = u64`, name the wire type: `#[riak(tag = …, uint64)]`
+    //~^ ERROR: `u64` is no message: for a type of another crate, write
+    //~| NOTE: an alias such as `type Id = u64` needs only the wire type
     #[riak(tag = 3, string)]
     hosts: Vec<std::net::IpAddr>,
     //~^ ERROR: `IpAddr` cannot be written

@@ -16,7 +16,6 @@ use crate::emit::declared::{Declared, Pairing};
 use crate::emit::form::Form;
 use crate::emit::impl_header::ImplHeader;
 use crate::emit::scope::{Scope, ident};
-use crate::emit::write::write_own_variant;
 use crate::model::{Field, Message, Type};
 
 impl Emitter<'_> {
@@ -47,7 +46,7 @@ impl Emitter<'_> {
         let mut numbers: Vec<u32> = message.fields.iter().map(|field| field.number).collect();
         numbers.sort_unstable();
         let numbers = numbers.into_iter().map(Literal::u32_unsuffixed);
-        let encode = self.writer_method(scope, "encode", &[write_own_variant(scope, message, &message.oneofs[0])]);
+        let encode = self.writer_method(scope, "encode", &[self.write_own_variant(scope, message, &message.oneofs[0])]);
         let json_table = self.json_table;
         quote! {
             impl #generics #oneof_trait for #name #bounds {
@@ -66,7 +65,7 @@ impl Emitter<'_> {
         let [option, result] = ["Option", "Result"].map(|name| scope.prelude(name));
         let [decode, error] = ["Decode", "DecodeError"].map(|name| scope.runtime(name));
         let (ImplHeader { generics, name, bounds }, lifetime) = self.decoding_header(message, form, &decode);
-        let body = self.variants_merge(scope, message);
+        let (checks, body) = (self.checks(), self.variants_merge(scope, message));
         // Only an enum field uses the parameter: a number that its enum lacks is kept among the unknown fields.
         let has_enums = message.fields.iter().any(|field| matches!(field.ty, Type::Enum(_)));
         let unknown = ident(if has_enums { "unknown" } else { "_unknown" });
@@ -79,6 +78,7 @@ impl Emitter<'_> {
                     mut input: &mut #reader<#lifetime>,
                     ctx: &mut #context<#lifetime>,
                 ) -> #result<::core::primitive::bool, #error> {
+                    #checks
                     #body
                 }
             }

@@ -14,6 +14,7 @@
 //!
 //! A request can be declared as two structs: `CountReq`, which owns its data, and `CountReqRef<'a>`, which borrows it and
 //! has the attribute `#[riak(owned = CountReq)]`. Only the first describes the operation, and the second refers to it.
+//! Clients can also send a struct that borrows and has no such attribute.
 
 use proc_macro2::TokenStream;
 use quote::quote;
@@ -24,7 +25,7 @@ use crate::emit::declared::{Declared, Pairing};
 use crate::emit::form::Form;
 use crate::emit::impl_header::ImplHeader;
 use crate::emit::operation::as_owned;
-use crate::emit::scope::Scope;
+use crate::emit::scope::{Scope, ident};
 use crate::emit::spans::respan;
 use crate::model::Operation;
 
@@ -44,7 +45,7 @@ impl Emitter<'_> {
         let operation_items = if let Pairing::Owned(owning_struct) = &declared.pairing {
             refer_to_operation_of(scope, owning_struct)
         } else {
-            self.describe_operation(scope, operation, responses)
+            self.describe_operation(scope, operation, declared, responses)
         };
         // These read fields of the request, such as its timeout, so both forms need their own.
         let methods = self.request_methods(scope, operation, declared.form());
@@ -80,14 +81,26 @@ impl Emitter<'_> {
         header
     }
 
-    /// Emits the items that describe the operation, for a request that owns its data.
-    fn describe_operation(&self, scope: &Scope<'_>, operation: &Operation, responses: &Responses) -> TokenStream {
+    /// Emits the items that describe the operation, for a request that names no owned form.
+    fn describe_operation(
+        &self,
+        scope: &Scope<'_>,
+        operation: &Operation,
+        declared: &Declared,
+        responses: &Responses,
+    ) -> TokenStream {
         let operation_type = scope.runtime("Operation");
         let operation_value = self.operation_literal(scope, operation, responses);
-        // The method `as_owned`, which returns `Some(self)`.
-        let as_owned_method = as_owned(scope);
+        let (owned_type, as_owned_method) = match declared.form() {
+            Form::Owned => (quote!(Self), Some(as_owned(scope))),
+            Form::Borrowed => {
+                let name = ident(&self.schema.message(operation.request).path.name);
+                let (encoded, arguments) = (scope.item("operation", "EncodedRequest"), &declared.static_arguments);
+                (quote!(#encoded<#name<#arguments>>), None)
+            }
+        };
         quote! {
-            type Owned = Self;
+            type Owned = #owned_type;
             const OPERATION: &'static #operation_type = &#operation_value;
             #as_owned_method
         }

@@ -4,6 +4,7 @@
 //! Generated and derived code has one [`Operation`] constant for each request; clients, servers, proxies and pools read
 //! it. Message codes are plain `u8`s here, since the runtime knows no schema. Invariant: everything here is plain data.
 
+mod encoded;
 mod error_flags;
 mod field_rule;
 mod integer_encoding;
@@ -15,8 +16,9 @@ use crate::error::{DecodeError, DecodeErrorKind};
 use crate::frame::encode_body;
 use crate::message::{Coded, Message, Owned};
 use crate::wire::{Context, DELIMITED, Reader, VARINT};
-use crate::{DecodeLimits, Frame};
+use crate::{DecodeLimits, Frame, Framed};
 
+pub use encoded::EncodedRequest;
 pub use error_flags::ErrorFlags;
 pub use field_rule::{FieldRule, FieldTest};
 pub use integer_encoding::IntegerEncoding;
@@ -33,7 +35,7 @@ pub use stream_end::{Flags, FlagsOf, NoFlags, StreamEnd};
     note = "a derived message is a request if it names its response: `#[riak(code = …, response = FooResp)]`"
 )]
 pub trait Request: Message + Coded + Send + Sync {
-    /// The owned form of the request.
+    /// The owned form of the request. If a derived request that borrows names none, this type keeps the fields encoded.
     type Owned: Request<Owned = Self::Owned, Response = Self::Response> + Owned;
 
     /// The regular response, or one response of the stream.
@@ -102,7 +104,7 @@ impl<R: Request> Request for &R {
     }
 }
 
-/// The type that a response is decoded into: a message with a code, or an enum of several such messages.
+/// The type that a response is decoded into: a message with a code, its [`Framed`] form, or an enum of several messages.
 pub trait Answer: Sized + Send + 'static {
     /// Decodes a frame, within `limits`.
     ///
@@ -123,11 +125,21 @@ pub trait Answer: Sized + Send + 'static {
 
 impl<M: Owned + Coded> Answer for M {
     fn from_frame_within(frame: &Frame, limits: &DecodeLimits) -> Result<Self, DecodeError> {
-        if frame.code != M::CODE {
-            return Err(DecodeError::new(DecodeErrorKind::UnexpectedCode { code: frame.code }, 0));
-        }
+        check_code::<M>(frame)?;
         M::decode_blob_within(&frame.body, limits)
     }
+}
+
+impl<M: Owned<Ref<'static>: Send> + Coded> Answer for Framed<M> {
+    fn from_frame_within(frame: &Frame, limits: &DecodeLimits) -> Result<Self, DecodeError> {
+        check_code::<M>(frame)?;
+        Self::decode_within(frame.body.clone(), limits)
+    }
+}
+
+#[inline]
+fn check_code<M: Coded>(&Frame { code, .. }: &Frame) -> Result<(), DecodeError> {
+    if code == M::CODE { Ok(()) } else { Err(DecodeError::new(DecodeErrorKind::UnexpectedCode { code }, 0)) }
 }
 
 /// How one kind of request is sent, and how the server responds.

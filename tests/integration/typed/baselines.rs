@@ -30,6 +30,8 @@ macro_rules! document {
 
 document!(Untyped {});
 
+type Change<T> = fn(&mut T);
+
 /// Stores each value as a sibling, the oldest first.
 async fn store(riak: &Riak, id: u32, siblings: &[Value]) {
     for value in siblings {
@@ -94,7 +96,7 @@ async fn a_fallback_that_is_only_borrowed_loses_to_a_creation() {
     });
     let riak = connect().await;
     let mails = riak.typed::<Mail>();
-    let changes: [(fn(&mut Mail), &[u8]); 4] = [
+    let changes: [(Change<Mail>, &[u8]); 4] = [
         (|mail| mail.cc.retain(|_| true), &[7]),
         (|mail| mail.cc.push(3), &[2, 1, 3]),
         (|mail| mail.cc.sort_unstable(), &[1, 2]),

@@ -16,6 +16,7 @@ use super::{Patch, Presence, Problem, Refusal, Shapes, Slot, StoredPart, first_l
 use crate::typed::format::item::{Item, Kind, ROOT};
 use crate::typed::format::read_back::tracer::Shape;
 
+#[derive(Clone, Copy)]
 pub(super) enum Decision<'v> {
     /// Stores this item, which is no change.
     Keep(Item<'v>),

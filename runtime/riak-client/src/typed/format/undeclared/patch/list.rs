@@ -97,7 +97,9 @@ impl<'v> Patch<'_, 'v> {
         groups.sort_unstable_by_key(|group| (group[0].sibling, group[0].stored.bytes.as_ptr()));
         for group in groups {
             if change.removes_from(group)? {
-                group.iter().for_each(|&element| self.changes.record_removed(element));
+                for &element in group {
+                    self.changes.record_removed(element);
+                }
             }
         }
         Ok(Some(new.with_children(children).into()))

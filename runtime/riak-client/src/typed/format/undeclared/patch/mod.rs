@@ -96,7 +96,9 @@ impl<'v> Patch<'_, 'v> {
         match decision {
             Decision::Keep(item) => Ok(Some(item.bytes.into())),
             Decision::Write { overwritten } => {
-                overwritten.into_iter().for_each(|part| self.changes.record_removed(part));
+                if let Some(part) = overwritten {
+                    self.changes.record_removed(part);
+                }
                 let Some(new) = slot.new else { return Ok(None) };
                 self.changes.written.push(new);
                 Ok(Some(new.bytes.into()))

@@ -248,11 +248,11 @@ async fn a_fetch_from_a_replication_queue_is_sent_once() {
 #[tokio::test]
 async fn known_bucket_types_are_remembered_for_each_cluster() {
     let query = || RpbIndexReq {
-        r#type: Some("sets".into()),
+        r#type: Some("accounts".into()),
         key: Some("b".into()),
         ..RpbIndexReq::new("b", "$bucket", IndexQueryType::Eq)
     };
-    let (_node, riak) = start_and_connect(Node::builder().data_types()).await;
+    let (_node, riak) = start_and_connect(Node::builder().bucket_type("accounts", &<_>::default())).await;
     assert_eq!(riak.kv().index(query()).await.unwrap().keys, [""; 0]);
     let (_other, riak) = start_and_connect(Node::builder()).await;
     let missing = timeout(Duration::from_secs(30), riak.kv().index(query())).await.expect("an error");

@@ -13,6 +13,18 @@ use crate::bucket_props::{check, default_type_props, merged, new_type_props};
 use crate::crdt::{CrdtKind, DEFAULT_PRECISION};
 use crate::refusal::Refusal;
 
+/// The bucket types that every node has besides `default`, each with its `datatype`. Like all new types, `siblings` has
+/// `allow_mult=true`.
+#[doc(hidden)]
+pub const BUILT_IN_TYPES: [(&str, Option<&str>); 6] = [
+    ("siblings", None),
+    ("counters", Some("counter")),
+    ("sets", Some("set")),
+    ("maps", Some("map")),
+    ("gsets", Some("gset")),
+    ("hlls", Some("hll")),
+];
+
 /// The bucket types of a node.
 #[derive(Clone, Debug)]
 pub(crate) struct BucketTypes {
@@ -21,10 +33,14 @@ pub(crate) struct BucketTypes {
 }
 
 impl BucketTypes {
-    /// Creates the bucket types of a new node: only `default`.
+    /// Creates the bucket types of a new node: `default`, and the [`BUILT_IN_TYPES`].
     pub(crate) fn new() -> Self {
         let default = (Blob::from_static(DEFAULT_TYPE), Arc::new(default_type_props()));
-        Self { types: BTreeMap::from([default]), buckets: BTreeMap::new() }
+        let mut types = Self { types: BTreeMap::from([default]), buckets: BTreeMap::new() };
+        for (name, datatype) in BUILT_IN_TYPES {
+            types.create(name.into(), &RpbBucketProps { datatype: datatype.map(Into::into), ..<_>::default() });
+        }
+        types
     }
 
     /// Returns the names of all types.

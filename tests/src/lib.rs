@@ -166,6 +166,8 @@ mod tombstone;
 mod vclock;
 
 pub use block_list::Api;
+#[doc(hidden)]
+pub use bucket_types::BUILT_IN_TYPES;
 pub use clock::Clock;
 pub use cluster::{Cluster, ClusterBuilder};
 pub use conditional::ConditionalPutMode;

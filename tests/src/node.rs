@@ -19,7 +19,6 @@ use crate::block_list::Api;
 use crate::clock::Clock;
 use crate::cluster::ClusterBuilder;
 use crate::conditional::ConditionalPutMode;
-use crate::crdt::CrdtKind;
 use crate::failures::{FailingService, Failures};
 use crate::network::Network;
 use crate::reserved_addr::ReservedAddr;
@@ -421,6 +420,9 @@ impl<S: Service> NodeBuilder<S> {
     /// Adds a bucket type that is active at once. `props` holds the properties that differ from those of a new type,
     /// which keeps siblings. The name `default` changes the default type.
     ///
+    /// Every node starts with the types `siblings`, `counters`, `sets`, `maps`, `gsets` and `hlls`. A type of the same name
+    /// replaces such a type.
+    ///
     /// ```
     /// use riak_client::riak::RpbBucketProps;
     /// use riak_client::object::ConcurrentWrites;
@@ -442,15 +444,10 @@ impl<S: Service> NodeBuilder<S> {
         self
     }
 
-    /// Adds a bucket type for each kind of data type, with the names that Riak's documentation uses: `counters`,
-    /// `sets`, `maps`, `gsets` and `hlls`.
+    /// Does nothing, because every node has the bucket types for data types.
+    #[doc(hidden)]
     #[must_use]
-    pub fn data_types(mut self) -> Self {
-        for kind in CrdtKind::ALL {
-            let datatype = Some(Blob::from_static(kind.name().as_bytes()));
-            let props = RpbBucketProps { datatype, ..RpbBucketProps::default() };
-            self.settings.types.create(format!("{}s", kind.name()).into(), &props);
-        }
+    pub fn data_types(self) -> Self {
         self
     }
 

@@ -4,7 +4,6 @@ use std::cell::{Cell, RefCell};
 use std::error::Error;
 use std::net::SocketAddr;
 
-use riak_client::riak::RpbBucketProps;
 use riak_client::riak_kv::{RpbGetReq, RpbGetResp, RpbPutReq};
 use riak_testkit::Node;
 use tokio::runtime::Runtime;
@@ -38,11 +37,10 @@ pub(crate) struct TestNode {
 }
 
 impl TestNode {
-    /// Starts a node with the bucket types of `riak-node`.
+    /// Starts a node as the README says.
     pub(crate) fn start() -> Self {
-        let builder = Node::builder().data_types().bucket_type("siblings", &RpbBucketProps::default());
         let runtime = Runtime::new().unwrap();
-        Self { node: runtime.block_on(builder.start()).unwrap(), _runtime: runtime }
+        Self { node: runtime.block_on(Node::start()).unwrap(), _runtime: runtime }
     }
 
     pub(crate) fn put(&self, request: &RpbPutReq) {

@@ -22,7 +22,6 @@ use std::error::Error;
 use std::pin::{Pin, pin};
 
 use riak_client::ClientConfig;
-use riak_client::riak::RpbBucketProps;
 use riak_testkit::Node;
 
 /// The result of an example.
@@ -58,7 +57,7 @@ impl Riak {
     pub async fn connect(url: &str) -> Result<riak_client::Riak> {
         // The example's timeout must not fail it on a busy machine.
         let mut config = url.parse::<ClientConfig>()?.timeout(None);
-        let node = Node::builder().data_types().bucket_type("siblings", &RpbBucketProps::default()).start().await?;
+        let node = Node::start().await?;
         config.nodes = vec![node.addr().into()];
         tokio::spawn(async move {
             std::future::pending::<()>().await;

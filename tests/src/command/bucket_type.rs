@@ -4,18 +4,7 @@ use std::collections::BTreeMap;
 
 use riak_client::riak::RpbBucketProps;
 use riak_dynamic::{bucket_props, json, quote};
-use riak_testkit::{Node, NodeBuilder, Store};
-
-/// The bucket types that every `riak-node` has besides `default`, each with its `datatype`. Like all new types, `siblings`
-/// has `allow_mult=true`.
-pub(crate) const BUILT_IN: [(&str, Option<&str>); 6] = [
-    ("siblings", None),
-    ("counters", Some("counter")),
-    ("sets", Some("set")),
-    ("maps", Some("map")),
-    ("gsets", Some("gset")),
-    ("hlls", Some("hll")),
-];
+use riak_testkit::{BUILT_IN_TYPES, Node, NodeBuilder, Store};
 
 /// A bucket type and the properties that the command line sets.
 #[derive(Clone, Debug)]
@@ -54,7 +43,7 @@ impl BucketType {
 /// As [`BucketType::update`].
 pub(crate) fn node_with(options: &[BucketType]) -> Result<NodeBuilder, String> {
     let props = |datatype: Option<&str>| RpbBucketProps { datatype: datatype.map(Into::into), ..<_>::default() };
-    let mut types = BTreeMap::from(BUILT_IN.map(|(name, datatype)| (name, props(datatype))));
+    let mut types = BTreeMap::from(BUILT_IN_TYPES.map(|(name, datatype)| (name, props(datatype))));
     for option in options {
         let old = types.get(&*option.name).unwrap_or(&option.props);
         types.insert(&option.name, option.applied_to(old)?);

@@ -302,7 +302,7 @@ fn start_proxies(
 
 /// Returns the description of the nodes that is printed at the start.
 fn description(args: &ServeArgs, store: &Store) -> String {
-    let built_in = iter::once("default").chain(bucket_type::BUILT_IN.map(|(name, _)| name));
+    let built_in = iter::once("default").chain(riak_testkit::BUILT_IN_TYPES.map(|(name, _)| name));
     let mut types: Vec<(&str, String)> = built_in.map(|name| (name, name.to_owned())).collect();
     for BucketType { name, props_text, .. } in &args.bucket_types {
         // Each type is listed once.

@@ -308,7 +308,7 @@ impl Store {
     /// use riak_testkit::Node;
     ///
     /// # fn main() -> Result<(), riak_testkit::Refusal> {
-    /// let store = Node::builder().data_types().build_store();
+    /// let store = Node::builder().build_store();
     /// let add = SetOp { adds: vec!["b".into(), "a".into()], ..SetOp::default() };
     /// let op = DtOp { set_op: Some(add), ..DtOp::default() };
     /// store.update(&DtUpdateReq { key: Some("alice".into()), ..DtUpdateReq::new("tags", "sets", op) })?;
@@ -456,7 +456,7 @@ impl Store {
     /// use riak_testkit::Node;
     ///
     /// let store = Node::builder().bucket_type("accounts", &<_>::default()).build_store();
-    /// assert_eq!(store.bucket_types(), ["accounts", "default"]);
+    /// assert_eq!(store.bucket_types()[..3], ["accounts", "counters", "default"]);
     /// ```
     #[must_use]
     pub fn bucket_types(&self) -> Vec<Blob> {

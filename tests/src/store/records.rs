@@ -404,6 +404,6 @@ mod tests {
         store.put(&put).unwrap();
         assert_eq!(store.warnings(), ["the data is kept again"]);
         file.is_full.store(true, Ordering::Relaxed);
-        assert!(file.attach(&Node::builder().data_types().build_store()).is_err());
+        assert!(file.attach(&Node::builder().bucket_type("new", &<_>::default()).build_store()).is_err());
     }
 }

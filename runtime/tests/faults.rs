@@ -71,7 +71,7 @@ async fn a_connection_closed_before_any_byte_of_a_response_fails_its_calls() {
                 panic!("cut at {cut}: {error:?}");
             };
             assert_eq!(*within_frame, cut > 0);
-            assert!(matches!(error, CallError::Lost(_)) && error.is_retryable());
+            assert!(matches!(error, CallError::Lost(_)) && error.is_transient() && !error.is_retryable());
         }
     }
 }
@@ -85,12 +85,12 @@ async fn invalid_frame_lengths_fail_the_connection() {
         let Some(ConnectionError::Frame(_)) = culprit.connection_error() else { panic!("{culprit:?}") };
         let Some(ConnectionError::Frame(found)) = other.connection_error() else { panic!("{other:?}") };
         assert_eq!(*found, expected);
-        assert!(other.is_retryable());
+        assert!(other.is_transient());
     }
     // A response that is too long may be valid: only its own call fails.
     let [culprit, other] = errors_after_one_response(&1001_u32.to_be_bytes(), false).await;
     assert_matches!(culprit, CallError::TooLong { length: 1001, max: 1000 });
-    assert!(!culprit.is_retryable() && matches!(other, CallError::Timeout { .. }), "{other:?}");
+    assert!(!culprit.is_transient() && matches!(other, CallError::Timeout { .. }), "{other:?}");
 }
 
 #[tokio::test]

@@ -15,7 +15,8 @@ const SCHEMAS: [[&str; 3]; 4] = [
 ];
 
 /// Programs that tests run: the page, a text that only this program has on the page, and the file to write.
-const PROGRAMS: [[&str; 3]; 6] = [
+const PROGRAMS: [[&str; 3]; 7] = [
+    ["../../docs/consistency.md", "erase_player", "erasing.rs"],
     ["../../docs/extending-riak.md", "async fn main", "extending.rs"],
     ["../../docs/extending-riak.md", "With::new", "extending_deadline.rs"],
     ["../../docs/extending-riak.md", "with_service", "extending_test.rs"],

@@ -3,10 +3,10 @@
 use riak_client::client::BreakerState;
 use riak_client::riak_kv::rpb_index_req::IndexQueryType;
 use riak_client::riak_kv::{RpbAaeFoldListBucketsReq, RpbIndexReq, RpbListBucketsReq, RpbListKeysReq};
-use riak_client::{CallError, Inputs, Location, MapReduceError, Riak, ServerErrorKind};
-use riak_testkit::{Api, Node};
+use riak_client::{CallError, Inputs, Location, MapReduceError, MessageCode, Riak, ServerErrorKind};
+use riak_testkit::{Api, Network, Node};
 
-use crate::put;
+use crate::{in_network, put};
 
 const ALL: [Api; 4] = [Api::MapReduce, Api::List, Api::Index, Api::AaeFold];
 
@@ -56,14 +56,37 @@ async fn a_blocked_request_is_refused_with_the_way_out() {
 }
 
 #[tokio::test]
-async fn a_blocked_request_is_not_retried_and_its_node_stays_up() {
+async fn a_blocked_request_is_sent_once_to_each_node_which_stays_up() {
     let cluster = Node::builder().api_block_list(ALL).nodes(2).start().await.unwrap();
     let riak = Riak::connect(cluster.url()).await.unwrap();
+    let mut calls = 0;
     for api in ALL.into_iter().cycle().take(40) {
-        assert!(!errors_of(&riak, api).await.is_empty());
+        let errors = errors_of(&riak, api).await;
+        assert!(!errors.is_empty());
+        calls += errors.len() as u64;
     }
     let stats = riak.stats();
-    assert_eq!(stats.repeats, 0);
+    assert_eq!(stats.repeats, calls);
     assert!(stats.nodes.iter().all(|node| node.failures == 0 && node.breaker == BreakerState::Closed), "{stats:?}");
     riak.kv().put(put("k", "v")).await.unwrap();
+}
+
+/// As during an upgrade to 3.4.2.
+#[tokio::test(start_paused = true)]
+async fn a_job_goes_to_the_node_that_does_not_block_it() {
+    for (nodes, blocking) in [(3, 1), (6, 5)] {
+        let network = Network::new();
+        let cluster = Node::builder().network(&network).nodes(nodes).start().await.unwrap();
+        let blocked = "Security not enabled; service riak_kv_pb_mapred blocked.";
+        (0..blocking).for_each(|node| cluster[node].fail_next(MessageCode::RpbMapRedReq, blocked, usize::MAX));
+        let riak = Riak::connect(in_network(&network, cluster.addrs(), "")).await.unwrap();
+        for _ in 0..300 {
+            let errors = errors_of(&riak, Api::MapReduce).await;
+            assert!(errors.is_empty(), "{errors:?}");
+        }
+        // The call ends, although a node that has not blocked it is left.
+        cluster[nodes - 1].stop();
+        (0..nodes - 1).for_each(|node| cluster[node].fail_next(MessageCode::RpbMapRedReq, blocked, usize::MAX));
+        assert_eq!(errors_of(&riak, Api::MapReduce).await.len(), 1);
+    }
 }

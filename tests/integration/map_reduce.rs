@@ -291,6 +291,17 @@ async fn a_result_that_is_not_utf_8_is_explained() {
 }
 
 #[tokio::test]
+async fn the_error_of_a_job_over_siblings_names_them() {
+    let riak = connect().await;
+    let ada = Location::new("twins", "ada").of_type("siblings");
+    for value in ["one", "other"] {
+        riak.objects().store_blindly(&ada, RpbContent::new(value)).await.unwrap();
+    }
+    let error = riak.map_reduce_over(Inputs::keys([ada])).map_object_value().all::<String>().await.unwrap_err();
+    assert!(error.to_string().contains("has siblings"), "{error}");
+}
+
+#[tokio::test]
 async fn a_reduce_phase_that_returns_keys_of_a_bucket_type_is_explained() {
     let riak = connect_to_people().await;
     let location = Location::new("towns", "ulm").of_type("siblings");

@@ -21,9 +21,7 @@ use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post, put};
 use axum::{Json, Router};
-use riak_client::{
-    Blob, CallError, Counter, NotSent, ObjectError, Riak, RiakMap, RiakObject, ServerError, ServerErrorKind,
-};
+use riak_client::{Blob, Counter, ObjectError, Riak, RiakMap, RiakObject, ServerErrorKind};
 use serde::{Deserialize, Serialize};
 
 #[cfg(test)]
@@ -281,19 +279,16 @@ impl From<ObjectError> for Failure {
 /// request has certainly changed nothing. After the status 500, a write can still be applied later, even if a read does
 /// not show it, and can then replace what was written since, such as a newer price.
 fn status(error: &ObjectError) -> StatusCode {
-    let error = match error {
-        ObjectError::Call(error) => error,
-        ObjectError::NotFound(_) => return StatusCode::NOT_FOUND,
-        ObjectError::Exists(_) => return StatusCode::CONFLICT,
-        _ => return StatusCode::INTERNAL_SERVER_ERROR,
-    };
-    match error.server_error().map(ServerError::kind) {
-        Some(ServerErrorKind::EmptyName) => StatusCode::BAD_REQUEST,
-        Some(ServerErrorKind::ConditionFailed | ServerErrorKind::Conflict) => StatusCode::CONFLICT,
-        Some(ServerErrorKind::TooLarge) => StatusCode::PAYLOAD_TOO_LARGE,
+    let is = |kind| error.call_error().is_some_and(|error| error.is(kind));
+    match error {
+        ObjectError::NotFound(_) => StatusCode::NOT_FOUND,
+        ObjectError::Erased(_) => StatusCode::GONE,
+        ObjectError::Exists(_) => StatusCode::CONFLICT,
+        _ if is(ServerErrorKind::ConditionFailed) || is(ServerErrorKind::Conflict) => StatusCode::CONFLICT,
+        _ if is(ServerErrorKind::TooLarge) => StatusCode::PAYLOAD_TOO_LARGE,
+        // Such as an empty name, a line break in an indexed field, or a damaged position of a page.
+        _ if error.is_bad_input() => StatusCode::BAD_REQUEST,
         _ if error.may_have_been_applied() => StatusCode::INTERNAL_SERVER_ERROR,
-        // The client refuses invalid requests, such as a damaged position of a page.
-        None if matches!(error.cause(), CallError::NotSent(NotSent::Refused { .. })) => StatusCode::BAD_REQUEST,
         _ if error.is_timeout() => StatusCode::GATEWAY_TIMEOUT,
         _ if error.is_retryable() => StatusCode::SERVICE_UNAVAILABLE,
         _ => StatusCode::INTERNAL_SERVER_ERROR,

@@ -4,7 +4,7 @@ use axum::Router;
 use axum::body::Body;
 use axum::http::{Request, StatusCode};
 use riak_client::client::ConnectionError;
-use riak_client::{CallError, Location, NotSent, ObjectError, Riak, ServerError};
+use riak_client::{CallError, Latest, Location, MergeMap, NotSent, ObjectError, Riak, RiakObject, ServerError};
 use riak_testkit::Node;
 use serde_json::{Value, json};
 use tower::ServiceExt;
@@ -21,7 +21,7 @@ struct Shop {
 impl Shop {
     /// Also returns the node, which stops when it is dropped.
     async fn start() -> (Node, Self) {
-        let node = Node::builder().data_types().start().await.unwrap();
+        let node = Node::start().await.unwrap();
         let address = std::env::var("RIAK_ADDR").unwrap_or(node.addr().to_string());
         let time = std::time::SystemTime::UNIX_EPOCH.elapsed().unwrap();
         let router = super::shop(Riak::connect(address).await.unwrap());
@@ -145,6 +145,35 @@ async fn products_are_listed_page_by_page() {
     }
     assert_eq!(listed, 30);
     assert_eq!(shop.request("GET", "/products?after=damaged", Value::Null).await.0, StatusCode::BAD_REQUEST);
+}
+
+#[tokio::test]
+async fn bad_input_is_not_an_error_of_the_server() {
+    #[derive(serde::Serialize, serde::Deserialize, RiakObject)]
+    #[riak(bucket = "wish-lists", bucket_type = "siblings")]
+    struct WishList {
+        #[riak(key)]
+        customer: String,
+        #[riak(merge)]
+        notes: MergeMap<String, Latest<String>>,
+    }
+
+    let (node, shop) = Shop::start().await;
+    shop.set_price("nuts", 450).await;
+    shop.add("a%0Ab", "nuts", 1).await;
+    let with_line_break = format!("/orders/{}a%0Ab/1", shop.prefix);
+    for (method, path) in [("PUT", &*with_line_break), ("GET", "/products?after=g20AAAAF"), ("POST", "/carts//nuts")] {
+        assert_eq!(shop.request(method, path, json!({ "count": 1 })).await.0, StatusCode::BAD_REQUEST, "{path}");
+    }
+
+    let lists = Riak::connect(node.addr()).await.unwrap().typed::<WishList>();
+    lists.erase("erased").await.unwrap();
+    for (customer, product, expected) in [("", "nuts", 400), ("ada", "$removed", 400), ("erased", "nuts", 410)] {
+        let mut list = WishList { customer: customer.into(), notes: MergeMap::new() };
+        list.notes.insert(product.into(), "roasted".into());
+        let error = lists.create(&list).await.unwrap_err();
+        assert!(error.is_bad_input() && status(&error) == expected, "{error}");
+    }
 }
 
 /// Clients and proxies repeat a request after a 503 or 504.

@@ -8,7 +8,7 @@ use crate::cluster::ClusterArgs;
 use crate::failure::Failure;
 use crate::location::ObjectArgs;
 
-/// Delete an object
+/// Delete an object; an erased object stays erased
 #[derive(clap::Args)]
 pub(crate) struct DeleteArgs {
     #[command(flatten)]

@@ -126,8 +126,8 @@ async fn write_objects(
     let mut has_given_up = false;
     while let Some((_, read, line)) = lines.next().await {
         let line = match line {
-            Err(error) if error.is_retryable() && !has_given_up => {
-                repeat_read(riak, || read.run()).await.inspect_err(|error| has_given_up = error.is_retryable())
+            Err(error) if error.is_transient() && !has_given_up => {
+                repeat_read(riak, || read.run()).await.inspect_err(|error| has_given_up = error.is_transient())
             }
             line => line,
         };

@@ -4,7 +4,7 @@ use std::fmt::Display;
 use std::io::{self, Write};
 use std::process::ExitCode;
 
-use riak_client::{CallError, ConnectError, InvalidConfig, Location, ServerError, ServerErrorKind};
+use riak_client::{CallError, ConnectError, InvalidConfig, Location, NotSent, ServerError, ServerErrorKind};
 use riak_dynamic::command_line::arguments_without_url;
 use riak_dynamic::quote::{excerpt, has_url_with_password};
 
@@ -90,6 +90,9 @@ pub(crate) fn error_text(error: &CallError) -> String {
             format!(
                 "{error}; `riak-cli get --json` shows them, and `riak-cli put --vclock` stores one value in their place"
             )
+        }
+        _ if matches!(error.cause(), CallError::NotSent(NotSent::Erased)) => {
+            error.to_string().replace("`reuse_erased_key`", "`riak-cli import --reuse-erased-keys`")
         }
         _ => error.to_string(),
     }

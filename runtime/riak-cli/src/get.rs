@@ -31,10 +31,13 @@ pub(crate) async fn run(cluster: &ClusterArgs, args: GetArgs) -> Result<(), Fail
         return Err(Failure::no_object(&location));
     };
     if args.json {
-        return print(&json_line(&object));
+        print(&json_line(&object))?;
     }
     if object.values.iter().any(object::Sibling::is_erasure_marker) {
         return Err(Failure::NotFound(format!("{}: the object is erased", object_name(&location))));
+    }
+    if args.json {
+        return Ok(());
     }
     if object.is_mixed() {
         return Err(Failure::Failed(format!("{}: {}", object_name(&location), object::MIXED)));

@@ -28,7 +28,7 @@ use crate::membership::CopyStart;
 use crate::object::ExportedObject;
 use crate::outage::repeat_read;
 use crate::progress::{Progress, Visibility};
-use crate::store::{ImportOutcome, StoreError};
+use crate::store::{ImportOutcome, Overwrite, StoreError};
 use crate::target::Target;
 use crate::text::{self, shell_word};
 use crate::write_queue::{WriteQueue, WriteResult};
@@ -57,9 +57,8 @@ Examples:
 To continue an import that was interrupted, run the same command again."
 )]
 pub(crate) struct ImportArgs {
-    /// Overwrite existing objects
-    #[arg(long)]
-    replace: bool,
+    #[command(flatten)]
+    overwrite: Overwrite,
     #[command(flatten)]
     target: Target,
     /// A file name, which is refused with the advice to redirect standard input.
@@ -78,15 +77,16 @@ pub(crate) async fn run(cluster: &ClusterArgs, args: ImportArgs) -> Result<(), F
     let (riak, start) = cluster.connect_for_copy().await?;
     let mut import = Import {
         cluster,
-        writes: WriteQueue::new(&riak, args.replace),
+        writes: WriteQueue::new(&riak, args.overwrite),
         riak,
         start,
         target: args.target,
-        replace: args.replace,
+        replace: args.overwrite.replace,
         existing_types: HashSet::new(),
         plain_types: HashSet::new(),
         type_props: HashMap::new(),
         unchanged_count: 0,
+        erased_count: 0,
         is_incomplete: false,
         progress: Progress::new("objects read", Visibility::Hidden),
     };
@@ -166,6 +166,8 @@ struct Import<'s> {
     type_props: HashMap<Blob, Map<String, Json>>,
     /// The number of objects that existed, and were not changed.
     unchanged_count: u64,
+    /// The number of objects that were skipped, because they are erased.
+    erased_count: u64,
     /// Whether objects are missing from the input.
     is_incomplete: bool,
     progress: Progress,
@@ -328,6 +330,10 @@ impl Import<'_> {
         match stored {
             Ok(outcome) => {
                 self.unchanged_count += u64::from(outcome == ImportOutcome::Unchanged);
+                if outcome == ImportOutcome::Erased {
+                    self.erased_count += 1;
+                    self.progress.print_above(&format!("{}: skipped, because it is erased", object_name(location)));
+                }
                 self.progress.count_done();
                 Ok(())
             }
@@ -458,8 +464,10 @@ impl Import<'_> {
         if self.unchanged_count > 0 && !self.replace {
             print_message(EXISTING_OBJECTS_NOTICE);
         }
-        let mut summary = format!("objects written: {}", imported - self.unchanged_count);
-        for (description, count) in [("left as they are", self.unchanged_count), ("failed", failed)] {
+        let mut summary = format!("objects written: {}", imported - self.unchanged_count - self.erased_count);
+        let others =
+            [("left as they are", self.unchanged_count), ("skipped as erased", self.erased_count), ("failed", failed)];
+        for (description, count) in others {
             if count > 0 {
                 summary = format!("{summary}, {description}: {count}");
             }

@@ -13,6 +13,7 @@ mod confirm;
 mod ctrl_c;
 mod data_type;
 mod delete;
+mod erase;
 mod escape;
 mod export;
 mod failure;
@@ -75,7 +76,7 @@ Exit codes:
     0  all is done
     1  failed: no node responds, or Riak refuses the request
     2  wrong arguments
-    3  there is no such object, or the exported bucket is empty
+    3  there is no such object, it is erased, or the exported bucket is empty
     4  some objects or nodes failed, or the input is not complete
     5  the object has changed since the read that --vclock names
   130  interrupted by Ctrl-C
@@ -97,6 +98,7 @@ enum Command {
     Get(get::GetArgs),
     Put(put::PutArgs),
     Delete(delete::DeleteArgs),
+    Erase(erase::EraseArgs),
     Ls(ls::LsArgs),
     Props(props::PropsArgs),
     Export(export::ExportArgs),
@@ -135,6 +137,7 @@ async fn run(Arguments { cluster, command }: Arguments) -> Result<(), Failure> {
         Command::Get(args) => get::run(&cluster, args).await,
         Command::Put(args) => put::run(&cluster, args).await,
         Command::Delete(args) => delete::run(&cluster, args).await,
+        Command::Erase(args) => erase::run(&cluster, args).await,
         Command::Ls(args) => ls::run(&cluster, args).await,
         Command::Props(args) => props::run(&cluster, args).await,
         Command::Export(args) => export::run(&cluster, args).await,

@@ -5,6 +5,7 @@
 
 use jiff::Timestamp;
 use riak_client::client::Call;
+use riak_client::object::{erasure_marker, is_erasure_marker};
 use riak_client::riak::RpbPair;
 use riak_client::riak_kv::{RpbContent, RpbLink};
 use riak_client::{CallError, DataType, Fetched, Location, Riak};
@@ -79,6 +80,7 @@ pub(crate) struct Sibling {
 }
 
 /// Reads an object; `None` if it does not exist. Fails if that is uncertain, because a node does not respond.
+/// Of an erased object, only the marker is returned.
 pub(crate) async fn read<C: Call>(riak: &Riak<C>, location: &Location) -> Result<Option<ExportedObject>, CallError> {
     let found = riak.objects().fetch_or_fail(location.get()).await?;
     let mut object = ExportedObject {
@@ -86,7 +88,7 @@ pub(crate) async fn read<C: Call>(riak: &Riak<C>, location: &Location) -> Result
         bucket: Text(location.bucket().clone()),
         key: Text(location.key().clone()),
         vclock: found.vclock().map(|clock| Text(clock.as_bytes().clone())),
-        values: siblings(found),
+        values: without_hidden_values(siblings(found)),
         data: None,
     };
     if object.values.iter().any(Sibling::is_data_type) {
@@ -120,6 +122,14 @@ pub(crate) fn siblings(found: Fetched) -> Vec<Sibling> {
     }
 }
 
+/// Returns only the marker if one of the `values` is the marker of an erased object, and all of them otherwise.
+pub(crate) fn without_hidden_values(values: Vec<Sibling>) -> Vec<Sibling> {
+    match values.iter().find(|value| value.is_erasure_marker()) {
+        Some(&Sibling { last_modified, .. }) => vec![Sibling { last_modified, ..erasure_marker().into() }],
+        None => values,
+    }
+}
+
 impl ExportedObject {
     /// Reports whether writing the object increments a counter, so that it must not be written twice.
     pub(crate) fn has_counter(&self) -> bool {
@@ -149,9 +159,9 @@ impl Sibling {
         self.content_type.as_ref().is_some_and(|Text(name)| DATA_TYPE_CONTENT_TYPES.contains(&name.as_slice()))
     }
 
-    /// Reports whether this is the marker that `erase` of `riak-client` has left, which hides all other siblings.
+    /// Reports whether this is the marker that `erase` has left, which hides all other siblings.
     pub(crate) fn is_erasure_marker(&self) -> bool {
-        !self.deleted && self.content_type.as_ref().is_some_and(|Text(name)| *name == *"application/x-riak-erased")
+        is_erasure_marker(&self.clone().into())
     }
 
     /// Reports whether this is neither a data type nor a tombstone.

@@ -64,7 +64,7 @@ impl Outage {
         // An attempt that has timed out has already waited for the nodes.
         let began_at = if error.is_timeout() { self.first_attempt_at } else { Instant::now() };
         let duration = self.began_at.get_or_insert(began_at).elapsed();
-        if !error.is_retryable() || duration >= self.max_wait {
+        if !error.is_transient() || duration >= self.max_wait {
             return Err(error);
         }
         if duration >= NOTICE_DELAY {

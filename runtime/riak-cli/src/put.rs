@@ -4,7 +4,7 @@ use std::cell::Cell;
 use std::collections::BTreeSet;
 use std::io::{self, IsTerminal, Read};
 
-use riak_client::object::ConcurrentWrites;
+use riak_client::object::{ConcurrentWrites, is_erasure_marker};
 use riak_client::riak::RpbPair;
 use riak_client::riak_kv::{RpbContent, RpbGetReq, RpbPutReq};
 use riak_client::{Blob, CallError, Location, Newest, Resolve, Riak, ServerErrorKind, VClock};
@@ -164,8 +164,9 @@ async fn put_if_unchanged(
     clock: &VClock,
     change: impl Fn(Option<RpbContent>) -> Result<RpbContent, Failure>,
 ) -> Result<(), Failure> {
-    let writes = clock::check_unchanged(riak, location, clock).await?;
     let found = riak.objects().fetch_or_fail(location.get()).await?;
+    riak.objects().check_not_erased(location, &found).await?;
+    let writes = clock::check_unchanged(riak, location, clock).await?;
     let content = change(found.resolve(&Newest).0)?;
     // Riak compares the clock of a strongly consistent object in any case, and `OpenRiak` 3.4 crashes if such a put has
     // the condition as well.
@@ -225,6 +226,11 @@ impl PutArgs {
         }
         if Sibling::from(new.clone()).is_data_type() {
             return Some("Riak reserves this content type for its data types: choose another one".to_owned());
+        }
+        if is_erasure_marker(new) {
+            return Some(
+                "this content type marks an erased object: choose another one, or use `riak-cli erase`".to_owned(),
+            );
         }
         if new.value == old.value {
             return None;

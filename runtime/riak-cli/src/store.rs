@@ -9,7 +9,7 @@
 //! 3. Another import may have been interrupted a moment ago, after it had sent a write of the same object. So the first
 //!    attempt waits as well, unless writing the object twice does no harm.
 //!
-//! Invariant: without `replace`, an object that existed before this import is not changed.
+//! Invariant: only [`Overwrite`] lets an import change an object that existed before, or an erased one.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -31,12 +31,25 @@ use crate::outage::max_wait;
 /// even later.
 const SETTLE_TIME: Duration = Duration::from_secs(3);
 
+/// What an import may overwrite.
+#[derive(Clone, Copy, clap::Args)]
+pub(crate) struct Overwrite {
+    /// Overwrite existing objects; erased objects are skipped all the same
+    #[arg(long)]
+    pub(crate) replace: bool,
+    /// Write objects under the keys of erased ones; with a backup, this brings the erased data back
+    #[arg(long)]
+    reuse_erased_keys: bool,
+}
+
 /// The result of importing an object.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum ImportOutcome {
     Written,
     /// The object existed, and was not changed.
     Unchanged,
+    /// The object is erased, and was not written.
+    Erased,
 }
 
 /// Why an object was not stored.
@@ -75,7 +88,7 @@ impl AttemptFailure {
         if error.is(ServerErrorKind::Conflict) {
             return Self::Unconfirmed;
         }
-        match (error.is_retryable(), error.may_have_been_applied()) {
+        match (error.is_transient(), error.may_have_been_applied()) {
             (false, _) => Self::Final,
             (true, true) => Self::Unconfirmed,
             (true, false) => Self::NotApplied,
@@ -99,19 +112,18 @@ enum SiblingPlan {
 #[derive(Clone)]
 pub(crate) struct ObjectWriter {
     riak: Riak<With<Cluster>>,
-    replace: bool,
+    overwrite: Overwrite,
     /// From this time on, the writes of an earlier, interrupted import are assumed to have ended.
     earlier_writes_settled_at: Instant,
     is_interrupted: watch::Receiver<bool>,
 }
 
 impl ObjectWriter {
-    /// Creates the writer of an import that starts now. `replace` overwrites existing objects. No attempt begins after
-    /// `is_interrupted` has become true.
-    pub(crate) fn new(riak: &Riak, replace: bool, is_interrupted: watch::Receiver<bool>) -> Self {
+    /// Creates the writer of an import that starts now. No attempt begins after `is_interrupted` has become true.
+    pub(crate) fn new(riak: &Riak, overwrite: Overwrite, is_interrupted: watch::Receiver<bool>) -> Self {
         // A call with a deadline waits for nodes that restart.
         let riak = riak.with(CallOptions::new().timeout(max_wait(riak)));
-        Self { riak, replace, earlier_writes_settled_at: Instant::now() + SETTLE_TIME, is_interrupted }
+        Self { riak, overwrite, earlier_writes_settled_at: Instant::now() + SETTLE_TIME, is_interrupted }
     }
 
     /// Stores an object. If nodes restart meanwhile, waits for them. `was_created` is set when this import sends the
@@ -182,7 +194,7 @@ impl ObjectWriter {
             None if object.values.is_empty() => {
                 Err(StoreError::Invalid("the line has neither `values` nor `data`".to_owned()))
             }
-            None => self.store_siblings(location, object.values, was_created).await,
+            None => self.store_siblings(location, object::without_hidden_values(object.values), was_created).await,
         }
     }
 
@@ -195,9 +207,12 @@ impl ObjectWriter {
         // Whether a single value is written does not depend on the content of an existing object.
         let head = (imported.len() == 1).then_some(true);
         let found = self.riak.objects().fetch_or_fail(RpbGetReq { head, ..location.get() }).await?;
-        let vclock = found.vclock().cloned();
+        let (vclock, is_erased) = (found.vclock().cloned(), found.is_erased());
         let existing = match object::siblings(found) {
-            existing if !self.replace => existing,
+            _ if is_erased && imported.iter().any(Sibling::is_erasure_marker) => return Ok(ImportOutcome::Unchanged),
+            _ if is_erased && !self.overwrite.reuse_erased_keys => return Ok(ImportOutcome::Erased),
+            _ if is_erased => Vec::new(),
+            existing if !self.overwrite.replace => existing,
             existing if existing.iter().any(Sibling::is_data_type) && existing.iter().any(Sibling::is_plain_value) => {
                 return Err(StoreError::Mixed);
             }
@@ -210,9 +225,15 @@ impl ObjectWriter {
                     self.check_siblings_are_kept(location).await?;
                 }
                 was_created.store(true, Ordering::Relaxed);
-                match self.write_only_value(location, vclock, first).await? {
-                    ImportOutcome::Written => self.add_siblings(location, siblings).await,
-                    ImportOutcome::Unchanged => Ok(ImportOutcome::Unchanged),
+                let written = if is_erased {
+                    self.riak.objects().reuse_erased_key(location, first.into()).await
+                } else {
+                    self.write_only_value(location, vclock, first).await
+                };
+                match written {
+                    Ok(()) => self.add_siblings(location, siblings).await,
+                    Err(error) if is_refused_as_existing(&error) => Ok(ImportOutcome::Unchanged),
+                    Err(error) => Err(error.into()),
                 }
             }
             SiblingPlan::Add(_) if !was_created.load(Ordering::Relaxed) => Err(StoreError::OnlyOldestSiblings),
@@ -248,33 +269,33 @@ impl ObjectWriter {
         Ok(ImportOutcome::Written)
     }
 
-    /// Creates an object, or replaces all values of an existing one. Without `replace`, an object that was created since
-    /// the read stays unchanged.
+    /// Creates an object, or replaces all values of an existing one. Without `replace`, fails if the object was created
+    /// since the read.
     async fn write_only_value(
         &self,
         location: &Location,
         vclock: Option<VClock>,
         value: Sibling,
-    ) -> Result<ImportOutcome, StoreError> {
+    ) -> Result<(), CallError> {
         // `Objects::create` would read the object again. A tombstone does not count as an object for `if_none_match`.
         let put = RpbPutReq {
             r#type: location.bucket_type().cloned(),
             key: Some(location.key().clone()),
             vclock: vclock.map(Into::into),
-            if_none_match: (!self.replace).then_some(true),
+            if_none_match: (!self.overwrite.replace).then_some(true),
             ..RpbPutReq::new(location.bucket().clone(), value.into())
         };
-        match self.riak.kv().put(put).await {
-            Err(error) if error.is(ServerErrorKind::ConditionFailed) => Ok(ImportOutcome::Unchanged),
-            written => Ok(written.map(|_| ImportOutcome::Written)?),
-        }
+        self.riak.kv().put(put).await.map(drop)
     }
 
     async fn store_data_type(&self, location: &Location, data: &DataTypeValue) -> Result<ImportOutcome, StoreError> {
         let found = self.riak.objects().fetch_or_fail(RpbGetReq { head: Some(true), ..location.get() }).await?;
+        if found.is_erased() {
+            return Ok(ImportOutcome::Erased);
+        }
         let current = match &object::siblings(found)[..] {
             [] => None,
-            _ if !self.replace => return Ok(ImportOutcome::Unchanged),
+            _ if !self.overwrite.replace => return Ok(ImportOutcome::Unchanged),
             // An update of a data type keeps plain values as its siblings.
             existing if existing.iter().any(Sibling::is_plain_value) => return Err(StoreError::Mixed),
             _ => object::fetch_data_type(&self.riak, location).await?,
@@ -293,6 +314,12 @@ impl ObjectWriter {
             updated => Ok(updated.map(|_| ImportOutcome::Written)?),
         }
     }
+}
+
+/// Reports whether a write was refused because its object exists. An operation that has lost all its races has the same kind
+/// of error.
+fn is_refused_as_existing(error: &CallError) -> bool {
+    error.is(ServerErrorKind::ConditionFailed) && !matches!(error, CallError::Operation { .. })
 }
 
 impl SiblingPlan {

@@ -15,7 +15,7 @@ use tokio::sync::watch;
 
 use crate::cluster::MAX_IN_FLIGHT;
 use crate::object::ExportedObject;
-use crate::store::{ImportOutcome, ObjectWriter, StoreError};
+use crate::store::{ImportOutcome, ObjectWriter, Overwrite, StoreError};
 
 pub(crate) type WriteResult = Result<ImportOutcome, StoreError>;
 
@@ -30,8 +30,8 @@ pub(crate) struct WriteQueue {
 }
 
 impl WriteQueue {
-    /// Creates an empty queue. `replace` overwrites existing objects.
-    pub(crate) fn new(riak: &Riak, replace: bool) -> Self {
+    /// Creates an empty queue.
+    pub(crate) fn new(riak: &Riak, overwrite: Overwrite) -> Self {
         let (interrupt, is_interrupted) = watch::channel(false);
         let (write_sender, mut queued) = unbounded_channel::<ObjectWrite>();
         let (result_sender, results) = unbounded_channel();
@@ -44,7 +44,7 @@ impl WriteQueue {
                 let _ = result_sender.send((write.object.location(), result.unwrap_or_else(|error| Err(error.into()))));
             }
         });
-        let writer = ObjectWriter::new(riak, replace, is_interrupted);
+        let writer = ObjectWriter::new(riak, overwrite, is_interrupted);
         Self { writer, interrupt, writes: write_sender, results, pending: HashMap::new() }
     }
 

@@ -77,3 +77,20 @@ async fn the_script_that_changes_a_value_also_changes_its_index() {
         assert_eq!(riak(&node, &["ls", "-t", "siblings", "users", "--index", index]).text(), keys);
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_restore_into_an_empty_cluster_skips_the_keys_that_were_erased_first() {
+    let (source, empty, dir) = (node().await, node().await, tempfile::tempdir().unwrap());
+    for id in ["1", "2", "3"] {
+        riak(&source, &["put", "-t", "siblings", "users", id, "personal"]).text();
+    }
+    fs::write(dir.path().join("users.jsonl"), riak(&source, &["export", "-t", "siblings", "users"]).text()).unwrap();
+    fs::write(dir.path().join("erased-ids.txt"), "1\n3\n").unwrap();
+    // `xargs` cannot call the function that stands for the program.
+    let erase = commands_with("erased-ids.txt").replace("riak-cli", "\"$0\"");
+    let script = format!("set -e; dir=.\n{erase}{}", commands_with("new-1.example.com import < "));
+    let restored = run_script(&source, dir.path(), &script.replace("riak://new-1.example.com", &empty.url()));
+    assert!(restored.code == 0 && restored.stderr.contains("written: 1, skipped as erased: 2"), "{restored:?}");
+    let codes = ["1", "2", "3"].map(|id| riak(&empty, &["get", "-t", "siblings", "users", id]).code);
+    assert_eq!(codes, [3, 0, 3]);
+}

@@ -12,13 +12,13 @@ use riak_runtime::client::{Call, CallError, unary};
 use riak_runtime::operation::{Cost, Retry};
 use riak_runtime::{Message, Request};
 
-use crate::Checked;
-use crate::Riak;
 use crate::jobs::{Job, ResultOrder, run_jobs};
 use crate::object::ReplicaReader;
+use crate::object::erasure::is_erased;
 use crate::object::time_limit::TimeLimit;
 use crate::riak_kv::{RpbDelReq, RpbGetReq, RpbGetResp, RpbPutReq, RpbPutResp};
 use crate::riak_services::RpbDelResp;
+use crate::{Checked, Location, Riak};
 
 /// The default number of calls in flight.
 pub(crate) const DEFAULT_CONCURRENCY: usize = 64;
@@ -100,19 +100,22 @@ impl<C: Call + Clone> Bulk<C> {
 
     /// Stores many objects.
     ///
+    /// For a request with a vector clock, the object is read first, and the put fails if the object is
+    /// [erased](crate::object::Objects::erase). Other requests are sent as they are.
     /// A put that fails may have been applied: see [`CallError::may_have_been_applied`].
     pub fn put_many<'c, I>(self, requests: I) -> Results<'c, RpbPutResp>
     where
         I: IntoIterator<Item = RpbPutReq, IntoIter: Send + 'c>,
         C: 'c,
     {
-        self.call_many(requests)
+        self.run(requests, |riak, request| Put { riak, request })
     }
 
     /// Deletes many objects.
     ///
-    /// For a request without a vector clock, the object is read first, as by [`get_many`](Self::get_many), and the values
-    /// that this read finds are deleted. Otherwise, Riak could miss the object while nodes are down, and delete nothing.
+    /// Each object is read first, as by [`get_many`](Self::get_many), so that the marker of an
+    /// [erased](crate::object::Objects::erase) object stays. A request without a vector clock deletes the values that this
+    /// read finds, because Riak itself could miss the object while nodes are down, and delete nothing.
     /// A delete that fails may have been applied: see [`CallError::may_have_been_applied`].
     pub fn delete_many<'c, I>(self, requests: I) -> Results<'c, RpbDelResp>
     where
@@ -123,7 +126,7 @@ impl<C: Call + Clone> Bulk<C> {
     }
 
     /// Makes many calls with requests of one type, each of which gets a single response. Like [`Riak::kv`], this sends
-    /// only the given requests: for objects, use [`get_many`](Self::get_many) and [`delete_many`](Self::delete_many).
+    /// only the given requests: for objects, use the other methods.
     ///
     /// A call that times out because of the other calls, or because the results were not polled, is repeated,
     /// unless it may have changed data.
@@ -208,7 +211,41 @@ impl<C: Call> Job for Get<C> {
     }
 }
 
-/// The delete of one object, after a read of its clock if the request has none.
+/// The put of one object, after a read if the request has a clock, with which it could replace a marker.
+struct Put<C> {
+    riak: Riak<C>,
+    request: RpbPutReq,
+}
+
+impl<C: Call> Job for Put<C> {
+    type Output = RpbPutResp;
+
+    const IS_READ: bool = false;
+
+    async fn run(&self) -> Result<RpbPutResp, CallError> {
+        let Self { riak, request } = self;
+        let (Some(key), Some(_)) = (&request.key, &request.vclock) else { return riak.kv().put(request).await };
+        let limit = TimeLimit::of(riak.carrier());
+        let location = Location::within(request.r#type.as_ref(), &request.bucket, key.clone());
+        let &RpbPutReq { timeout, sloppy_quorum, n_val, .. } = request;
+        let head = RpbGetReq { timeout, sloppy_quorum, n_val, ..location.head() };
+        // Boxed, to keep the future of a put without a clock small.
+        if Box::pin(limit.apply_to(riak).objects().fetch_or_fail(head)).await?.is_erased() {
+            return Err(limit.apply_to(riak).turn(&location).refuse_write_to_erased().await);
+        }
+        limit.apply_to(riak).kv().put(request).await
+    }
+
+    fn request_len(&self) -> usize {
+        self.request.encoded_len()
+    }
+
+    fn response_len(response: &RpbPutResp) -> usize {
+        response.encoded_len()
+    }
+}
+
+/// The delete of one object, after a read.
 struct Delete<C> {
     riak: Riak<C>,
     request: RpbDelReq,
@@ -221,27 +258,22 @@ impl<C: Call> Job for Delete<C> {
 
     async fn run(&self) -> Result<RpbDelResp, CallError> {
         let Self { riak, request } = self;
-        if request.vclock.as_ref().is_some_and(|clock| !clock.is_empty()) {
-            return riak.kv().delete(request).await;
-        }
         let limit = TimeLimit::of(riak.carrier());
-        let &RpbDelReq { r, pr, timeout, sloppy_quorum, n_val, .. } = request;
-        let head = RpbGetReq {
-            r#type: request.r#type.clone(),
-            head: Some(true),
-            deletedvclock: Some(true),
-            r: r.or(request.rw),
-            pr,
-            timeout,
-            sloppy_quorum,
-            n_val,
-            ..RpbGetReq::new(request.bucket.clone(), request.key.clone())
-        };
+        let location = Location::within(request.r#type.as_ref(), &request.bucket, request.key.clone());
+        let &RpbDelReq { r, rw, pr, timeout, sloppy_quorum, n_val, .. } = request;
+        let head =
+            RpbGetReq { deletedvclock: Some(true), r: r.or(rw), pr, timeout, sloppy_quorum, n_val, ..location.head() };
         let found = ReplicaReader::BEFORE_WRITE.get(&limit.apply_to(riak), &head).await?;
-        if found.content.is_empty() {
+        if is_erased(&found.content) {
+            limit.apply_to(riak).turn(&location).remove_hidden_values().await?;
             return Ok(RpbDelResp::default());
         }
-        limit.apply_to(riak).kv().delete(RpbDelReq { vclock: found.vclock, ..request.clone() }).await
+        let vclock = match &request.vclock {
+            Some(clock) if !clock.is_empty() => Some(clock.clone()),
+            _ if found.content.is_empty() => return Ok(RpbDelResp::default()),
+            _ => found.vclock,
+        };
+        limit.apply_to(riak).kv().delete(RpbDelReq { vclock, ..request.clone() }).await
     }
 
     fn request_len(&self) -> usize {

@@ -171,11 +171,11 @@ impl ErrorReply {
         self
     }
 
-    /// Tells the client that the same request may succeed later or at another server, so that `CallError::is_retryable`
+    /// Tells the client that the same request may succeed later or at another server, so that `CallError::is_transient`
     /// returns `true`.
     ///
-    /// A `Cluster` makes the call again if that is safe: if the request has [changed nothing](Self::nothing_applied), or
-    /// may be applied twice ([`Retry`](crate::operation::Retry)).
+    /// A `Cluster` makes the call again, and `CallError::is_retryable` returns `true`, only if that is safe: if the request
+    /// has [changed nothing](Self::nothing_applied), or may be applied twice ([`Retry`](crate::operation::Retry)).
     #[must_use]
     pub fn retryable(mut self) -> Self {
         self.flags.retryable = true;

@@ -3,6 +3,7 @@
 
 mod certificates;
 mod checked;
+mod erasing;
 mod extending;
 #[path = "../../integration/in_memory.rs"]
 mod in_memory;

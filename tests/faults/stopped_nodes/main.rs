@@ -10,9 +10,11 @@
 //! | `two_nodes` | two of the three primary nodes of an object are down |
 //! | `frozen_node` | one node does not respond |
 //! | `concurrent_updates` | tasks and clients update one object, also while the cluster is partitioned |
+//! | `erased_keys` | objects are erased while a node is down, and their keys are reused before the handoff |
 //! | `numbers` | one client gives out numbers, while nodes are frozen, killed or partitioned |
 
 mod concurrent_updates;
+mod erased_keys;
 mod frozen_node;
 #[path = "../../integration/turns/ledger.rs"]
 mod ledger;

@@ -101,11 +101,16 @@ impl RealCluster {
 
     /// Starts the nodes that were stopped, and waits until they have got what they have missed.
     pub(crate) async fn restore(&self) {
+        self.start().await;
+        self.manage("settle", &self.dirs[0]).await;
+    }
+
+    /// Starts the nodes that were stopped, without waiting for the handoff.
+    pub(crate) async fn start(&self) {
         let away = std::mem::take(&mut *self.away.lock().unwrap());
         for dir in away {
             self.manage("start", &dir).await;
         }
-        self.manage("settle", &self.dirs[0]).await;
     }
 
     /// Lets a frozen node continue.

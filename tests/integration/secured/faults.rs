@@ -228,7 +228,7 @@ async fn a_call_ends_in_time_at_whatever_stage_the_server_fails() {
             assert!(duration < CALL_TIMEOUT * 2, "{case}");
             assert!(!case.contains("secret") && !error.to_string().contains("secret"), "{case}");
             assert_eq!(error.may_have_been_applied(), stage >= Stage::Request, "{case}");
-            assert!(error.is_retryable(), "{case}");
+            assert!(error.is_transient(), "{case}");
             if fault != Fault::Stalls && stage >= Stage::Request {
                 // The server closed the connection, with or without a TLS close.
                 let half = stage == Stage::HalfOfResponse;

@@ -3,11 +3,13 @@
 use std::assert_matches;
 use std::time::Duration;
 
-use riak_client::riak::{RpbBucketProps, RpbPair};
-use riak_client::riak_kv::{RpbContent, RpbLink, RpbPutReq};
-use riak_client::{Coded, Fetched, Latest, MergeSet, ObjectError, Riak, RiakObject, VClock};
+use riak_client::riak::RpbPair;
+use riak_client::riak_kv::{RpbContent, RpbGetReq, RpbIndexReq, RpbLink, RpbPutReq};
+use riak_client::{Coded, Fetched, Latest, Location, MergeSet, ObjectError, Riak, RiakObject, Update, VClock};
+use riak_testkit::ConditionalPutMode::ApiOnly;
 use riak_testkit::{Network, Node};
 use serde::{Deserialize, Serialize};
+use tokio::time::sleep;
 
 use super::lost_updates::Recorded;
 use crate::in_memory::start_in_memory;
@@ -80,7 +82,8 @@ async fn a_late_write_stays_hidden_until_it_is_removed() {
         patients.create(&patient(id)).await.unwrap();
         let read = patients.get(id).await.unwrap().unwrap();
         patients.erase(id).await.unwrap();
-        patients.save(&read).await.unwrap();
+        let late = RpbPutReq::new("patients", RpbContent::new("late")).with_key(id.to_string()).with_type("siblings");
+        riak.kv().put(late.with_vclock(read.clock.unwrap())).await.unwrap();
         patients.save_blindly(&patient(id)).await.unwrap();
         assert_eq!(stored(&riak, id).await.len(), 3);
         assert_eq!((patients.get(id).await.unwrap(), patients.fetch(id).await.unwrap()), (None, Fetched::NotFound));
@@ -97,31 +100,132 @@ async fn a_late_write_stays_hidden_until_it_is_removed() {
     }
 }
 
+// `erased_objects` of `riak-cli` runs each write against an erased key.
+
 #[tokio::test]
-async fn each_write_that_reads_first_is_refused_and_removes_late_data() {
+async fn a_key_is_reused_only_if_it_has_no_object() {
     let riak = connect().await;
     let patients = riak.typed::<Patient>();
     patients.erase(1).await.unwrap();
-    for write in 0..7 {
-        patients.save_blindly(&patient(1)).await.unwrap();
-        let clock = riak.objects().fetch(&patients.location(1)).await.unwrap().vclock().cloned();
-        let result = match write {
-            0 => patients.create(&patient(1)).await,
-            1 => patients.replace(&patient(1)).await,
-            2 => patients.save(&patient(1)).await,
-            3 => patients.save(&Patient { clock, ..patient(1) }).await,
-            4 => patients.update(1, move_to_next_ward).await.map(drop),
-            5 => patients.update_or_create(&patient(1), move_to_next_ward).await.map(drop),
-            _ => patients.resolve(1, |_| patient(1)).await.map(drop),
-        };
-        let error = result.unwrap_err();
-        assert_matches!(&error, ObjectError::Erased(location) if *location == patients.location(1), "write {write}");
-        assert!(!error.may_have_been_applied() && !error.is_retryable() && error.to_string().contains("`delete`"));
-        assert_eq!(stored(&riak, 1).await, [marker()]);
+    patients.save_blindly(&patient(1)).await.unwrap();
+    let error = patients.create(&patient(1)).await.unwrap_err();
+    assert!(error.to_string().contains("`reuse_erased_key`") && !error.to_string().contains("delete"), "{error}");
+    for id in [1, 2] {
+        patients.reuse_erased_key(&patient(id)).await.unwrap();
+        assert_eq!(patients.update(id, move_to_next_ward).await.unwrap().ward, 2);
+        assert_matches!(patients.reuse_erased_key(&patient(id)).await, Err(ObjectError::Exists(_)));
+        assert_eq!(patients.get(id).await.unwrap().unwrap().ward, 2);
     }
-    patients.delete(1).await.unwrap();
+}
+
+#[tokio::test(start_paused = true)]
+async fn reusing_a_key_fails_if_a_marker_remains() {
+    let gap = Duration::from_secs(1);
+    let (_node, riak) = start_in_memory(Node::builder().conditional_put_mode(ApiOnly { gap }), "").await;
+    let patients = riak.typed::<Patient>();
+    patients.erase(1).await.unwrap();
+    let (new, location) = (patient(1), patients.location(1));
+    // Another marker arrives after Riak has checked the condition of the put.
+    let late_marker = async {
+        sleep(gap / 2).await;
+        riak.objects().store_blindly(&location, marker()).await.unwrap();
+    };
+    let (reused, ()) = tokio::join!(patients.reuse_erased_key(&new), late_marker);
+    assert_matches!(reused, Err(ObjectError::Erased(_)));
+    assert_only_markers(&riak, 1).await;
+    patients.reuse_erased_key(&new).await.unwrap();
+    assert!(patients.get(1).await.unwrap().is_some());
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_cleanup_does_not_hide_an_object_that_has_reused_the_key_since_its_read() {
+    let delay = Duration::from_millis(100);
+    let (node, riak) = start_in_memory(Node::builder(), "").await;
+    let (patients, others) = (riak.typed::<Patient>(), another_client(&riak).typed::<Patient>());
+    for id in 0..20 {
+        patients.erase(id).await.unwrap();
+        patients.save_blindly(&patient(id)).await.unwrap();
+        node.set_delay(delay);
+        let reuse = async {
+            sleep(delay * id / 7 + delay / 20).await;
+            patients.reuse_erased_key(&patient(id)).await
+        };
+        let (reused, merged) = tokio::join!(reuse, others.merge_siblings_of([id]));
+        assert_matches!((reused, merged), (Ok(()), Ok(_)), "{id}");
+        assert!(patients.get(id).await.unwrap().is_some(), "{id}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn reused_keys_stay_visible_after_the_handoff_of_their_markers() {
+    let network = Network::new();
+    let cluster =
+        Node::builder().network(&network).nodes(4).handoff_delay(Duration::from_secs(60)).start().await.unwrap();
+    let riak = Riak::connect(in_network(&network, [cluster[0].addr()], "")).await.unwrap();
+    let patients = riak.typed::<Patient>();
+    for id in 0..50 {
+        patients.create(&patient(id)).await.unwrap();
+    }
+    cluster[3].stop();
+    for id in 0..50 {
+        patients.erase(id).await.unwrap();
+    }
+    cluster[3].restart().await.unwrap();
+    for id in 0..50 {
+        // A job that sweeps old objects, and enough time for Riak to remove a tombstone.
+        patients.delete(id).await.unwrap();
+    }
+    sleep(Duration::from_secs(10)).await;
+    for id in 0..50 {
+        patients.reuse_erased_key(&Patient { allergies: MergeSet::new(), ..patient(id) }).await.unwrap();
+    }
+    sleep(Duration::from_secs(600)).await;
+    assert_eq!(patients.merge_siblings().await.unwrap(), 0);
+    let found = patients.get_many(0..50).all().await.unwrap();
+    assert!(found.len() == 50 && found.iter().all(|patient| patient.allergies.is_empty()), "{found:?}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_save_whose_value_was_not_removed_says_so() {
+    let (node, riak) = start_in_memory(Node::builder(), "").await;
+    let patients = riak.typed::<Patient>();
     patients.create(&patient(1)).await.unwrap();
-    assert_eq!(patients.update(1, move_to_next_ward).await.unwrap().ward, 2);
+    let read = patients.get(1).await.unwrap().unwrap();
+    patients.erase(1).await.unwrap();
+    node.fail_next(RpbGetReq::CODE, "overload", usize::MAX);
+    let error = patients.save(&read).await.unwrap_err();
+    assert!(error.may_have_been_applied() && !error.is_retryable() && !error.is_bad_input(), "{error}");
+    assert!(error.to_string().contains("call `erase` again"), "{error}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn late_data_is_removed_without_indexes() {
+    let (node, riak) = start_in_memory(Node::builder(), "").await;
+    node.fail_next(RpbIndexReq::CODE, "{indexes_not_supported,riak_kv_bitcask_backend}", usize::MAX);
+    let patients = riak.typed::<Patient>();
+    patients.erase(1).await.unwrap();
+    patients.save_blindly(&patient(1)).await.unwrap();
+    // Earlier releases of `riak-cli put` stored their value with the content type of the marker.
+    riak.objects().store_blindly(&patients.location(2), RpbContent { value: "late".into(), ..marker() }).await.unwrap();
+    let error = patients.merge_siblings().await.unwrap_err();
+    assert!(error.to_string().contains("`merge_siblings_of`"), "{error}");
+    let keys = patients.list_keys_by_scanning_the_cluster().all().await.unwrap();
+    assert_eq!(patients.merge_siblings_of(keys).await.unwrap(), 2);
+    for id in [1, 2] {
+        assert_eq!(stored(&riak, id).await, [marker()]);
+    }
+}
+
+#[tokio::test]
+async fn no_marker_is_stored_in_place_of_a_data_type() {
+    let riak = connect().await;
+    let [existing, missing] = ["ada", "bob"].map(|key| Location::new("coins", key).of_type("counters"));
+    riak.convergent().update(&existing, Update::increment(1)).await.unwrap();
+    for location in [existing, missing] {
+        let error = riak.objects().erase(&location).await.unwrap_err();
+        assert!(error.to_string().contains("then delete it"), "{error}");
+        assert!(!riak.objects().fetch(&location).await.unwrap().is_erased());
+    }
 }
 
 #[tokio::test]
@@ -161,13 +265,21 @@ async fn other_writes_cost_no_further_request() {
     patients.update(1, move_to_next_ward).await.unwrap();
     assert_matches!(patients.create(&patient(1)).await, Err(ObjectError::Exists(_)));
     assert_eq!(riak.carrier().take_counts(), [2, 1, 0]);
+    patients.save(&patients.get(1).await.unwrap().unwrap()).await.unwrap();
+    assert_eq!(riak.carrier().take_counts(), [1, 1, 0]);
+    for is_from_bytes in [false, true] {
+        let (content, clock) = riak.objects().fetch(&patients.location(1)).await.unwrap().resolve(&riak_client::Newest);
+        let clock = if is_from_bytes { VClock::from_bytes(clock.unwrap()) } else { clock };
+        riak.objects().store(&patients.location(1), content.unwrap(), &clock.unwrap()).await.unwrap();
+        assert_eq!(riak.carrier().take_counts(), [1 + usize::from(is_from_bytes), 1, 0]);
+    }
     patients.erase(1).await.unwrap();
     assert_eq!(riak.carrier().take_counts(), [2, 1, 0], "the second read confirms the marker");
 }
 
 #[tokio::test(start_paused = true)]
 async fn an_erase_that_has_failed_says_whether_it_may_have_been_applied() {
-    let start = |options| start_in_memory(Node::builder().bucket_type("siblings", &RpbBucketProps::default()), options);
+    let start = |options| start_in_memory(Node::builder(), options);
     let (node, riak) = start("").await;
     node.fail_next(RpbPutReq::CODE, "modified", 32);
     let error = riak.typed::<Patient>().erase(1).await.unwrap_err();
@@ -200,7 +312,7 @@ async fn objects_that_are_erased_beside_edits_stay_hidden() {
 #[tokio::test(start_paused = true)]
 async fn objects_that_are_erased_on_one_side_of_a_partition_stay_hidden() {
     let network = Network::new();
-    let nodes = Node::builder().bucket_type("siblings", &RpbBucketProps::default()).network(&network).nodes(4);
+    let nodes = Node::builder().network(&network).nodes(4);
     let cluster = nodes.start().await.unwrap();
     let side = async |node: usize| Riak::connect(in_network(&network, [cluster[node].addr()], "")).await.unwrap();
     let (riak, other_side) = (side(0).await, side(3).await);
@@ -214,7 +326,7 @@ async fn objects_that_are_erased_on_one_side_of_a_partition_stay_hidden() {
         others.update_or_create(&patient(id), move_to_next_ward).await.unwrap();
     }
     cluster.heal();
-    tokio::time::sleep(Duration::from_secs(600)).await;
+    sleep(Duration::from_secs(600)).await;
     assert_eq!(others.get_many(0..50).all().await.unwrap(), []);
     assert_eq!(others.merge_siblings().await.unwrap(), 50);
     for id in 0..50 {

@@ -134,8 +134,9 @@ macro_rules! built_in {
 
 impl<C: Call> MapReduce<'_, C> {
     built_in! {
-        /// Adds a phase that returns the values of the objects. Objects that do not exist are left out. A deleted
-        /// object has an empty value until Riak has removed it, and an object with siblings ends the job with an error.
+        /// Adds a phase that returns the values of the objects. Objects that do not exist are left out. An erased
+        /// object has an empty value, and so has a deleted one until Riak has removed it. An object with siblings ends the job
+        /// with an error.
         map map_object_value ("filter_notfound");
         /// Adds a phase for objects whose values are Erlang lists, and returns the elements of all of them. Objects
         /// that do not exist are left out.

@@ -139,8 +139,8 @@ fn convert_result<T: DeserializeOwned>(phase: usize, value: &Value) -> Result<T,
     };
     let mut reason = reason_without_value::<T>(&error.to_string());
     if value == "" {
-        reason += " (an object that was deleted has an empty value until Riak has removed it: take the inputs from an \
-                   index of your own, which does not have it any more)";
+        reason += " (an erased object has an empty value, and so has a deleted one until Riak has removed it: take the \
+                   inputs from an index of your own, which has neither)";
     }
     Err(MapReduceError::Result { phase, value: value.to_string(), reason })
 }
@@ -199,8 +199,14 @@ impl From<CallError> for MapReduceError {
     }
 }
 
-/// Reports whether Riak has failed to write a result as JSON. Riak then returns a stack trace of its JSON library, and
-/// closes the connection.
+/// How the reason of a phase begins if its function has expected a single value, and has found siblings.
+const SIBLINGS_REASON: &str = "{badmatch,[{{dict,";
+
+const HAS_SIBLINGS: &str = "has siblings, which the built-in functions cannot read: replace them, for example with \
+                            `merge_siblings()`";
+
+/// Reports whether Riak has failed to write a result as JSON, or the error about an object with siblings, which can have any
+/// bytes. Riak then returns a stack trace of its JSON library, and closes the connection.
 fn is_json_encoding_error(error: &CallError) -> bool {
     let text = error.server_error().map_or_default(|error| error.text.to_string_lossy());
     text.starts_with("Error processing stream message: ")
@@ -211,8 +217,9 @@ impl fmt::Display for MapReduceError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Job(reason) => write!(f, "the job was not sent: {reason}"),
-            Self::Call(error) if is_json_encoding_error(error) => f.write_str(
-                "Riak returns results as JSON, and cannot write one of these as such: values and keys have to be UTF-8, \
+            Self::Call(error) if is_json_encoding_error(error) => write!(
+                f,
+                "either an object {HAS_SIBLINGS}. Or Riak cannot write a result as JSON: values and keys have to be UTF-8, \
                  which the formats `cbor`, `msgpack` and `protobuf` are not, and whole objects need a further phase. \
                  Read such objects with a query or `get_many`, or let an Erlang function of yours make text of them. \
                  In a bucket type, Riak also cannot write the keys that a reduce phase such as `reduce_sort` returns: \
@@ -222,7 +229,11 @@ impl fmt::Display for MapReduceError {
             Self::Phase { phase, reason, input } => {
                 write!(f, "phase {phase} has failed: {}", Excerpt(erlang_text::leading_atoms(reason)))?;
                 let object = input.as_deref().and_then(erlang_text::object_name);
-                object.map_or(Ok(()), |object| write!(f, ", for the object {}", Excerpt(object)))
+                object.map_or(Ok(()), |object| write!(f, ", for the object {}", Excerpt(object)))?;
+                if reason.starts_with(SIBLINGS_REASON) {
+                    write!(f, ": the object {HAS_SIBLINGS}")?;
+                }
+                Ok(())
             }
             Self::Result { phase, reason, .. } => {
                 write!(f, "a result of phase {phase} is not of the type asked for: {}", Excerpt(reason))
@@ -241,6 +252,14 @@ impl std::error::Error for MapReduceError {}
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    /// The reason is from a real node, in short.
+    #[test]
+    fn a_phase_that_has_failed_on_siblings_names_them() {
+        let text = |reason: &str| MapReduceError::Phase { phase: 0, reason: reason.into(), input: None }.to_string();
+        assert!(text(r#"{badmatch,[{{dict,4,16},<<"a">>},{{dict,4,16},<<"b">>}]}"#).contains("has siblings"));
+        assert_eq!(text("{badmatch,error}"), "phase 0 has failed: badmatch, error");
+    }
 
     #[test]
     fn each_pair_of_an_erlang_list_is_a_result() {

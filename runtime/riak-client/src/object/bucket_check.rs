@@ -44,6 +44,8 @@ pub(crate) enum TypeKind {
     Consistent,
     /// `write_once=true`.
     WriteOnce,
+    /// It has a `datatype`.
+    DataType,
     /// Riak refuses to show the properties, usually for lack of the permission.
     Unknown,
 }
@@ -53,6 +55,7 @@ impl From<&RpbBucketProps> for TypeKind {
         match (props.consistent, props.write_once) {
             (Some(true), _) => Self::Consistent,
             (_, Some(true)) => Self::WriteOnce,
+            _ if props.datatype.is_some() => Self::DataType,
             _ => Self::Ordinary,
         }
     }
@@ -135,7 +138,7 @@ impl<C: Call> Riak<C> {
         let kind = match self.props_of_bucket(location).await {
             Ok(props) => TypeKind::from(&props),
             // A missing type may be created later.
-            Err(error) if error.is_retryable() || error.is(ServerErrorKind::NoSuchBucketType) => return Err(error),
+            Err(error) if error.is_transient() || error.is(ServerErrorKind::NoSuchBucketType) => return Err(error),
             Err(_) => TypeKind::Unknown,
         };
         self.state.buckets.types.insert(location.type_name().into(), kind);
@@ -158,6 +161,7 @@ impl<C: Call> Riak<C> {
             return Err(unsafe_bucket(location, opt_out));
         }
         let kind = TypeKind::from(&props);
+        self.state.buckets.types.insert(location.type_name().into(), kind);
         self.state.buckets.approvals.insert(bucket_of(location), Approval { kind, expires_at });
         Ok(kind)
     }

@@ -67,7 +67,7 @@ impl From<RpbGetResp> for Fetched {
     #[inline]
     fn from(response: RpbGetResp) -> Self {
         let RpbGetResp { mut content, vclock, unchanged, .. } = response;
-        let vclock = vclock.and_then(VClock::from_bytes);
+        let vclock = vclock.and_then(VClock::from_bytes).map(|clock| clock.after_read_of(&content));
         // Checked first: a clock in such a response belongs to an object, not to a tombstone.
         if content.is_empty() && unchanged == Some(true) {
             return Self::Unchanged;

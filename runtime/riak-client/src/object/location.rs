@@ -41,7 +41,6 @@ impl Location {
     }
 
     /// Creates a location in a bucket of this type; `None` is the default bucket type.
-    #[cfg(feature = "derive")]
     pub(crate) fn within(bucket_type: Option<&Blob>, bucket: &Blob, key: Blob) -> Self {
         Self { bucket_type: bucket_type.cloned(), bucket: bucket.clone(), key }
     }
@@ -78,7 +77,7 @@ impl Location {
     }
 
     /// Returns a request that fetches the object without its value.
-    pub(super) fn head(&self) -> RpbGetReq {
+    pub(crate) fn head(&self) -> RpbGetReq {
         RpbGetReq { head: Some(true), ..self.get() }
     }
 

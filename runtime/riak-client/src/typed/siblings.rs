@@ -3,38 +3,31 @@
 //! Riak indexes each sibling, and not their merge. If one client reopens a ticket while another moves it to a new team, the
 //! merged ticket belongs under a term that neither sibling has. No query can tell that it is missing there.
 
+use std::collections::BTreeSet;
 use std::future::ready;
 use std::pin::pin;
 
-use futures_util::{StreamExt, TryStreamExt, stream};
+use futures_util::{Stream, StreamExt, TryStreamExt, stream};
 use riak_runtime::Message;
-use riak_runtime::client::{Call, CallError, Excerpt, NotSent, ServerError};
+use riak_runtime::client::{Call, CallError, Excerpt, NotSent, ServerErrorKind};
 
 use super::content::Need;
-use super::erase::{is_erased, marker_replacing};
 use super::index_range::IndexRange;
-use super::{MergeRule, ObjectError, RiakObject, Typed, has_several_values};
+use super::{IntoTerm, MergeRule, ObjectError, RiakObject, Typed, has_several_values};
 use crate::bulk::DEFAULT_CONCURRENCY;
+use crate::index::IndexEntry;
 use crate::jobs::{Job, ResultOrder, run_jobs};
+use crate::object::erasure::{has_hidden_values, is_erased};
 use crate::object::time_limit::TimeLimit;
-use crate::object::{BucketCheck, Changed, PutRules, Stored, is_conflict};
+use crate::object::{BucketCheck, Changed, MAX_WRITES, PutRules, Stored, is_conflict, too_many_writers};
 use crate::riak_kv::RpbContent;
 use crate::{Fetched, Location};
-
-/// How often siblings are replaced if each attempt meets another concurrent write.
-pub(super) const MAX_WRITES: usize = 16;
-
-/// Returns the error after [`MAX_WRITES`] attempts, which is that of any other lost race.
-pub(super) fn too_many_writers() -> CallError {
-    CallError::Server(ServerError::new("modified", 0)).of_operation("other writers kept adding siblings".into())
-}
 
 impl<T: RiakObject, C: Call> Typed<T, C> {
     /// Whether merged siblings can have a term that none of them has.
     pub(super) const MERGES_TERMS: bool = T::HAS_COMPUTED_INDEX && matches!(T::MERGE, MergeRule::Function(_));
 
-    /// Makes a write, and then replaces the siblings that must not stay, in the time that is left: those whose merge no query
-    /// would find, or those of an erased object. `write` returns `None` if it has found the object erased.
+    /// Makes a write, and then replaces the siblings whose merge no query would find, in the time that is left.
     ///
     /// `write` is a function, because an `async fn` would store a future twice (rust-lang/rust#62958).
     pub(super) async fn write_and_store_merge<R, E, F>(
@@ -44,18 +37,14 @@ impl<T: RiakObject, C: Call> Typed<T, C> {
     ) -> Result<R, E>
     where
         E: From<ObjectError>,
-        F: Future<Output = Result<Option<(R, Stored)>, E>>,
+        F: Future<Output = Result<(R, Stored), E>>,
     {
         let limit = TimeLimit::of(self.bucket.riak.carrier());
-        // Boxed, to keep the future of the common case small.
-        let store_merged = |need| Box::pin(self.store_merged(location, need, limit));
-        let Some((result, stored)) = write().await? else {
-            // If this fails, the data stays hidden, and the write is refused all the same.
-            _ = store_merged(Need::Always).await;
-            return Err(ObjectError::Erased(location.clone()).into());
-        };
+        let (result, stored) = write().await?;
         if stored.has_siblings {
-            store_merged(Need::IfTermIsMissing).await.map_err(|error| unlisted(location, &error))?;
+            // Boxed, to keep the future of the common case small.
+            let merged = Box::pin(self.store_merged(location, Need::IfTermIsMissing, limit)).await;
+            merged.map_err(|error| unlisted(location, &error))?;
         }
         Ok(result)
     }
@@ -65,38 +54,29 @@ impl<T: RiakObject, C: Call> Typed<T, C> {
         PutRules { check, reports_siblings: Self::MERGES_TERMS }
     }
 
-    /// Replaces the siblings of an object with their merge. Reports whether it has written.
+    /// Replaces the siblings of an object with their merge, or with the marker if it is erased. Reports whether there were
+    /// any to replace.
     async fn store_merged(&self, location: &Location, mut need: Need, limit: TimeLimit) -> Result<bool, ObjectError> {
         // Only a bucket that keeps siblings returns any, so the bucket needs no check.
         let rules = Self::put_rules(BucketCheck::LastWriteMayWin);
         for writes in 0..MAX_WRITES {
-            let round =
-                move |found| self.merged_content(location, &found, need).map(|content| Changed { content, result: () });
+            let round = move |found: Fetched| {
+                let siblings = found.contents();
+                let merge = has_several_values(siblings).then(|| self.encode_merge_of(location.key(), siblings, need));
+                Ok(Changed { content: merge.transpose()?.flatten(), result: () })
+            };
+            let fail = |error| ObjectError::of_write(location, error);
             let (changed, stored) =
-                limit.apply_to(&self.bucket.riak).objects().update_fetched(location, rules, round).await?;
+                match limit.apply_to(&self.bucket.riak).objects().update_fetched(location, rules, fail, round).await {
+                    Err(ObjectError::Erased(_)) => return Ok(true),
+                    result => result?,
+                };
             if !stored.has_siblings {
                 return Ok(writes > 0 || changed.content.is_some());
             }
             need = Need::IfTermIsMissing;
         }
         Err(too_many_writers().into())
-    }
-
-    /// Returns the content to store in place of the siblings; `None` if they can stay.
-    fn merged_content(
-        &self,
-        location: &Location,
-        found: &Fetched,
-        need: Need,
-    ) -> Result<Option<RpbContent>, ObjectError> {
-        let siblings = found.contents();
-        if is_erased(siblings) {
-            return Ok(marker_replacing(siblings));
-        }
-        if !has_several_values(siblings) {
-            return Ok(None);
-        }
-        self.encode_merge_of(location.key(), siblings, need)
     }
 }
 
@@ -115,7 +95,8 @@ fn unlisted(location: &Location, error: &ObjectError) -> ObjectError {
 
 impl<T: RiakObject, C: Call + Clone> Typed<T, C> {
     /// Merges and stores each object of the bucket that has siblings, and returns their number. Of an
-    /// [erased](Self::erase) object, only the marker stays. Reads all objects, and needs a storage backend with indexes.
+    /// [erased](Self::erase) object, only the marker stays. Reads all objects, and needs a storage backend with indexes:
+    /// on Bitcask, use [`merge_siblings_of`](Self::merge_siblings_of).
     ///
     /// Call this after a partition or another outage, when the nodes have no more transfers. No writer has seen the siblings
     /// that were made meanwhile, so a computed index can lack the terms of their merge.
@@ -140,10 +121,54 @@ impl<T: RiakObject, C: Call + Clone> Typed<T, C> {
     /// Panics as [`update`](Self::update) does.
     pub async fn merge_siblings(&self) -> Result<u64, ObjectError> {
         let range = IndexRange::of_bucket(&self.bucket.name);
-        let reads = self.bucket.read_all(self.bucket.entries(&range, self.all().request()));
-        let jobs = reads.try_filter_map(|read| {
+        match self.merge_entries(self.bucket.entries(&range, self.all().request())).await {
+            Err(ObjectError::Call(error)) if error.is(ServerErrorKind::NoIndexes) => {
+                let text = format!(
+                    "`merge_siblings` needs indexes, so pass the keys of `list_keys_by_scanning_the_cluster()` to \
+                     `merge_siblings_of` instead: {error}"
+                );
+                Err(error.of_operation(text).into())
+            }
+            result => result,
+        }
+    }
+
+    /// Does the same as [`merge_siblings`](Self::merge_siblings) for the objects with these keys, on any storage backend.
+    ///
+    /// ```
+    /// # #[derive(serde::Serialize, serde::Deserialize, riak_client::RiakObject)]
+    /// # #[riak(bucket = "tickets", bucket_type = "siblings")]
+    /// # struct Ticket { #[riak(key)] id: u64, #[riak(merge)] team: riak_client::Latest<String> }
+    /// # riak_rustdoc::run(async |riak| {
+    /// let tickets = riak.typed::<Ticket>();
+    /// tickets.merge_siblings_of(tickets.list_keys_by_scanning_the_cluster().all().await?).await?;
+    /// # Ok(()) });
+    /// ```
+    ///
+    /// # Errors
+    ///
+    /// Fails as [`merge_siblings`](Self::merge_siblings) does.
+    ///
+    /// # Panics
+    ///
+    /// Panics as [`update`](Self::update) does.
+    pub async fn merge_siblings_of<K: IntoTerm<T::Key>>(
+        &self,
+        keys: impl IntoIterator<Item = K>,
+    ) -> Result<u64, ObjectError> {
+        // A scan can list a key twice.
+        let keys: BTreeSet<_> = keys.into_iter().map(IntoTerm::into_term).collect();
+        let entries: Vec<_> = keys.into_iter().map(|key| Ok(IndexEntry { key, term: None, object: None })).collect();
+        self.merge_entries(stream::iter(entries)).await
+    }
+
+    async fn merge_entries(
+        &self,
+        entries: impl Stream<Item = Result<IndexEntry, ObjectError>> + Send,
+    ) -> Result<u64, ObjectError> {
+        let jobs = self.bucket.read_all(entries).try_filter_map(|read| {
             let (location, len) = (self.bucket.location_of(read.entry.key), read.response.encoded_len());
-            ready(Ok(has_several_values(&read.response.content).then_some(MergeJob { objects: self, location, len })))
+            ready(Ok(needs_merge(&read.response.content).then_some(MergeJob { objects: self, location, len })))
         });
         // The keys are collected first, so that no read is left waiting during a write.
         let jobs = stream::iter(jobs.try_collect::<Vec<_>>().await?);
@@ -157,6 +182,10 @@ impl<T: RiakObject, C: Call + Clone> Typed<T, C> {
         }
         first_error.map_or(Ok(count), Err)
     }
+}
+
+fn needs_merge(siblings: &[RpbContent]) -> bool {
+    if is_erased(siblings) { has_hidden_values(siblings) } else { has_several_values(siblings) }
 }
 
 /// Stores the merge of one object.

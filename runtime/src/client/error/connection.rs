@@ -193,7 +193,7 @@ impl ConnectionError {
     pub(crate) fn is_permanent(&self) -> bool {
         match self {
             Self::Stopped => true,
-            Self::Refused(error) => !error.is_retryable(),
+            Self::Refused(error) => !error.is_transient(),
             #[cfg(feature = "tls-no-provider")]
             Self::Tls(error) => !matches!(**error, crate::tls::TlsError::Io(..)),
             _ => false,

@@ -67,6 +67,8 @@ pub enum NotSent {
     },
     /// The write was computed from a value that is no longer the current one. Repeating the operation reads it again.
     Outdated,
+    /// The object is erased, so `riak-client` has refused the write, or has removed the value that it had sent.
+    Erased,
     /// A unary call was made for an operation whose response is always a stream.
     Streams {
         /// The operation's name.
@@ -143,6 +145,7 @@ impl fmt::Display for NotSent {
             ),
             Self::Refused { reason } => f.write_str(reason),
             Self::Outdated => f.write_str("it was computed from a value that is outdated: try again"),
+            Self::Erased => f.write_str("the object is erased"),
             Self::NoNodes => f.write_str("the cluster has no nodes: name at least one"),
             Self::Streams { operation } => {
                 write!(f, "{operation} responds with a stream: make a streaming call")

@@ -115,7 +115,7 @@ pub(super) struct UpstreamCall {
     /// The hash of the message code and the body that the call has sent.
     request: RequestDigest,
     /// Whether the upstream server's error means that a retry may help.
-    is_retryable: bool,
+    is_transient: bool,
 }
 
 impl ErrorReply {
@@ -124,11 +124,11 @@ impl ErrorReply {
         let mut reply = Self::unquoted(error);
         // Only the call knows which service has responded, and the meaning of a text depends on that. "image/bmp is not
         // a supported type" resembles an error of a Riak node that is starting, but is permanent in an image service.
-        let is_retryable = error.server_error().is_some_and(ServerError::is_retryable);
+        let is_transient = error.server_error().is_some_and(ServerError::is_transient);
         match quoting(error, forwarding) {
-            Quoting::Always => reply.quote_if_refusal(is_retryable),
+            Quoting::Always => reply.quote_if_refusal(is_transient),
             Quoting::Never => {}
-            Quoting::UnlessServed(request) => reply.upstream_call = Some(UpstreamCall { request, is_retryable }),
+            Quoting::UnlessServed(request) => reply.upstream_call = Some(UpstreamCall { request, is_transient }),
         }
         reply
     }
@@ -147,15 +147,15 @@ impl ErrorReply {
         if let Some(call) = self.upstream_call
             && call.request != RequestDigest::new(served.code, &served.body)
         {
-            self.quote_if_refusal(call.is_retryable);
+            self.quote_if_refusal(call.is_transient);
         }
         self
     }
 
-    /// Adds the prefix if the text is a refusal. `is_retryable` says whether a retry of the failed call may help.
+    /// Adds the prefix if the text is a refusal. `is_transient` says whether a retry of the failed call may help.
     ///
     /// The prefix hides all that a client would conclude from the text, so two other parts of the error change with it.
-    fn quote_if_refusal(&mut self, is_retryable: bool) {
+    fn quote_if_refusal(&mut self, is_transient: bool) {
         // All refusals of Riak count, whichever service has sent the text, because the handler's client may be a client
         // of Riak.
         if !ServerError::reads_as_refusal(&self.text, self.number) {
@@ -163,7 +163,7 @@ impl ErrorReply {
         }
         // A flag now says that a retry may help. That is safe: without a refusal, the client retries only requests that
         // may be applied twice.
-        self.flags.retryable |= is_retryable;
+        self.flags.retryable |= is_transient;
         // If the text has reported a crash, the client no longer expects the connection to close, so it stays open.
         self.close &= !ServerError::new(self.text.clone(), self.number).is_crash();
         self.text = [QUOTE_PREFIX, &self.text].concat().into();

@@ -121,7 +121,7 @@ async fn the_error_of_another_service_is_not_retried_because_it_resembles_one_of
     for text in ["image/bmp is not a supported type", "unavailable", "{r_val_unsatisfied,2,1}"] {
         for is_encoded in [false, true] {
             let (error, calls) = convert_with_failing_backend(text, is_encoded).await;
-            assert_eq!((calls, error.is_retryable()), (1, false), "{error}");
+            assert_eq!((calls, error.is_transient()), (1, false), "{error}");
             assert!(error.may_have_been_applied() && error.to_string().contains(text), "{error}");
         }
     }

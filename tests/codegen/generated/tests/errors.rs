@@ -55,7 +55,7 @@ async fn texts_do_not_have_the_meaning_that_riak_gives_them() {
     ] {
         for error in errors(ErrorReply::new(text)).await {
             assert_eq!(error.to_string(), format!("the server responded with an error: {text}"));
-            assert!(!error.is_retryable() && error.may_have_been_applied(), "{text}");
+            assert!(!error.is_transient() && error.may_have_been_applied(), "{text}");
             assert!(error.is(kind), "{text}");
         }
     }
@@ -64,19 +64,19 @@ async fn texts_do_not_have_the_meaning_that_riak_gives_them() {
 /// Servers send these texts themselves, whatever their service is.
 #[tokio::test]
 async fn texts_of_the_server_keep_their_meaning() {
-    for (text, is_retryable) in [
+    for (text, is_transient) in [
         ("Unknown message code: 9", true),
         ("overload", true),
         ("Error processing incoming message: the tag is invalid", false),
     ] {
         let [error, _] = errors(ErrorReply::new(text)).await;
-        assert_eq!(error.is_retryable(), is_retryable, "{text}");
+        assert_eq!(error.is_transient(), is_transient, "{text}");
     }
 }
 
 #[tokio::test]
 async fn an_error_may_say_that_nothing_was_applied_and_that_a_retry_may_help() {
-    for (reply, may_be_applied, is_retryable) in [
+    for (reply, may_be_applied, is_transient) in [
         (ErrorReply::new("there is no job 7"), true, false),
         (ErrorReply::new("there is no job 7").nothing_applied(), false, false),
         (ErrorReply::new("busy").retryable(), true, true),
@@ -84,8 +84,8 @@ async fn an_error_may_say_that_nothing_was_applied_and_that_a_retry_may_help() {
     ] {
         for error in errors(reply).await {
             assert_eq!(
-                (error.may_have_been_applied(), error.is_retryable()),
-                (may_be_applied, is_retryable),
+                (error.may_have_been_applied(), error.is_transient()),
+                (may_be_applied, is_transient),
                 "{error}"
             );
         }
@@ -127,7 +127,7 @@ impl Service for Forward {
 async fn a_proxy_of_frames_loses_the_flags_of_an_error() {
     let backend = connect(JobsService(Failing(ErrorReply::new("busy").nothing_applied().retryable()))).await;
     let error = Jobs::new(connect(Forward(backend)).await).get(GetJobReq::default()).await.unwrap_err();
-    assert!(error.to_string().contains("busy") && error.may_have_been_applied() && !error.is_retryable(), "{error}");
+    assert!(error.to_string().contains("busy") && error.may_have_been_applied() && !error.is_transient(), "{error}");
 }
 
 /// Refuses the first request.

@@ -56,7 +56,7 @@ pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 /// An operation on a key, which waits for its turn or has it. Dropping it passes the turn on.
 pub(crate) struct Turn<'c, C> {
     riak: &'c Riak<C>,
-    location: &'c Location,
+    pub(super) location: &'c Location,
     /// The time limit of the operation, which includes the waits.
     pub(crate) limit: TimeLimit,
     queue: Arc<KeyQueue>,

@@ -77,7 +77,7 @@ impl Verdict {
             CallError::UnexpectedCode { .. } => Self::CONNECTION_FAILED,
             CallError::Lost(error) if !error.is_caused_by_client() => Self::CONNECTION_FAILED,
             // A wrong user or password is the caller's fault.
-            CallError::NotSent(NotSent::Connection(_)) if !error.is_retryable() => Self::UNKNOWN,
+            CallError::NotSent(NotSent::Connection(_)) if !error.is_transient() => Self::UNKNOWN,
             CallError::NotSent(NotSent::Connection(error)) if !error.is_caused_by_client() => Self::DOWN,
             _ => Self::UNKNOWN,
         }
@@ -92,7 +92,7 @@ impl Verdict {
             // Only this request may crash the node.
             Kind::Crashed => (Health::Unknown, RequestOutcome::Failed),
             // The request itself was at fault.
-            Kind::Other if error.is_certain_refusal() && !error.is_retryable() => return Self::RESPONDED,
+            Kind::Other if error.is_certain_refusal() && !error.is_transient() => return Self::RESPONDED,
             // The node itself works, but replicas on other nodes may not.
             Kind::Other | Kind::QuorumUnmet | Kind::Unavailable => (Health::Good, RequestOutcome::Failed),
             // All other kinds are about the request or its object.

@@ -3,6 +3,7 @@
 //! | the attempt failed because | the next attempt is made | limited by the time of the call, and by |
 //! |--|--|--|
 //! | the node cannot be connected to, is starting, or lacks a request that other nodes serve | at any node | nothing else |
+//! | the node blocks the request | at another node | the number of nodes |
 //! | the request was not sent for another reason, or no node serves it | at another node | `max_attempts` |
 //! | the server responded with an error that may be temporary | at any node | `max_attempts`, the retry budget |
 //! | no response came, or the connection was lost | at any node | `max_attempts`, the retry budget |
@@ -41,7 +42,7 @@ pub(super) struct CallFacts {
     pub(super) is_safe: bool,
     /// Whether the request itself sets a timeout for the server.
     pub(super) sets_timeout: bool,
-    /// Whether there is another node, except for those that do not know the request.
+    /// Whether there is another node, except for those that do not know the request, or block it.
     pub(super) has_other_node: bool,
     /// Whether this node alone refuses connections, for example because of the password.
     pub(super) is_refused_only_here: bool,
@@ -55,7 +56,7 @@ pub(super) fn decide(error: &CallError, call: CallFacts) -> Decision {
         // The node has not processed the request, and the call goes on until a node is up.
         _ if call.waits_for_node => Decision::Retry,
         // Every node would fail in the same way.
-        _ if !error.is_retryable() && !call.is_refused_only_here => Decision::GiveUp,
+        _ if !error.is_transient() && !call.is_refused_only_here && !is_unknown_or_blocked(error) => Decision::GiveUp,
         // Only another node could help, and there is none.
         _ if needs_another_node(error) && !call.has_other_node => Decision::GiveUp,
         // The caller has chosen how long the server works on the request.
@@ -64,7 +65,7 @@ pub(super) fn decide(error: &CallError, call: CallFacts) -> Decision {
         _ if error.is_outcome_unknown() && !call.is_safe => Decision::GiveUp,
         // The node has done no work, so the retry adds no load.
         CallError::NotSent(_) | CallError::Timeout { sent: false, .. } => Decision::Retry,
-        _ if error.means(ServerErrorKind::NotServed) => Decision::Retry,
+        _ if is_unknown_or_blocked(error) => Decision::Retry,
         _ => Decision::RetryWithinBudget,
     }
 }
@@ -85,8 +86,13 @@ fn needs_another_node(error: &CallError) -> bool {
         CallError::NotSent(reason) => {
             matches!(reason, NotSent::Connecting { .. } | NotSent::PoolTimeout { .. } | NotSent::Deadline)
         }
-        error => error.means(ServerErrorKind::NotServed),
+        error => is_unknown_or_blocked(error),
     }
+}
+
+/// Reports whether the node serves no request of this kind. A node with another release or configuration may.
+pub(super) fn is_unknown_or_blocked(error: &CallError) -> bool {
+    error.means(ServerErrorKind::NotServed) || error.means(ServerErrorKind::Disabled)
 }
 
 /// Reports whether an attempt failed because the node cannot be connected to or is unconfirmed, for example during a restart. `Closed` is
@@ -153,7 +159,8 @@ mod tests {
     #[test]
     fn permanent_errors_of_a_node_are_retried_only_at_another() {
         let late = NotSent::Connecting { after: Duration::ZERO };
-        for error in [server("Unknown message code: 11"), NotSent::Deadline.into(), late.into()] {
+        let blocked = server("Security not enabled; service riak_kv_pb_mapred blocked.");
+        for error in [server("Unknown message code: 11"), blocked, NotSent::Deadline.into(), late.into()] {
             assert_eq!(decide(&error, WRITE), Retry, "{error}");
             assert_eq!(decide(&error, CallFacts { has_other_node: false, ..READ }), GiveUp, "{error}");
         }

@@ -49,10 +49,20 @@ impl CallAttempts<'_, '_> {
 
     /// Reports whether the node is unavailable, and the call may wait until a node is up.
     pub(super) fn waits_for_node(&self, member: &Member, error: &CallError) -> bool {
-        let are_retries_enabled = self.cluster.inner.config.retry.max_attempts > 1;
         // Without a deadline, the call could wait for ever.
-        let can_wait = are_retries_enabled && self.limits.wait_deadline.is_some();
+        let can_wait = self.are_retries_enabled() && self.limits.wait_deadline.is_some();
         can_wait && is_node_unavailable(error, self.why_request_is_unknown(member, error))
+    }
+
+    /// Reports whether the node's configuration blocks the request, and this call learns that only now.
+    pub(super) fn is_first_block_by(&self, member: &Member, error: &CallError) -> bool {
+        self.are_retries_enabled()
+            && error.means(ServerErrorKind::Disabled)
+            && !self.failed.lacks_request(member.node())
+    }
+
+    fn are_retries_enabled(&self) -> bool {
+        self.cluster.inner.config.retry.max_attempts > 1
     }
 
     /// Collects the facts for a retry that would begin after `pause`. `self.failed` has to list the failed attempt.
@@ -72,8 +82,8 @@ impl CallAttempts<'_, '_> {
             waits_for_node,
             is_safe: self.request.retry().is_safe(),
             sets_timeout: self.request_sets_timeout(),
-            // A node that has already refused this request as unknown would do so again.
-            has_other_node: self.other_members(member).any(|other| !self.failed.has_refused_as_unknown(other.node())),
+            // A node that has already refused this kind of request would do so again.
+            has_other_node: self.other_members(member).any(|other| !self.failed.lacks_request(other.node())),
             is_refused_only_here: self.is_only_node_to_refuse_connections(member, error),
         }
     }

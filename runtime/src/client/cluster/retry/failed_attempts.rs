@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
+use super::decision::is_unknown_or_blocked;
 use crate::client::cluster::setup::RetryConfig;
-use crate::client::error::{Attempt, CallError, NotSent, ServerErrorKind};
+use crate::client::error::{Attempt, CallError, NotSent};
 use crate::client::node::Node;
 use crate::client::random;
 
@@ -25,9 +26,9 @@ impl FailedAttempts {
         self.list.push(attempt);
     }
 
-    /// Adds an attempt that does not count, because its node is not up. It replaces the previous attempt at that node, so
-    /// that the error does not list hundreds of them, and has then taken all the time since the call began. An attempt
-    /// that may have been applied stays in the list.
+    /// Adds an attempt that does not count, because its node is not up or blocks the request. It replaces the previous
+    /// attempt at that node, so that the error does not list hundreds of them, and has then taken all the time since the
+    /// call began. An attempt that may have been applied stays in the list.
     pub(super) fn add_uncounted(&mut self, mut attempt: Attempt, call_duration: Duration) {
         let is_replaceable = |past: &Attempt| past.node == attempt.node && !past.error.is_outcome_unknown();
         if let Some(previous) = self.list.iter().rposition(is_replaceable) {
@@ -53,9 +54,9 @@ impl FailedAttempts {
         config.max_attempts.saturating_sub(self.counted)
     }
 
-    /// Reports whether a node has refused the request as unknown.
-    pub(super) fn has_refused_as_unknown(&self, node: &Node) -> bool {
-        self.list.iter().any(|attempt| attempt.node == *node && attempt.error.means(ServerErrorKind::NotServed))
+    /// Reports whether a node has refused the request as unknown or blocked.
+    pub(super) fn lacks_request(&self, node: &Node) -> bool {
+        self.list.iter().any(|attempt| attempt.node == *node && is_unknown_or_blocked(&attempt.error))
     }
 
     /// Returns the backoff before the next attempt. It is random, and grows with the number of attempts. There is none
@@ -72,7 +73,7 @@ impl FailedAttempts {
 /// Reports whether an error may mean that the whole cluster is overloaded or lacks nodes.
 fn concerns_all_nodes(error: &CallError) -> bool {
     match error {
-        CallError::Server(error) => error.trusted_kind() != ServerErrorKind::NotServed,
+        CallError::Server(_) => !is_unknown_or_blocked(error),
         CallError::NotSent(reason) => matches!(reason, NotSent::QueueFull { .. } | NotSent::Interrupted(_)),
         _ => false,
     }

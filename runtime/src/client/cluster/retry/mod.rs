@@ -88,6 +88,9 @@ impl CallAttempts<'_, '_> {
             // counted towards `max_attempts`, the call would fail long before a restart is over.
             let call_duration = now().saturating_duration_since(self.started_at);
             self.failed.add_uncounted(attempt, call_duration);
+        } else if self.is_first_block_by(failure.member, failure.error) {
+            // During an upgrade, more nodes can block the request than `max_attempts` allows.
+            self.failed.add_uncounted(attempt, duration);
         } else {
             self.failed.add(attempt);
         }
@@ -105,6 +108,6 @@ impl CallAttempts<'_, '_> {
             }
         }
         attempts.append(&mut self.failed.list);
-        Tried::error(attempts, self.request.operation())
+        Tried::error(attempts, self.request.operation(), self.request.retry())
     }
 }

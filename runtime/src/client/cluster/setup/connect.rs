@@ -125,7 +125,7 @@ fn should_repeat(error: &CallError, deadline: Option<Instant>) -> bool {
         CallError::Tried(tried) => tried.attempts().iter().all(|attempt| is_permanent(&attempt.error)),
         error => is_permanent(error),
     };
-    !are_all_permanent && error.is_retryable() && deadline.is_some_and(|deadline| now() < deadline)
+    !are_all_permanent && error.is_transient() && deadline.is_some_and(|deadline| now() < deadline)
 }
 
 /// Returns the error of `connect`, given those of the last round and of the round before it, if there was one.

@@ -8,7 +8,7 @@
 //! An error is a *refusal* if the server has changed nothing, so that even a write can safely be sent again. For
 //! example, these are responses to a put:
 //!
-//! | text                      | kind              | refusal                             | retryable |
+//! | text                      | kind              | refusal                             | transient |
 //! |---------------------------|-------------------|-------------------------------------|-----------|
 //! | `modified`                | `ConditionFailed` | yes                                 | no        |
 //! | `{w_val_unsatisfied,2,1}` | `QuorumUnmet`     | no: a replica may have the value    | yes       |
@@ -86,7 +86,7 @@ impl ServerError {
     }
 
     /// Reports whether the same request may succeed later or at another node, according to the flags or the kind.
-    pub(crate) fn is_retryable(&self) -> bool {
+    pub(crate) fn is_transient(&self) -> bool {
         self.flags().retryable || self.trusted_kind().is_retryable()
     }
 

@@ -17,7 +17,7 @@
 ///         Some(ServerErrorKind::ConditionFailed) => 412,
 ///         Some(ServerErrorKind::TooLarge) => 413,
 ///         // Whoever gets a 503 makes the request again.
-///         Some(kind) if kind.is_retryable() && !error.may_have_been_applied() => 503,
+///         _ if error.is_retryable() => 503,
 ///         _ => 500,
 ///     }
 /// }
@@ -103,8 +103,8 @@ pub enum ServerErrorKind {
 impl ServerErrorKind {
     /// Reports whether the same request could succeed later or at another node: [`Timeout`](Self::Timeout),
     /// [`Overload`](Self::Overload), [`Unavailable`](Self::Unavailable), [`QuorumUnmet`](Self::QuorumUnmet)
-    /// and [`NotServed`](Self::NotServed). Whether a retry is *safe* is another question: see
-    /// [`CallError::may_have_been_applied`](crate::client::CallError::may_have_been_applied).
+    /// and [`NotServed`](Self::NotServed). The kind does not show whether a retry is *safe*: see
+    /// [`CallError::is_retryable`](crate::client::CallError::is_retryable).
     #[must_use]
     pub fn is_retryable(self) -> bool {
         matches!(self, Self::Timeout | Self::Overload | Self::Unavailable | Self::QuorumUnmet | Self::NotServed)

@@ -56,8 +56,8 @@ pub struct ServerError {
     service: Service,
     /// The retry class that the operation declares.
     retry: Retry,
-    /// Whether the caller has set [`Retry::Once`] in the options of this call.
-    is_called_once: bool,
+    /// The retry class of the call, which also depends on its options and its causal context; `None` if it is not known.
+    retry_of_call: Option<Retry>,
     /// The [`ErrorFlags`] that the server has sent, as a number, which takes a single byte. Riak sends none.
     flags: u8,
 }
@@ -94,7 +94,7 @@ impl ServerError {
             details: None,
             service: Service::Riak,
             retry: Retry::Never,
-            is_called_once: false,
+            retry_of_call: None,
             flags: 0,
         }
     }
@@ -126,7 +126,7 @@ impl ServerError {
     /// Riak gives them, and whether data may have changed.
     ///
     /// An operation without [`served_by`](Operation::served_by) is not Riak's. Its errors have no advice, and are
-    /// retryable only if their text is one that a server of this crate sends, such as "overload", or if the server
+    /// transient only if their text is one that a server of this crate sends, such as "overload", or if the server
     /// [says so](crate::operation::ErrorFlags::retryable).
     #[must_use]
     pub fn of(mut self, operation: &Operation) -> Self {
@@ -147,11 +147,13 @@ impl ServerError {
     }
 
     /// Records the retry class of the call, which the caller's options may have set.
-    ///
-    /// The options can only make the client more cautious, because they do not change what the server does. So
-    /// [`Retry::Once`] is recorded in addition to the operation's class, and any other class is ignored.
     pub(crate) fn set_retry_of_call(&mut self, retry: Retry) {
-        self.is_called_once = retry == Retry::Once;
+        self.retry_of_call = Some(retry);
+    }
+
+    /// Returns the retry class of the call, or else that of its operation.
+    pub(super) fn retry_of_call(&self) -> Retry {
+        self.retry_of_call.unwrap_or(self.retry)
     }
 
     /// Returns the whole error response as a message, which may have more fields than the text and the number. Its type
@@ -190,7 +192,8 @@ impl ServerError {
     /// Reports whether the server applies the request before it knows whether it can respond, which is what
     /// [`Retry::Once`] declares. For example, a fetch from a replication queue removes an object, and then reads it.
     fn is_applied_before_response(&self) -> bool {
-        self.retry == Retry::Once || self.is_called_once
+        // The options of a call can only add caution here, because they do not change what the server does.
+        self.retry == Retry::Once || self.retry_of_call == Some(Retry::Once)
     }
 }
 
@@ -198,7 +201,7 @@ impl ServerError {
 impl PartialEq for ServerError {
     fn eq(&self, other: &Self) -> bool {
         // Lists every field, so that a new field cannot be forgotten. The two unused ones are compared through methods.
-        let Self { text, number, node, subject, details: _, service, retry, is_called_once: _, flags } = self;
+        let Self { text, number, node, subject, details: _, service, retry, retry_of_call: _, flags } = self;
         (text, number, self.response()) == (&other.text, &other.number, other.response())
             && (node, subject) == (&other.node, &other.subject)
             && (service, retry, flags) == (&other.service, &other.retry, &other.flags)

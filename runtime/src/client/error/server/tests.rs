@@ -163,7 +163,7 @@ fn a_query_that_a_stopping_node_has_ended_gets_advice_and_no_retry() {
             let advice = format!("(a node has {cause} during the query: repeat the query when all nodes are up)");
             assert!(error.to_string().ends_with(&advice), "{error}");
             assert_eq!(error.kind(), Kind::Other);
-            assert!(!error.is_retryable() && !error.is_certain_refusal() && !error.is_crash());
+            assert!(!error.is_transient() && !error.is_certain_refusal() && !error.is_crash());
         }
     }
 }
@@ -217,7 +217,7 @@ fn a_write_whose_read_lacked_replicas_was_not_applied() {
     ] {
         let error = CallError::Server(ServerError::new(text, 0));
         assert_eq!(error.may_have_been_applied(), expected, "{text}");
-        assert!(error.is_retryable(), "{text}");
+        assert!(error.is_transient(), "{text}");
     }
 }
 
@@ -231,7 +231,7 @@ fn a_crash_of_a_starting_node_is_a_refusal() {
     for error in [ServerError::new(text, 0), ServerError::new(text, 0).of(&added_service)] {
         assert!(error.is_crash());
         let error = CallError::Server(error);
-        assert!(error.means(Kind::NotServed) && error.is_retryable() && !error.may_have_been_applied(), "{error}");
+        assert!(error.means(Kind::NotServed) && error.is_transient() && !error.may_have_been_applied(), "{error}");
         // Logs have this text.
         assert!(!error.to_string().contains("riak_kv_pb_object"), "{error}");
     }
@@ -247,7 +247,7 @@ fn a_missing_key_is_a_refusal_only_if_it_is_one_of_riaks_services() {
     for service in ["riak_kv_pb_object", "\n      riak_api_basic_pb_service", "riak_core_pb_bucket_type"] {
         assert!(crash("incoming", service).is_crash());
         let error = CallError::Server(crash("incoming", service));
-        assert!(error.means(Kind::NotServed) && error.is_retryable() && !error.may_have_been_applied(), "{error}");
+        assert!(error.means(Kind::NotServed) && error.is_transient() && !error.may_have_been_applied(), "{error}");
     }
     for (stage, key) in [
         ("incoming", "n_val"),
@@ -353,7 +353,7 @@ fn a_refused_permission_whose_text_crashes_riak_is_a_refusal() {
     ] {
         let error = CallError::Server(ServerError::new(format!("{crash}{text}"), 0));
         assert!(error.is(Kind::PermissionDenied) && error.server_error().unwrap().is_crash(), "{text}");
-        assert!(!error.may_have_been_applied() && !error.is_retryable(), "{text}");
+        assert!(!error.may_have_been_applied() && !error.is_transient(), "{text}");
         assert!(error.to_string().contains("riak admin security grant"), "{error}");
     }
     let quoted = "[{riak_object,apply,[<<\"io_lib,format,[<<\"Permission denied: User 'shop'\">>]}]";
@@ -367,7 +367,7 @@ fn a_refused_vector_clock_is_a_refusal() {
     let text = "Error processing incoming message: throw:bad_vclock_encoding_validation:[{riak_object,\n    decode_binary_clock,";
     let error = CallError::Server(ServerError::new(text, 0));
     assert!(error.is(Kind::InvalidRequest) && error.server_error().unwrap().is_crash(), "{error}");
-    assert!(!error.may_have_been_applied() && !error.is_retryable(), "{error}");
+    assert!(!error.may_have_been_applied() && !error.is_transient(), "{error}");
     let text = error.to_string();
     assert!(text.contains(": bad_vclock_encoding_validation (") && text.contains("unsafe_vclock_decoding"), "{text}");
 }

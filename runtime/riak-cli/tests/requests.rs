@@ -133,8 +133,11 @@ async fn a_query_or_fold_with_a_wrong_bucket_type_fails() {
     let erase = json!({
         "bucket": "b", "key_range": false, "segment_filter": false, "modified_range": false, "change_method": "local"
     });
-    for (request, mut fields) in [("RpbIndexReq", query), ("RpbAaeFoldEraseKeysReq", erase)] {
-        for (bucket_type, error) in [("acounts", "riak-cli: acounts: "), ("", "the bucket type is empty")] {
+    for (request, mut fields, subject) in [
+        ("RpbIndexReq", query, "riak-cli: acounts/b/age_int: "),
+        ("RpbAaeFoldEraseKeysReq", erase, "riak-cli: acounts: "),
+    ] {
+        for (bucket_type, error) in [("acounts", subject), ("", "the bucket type is empty")] {
             fields["type"] = json!(bucket_type);
             run(command_for(&url, &["call", request, &fields.to_string()]), b"").assert_fails(1, error);
         }

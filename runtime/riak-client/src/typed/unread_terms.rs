@@ -104,8 +104,8 @@ impl UnreadTerms {
             TermsName::Meta(name) => ("metadata", name),
         };
         Err(ValueFault::new(format!(
-            "not stored: if other programs store a member only in the {kind} `{}`, write `#[serde(skip)]` before it. The \
-             value lacks the member, so the write would erase the {kind}. `dropping_undeclared_fields()` erases it, with all \
+            "not stored: if other programs store a member only in its {kind}, write `#[serde(skip)]` before it. The value \
+             lacks the member, so the write would erase the {kind} `{}`. `dropping_undeclared_fields()` erases it, with all \
              undeclared data",
             Excerpt(name)
         )))

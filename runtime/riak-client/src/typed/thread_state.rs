@@ -41,6 +41,7 @@ pub(super) struct PlacementCounts {
 }
 
 /// Counts a value that is being serialized.
+#[inline]
 pub(super) fn count_placement(placement: Option<Placement>) {
     let mut counts = PLACEMENTS.get();
     match placement {

@@ -33,6 +33,7 @@ impl Path {
 
     /// Returns the path of a struct's member.
     #[must_use]
+    #[inline]
     pub fn member(self, name: &str) -> Self {
         Self::of((self, name))
     }
@@ -62,15 +63,18 @@ impl Identity {
     pub(super) const DECODED: Self = Self { is_decoded: true, ..Self::NEW };
 
     /// With `None`, reports whether the member was read at any path.
+    #[inline]
     pub(super) fn was_read_at(self, path: Option<Path>) -> bool {
         self.read_at.is_some_and(|read_at| path.is_none_or(|path| path == read_at))
     }
 
     /// Reports whether an update has copied or moved the member from another place to the one that it is recording.
+    #[inline]
     pub(super) fn is_copy(self, recording: Recording) -> bool {
         recording.kind == WriteKind::Update && self.read_at.is_some_and(|read_at| read_at != recording.path)
     }
 
+    #[inline]
     pub(super) fn mark_start(&mut self, start: Start) {
         if let Start::Read(path) = start {
             self.read_at = Some(path);
@@ -78,6 +82,7 @@ impl Identity {
     }
 
     /// Records that a write has found the member at `path`. `was_occupied` is whether that path had a member before.
+    #[inline]
     pub(super) fn place_at(&mut self, path: Path, was_occupied: bool) {
         let placement = if self.read_at == Some(path) { Placement::InPlace } else { Placement::Replacing };
         self.placement = was_occupied.then_some(placement);

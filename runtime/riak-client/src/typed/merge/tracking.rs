@@ -30,6 +30,7 @@ pub enum Walk {
 impl Walk {
     /// Returns the walk for a struct's member.
     #[must_use]
+    #[inline]
     pub fn of_member(self, name: &str) -> Self {
         self.of_child(|path| path.member(name))
     }
@@ -83,6 +84,7 @@ pub struct Recording {
 }
 
 /// Fails unless the stamps of a member were read back.
+#[inline]
 pub(super) fn check_stamps(are_read_back: bool) -> Result<(), ValueFault> {
     let reason = "not stored, since the stamps of this member would not be read back: remove `serde`'s `skip_serializing_if`, \
                   `serialize_with`, `deserialize_with` or `with`. To read an earlier form, convert the inner type, with \
@@ -92,6 +94,7 @@ pub(super) fn check_stamps(are_read_back: bool) -> Result<(), ValueFault> {
 
 /// Puts the name of a member before the place of a fault inside that member.
 #[doc(hidden)]
+#[inline]
 pub fn within(member: &str, result: Result<(), ValueFault>) -> Result<(), ValueFault> {
     result.map_err(|ValueFault { field, reason }| {
         let field = field.map_or_else(|| member.to_owned(), |inner| format!("{member}.{inner}"));

@@ -252,7 +252,10 @@ fn an_option_that_is_a_group_or_only_for_parsers_hides_the_field() {
             #[cfg(feature = "protoc")]
             {
                 let config = protoc_gen_riak::Config::new().protoc(protoc_bin_vendored::protoc_bin_path().unwrap());
-                assert_eq!(crate::generating::by_library(&schemas, &config).unwrap(), code, "{option} in {input}");
+                match crate::generating::by_library(&schemas, &config) {
+                    Ok(with_protoc) => assert_eq!(with_protoc, code, "{option} in {input}"),
+                    Err(error) => assert!(option.contains("group") && error.to_string().contains("is a group")),
+                }
             }
         }
     }

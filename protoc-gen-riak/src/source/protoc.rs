@@ -4,12 +4,14 @@
 //! the last include directory, because `protoc` only reads files.
 
 use std::path::{Path, PathBuf};
-use std::process::Command;
 use std::{fs, io};
 
 use super::graph::{Graph, UnitRole};
 use super::{Loaded, Sources, files, release, riaks_overlay};
 use crate::builtin::{SERVICES_FILE, is_message_file};
+use crate::descriptor::feature_set::MessageEncoding;
+use crate::descriptor::field_descriptor_proto::Type;
+use crate::descriptor::{FieldDescriptorProto, FileDescriptorProto, extensions};
 use crate::{Diagnostic, Diagnostics, encoding};
 
 /// Reads files and their imports with the `protoc` at a path.
@@ -43,44 +45,50 @@ fn run(protoc: &Path, sources: &Sources<'_>) -> Result<Loaded, Diagnostics> {
     let builtin = write_builtin_texts(sources).map_err(|error| {
         plain(format!("its built-in imports cannot be written to the directory for temporary files: {error}"))
     })?;
-    let mut include = sources.include.clone();
-    include.push(builtin.path().to_owned());
-    let inputs: Vec<&PathBuf> = sources.files.iter().chain(&sources.overlays).collect();
-    let output = builtin.path().join("descriptors");
-    let describe = |flags: &[&str]| {
-        let mut command = Command::new(protoc);
-        command.args(["--include_imports", "--include_source_info"]).args(flags).arg("-o").arg(&output);
-        command.args(include.iter().flat_map(|dir| [Path::new("-I"), dir])).args(&inputs);
-        let result = command.output().map_err(|error| format!("this program cannot be started: {error}"))?;
-        if !result.status.success() {
-            return Err(String::from_utf8_lossy(&result.stderr).trim().to_owned());
-        }
-        fs::read(&output).map_err(|error| format!("its output cannot be read: {error}"))
+    let include = [&sources.include[..], &[builtin.path().to_owned()]].concat();
+    // An input is a path, or the name that an import statement would have.
+    let find = |name: &PathBuf| include.iter().map(|dir| dir.join(name)).find(|path| !name.is_file() && path.is_file());
+    let inputs = sources.files.iter().chain(&sources.overlays).map(|path| find(path).unwrap_or(path.clone()));
+    let parse = |flags: &[&str]| {
+        let mut parser = protobuf_parse::Parser::new();
+        parser.protoc().protoc_path(protoc).protoc_extra_args(flags.iter().chain(&["--include_source_info"]));
+        parser.capture_stderr().includes(&include).inputs(inputs.clone());
+        parser.parse_and_typecheck().map_err(|error| format!("{error:#}"))
     };
-    // By default, `protoc` removes the options with `RETENTION_SOURCE`, which can mark secrets.
-    let encoded = match describe(&["--retain_options"]) {
-        // Old versions of `protoc` lack the flag, because they retain all options.
-        Err(text) if text.contains("flag: --retain_options") => describe(&[]),
-        retained => retained,
-    };
-    let encoded = encoded.map_err(|text| {
+    // By default, `protoc` removes the options with `RETENTION_SOURCE`, which can mark secrets. Old versions lack the flag,
+    // because they retain all options.
+    let parsed = parse(&["--retain_options"])
+        .or_else(|text| if text.contains("flag: --retain_options") { parse(&[]) } else { Err(text) });
+    let parsed = parsed.map_err(|text| {
         let errors: Vec<Diagnostic> = text.lines().filter_map(parse_error).collect();
         if errors.is_empty() { plain(text) } else { Diagnostics::sorted(errors, []) }
     })?;
-    let set = encoding::parse(&encoded).map_err(|error| plain(format!("its output cannot be read: {error}")))?;
-    // An input is a path, or the name that an import statement would have.
-    let name = |path: &&PathBuf| {
-        let under_include = files::name_under(&include, path).ok().filter(|_| path.is_file());
-        under_include.unwrap_or_else(|| files::display_path(path))
-    };
-    let mut loaded = Loaded { set, to_generate: inputs.iter().map(name).collect(), ..Loaded::default() };
-    for file in &loaded.set.file {
+    let to_generate = parsed.relative_paths.iter().map(ToString::to_string).collect();
+    let mut loaded = Loaded { to_generate, ..Loaded::default() };
+    for file in parsed.file_descriptors {
+        // `protobuf-parse` has its own types for descriptors.
+        let encoded = protobuf::Message::write_to_bytes(&file).map_err(|error| plain(error.to_string()))?;
+        let file: FileDescriptorProto = encoding::parse(&encoded).map_err(|error| plain(error.to_string()))?;
+        if let Some(name) = extensions(&file).find(|it| is_group_option(it, &file)).map(FieldDescriptorProto::name) {
+            let text =
+                format!("the option `{name}` is a group, whose values would be lost: remove the setting `protoc`");
+            return Err(plain(text));
+        }
         let path = files::find_on_disk(sources, file.name());
         let shown = path.as_deref().map_or_else(|| file.name().to_owned(), files::display_path);
         loaded.shown.insert(file.name().to_owned(), shown);
         loaded.read.extend(path);
+        loaded.set.file.push(file);
     }
     Ok(loaded)
+}
+
+/// Reports whether an extension is an option of fields that is encoded as a group. `protobuf-parse` drops the values of such
+/// options, so a field that one of them marks with `debug_redact` would be printed.
+fn is_group_option(extension: &FieldDescriptorProto, file: &FileDescriptorProto) -> bool {
+    let encoding = extension.options().features().message_encoding.or(file.options().features().message_encoding);
+    let is_delimited = extension.r#type() == Type::Message && encoding == Some(MessageEncoding::Delimited);
+    extension.extendee() == ".google.protobuf.FieldOptions" && (extension.r#type() == Type::Group || is_delimited)
 }
 
 /// Writes the built-in texts to a temporary directory.

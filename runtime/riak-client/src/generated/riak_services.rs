@@ -5585,7 +5585,7 @@ impl<C: Call + Clone> RiakAae<C> {
     /// Finds the keys of tombstones.
     ///
     /// Before Riak 3.2, nodes return no vector clocks, and respond with
-    /// `RpbAaeFoldKeyCountResp`. The crate `riak-client` converts that response.
+    /// `RpbAaeFoldKeyCountResp`. The runtime converts that response.
     ///
     /// On bitcask, set `tictacaae_storeheads = enabled` in `riak.conf` before the
     /// objects are deleted. Otherwise, the request succeeds, and does not find
@@ -5682,9 +5682,7 @@ impl<C: Call + Clone> RiakAae<C> {
     /// and deletes later, without checking the time range again, so it also deletes
     /// objects that were updated after the response, unless the bucket keeps
     /// siblings. After a node was frozen, one stale replica is enough to delete an
-    /// updated object, even if the count was 0; do not rely on siblings then. For
-    /// objects that can be renewed, such as sessions, use the recipe under
-    /// "Queries" in the manual's page `client.md`.
+    /// updated object, even if the count was 0; do not rely on siblings then.
     ///
     /// A retry also deletes objects that were written in the meantime.
     ///
@@ -5806,7 +5804,7 @@ pub trait RiakAaeServer: Send + Sync + 'static {
     /// Finds the keys of tombstones.
     ///
     /// Before Riak 3.2, nodes return no vector clocks, and respond with
-    /// `RpbAaeFoldKeyCountResp`. The crate `riak-client` converts that response.
+    /// `RpbAaeFoldKeyCountResp`. The runtime converts that response.
     ///
     /// On bitcask, set `tictacaae_storeheads = enabled` in `riak.conf` before the
     /// objects are deleted. Otherwise, the request succeeds, and does not find
@@ -5873,9 +5871,7 @@ pub trait RiakAaeServer: Send + Sync + 'static {
     /// and deletes later, without checking the time range again, so it also deletes
     /// objects that were updated after the response, unless the bucket keeps
     /// siblings. After a node was frozen, one stale replica is enough to delete an
-    /// updated object, even if the count was 0; do not rely on siblings then. For
-    /// objects that can be renewed, such as sessions, use the recipe under
-    /// "Queries" in the manual's page `client.md`.
+    /// updated object, even if the count was 0; do not rely on siblings then.
     ///
     /// A retry also deletes objects that were written in the meantime.
     fn erase_keys(

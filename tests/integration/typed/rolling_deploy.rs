@@ -170,10 +170,7 @@ async fn a_struct_that_was_not_read_in_its_place_inherits_nothing() {
         change(&mut saved);
         for (named, reason) in [refusal(old.update(1, change).await), refusal(old.save(&saved).await)] {
             assert_eq!(named, format!("{place}.language"));
-            assert!(
-                reason.contains("let a newer instance write"),
-                "{reason}"
-            );
+            assert!(reason.contains("let a newer instance write"), "{reason}");
         }
     }
     assert_eq!(read(&riak).await.contact, contact("a@x", "de"));

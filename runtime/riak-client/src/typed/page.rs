@@ -23,8 +23,7 @@ use super::earlier_pages::EarlierPages;
 use super::index_range::IndexRange;
 use super::matches::Read;
 use super::selection::{Keys, Selection};
-use super::{ObjectError, RiakObject, TermKind, Typed};
-use crate::client::EntryTerm;
+use super::{ObjectError, RiakObject, Typed};
 use crate::index::{DEFAULT_PAGE_SIZE, EMPTY_PAGES, IndexEntry, IndexPages, SAME_PAGE};
 use crate::riak_kv::RpbIndexReq;
 
@@ -173,7 +172,7 @@ impl<T: RiakObject, C: Call + Clone> PageReader<'_, T, C> {
             return Ok(Listing { entries, next: responses.continuation().cloned() });
         }
         entries.truncate(count);
-        let next = entries.last().map(|last| continuation_after(&last.position, self.range.kind));
+        let next = entries.last().map(|last| self.continuation_after(&last.position));
         Ok(Listing { entries, next })
     }
 
@@ -221,7 +220,7 @@ impl<T: RiakObject, C: Call + Clone> PageReader<'_, T, C> {
             return listing.next;
         }
         self.results.truncate(self.size);
-        self.results.last().map(|last| continuation_after(&last.position, self.range.kind))
+        self.results.last().map(|last| self.continuation_after(&last.position))
     }
 
     /// Adds the result for the entry at `position`, if there is one. Holds it back if it belongs at a later entry.
@@ -252,13 +251,8 @@ impl<T: RiakObject, C: Call + Clone> PageReader<'_, T, C> {
     fn count_held_up_to(&self, position: &IndexEntry) -> usize {
         self.held_back.partition_point(|held| self.range.compare(&held.position, position).is_le())
     }
-}
 
-/// Returns the continuation with which a query goes on after `entry`.
-fn continuation_after(entry: &IndexEntry, kind: TermKind) -> Blob {
-    let term = entry.term.as_deref().map(match kind {
-        TermKind::Integer => EntryTerm::Integer,
-        TermKind::Bytes => EntryTerm::Bytes,
-    });
-    crate::client::continuation_after(term, &entry.key)
+    fn continuation_after(&self, entry: &IndexEntry) -> Blob {
+        crate::client::continuation_after(&self.range.index, entry.term.as_deref(), &entry.key)
+    }
 }

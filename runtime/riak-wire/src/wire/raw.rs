@@ -81,13 +81,16 @@ impl<'a> Cursor<'a> {
     /// # Errors
     ///
     /// If the field is malformed.
-    #[inline]
+    #[expect(clippy::inline_always, reason = "a call returns the field through memory")]
+    #[inline(always)]
     pub fn field(&mut self) -> Result<Option<(u32, Raw<'a>)>, Malformed> {
         if self.rest.is_empty() {
             return Ok(None);
         }
         let tag = self.tag()?;
-        Ok(Some((tag, self.value(tag)?)))
+        // The most common wire type saves the call of `value`.
+        let value = if tag & 7 == DELIMITED { Raw::Delimited(self.delimited()?) } else { self.value(tag)? };
+        Ok(Some((tag, value)))
     }
 
     #[inline]

@@ -1,7 +1,7 @@
 //! [`Fields`]: reads and changes an encoded message by field number, without its Rust type.
 //!
-//! Invariant: a change keeps all other bytes of the message, so the fields that a fork of Riak has added survive it. So
-//! does a malformed end, which Riak then reports.
+//! Invariant: a change keeps all other bytes of the message, so the fields that a fork of Riak has added survive it. Malformed
+//! trailing bytes are kept too, so that Riak reports them.
 
 use std::iter;
 
@@ -42,17 +42,17 @@ impl<'b> Fields<'b> {
     }
 
     /// Returns the value of an unsigned integer, a bool or an enum.
-    pub(crate) fn number(self, number: u32) -> Option<u64> {
+    pub(crate) fn varint(self, number: u32) -> Option<u64> {
         self.values(number).filter_map(|value| if let Raw::Varint(value) = value { Some(value) } else { None }).last()
     }
 
-    /// Returns the number of an enum's value; `None` also if no enum can have it.
-    pub(crate) fn variant(self, number: u32) -> Option<u32> {
-        self.number(number)?.try_into().ok()
+    /// Returns the number of an enum's value; `None` if the field is absent, or its value exceeds a `u32`.
+    pub(crate) fn enum_value(self, number: u32) -> Option<u32> {
+        self.varint(number)?.try_into().ok()
     }
 
     pub(crate) fn is_true(self, number: u32) -> bool {
-        self.number(number).is_some_and(|value| value != 0)
+        self.varint(number).is_some_and(|value| value != 0)
     }
 
     /// Returns the message without the fields whose numbers are `removed`, and with the fields `added`.
@@ -92,7 +92,7 @@ mod tests {
     #[test]
     fn the_last_value_of_a_field_counts() {
         let message = Fields(b"\x08\x01\x12\x01a\x08\x00\x12\x01b");
-        assert_eq!((message.number(1), message.bytes(2), message.number(2)), (Some(0), Some(&b"b"[..]), None));
+        assert_eq!((message.varint(1), message.bytes(2), message.varint(2)), (Some(0), Some(&b"b"[..]), None));
     }
 
     #[test]

@@ -5,8 +5,8 @@
 use std::collections::BTreeSet;
 use std::fmt::Write;
 
-/// Each module, its messages or enums, and the fields or values that the runtime uses. If a module stands for several
-/// messages, all that have a field have to give it the same number.
+/// Each module, its messages or enums, and the fields or values that the runtime uses. Messages that share a
+/// module have to use the same number for fields of the same name.
 const MODULES: &[(&str, &str, &str)] = &[
     ("server_info", "RpbGetServerInfoResp", "node server_version"),
     (
@@ -27,7 +27,7 @@ const MODULES: &[(&str, &str, &str)] = &[
     ("membership", "RpbMembershipResp", "up_nodes"),
     ("cluster_id", "RpbReplGetClusterIdResp", "cluster_id"),
     ("get_type", "RpbGetBucketTypeReq", "type"),
-    ("got_props", "RpbGetBucketResp", "props"),
+    ("props_response", "RpbGetBucketResp", "props"),
     ("set_props", "RpbSetBucketReq RpbSetBucketTypeReq", "props"),
     ("props", "RpbBucketProps", "n_val precommit has_precommit postcommit has_postcommit"),
     (
@@ -67,7 +67,7 @@ const MODULES: &[(&str, &str, &str)] = &[
     ("tree_size", "RpbTreeSize", "large"),
     ("key_values", "RpbAaeFoldKeyValueResp", "response_type keys_value"),
     ("key_value", "RpbKeysValue", "type bucket key value"),
-    ("key_counts", "RpbAaeFoldKeyCountResp", "response_type keys_count"),
+    ("key_counts", "RpbAaeFoldKeyCountResp", "keys_count"),
     ("key_count", "RpbKeysCount", "tag count"),
     ("buckets", "RpbAaeFoldListBucketsResp", "bucket_list"),
 ];

@@ -24,5 +24,5 @@ pub(super) mod requests;
 pub(super) mod schema;
 
 pub use checks::{Checked, parse_integer};
-pub use new_continuation::{EntryTerm, continuation_after};
+pub use new_continuation::continuation_after;
 pub(super) use schema::is_riak;

@@ -10,25 +10,15 @@ use base64::engine::general_purpose::STANDARD;
 use super::erlang_term::{BINARY, LARGE_BIG_INTEGER, SMALL_TUPLE, VERSION};
 use crate::Blob;
 
-/// The term of an entry, as Riak's response has it.
-#[derive(Clone, Copy, Debug)]
-pub enum EntryTerm<'t> {
-    /// The decimal text of a term of an `_int` index.
-    Integer(&'t [u8]),
-    /// A term of another index.
-    Bytes(&'t [u8]),
-}
-
-/// Returns the continuation with which a query goes on after an entry. A query for a range of terms needs the entry's term.
+/// Returns the continuation with which a query of `index` goes on after an entry. A query for a range of terms needs the
+/// entry's term.
 #[must_use]
-pub fn continuation_after(term: Option<EntryTerm<'_>>, key: &[u8]) -> Blob {
+pub fn continuation_after(index: &[u8], term: Option<&[u8]>, key: &[u8]) -> Blob {
     let mut encoded = vec![VERSION];
     if let Some(term) = term {
         encoded.extend([SMALL_TUPLE, 2]);
-        encoded.extend(match term {
-            EntryTerm::Integer(text) => encode_integer(text),
-            EntryTerm::Bytes(bytes) => encode_bytes(bytes),
-        });
+        let has_integers = index.to_ascii_lowercase().ends_with(b"_int");
+        encoded.extend(if has_integers { encode_integer(term) } else { encode_bytes(term) });
     }
     encoded.extend(encode_bytes(key));
     STANDARD.encode(encoded).into()

@@ -1,6 +1,6 @@
-//! Says which operations are Riak's, and provides the message codes and field numbers that the runtime uses.
+//! Riak's message codes and field numbers, and the test of whether an operation is Riak's.
 //!
-//! Invariant: the numbers are those of the files in `proto/`, from which the test in `generate.rs` writes them.
+//! Invariant: the numbers agree with `proto/`, because `generate.rs` generates them from these files.
 
 pub(crate) use super::generated::*;
 use crate::Operation;
@@ -10,6 +10,7 @@ pub(crate) const fn is_riak(operation: &Operation) -> bool {
     operation.served_by.is_some() && has_riaks_codes(operation)
 }
 
+/// Reports whether the request and the response have Riak's codes, which an operation of another protocol can have, too.
 pub(crate) const fn has_riaks_codes(operation: &Operation) -> bool {
     matches!(response_code(operation.request), Some(response) if response == operation.response)
 }

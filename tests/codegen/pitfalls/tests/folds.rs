@@ -1,6 +1,7 @@
 //! Folds that would hang, find nothing, count wrongly, or include more keys than they name.
 
 use std::assert_matches;
+use std::time::Duration;
 
 use riak_client::MessageCode;
 use riak_client::riak_kv::rpb_aae_fold_erase_keys_req::ChangeMethod;
@@ -30,7 +31,8 @@ fn find_nothing(request: &Frame, root: &'static [u8]) -> Result<Frame, Failure> 
 }
 
 fn counts(total: u64) -> Frame {
-    frame(&RpbAaeFoldKeyCountResp::new("stats").with_keys_count([RpbKeysCount::new("total_size", total)]))
+    let objects = RpbKeysCount::new("total_count", total.min(1));
+    frame(&RpbAaeFoldKeyCountResp::new("stats").with_keys_count([RpbKeysCount::new("total_size", total), objects]))
 }
 
 async fn start_with_aae() -> Server {
@@ -120,7 +122,6 @@ async fn a_bound_that_riak_would_ignore_is_refused_even_with_the_option_unchecke
         for (fields, cause) in [
             (whole_bucket().with_start_key("a"), "`key_range` is false"),
             (whole_bucket().with_start_key("").with_end_key("z"), "`key_range` is false"),
-            (whole_bucket().with_id_filter([0_u32]), "`segment_filter` is false"),
             (whole_bucket().with_last_mod_start(0).with_last_mod_end(9), "`modified_range` is false"),
             (by_time(), "`modified_range` needs both"),
             (by_time().with_last_mod_start(0), "`modified_range` needs both"),
@@ -133,6 +134,31 @@ async fn a_bound_that_riak_would_ignore_is_refused_even_with_the_option_unchecke
         assert!(client.refusal(&by_n_val).await.contains("`modified_range` is false"));
     }
     assert_eq!(server.take(), []);
+}
+
+#[tokio::test(start_paused = true)]
+async fn segments_without_their_flag_are_refused_in_the_folds_that_have_them() {
+    let server = start_with_aae().await;
+    for client in server.clients() {
+        let errors = bucket_folds(&client, &whole_bucket().with_id_filter([0_u32])).await;
+        let is_refused =
+            |error: &Option<CallError>| error.as_ref().is_some_and(|it| it.to_string().contains("`segment_filter`"));
+        // In the other folds, the field is one of a fork.
+        let expected = [true, true, false, false, true, false, true, true, false];
+        assert_eq!(errors.iter().map(is_refused).collect::<Vec<_>>(), expected, "{client:?}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_timeout_of_a_call_also_covers_the_requests_of_its_checks() {
+    let server = start_with_aae().await;
+    server.node.set_delay(Duration::from_millis(400));
+    for mut client in server.clients() {
+        client.options.timeout = Some(Duration::from_millis(500));
+        let start = tokio::time::Instant::now();
+        let error = client.call(&RpbAaeFoldObjectStatsReq::new("b", false, false)).await.unwrap_err();
+        assert!(error.is_timeout() && start.elapsed() <= Duration::from_millis(510), "{client:?}: {error}");
+    }
 }
 
 #[tokio::test(start_paused = true)]
@@ -159,11 +185,15 @@ async fn the_default_method_deletes_nothing() {
     let erase = RpbAaeFoldEraseKeysReq { bucket: "b".into(), ..Default::default() };
     let reap = RpbAaeFoldReapTombsReq { bucket: "b".into(), ..Default::default() };
     for client in server.clients().into_iter().flat_map(|client| [client.unchecked(), client]) {
-        for reason in [client.refusal(&erase).await, client.refusal(&reap).await] {
+        for reason in [
+            client.refusal(&erase).await,
+            client.refusal(&erase.clone().with_job_id(0)).await,
+            client.refusal(&reap).await,
+        ] {
             assert!(["`Job`", "`Local`", "`Count`", "`job_id`"].iter().all(|name| reason.contains(name)), "{reason}");
         }
         let local = RpbAaeFoldEraseKeysReq { change_method: ChangeMethod::Local, ..erase.clone() };
-        for chosen in [erase.clone().with_job_id(0), local, whole_bucket()] {
+        for chosen in [erase.clone().with_job_id(1), local, whole_bucket()] {
             assert_eq!(server.arrival(&client, &chosen).await, chosen);
         }
     }

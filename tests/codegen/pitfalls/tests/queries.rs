@@ -9,7 +9,7 @@ use riak_runtime::Coded;
 use riak_runtime::client::{Cluster, ClusterConfig, ServerErrorKind};
 use tokio::time::Instant;
 
-use crate::clients::{Carrier, Client, INTERFACES, connector};
+use crate::clients::{Carrier, Client, INTERFACES, Interface, connector};
 use crate::server::{Server, empty_response, frame, with_field_of_fork};
 
 async fn start() -> Server {
@@ -194,4 +194,26 @@ async fn a_query_in_a_wrong_bucket_type_is_not_sent() {
         assert_eq!(server.take(), []);
         server.arrival(&client, &of_term("n_int", "1").with_type("sets")).await;
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_slow_connection_waits_for_the_lookup_of_a_bucket_type() {
+    let server = start().await;
+    server.node.set_delay(Duration::from_secs(2));
+    for client in server.clients().into_iter().filter(|client| matches!(client.carrier, Carrier::Connection(_))) {
+        let error = client.call(&of_term("n_int", "1").with_type("misspelt")).await.unwrap_err();
+        assert!(error.is(ServerErrorKind::NoSuchBucketType), "{client:?}: {error}");
+    }
+    assert_eq!(server.take(), []);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_query_that_is_not_declared_as_long_has_the_timeout_of_the_cluster() {
+    let server = start_with_orders().await;
+    server.node.freeze();
+    let config = ClusterConfig::new().timeout(Duration::from_millis(500));
+    let cluster = Cluster::new([server.node.addr().into()], connector(&server.network), config);
+    let start = Instant::now();
+    let error = Client::new(Interface::Derived, Carrier::Cluster(cluster)).call(&page_of("bob")).await.unwrap_err();
+    assert!(error.is_timeout() && start.elapsed() <= Duration::from_millis(510), "{error}");
 }

@@ -5,10 +5,12 @@ use std::sync::Mutex;
 
 use riak_client::riak_kv::rpb_index_req::IndexQueryType;
 use riak_client::riak_kv::{RpbContent, RpbIndexReq, RpbPutReq};
-use riak_runtime::client::{Answered, Call, CallError, CallExt, Checked, FrameStream, NotSent, Outgoing, frame};
+use riak_client::riak_repl::RpbReplGetReq;
+use riak_runtime::client::{
+    Answered, Call, CallError, CallExt, CallOptions, Checked, FrameStream, NotSent, Outgoing, With, frame,
+};
 use riak_runtime::{Blob, Coded, Message, Request, RiakMessage};
 
-use crate::clients::Carrier;
 use crate::derived::PutResp;
 use crate::server::{Server, empty_response};
 
@@ -37,22 +39,23 @@ async fn frames_and_requests_of_other_protocols_are_checked_only_through_checked
         }
         client.carrier.call(&order).await.unwrap();
         frame(&client.carrier, RpbPutReq::OPERATION, &body).await.unwrap();
-        assert!(server.take().iter().map(|frame| &frame.body).eq([&body, &body]));
+        frame(&With::new(checked, CallOptions::new().unchecked(true)), RpbPutReq::OPERATION, &body).await.unwrap();
+        assert!(server.take().iter().map(|frame| &frame.body).eq([&body; 3]));
     }
 }
 
-/// Records for each request whether its message can be read.
-struct Inspector(Carrier, Mutex<Vec<bool>>);
+/// Records for each request whether its message can be read, and its bucket type. Passes on a copy of its body.
+struct Inspector<C>(C, Mutex<Vec<(bool, Option<Blob>)>>);
 
-impl Call for Inspector {
+impl<C: Call> Call for Inspector<C> {
     async fn unary(&self, request: &Outgoing<'_>) -> Result<Answered, CallError> {
         let has_message = request.message::<RpbPutReq>().is_some() || request.message::<RpbIndexReq>().is_some();
-        self.1.lock().unwrap().push(has_message);
-        self.0.unary(request).await
+        self.1.lock().unwrap().push((has_message, request.bucket_type().map(Blob::from)));
+        self.0.unary(&request.with_body(&request.body().unwrap())).await
     }
 
     async fn stream(&self, request: &Outgoing<'_>) -> Result<FrameStream, CallError> {
-        self.0.stream(request).await
+        self.0.stream(&request.with_body(&request.body().unwrap())).await
     }
 
     fn wrapped_call(&self) -> Option<&(impl Call + ?Sized)> {
@@ -68,5 +71,21 @@ async fn a_wrapper_sees_the_message_unless_a_correction_has_changed_it() {
     inspector.call(&put).await.unwrap();
     inspector.call(RpbIndexReq::new("b", "$bucket", IndexQueryType::Eq)).await.unwrap();
     inspector.call(put.with_if_none_match(false)).await.unwrap();
-    assert_eq!(*inspector.1.lock().unwrap(), [true, true, false]);
+    assert_eq!(*inspector.1.lock().unwrap(), [(true, None), (true, None), (false, None)]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_wrapper_can_route_the_lookup_of_a_bucket_type_like_the_query() {
+    let server = start().await;
+    let inspector = Inspector(server.clients().remove(0).carrier, Mutex::default());
+    inspector.call(RpbIndexReq::new("b", "$bucket", IndexQueryType::Eq).with_type("elsewhere")).await.unwrap_err();
+    assert_eq!(*inspector.1.lock().unwrap(), [(false, Some("elsewhere".into()))]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_copy_of_a_request_of_replication_is_not_corrected_again() {
+    let server = Server::recording(&[RpbReplGetReq::CODE], empty_response).await;
+    let request = RpbReplGetReq::new("b", "k", "cluster");
+    Inspector(Checked::new(server.clients().remove(0).carrier), Mutex::default()).call(&request).await.unwrap();
+    assert_eq!(server.take()[0].body, [&[RpbReplGetReq::CODE], &request.encode_to_vec()[..]].concat());
 }

@@ -1,7 +1,7 @@
 //! [`Protocol`]: the requests with which a cluster tests its nodes, and how it learns that these nodes are Riak.
 //!
 //! Invariants: a server gets Riak's ping, probe and membership check only if the program has called
-//! [`Cluster::for_riak`], or has sent a request of Riak itself. No request of Riak is sent before the membership check is on.
+//! [`Cluster::for_riak`], or has sent one of Riak's requests. No request of Riak is sent before the membership check is on.
 
 use std::sync::{Arc, Once, OnceLock};
 
@@ -10,13 +10,13 @@ use crate::client::cluster::nodes::membership::enable_membership_check;
 use crate::client::cluster::{Cluster, ClusterInner, Probe};
 use crate::client::riak::fields::{FALSE, Raw, TRUE};
 use crate::client::riak::is_riak;
-use crate::client::riak::requests::{GET, PING, PROBE_BUCKET, about_object};
+use crate::client::riak::requests::{GET, PING, PROBE_BUCKET, encode_object_request};
 use crate::client::riak::schema::get;
 use crate::client::{Connector, Node};
 use crate::{Blob, Operation, Quorum};
 
-/// The ping and the probe of a cluster. All members share them, so that a member that is being created meanwhile also gets
-/// those of Riak.
+/// The ping and the probe of a cluster. All members share them, so that a member that is created during the switch to
+/// Riak also uses Riak's ping and probe.
 #[derive(Debug)]
 pub(crate) struct Protocol {
     pub(crate) ping: Arc<OnceLock<&'static Operation>>,
@@ -42,7 +42,7 @@ impl Protocol {
         self.probe.get().copied()
     }
 
-    /// Reports whether the ping or the probe is served by Riak. Checking each call is not enough, because a program's own
+    /// Reports whether the ping or the probe has `served_by`, which the program can also set before the switch. Checking each call is not enough, because a program's own
     /// requests to Riak may lack `served_by`.
     pub(crate) fn is_for_riak(&self) -> bool {
         let operations = [self.ping(), self.probe().map(|probe| probe.operation)];
@@ -55,8 +55,8 @@ impl Cluster {
     ///
     /// It has Riak's [ping](ClusterConfig#structfield.ping) and [probe](ClusterConfig#structfield.probe), unless `config`
     /// sets others. It also [leaves out](ClusterConfig#structfield.membership_check) listed nodes that do not belong to the
-    /// cluster. The other constructors turn these on before the first request of Riak, so they do not protect the requests
-    /// of your own that you send earlier.
+    /// cluster. The other constructors turn these on before the first request of Riak, so custom requests that you send
+    /// earlier run without them.
     ///
     /// No runtime is needed yet; calls need a tokio runtime with timers and IO.
     ///
@@ -101,8 +101,8 @@ fn switch_to_riak(cluster: &ClusterInner) {
     });
 }
 
-/// Returns the encoded read of an object that does not exist. It needs a majority of the replicas, for which
-/// fallbacks count, so a [probe](Probe) fails at a node that reaches no peer, but not because another node has failed.
+/// Returns the encoded read of an object that does not exist. It needs a sloppy quorum,
+/// so a [probe](Probe) fails at a node that reaches no peer, but not because another node has failed.
 fn missing_object(number: u32) -> Blob {
     let fields = [
         (get::R, Raw::Varint(Quorum::QUORUM.0.into())),
@@ -111,5 +111,5 @@ fn missing_object(number: u32) -> Blob {
         (get::NOTFOUND_OK, TRUE),
         (get::NODE_CONFIRMS, Raw::Varint(0)),
     ];
-    about_object(PROBE_BUCKET, number.to_string().as_bytes(), &fields)
+    encode_object_request(PROBE_BUCKET, number.to_string().as_bytes(), &fields)
 }

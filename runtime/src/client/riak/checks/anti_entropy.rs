@@ -6,11 +6,11 @@
 use super::counts::{KEY_COUNTS, counts_in};
 use crate::Frame;
 use crate::client::riak::fields::{Fields, Raw, encode};
-use crate::client::riak::requests::{MERGE_ROOT, TYPE_PROPS, send};
+use crate::client::riak::requests::{MERGE_ROOT, TYPE_PROPS};
 use crate::client::riak::schema::{
-    buckets, code, get_type, got_props, key_values, merge_root, props, response_to, tree, tree_size,
+    buckets, code, get_type, key_values, merge_root, props, props_response, response_to, tree, tree_size,
 };
-use crate::client::{Call, CallError, ServerErrorKind};
+use crate::client::{Call, CallError, Outgoing, ServerErrorKind};
 
 // The codes of the other responses to folds.
 const TREE: u8 = response_to(code::AAE_MERGE_ROOT_N_VAL);
@@ -25,11 +25,11 @@ const AAE_OFF_REASON: &str = "the nodes run without Tictac AAE, as they do by de
      anything: set `tictacaae_active = active` in riak.conf of every node, and restart them one by one";
 
 /// Fails if the response to a fold is empty because Tictac AAE is off, or if that may be the reason.
-pub(super) async fn fail_if_off(call: &impl Call, response: &Frame) -> Result<(), CallError> {
+pub(super) async fn fail_if_off(call: &impl Call, fold: &Outgoing<'_>, response: &Frame) -> Result<(), CallError> {
     if !is_empty(response) {
         return Ok(());
     }
-    match is_aae_off(call).await {
+    match is_aae_off(call, fold).await {
         Ok(false) => Ok(()),
         Ok(true) => Err(CallError::Misconfigured { reason: AAE_OFF_REASON }),
         // Each release of Riak serves all folds or none, so this is another server, such as the fake of a test.
@@ -61,12 +61,13 @@ fn has_no_root(tree: Fields<'_>) -> bool {
 }
 
 /// Reports whether Tictac AAE is off. If Tictac AAE is on, the cached hash tree has a root, even in an empty cluster.
-async fn is_aae_off(call: &impl Call) -> Result<bool, CallError> {
+async fn is_aae_off(call: &impl Call, fold: &Outgoing<'_>) -> Result<bool, CallError> {
     // A cluster has trees only for values of `n_val` that its buckets have.
-    let found = send(call, TYPE_PROPS, encode([(get_type::TYPE, Raw::Delimited(b"default"))]).into()).await;
-    let n_val = found.ok().and_then(|found| Fields(&found).message(got_props::PROPS)?.number(props::N_VAL));
-    let request = encode([(merge_root::N_VAL, Raw::Varint(n_val.unwrap_or(DEFAULT_N_VAL)))]);
-    let root = send(call, MERGE_ROOT, request.into()).await?;
+    let request = encode([(get_type::TYPE, Raw::Delimited(b"default"))]).into();
+    let found = call.unary(&Outgoing::own(TYPE_PROPS, &request, None).until(fold.deadline())).await;
+    let n_val = found.ok().and_then(|found| Fields(found.body()).message(props_response::PROPS)?.varint(props::N_VAL));
+    let request = encode([(merge_root::N_VAL, Raw::Varint(n_val.unwrap_or(DEFAULT_N_VAL)))]).into();
+    let root = call.unary(&Outgoing::own(MERGE_ROOT, &request, None).until(fold.deadline())).await?.into_frame().body;
     // The hash trees that Riak caches have the size `Large`.
-    Ok(Fields(&root).variant(tree::SIZE) == Some(tree_size::LARGE) && has_no_root(Fields(&root)))
+    Ok(Fields(&root).enum_value(tree::SIZE) == Some(tree_size::LARGE) && has_no_root(Fields(&root)))
 }

@@ -1,6 +1,6 @@
 //! [`Checked`]: applies the checks to requests that are not known to be Riak's, and documents the checks for users.
 
-use super::{stream, unary};
+use super::{stream, unary, with_subject};
 use crate::client::{Answered, Call, CallError, FrameStream, Outgoing};
 #[cfg(doc)]
 use crate::client::{CallOptions, NotSent, ServerErrorKind};
@@ -38,7 +38,7 @@ use crate::client::{CallOptions, NotSent, ServerErrorKind};
 /// - a write with a key of more than 65,536 bytes. Bitcask also counts the bucket's name, so it crashes on slightly shorter
 ///   keys, which are not refused: on 65,528 bytes in the bucket `users`, for example;
 /// - a fold with a bound that Riak would ignore, such as `start_key` without `key_range`;
-/// - an `erase_keys` or `reap_tombs` with the method `Job` and no `job_id`, because that is the default, and deletes;
+/// - an `erase_keys` or `reap_tombs` with the method `Job` and no `job_id` above 0, because that is the default, and deletes;
 /// - a request of the replication between clusters, if the node runs Riak 3.0.0 to 3.0.6.
 ///
 /// These requests are changed before they are sent. Fields that Riak's schemas lack are kept:
@@ -76,12 +76,18 @@ impl<C> Checked<C> {
 
 impl<C: Call> Call for Checked<C> {
     async fn unary(&self, request: &Outgoing<'_>) -> Result<Answered, CallError> {
+        if request.is_checked {
+            return self.0.unary(request).await;
+        }
         // Boxed, to keep the future small for requests that are already checked.
-        if request.is_checked { self.0.unary(request).await } else { Box::pin(unary(&self.0, request)).await }
+        Box::pin(unary(&self.0, request)).await.map_err(|error| with_subject(error, request))
     }
 
     async fn stream(&self, request: &Outgoing<'_>) -> Result<FrameStream, CallError> {
-        if request.is_checked { self.0.stream(request).await } else { Box::pin(stream(&self.0, request)).await }
+        if request.is_checked {
+            return self.0.stream(request).await;
+        }
+        Box::pin(stream(&self.0, request)).await.map_err(|error| with_subject(error, request))
     }
 
     fn allows_shared_requests(&self) -> bool {

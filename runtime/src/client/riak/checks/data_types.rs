@@ -40,7 +40,7 @@ pub(super) fn check_update(update: Fields<'_>) -> Result<(), NotSent> {
     }
 }
 
-/// Returns an operation on a map, and those on all maps in it. Not recursive, because an encoded request can have any depth.
+/// Returns a map operation and all nested map operations. Not recursive, because an encoded request can have any depth.
 fn with_nested_maps(outermost: Option<Fields<'_>>) -> Vec<Fields<'_>> {
     let (mut maps, mut next) = (Vec::from_iter(outermost), 0);
     while let Some(map) = maps.get(next).copied() {
@@ -51,7 +51,7 @@ fn with_nested_maps(outermost: Option<Fields<'_>>) -> Vec<Fields<'_>> {
 }
 
 fn has_operation_of_its_type(change: Fields<'_>) -> bool {
-    let operation = match change.message(map_update::FIELD).and_then(|field| field.variant(map_field::TYPE)) {
+    let operation = match change.message(map_update::FIELD).and_then(|field| field.enum_value(map_field::TYPE)) {
         Some(field_type::COUNTER) => map_update::COUNTER_OP,
         Some(field_type::SET) => map_update::SET_OP,
         Some(field_type::REGISTER) => map_update::REGISTER_OP,
@@ -70,7 +70,7 @@ fn removes_from_set(set: Fields<'_>) -> bool {
 /// Reports whether an operation removes something from a map or from its sets. Disabling a flag counts as a removal.
 fn removes_from_map(map: Fields<'_>) -> bool {
     let removes = |change: Fields<'_>| {
-        change.variant(map_update::FLAG_OP) == Some(flag_op::DISABLE)
+        change.enum_value(map_update::FLAG_OP) == Some(flag_op::DISABLE)
             || change.message(map_update::SET_OP).is_some_and(removes_from_set)
     };
     map.has(map_op::REMOVES) || map.messages(map_op::UPDATES).any(removes)

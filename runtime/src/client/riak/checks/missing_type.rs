@@ -2,7 +2,7 @@
 //!
 //! Riak never responds to some of these requests, and keeps an Erlang process for each request until the request's
 //! timeout. Invariant: a bucket type is looked up before the program's first such request for this type, and again only
-//! if a response takes long or is an error.
+//! after a second without a response, or after a crash.
 
 use std::collections::BTreeSet;
 use std::future::{pending, poll_fn};
@@ -15,18 +15,18 @@ use tokio::time::{Instant, sleep, timeout};
 
 use super::Kind;
 use crate::client::riak::fields::{Fields, Raw, TRUE};
-use crate::client::riak::requests::{GET, about_object, send};
+use crate::client::riak::requests::{GET, encode_object_request};
 use crate::client::riak::schema::{fold, get, index, scan};
 use crate::client::{Call, CallError, Outgoing, ServerErrorKind};
 
-/// Bucket types that exist, for all clients of the process. Types cannot be deleted, but another cluster may lack one. Such
-/// a wrong entry only delays the error.
+/// Bucket types that exist. Types cannot be deleted, but all clusters of the process share this cache. If a cluster lacks a
+/// cached type, the second lookup reports it, except over a single connection.
 static EXISTING_TYPES: RwLock<BTreeSet<Box<[u8]>>> = RwLock::new(BTreeSet::new());
 
 /// The timeout of the first lookup. After the same time without a response, a cached type is looked up again.
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// Waits for the response to a long request with this `body`. Fails if the request's bucket type does not exist, or if a query or fold
+/// Waits for the response to a request with this `body`. Fails if the bucket type of a query, fold, stream or long call does not exist, or if a query or fold
 /// has an empty bucket type.
 pub(super) async fn fail_if_missing<T>(
     call: &impl Call,
@@ -41,15 +41,15 @@ pub(super) async fn fail_if_missing<T>(
         );
         return Err(refusal.into());
     }
-    let bucket_type = queried_type.or(request.bucket_type());
+    let bucket_type = queried_type.or(request.bucket_type().filter(|_| request.is_exclusive()));
     let Some(bucket_type) = bucket_type.filter(|name| !matches!(*name, b"" | b"default")) else {
         return response.await;
     };
     // Returns the error if the type does not exist.
     let look_up = || async {
         // Riak responds to a get immediately, whether or not the key exists.
-        let fields = [(get::HEAD, TRUE), (get::TYPE, Raw::Delimited(bucket_type))];
-        let found = send(call, GET, about_object(b"b", b"k", &fields)).await;
+        let get = encode_object_request(b"b", b"k", &[(get::HEAD, TRUE), (get::TYPE, Raw::Delimited(bucket_type))]);
+        let found = call.unary(&Outgoing::own(GET, &get, Some(bucket_type)).until(request.deadline())).await;
         if found.is_ok() {
             EXISTING_TYPES.write().unwrap_or_else(PoisonError::into_inner).insert(bucket_type.into());
         }
@@ -61,6 +61,8 @@ pub(super) async fn fail_if_missing<T>(
         let half_time =
             request.deadline().map(|deadline| deadline.saturating_duration_since(Instant::now().into_std()) / 2);
         let limit = half_time.map_or(LOOKUP_TIMEOUT, |half_time| half_time.min(LOOKUP_TIMEOUT));
+        // A single connection has `max_owed`. The request would wait behind the lookup there, so a limit saves no time.
+        let limit = if call.max_owed().is_some() { Duration::MAX } else { limit };
         if let Ok(Some(error)) = timeout(limit, look_up()).await {
             return Err(error);
         }
@@ -71,11 +73,11 @@ pub(super) async fn fail_if_missing<T>(
         if let Some(error) = look_up().await { error } else { pending().await }
     });
     let mut response = pin!(response);
-    let first = poll_fn(|context| match response.as_mut().poll(context) {
+    let response_or_error = poll_fn(|context| match response.as_mut().poll(context) {
         Poll::Ready(response) => Poll::Ready(response),
         Poll::Pending => late_error.as_mut().poll(context).map(Err),
     });
-    match first.await {
+    match response_or_error.await {
         // A streamed query crashes the request's process in Riak if the type does not exist.
         Err(error) if error.is(ServerErrorKind::Crashed) => Err(look_up().await.unwrap_or(error)),
         response => response,

@@ -3,8 +3,8 @@
 //! The checks read the encoded request, so they are the same for all Rust types. Each rule was observed on a real node
 //! (`OpenRiak` 3.2 or 3.4) or found in Riak's source.
 //!
-//! Invariant: requests that work are never refused, with two exceptions: removals without a context, which Riak's official
-//! clients refuse too, and folds that would affect more keys than the program has named.
+//! Invariant: a request is refused only if it fails on some release of Riak, with two exceptions: removals without a context,
+//! which Riak's official clients refuse too, and folds that would affect more keys than the program has named.
 
 /// Creates a refusal that also names the way to skip it.
 macro_rules! refusal {
@@ -37,6 +37,7 @@ pub(crate) use subject::with_subject;
 
 use super::fields::Fields;
 use super::schema::{code, object};
+use crate::client::clock::{now, saturating_add};
 use crate::client::{Answered, Call, CallError, FrameStream, NotSent, Outgoing};
 use crate::{Blob, Frame};
 
@@ -56,7 +57,7 @@ enum Kind {
     BucketFold,
     /// A fold that deletes keys or tombstones.
     Deletion,
-    /// Has no check, unless it is a stream or a long call in a bucket type.
+    /// Only streams and long calls are checked, for a missing bucket type.
     Other,
 }
 
@@ -92,8 +93,8 @@ impl Kind {
     }
 }
 
-/// Reports whether [`unary`] would only send the request, as it does with gets and most puts. The caller then saves its large
-/// future, and only has to pass an error to [`with_subject`].
+/// Reports whether [`unary`] would only send the request, as it does with gets and most puts. The caller can then skip
+/// `unary`, whose future is large, and only has to pass an error to [`with_subject`].
 #[inline(always)]
 pub(crate) fn needs_only_sending(request: &Outgoing<'_>) -> bool {
     let is_correct = match Kind::of(request) {
@@ -104,60 +105,56 @@ pub(crate) fn needs_only_sending(request: &Outgoing<'_>) -> bool {
     is_correct && !request.is_exclusive()
 }
 
-/// Checks a request, makes a unary call with it, and checks the response.
+/// Checks a request, makes a unary call with it, and checks the response. The caller passes an error to [`with_subject`].
 pub(crate) async fn unary(call: &impl Call, original: &Outgoing<'_>) -> Result<Answered, CallError> {
-    let checks = Checks::run(call, original)?;
-    let request = &checks.request_to_send(original);
-    let response = async {
-        if checks.kind == Kind::Replication && !checks.are_skipped {
-            return Ok(replication::send(call, request).await?.into_only_response()?.into());
-        }
-        let mut response = checks.wait_for(call, request, call.unary(request)).await?;
-        checks.check_response(call, request, &mut response.response).await?;
-        Ok(response)
-    };
-    response.await.map_err(|error| with_subject(error, original))
+    let checked = CheckedRequest::new(call, original)?;
+    let request = &checked.request_to_send(call, original);
+    if checked.kind == Kind::Replication && !checked.is_unchecked {
+        return Ok(replication::send(call, request).await?.into_only_response()?.into());
+    }
+    let mut response = checked.wait_for(call, request, call.unary(request)).await?;
+    checked.check_response(call, request, &mut response.response).await?;
+    Ok(response)
 }
 
-/// Checks a request, makes a streaming call with it, and checks the first response.
+/// Does the same as [`unary`] with a streaming call, and its first response.
 pub(crate) async fn stream(call: &impl Call, original: &Outgoing<'_>) -> Result<FrameStream, CallError> {
-    let checks = Checks::run(call, original)?;
-    let request = &checks.request_to_send(original);
-    let responses = async {
-        if checks.kind == Kind::Replication && !checks.are_skipped {
-            return replication::send(call, request).await;
-        }
-        let mut responses = checks.wait_for(call, request, call.stream(request)).await?;
-        if let Some(response) = &mut responses.first_frame {
-            checks.check_response(call, request, response).await?;
-        }
-        Ok(responses)
-    };
-    responses.await.map_err(|error| with_subject(error, original))
+    let checked = CheckedRequest::new(call, original)?;
+    let request = &checked.request_to_send(call, original);
+    if checked.kind == Kind::Replication && !checked.is_unchecked {
+        return replication::send(call, request).await;
+    }
+    let mut responses = checked.wait_for(call, request, call.stream(request)).await?;
+    if let Some(response) = &mut responses.first_frame {
+        checked.check_response(call, request, response).await?;
+    }
+    Ok(responses)
 }
 
-/// The checks of a call whose request has passed them.
-struct Checks {
+/// A request that has passed its checks, with the state that the checks of its response need.
+struct CheckedRequest {
     kind: Kind,
-    /// Whether the call has the option `unchecked`. Its time limits still apply, and the bounds of a fold are still checked.
-    are_skipped: bool,
+    /// Whether the call has the option `unchecked`. It skips all but `time_limits`, `fold_bounds` and `counts`.
+    is_unchecked: bool,
     /// The encoded request, which is sent in place of its message, so that the message is not encoded again.
     body: Blob,
     is_corrected: bool,
 }
 
-impl Checks {
-    fn run(call: &impl Call, request: &Outgoing<'_>) -> Result<Self, NotSent> {
-        let (kind, are_skipped) = (Kind::of(request), call.request_settings().unchecked);
+impl CheckedRequest {
+    fn new(call: &impl Call, request: &Outgoing<'_>) -> Result<Self, NotSent> {
+        let (kind, is_unchecked) = (Kind::of(request), call.request_settings().unchecked);
         let body = request.body().map_err(NotSent::Frame)?;
-        let corrected = if are_skipped && !kind.is_fold() { None } else { corrected(kind, Fields(&body))? };
-        Ok(Self { kind, are_skipped, is_corrected: corrected.is_some(), body: corrected.map_or(body, Blob::from) })
+        let corrected = if is_unchecked && !kind.is_fold() { None } else { corrected(request, Fields(&body))? };
+        Ok(Self { kind, is_unchecked, is_corrected: corrected.is_some(), body: corrected.map_or(body, Blob::from) })
     }
 
-    fn request_to_send<'r>(&'r self, original: &Outgoing<'r>) -> Outgoing<'r> {
-        let request = original.with_encoding(&self.body, self.is_corrected).checked();
+    fn request_to_send<'r>(&'r self, call: &impl Call, original: &Outgoing<'r>) -> Outgoing<'r> {
+        // The requests that the checks add share this deadline. `With` would give each of them the whole timeout.
+        let deadline = call.timeout_of_options().map(|timeout| saturating_add(now(), timeout));
+        let request = original.with_encoding(&self.body, self.is_corrected).checked().until(deadline);
         let request = time_limits::apply(self.kind, request, Fields(&self.body));
-        if self.are_skipped { request } else { tombstones::accept_older_response(request) }
+        if self.is_unchecked { request } else { tombstones::accept_older_response(request) }
     }
 
     /// Waits for the response. Fails instead if Riak would send none, because the request's bucket type does not exist.
@@ -167,38 +164,38 @@ impl Checks {
         request: &Outgoing<'_>,
         response: impl Future<Output = Result<T, CallError>> + Send,
     ) -> Result<T, CallError> {
-        if self.are_skipped || !request.is_exclusive() {
+        if self.is_unchecked || matches!(self.kind, Kind::Put | Kind::DataTypeUpdate) {
             return response.await;
         }
-        // Boxed, to keep the future of short calls small.
+        // Boxed, to keep the future of writes small.
         Box::pin(missing_type::fail_if_missing(call, request, &self.body, response)).await
     }
 
-    /// Converts the response to a fold to the form of current releases, and fails if it is empty for the wrong reason.
+    /// Converts the response to a fold to the form of current releases, and fails if it is empty because Tictac AAE is off.
     async fn check_response(
         &self,
         call: &impl Call,
         request: &Outgoing<'_>,
         frame: &mut Frame,
     ) -> Result<(), CallError> {
-        if self.are_skipped || !self.kind.is_fold() {
+        if self.is_unchecked || !self.kind.is_fold() {
             return Ok(());
         }
         tombstones::convert_older_response(request, Fields(&self.body), frame);
-        Box::pin(anti_entropy::fail_if_off(call, frame)).await
+        Box::pin(anti_entropy::fail_if_off(call, request, frame)).await
     }
 }
 
-/// Returns the corrected request; `None` if it needs no change.
-fn corrected(kind: Kind, request: Fields<'_>) -> Result<Option<Vec<u8>>, NotSent> {
-    match kind {
+/// Refuses a request, or returns it with its corrections; `None` if it needs no change.
+fn corrected(outgoing: &Outgoing<'_>, request: Fields<'_>) -> Result<Option<Vec<u8>>, NotSent> {
+    match Kind::of(outgoing) {
         Kind::Put => put::corrected(request),
         Kind::Properties => Ok(hooks::with_flags(request)),
         Kind::Query => query::corrected_query(request),
         Kind::Scan => query::corrected_scan(request),
         Kind::CounterUpdate => check_key(request).map(|()| None),
         Kind::DataTypeUpdate => data_types::check_update(request).map(|()| None),
-        Kind::ClusterFold | Kind::BucketFold | Kind::Deletion => fold_bounds::check(kind, request).map(|()| None),
+        Kind::ClusterFold | Kind::BucketFold | Kind::Deletion => fold_bounds::check(outgoing, request).map(|()| None),
         Kind::Replication | Kind::Other => Ok(None),
     }
 }

@@ -11,7 +11,7 @@ use crate::client::{NotSent, Outgoing};
 /// The conditions of a put. `OpenRiak` 3.4 crashes if one is false.
 const CONDITIONS: [u32; 2] = [put::IF_NOT_MODIFIED, put::IF_NONE_MATCH];
 
-/// Reports whether [`corrected`] would neither refuse nor change a put. Returns `false` also if the outline cannot tell.
+/// Returns `true` only if the outline shows that [`corrected`] would neither refuse nor change the put.
 pub(super) fn is_certainly_correct(request: &Outgoing<'_>) -> bool {
     request.outline().is_some_and(|outline| is_outline_correct(Fields(&outline)))
 }
@@ -56,7 +56,7 @@ pub(super) fn corrected(put: Fields<'_>) -> Result<Option<Vec<u8>>, NotSent> {
              key that Riak makes is new"
         ));
     }
-    let mut removed: Vec<_> = CONDITIONS.into_iter().filter(|condition| put.number(*condition) == Some(0)).collect();
+    let mut removed: Vec<_> = CONDITIONS.into_iter().filter(|condition| put.varint(*condition) == Some(0)).collect();
     let mut contents = Vec::new();
     if !put.messages(put::CONTENT).all(is_content_correct) {
         removed.push(put::CONTENT);

@@ -100,7 +100,7 @@ fn range_start(query: Fields<'_>) -> Result<RangeStart<'_>, NotSent> {
         ));
     };
     // Riak ignores the other terms in the request, and reports a missing term itself.
-    let is_range = query.variant(index::QTYPE) == Some(query_type::RANGE);
+    let is_range = query.enum_value(index::QTYPE) == Some(query_type::RANGE);
     let bounds = if is_range { [index::RANGE_MIN, index::RANGE_MAX] } else { [index::KEY; 2] };
     let [first, last] = bounds.map(|field| query.bytes(field));
     let is_integer = |term: &[u8]| parse_integer(term).is_some();

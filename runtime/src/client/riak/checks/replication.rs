@@ -39,15 +39,11 @@ pub(crate) async fn send_for(
 
 /// Asks a node for its release, before the deadline of `request`.
 async fn read_release(call: &impl Call, request: &Outgoing<'_>) -> Result<Option<Release>, CallError> {
-    let response = call.unary(&with_deadline_of(request, Outgoing::own(SERVER_INFO, &Blob::new()))).await?;
+    let response = call.unary(&Outgoing::own(SERVER_INFO, &Blob::new(), None).until(request.deadline())).await?;
     Ok(Release::of(Fields(response.body())))
 }
 
 /// Sends `body` in place of the request on a connection of its own, as a stream with one response.
 async fn send_exclusively(call: &impl Call, request: &Outgoing<'_>, body: &Blob) -> Result<FrameStream, CallError> {
-    call.stream(&with_deadline_of(request, Outgoing::raw_stream(request.operation(), body).brief().checked())).await
-}
-
-fn with_deadline_of<'r>(original: &Outgoing<'_>, request: Outgoing<'r>) -> Outgoing<'r> {
-    original.deadline().map_or(request, |deadline| request.with_deadline(deadline))
+    call.stream(&Outgoing::raw_stream(request.operation(), body).brief().checked().until(request.deadline())).await
 }

@@ -6,10 +6,9 @@ use crate::client::{CallError, Outgoing};
 
 #[cold]
 pub(crate) fn with_subject(error: CallError, request: &Outgoing<'_>) -> CallError {
-    match subject(request) {
-        Some(subject) => error.about(subject),
-        None => error,
-    }
+    // Other errors have no room for it, and some of them occur many times a second.
+    let subject = matches!(error, CallError::Server(_) | CallError::Tried(_)).then(|| subject(request)).flatten();
+    if let Some(subject) = subject { error.about(subject) } else { error }
 }
 
 /// Returns what a request is about, such as `accounts/users/ada`.
@@ -24,8 +23,11 @@ fn subject(request: &Outgoing<'_>) -> Option<Vec<u8>> {
         code::KV_LIST_KEYS => (Some(list_keys::TYPE), object::BUCKET, None),
         _ => return None,
     };
-    // Without the gate, which would take this for a copy that bypasses it.
-    let body = request.with_gate(None).body().ok()?;
+    // The outline saves copying a large value, but lacks a long key.
+    let outline =
+        request.outline().filter(|outline| name_field.is_none_or(|name| Fields(outline).bytes(name) != Some(b"")));
+    // The request's `WriteGate` is removed, because it would assume that these bytes are sent without its permission.
+    let body = outline.map(Into::into).or_else(|| request.with_gate(None).body().ok())?;
     let read = |field| Fields(&body).bytes(field);
     let (bucket_type, bucket) = (type_field.and_then(read).unwrap_or(b"default"), read(bucket_field)?);
     let names: Vec<&[u8]> = [bucket_type, bucket].into_iter().chain(name_field.and_then(read)).collect();

@@ -1,4 +1,4 @@
-//! Chooses the time limits of queries, scans and folds, whatever the declaration of their request says.
+//! Chooses the time limits of index queries, and of scans over the objects of a bucket.
 
 use super::Kind;
 use crate::client::Outgoing;
@@ -7,11 +7,11 @@ use crate::client::riak::schema::index;
 
 pub(super) fn apply<'r>(kind: Kind, request: Outgoing<'r>, fields: Fields<'_>) -> Outgoing<'r> {
     match kind {
-        // Riak limits their time itself, with the setting `secondary_index_timeout` in `riak.conf`.
+        // Riak times out streamed queries and scans itself, after the `secondary_index_timeout` of `riak.conf`.
         Kind::Query | Kind::Scan if request.is_stream() => request.without_stream_timeout(),
-        Kind::Query if is_page(fields) => request.long().brief().with_query_timeout(),
-        Kind::Query => request.long().with_query_timeout(),
-        _ if kind.is_fold() => request.long(),
+        // Unlike other long calls, a slow page is retried at another node.
+        Kind::Query if is_page(fields) => request.brief().with_query_timeout(),
+        Kind::Query => request.with_query_timeout(),
         _ => request,
     }
 }

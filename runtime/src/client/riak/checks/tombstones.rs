@@ -6,7 +6,7 @@
 use super::counts::KEY_COUNTS;
 use crate::client::Outgoing;
 use crate::client::riak::fields::{Fields, Raw, encode};
-use crate::client::riak::requests::read;
+use crate::client::riak::requests::read_only;
 use crate::client::riak::schema::{code, fold, key_count, key_counts, key_value, key_values};
 use crate::operation::{Alternative, Cost};
 use crate::{Frame, Operation};
@@ -17,21 +17,17 @@ const FIND_TOMBS: &Operation = &Operation {
     alternatives: &[Alternative { code: KEY_COUNTS, end: None }],
     cost: Cost::Long,
     since: Some("2.9.1"),
-    ..read("RiakAae.FindTombs", code::AAE_FIND_TOMBS, "kv")
+    ..read_only("RiakAae.FindTombs", code::AAE_FIND_TOMBS, "kv")
 };
-
-fn is_search(request: &Outgoing<'_>) -> bool {
-    request.operation().request == code::AAE_FIND_TOMBS
-}
 
 /// Lets a search for tombstones have either response. Does not change other requests.
 pub(super) fn accept_older_response(request: Outgoing<'_>) -> Outgoing<'_> {
-    if is_search(&request) { request.with_operation(FIND_TOMBS) } else { request }
+    if request.operation().request == code::AAE_FIND_TOMBS { request.with_operation(FIND_TOMBS) } else { request }
 }
 
 /// Converts the older response to a search for tombstones, whose fields are `search`. Does not change other responses.
 pub(super) fn convert_older_response(request: &Outgoing<'_>, search: Fields<'_>, response: &mut Frame) {
-    if !is_search(request) || response.code != KEY_COUNTS {
+    if request.operation().request != code::AAE_FIND_TOMBS || response.code != KEY_COUNTS {
         return;
     }
     let bucket_type = search.bytes(fold::TYPE).filter(|name| *name != b"default");

@@ -215,7 +215,7 @@ pub(crate) mod get_type {
 }
 
 /// - `RpbGetBucketResp`
-pub(crate) mod got_props {
+pub(crate) mod props_response {
     pub(crate) const PROPS: u32 = 1;
 }
 
@@ -402,7 +402,6 @@ pub(crate) mod key_value {
 
 /// - `RpbAaeFoldKeyCountResp`
 pub(crate) mod key_counts {
-    pub(crate) const RESPONSE_TYPE: u32 = 1;
     pub(crate) const KEYS_COUNT: u32 = 2;
 }
 

@@ -17,7 +17,7 @@ use crate::client::riak::checks::replication;
 use crate::client::riak::fields::{Fields, Raw, TRUE};
 use crate::client::riak::release::Release;
 use crate::client::riak::requests::{
-    CLUSTER_ID, GET, MEMBERSHIP, PREFLIST, PROBE_BUCKET, SERVER_INFO, about_object, send,
+    CLUSTER_ID, GET, MEMBERSHIP, PREFLIST, PROBE_BUCKET, SERVER_INFO, encode_object_request, send,
 };
 use crate::client::riak::schema::{cluster_id, get, membership, preflist, preflist_item, server_info};
 use crate::client::{Call, CallError, CallOptions, FrameStream, Outgoing, Pool, ServerErrorKind, With, random};
@@ -126,7 +126,7 @@ impl RiakNode {
     async fn read_cluster_id(&self, process: Process) -> Result<Option<Blob>, CallError> {
         let client = self.client(if process.has_named_cluster { LONG_TIMEOUT } else { MIN_TIMEOUT });
         let responses =
-            replication::send_for(process.release, &client, &Outgoing::own(CLUSTER_ID, &Blob::new())).await?;
+            replication::send_for(process.release, &client, &Outgoing::own(CLUSTER_ID, &Blob::new(), None)).await?;
         Ok(Fields(&responses.into_only_response()?.body).bytes(cluster_id::CLUSTER_ID).map(Blob::from))
     }
 
@@ -147,7 +147,8 @@ impl RiakNode {
 
     /// Returns the name of the node of each replica of a key.
     async fn read_preflist(&self) -> Result<Vec<Option<Blob>>, CallError> {
-        let response = send(&self.client(MIN_TIMEOUT), PREFLIST, about_object(PROBE_BUCKET, b"0", &[])).await?;
+        let response =
+            send(&self.client(MIN_TIMEOUT), PREFLIST, encode_object_request(PROBE_BUCKET, b"0", &[])).await?;
         let replicas = Fields(&response).messages(preflist::PREFLIST);
         Ok(replicas.map(|replica| replica.bytes(preflist_item::NODE).map(Blob::from)).collect())
     }
@@ -194,7 +195,7 @@ impl RiakNode {
             (get::PR, Raw::Varint(primaries.into())),
             (get::NOTFOUND_OK, TRUE),
         ];
-        let request = about_object(PROBE_BUCKET, random::number().to_string().as_bytes(), &fields);
+        let request = encode_object_request(PROBE_BUCKET, random::number().to_string().as_bytes(), &fields);
         send(&self.client(MIN_TIMEOUT), GET, request).await.map(drop)
     }
 

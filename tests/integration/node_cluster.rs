@@ -22,7 +22,7 @@ fn siblings() -> RpbBucketProps {
 }
 
 async fn start() -> Cluster {
-    Node::builder().data_types().bucket_type("mult", &siblings()).nodes(3).start().await.unwrap()
+    Node::builder().bucket_type("mult", &siblings()).nodes(3).start().await.unwrap()
 }
 
 /// A cluster in which hinted handoff is paused until the clock is advanced.

@@ -134,7 +134,7 @@ async fn tombstones_are_found_on_old_and_new_releases() {
         let current = RpbAaeFoldKeyValueResp { keys_value: with_clock, ..RpbAaeFoldKeyValueResp::new("clock") };
         for (response, clock) in [(recorded.recv[0].clone(), ""), (frame(&current), "clock")] {
             let finds_one = Responder(move |_: &Frame| Ok(response.clone()), &[RpbAaeFoldFindTombsReq::CODE]);
-            let (node, riak) = start_and_connect(Node::builder().data_types().with_service(finds_one)).await;
+            let (node, riak) = start_and_connect(Node::builder().with_service(finds_one)).await;
             let single = Riak::connect_one(node.addr(), ConnectionConfig::new()).await.unwrap();
             for found in
                 [riak.anti_entropy().find_tombs(&search).await, single.anti_entropy().find_tombs(&search).await]

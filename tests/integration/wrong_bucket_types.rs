@@ -78,7 +78,7 @@ async fn an_empty_bucket_type_is_refused() {
 
 #[tokio::test(start_paused = true)]
 async fn requests_are_sent_if_the_type_exists_or_the_lookup_fails() {
-    let (node, riak) = start_in_memory(Node::builder().data_types(), "").await;
+    let (node, riak) = start_in_memory(Node::builder(), "").await;
     let mut errors = all_errors(&node, &riak, "default").await;
     errors.extend(all_errors(&node, &riak, "sets").await);
     let refusal = "Permission denied: User 'ada' does not have 'riak_kv.get' on unreadable/b";
@@ -91,7 +91,7 @@ async fn requests_are_sent_if_the_type_exists_or_the_lookup_fails() {
 
 #[tokio::test(start_paused = true)]
 async fn the_type_of_a_replaced_body_counts() {
-    let (_node, riak) = start_in_memory(Node::builder().data_types(), "").await;
+    let (_node, riak) = start_in_memory(Node::builder(), "").await;
     let query = |name| RpbIndexReq::new("users", "age_int", IndexQueryType::Eq).with_key("1").with_type(name);
     let checked = Checked::new(riak.carrier());
     for (original, sent, is_refused) in [("", "sets", false), ("sets", "", true)] {

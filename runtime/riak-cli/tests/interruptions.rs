@@ -100,7 +100,7 @@ impl RiakDtServer for CountedUpdates {
 #[tokio::test(flavor = "multi_thread")]
 async fn an_import_does_not_repeat_the_update_of_a_counter() {
     let updates = CountedUpdates::default();
-    let node = Node::builder().data_types().with_service(RiakDtService(updates.clone())).start().await.unwrap();
+    let node = Node::builder().with_service(RiakDtService(updates.clone())).start().await.unwrap();
     let import = run_in_background(command(&node, &["import"]), COUNTER_LINE);
     until(async || updates.0.load(Ordering::Relaxed) > 0 || import.is_finished()).await;
     node.stop();
@@ -323,7 +323,7 @@ async fn copy_with_interruptions(url: &str, bucket: &str) {
 
 /// Returns the configuration of a node with the bucket types of [`mixed_lines`].
 fn with_mixed_types() -> NodeBuilder {
-    Node::builder().data_types().bucket_type("siblings", &RpbBucketProps::default())
+    Node::builder().bucket_type("siblings", &RpbBucketProps::default())
 }
 
 #[cfg(unix)]

@@ -32,7 +32,7 @@ impl Service for FixedResponse {
 /// Sends a `DtFetchReq` to a node that responds with this body. `options` is the query of the URL.
 async fn fetch(body: &[u8], options: &str) -> Outcome {
     let service = FixedResponse { request: MessageCode::DtFetchReq.into(), body: body.to_vec().into() };
-    let node = Node::builder().data_types().with_service(service).start().await.unwrap();
+    let node = Node::builder().with_service(service).start().await.unwrap();
     let args = ["call", "DtFetchReq", r#"{"type":"maps","bucket":"b","key":"k"}"#];
     run(command_for(&format!("{}?{options}", node.url()), &args), b"")
 }

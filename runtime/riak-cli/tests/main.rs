@@ -112,7 +112,7 @@ async fn until(mut condition: impl AsyncFnMut() -> bool) {
 
 /// Starts a node with data types, and the bucket type `accounts`, which keeps siblings.
 async fn node() -> Node {
-    Node::builder().data_types().bucket_type("accounts", &RpbBucketProps::default()).start().await.unwrap()
+    Node::builder().bucket_type("accounts", &RpbBucketProps::default()).start().await.unwrap()
 }
 
 /// Makes a node respond as if it had Riak's default storage backend, which has no indexes.

@@ -32,7 +32,7 @@ async fn make_calls(addr: SocketAddr) {
 
 #[tokio::test]
 async fn each_request_is_a_line_with_its_response() {
-    let node = Node::builder().data_types().start().await.unwrap();
+    let node = Node::builder().start().await.unwrap();
     let mut inspect = ServerProcess::start_inspect(node.addr(), &[]);
     make_calls(inspect.addr).await;
     let (status, text) = inspect.stop("INT");
@@ -52,7 +52,7 @@ async fn each_request_is_a_line_with_its_response() {
 
 #[tokio::test]
 async fn all_fields_are_printed_on_request() {
-    let node = Node::builder().data_types().start().await.unwrap();
+    let node = Node::builder().start().await.unwrap();
     let mut full = ServerProcess::start_inspect(node.addr(), &["-v"]);
     make_calls(full.addr).await;
     let text = full.stop("TERM").1;
@@ -72,7 +72,7 @@ async fn all_fields_are_printed_on_request() {
 async fn a_recording_can_be_replayed() {
     let file = std::env::temp_dir().join(format!("riak-node-{}.jsonl", std::process::id()));
     let path = file.to_str().unwrap();
-    let node = Node::builder().data_types().start().await.unwrap();
+    let node = Node::builder().start().await.unwrap();
     let mut inspect = ServerProcess::start_inspect(node.addr(), &["--record", path]);
     make_calls(inspect.addr).await;
     // Sends a password to a node without security, and a request that ends the connection.
@@ -101,7 +101,7 @@ async fn a_recording_can_be_replayed() {
 async fn a_recording_that_fails_to_start_leaves_the_file_unchanged() {
     let file = std::env::temp_dir().join(format!("riak-node-{}-kept.jsonl", std::process::id()));
     let path = file.to_str().unwrap();
-    let node = Node::builder().data_types().start().await.unwrap();
+    let node = Node::builder().start().await.unwrap();
     let addr = node.addr().to_string();
     let refused = |hint: &str, args: &[&str]| {
         let before = std::fs::read(&file).unwrap();

@@ -29,7 +29,7 @@ const ADDRESS_PREFIX: &str = "listens on ";
 #[tokio::test]
 #[ignore = "runs in the process that another test kills"]
 async fn node_to_kill() {
-    let node = Node::builder().data_types().data_file(env::var_os(FILE_VARIABLE).unwrap()).start().await.unwrap();
+    let node = Node::builder().data_file(env::var_os(FILE_VARIABLE).unwrap()).start().await.unwrap();
     println!("\n{ADDRESS_PREFIX}{}", node.addr());
     // Runs until the test closes standard input, at the latest when the test ends.
     tokio::task::spawn_blocking(|| std::io::stdin().lines().count()).await.unwrap();

@@ -45,7 +45,7 @@ async fn open_error(path: &Path) -> DataFileError {
 async fn a_node_continues_with_the_data_of_the_previous_node() {
     let directory = tempfile::tempdir().unwrap();
     let path = directory.path().join("riak.data");
-    let start = || Node::builder().data_types().data_file(&path).start();
+    let start = || Node::builder().data_file(&path).start();
     let node = start().await.unwrap();
     let several = RpbBucketProps { allow_mult: Some(true), ..RpbBucketProps::default() };
     node.store().create_bucket_type("own", &several);

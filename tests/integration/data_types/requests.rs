@@ -24,7 +24,7 @@ pub(crate) const KINDS: [(&str, &str, DataType); 5] = [
 
 /// Returns a node builder with a bucket type for each kind, and one for plain objects.
 pub(crate) fn builder() -> NodeBuilder {
-    Node::builder().data_types().bucket_type("plain", &RpbBucketProps::default())
+    Node::builder().bucket_type("plain", &RpbBucketProps::default())
 }
 
 pub(crate) fn stores() -> (Store, Clock) {

@@ -46,7 +46,7 @@ fn unite(entries: &mut BTreeSet<u32>, others: BTreeSet<u32>) {
 }
 
 fn nodes() -> NodeBuilder {
-    Node::builder().data_types().bucket_type("siblings", &RpbBucketProps::default())
+    Node::builder().bucket_type("siblings", &RpbBucketProps::default())
 }
 
 /// Starts a node that responds after [`ROUND_TRIP`], and has a count of 1 and an empty log.

@@ -52,7 +52,7 @@ async fn order_cart(riak: &Riak, customer: &str, cart: u32) -> Result<(), Object
 
 /// Starts three nodes. Their bucket types `accounts` and `maps` keep siblings, and `default` does not.
 async fn start_cluster() -> Cluster {
-    let builder = Node::builder().data_types().bucket_type("accounts", &<_>::default());
+    let builder = Node::builder().bucket_type("accounts", &<_>::default());
     builder.nodes(3).start().await.unwrap()
 }
 

@@ -5,7 +5,6 @@ use riak_runtime::client::Call;
 
 use super::{IntoTerm, ObjectError, RiakObject, RiakTerm, Typed};
 use crate::object::erasure::CHECK_OF_REUSE;
-pub(super) use crate::object::erasure::is_erased;
 
 impl<T: RiakObject, C: Call> Typed<T, C> {
     /// Removes an object for good: unlike after [`delete`](Self::delete), no concurrent or late write brings it back.

@@ -18,7 +18,6 @@ use std::iter;
 
 use riak_runtime::Blob;
 
-use super::erase::is_erased;
 use super::format::RoundTrip;
 use super::object::ReadClock;
 use super::replace::UndeclaredFields;
@@ -26,6 +25,7 @@ use super::unread_terms::UnreadTerms;
 use super::{Conversion, MergeRule, ObjectError, ObjectReader, RiakObject, Typed};
 use super::{has_several_values, newest_value, older_values};
 use crate::VClock;
+use crate::object::erasure::is_erased;
 use crate::riak_kv::{RpbContent, RpbGetResp};
 use crate::sibling_metrics::SiblingOutcome;
 

@@ -28,7 +28,7 @@ impl Server {
         codes: &'static [u8],
         respond: impl Fn(&Frame) -> Result<Frame, Failure> + Send + Sync + 'static,
     ) -> Self {
-        Self::of(Node::builder().data_types(), codes, Box::new(respond)).await
+        Self::of(Node::builder(), codes, Box::new(respond)).await
     }
 
     pub(crate) async fn of(node: NodeBuilder, codes: &'static [u8], respond: Respond) -> Self {

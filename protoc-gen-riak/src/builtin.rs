@@ -84,15 +84,18 @@ pub(crate) const STANDARD_FILES: &[(&str, &str)] = standard_files![
 ///
 /// Returns an error if the directory cannot be written.
 pub fn include_dir() -> io::Result<PathBuf> {
-    let dir = cache_dir().join("protoc-gen-riak").join(env!("CARGO_PKG_VERSION"));
-    write_into(&dir)?;
+    let dir = cache_dir().join(INCLUDE_DIR_SUFFIX);
+    write_into(&dir, FILES)?;
     Ok(dir)
 }
 
-/// Writes the built-in schemas into a directory.
-fn write_into(dir: &Path) -> io::Result<()> {
+/// The end of the path that [`include_dir`] returns.
+pub(crate) const INCLUDE_DIR_SUFFIX: &str = concat!("protoc-gen-riak/", env!("CARGO_PKG_VERSION"));
+
+/// Writes built-in schemas into a directory.
+pub(crate) fn write_into(dir: &Path, files: &[(&str, &str)]) -> io::Result<()> {
     fs::create_dir_all(dir)?;
-    for (name, text) in FILES {
+    for (name, text) in files {
         let path = dir.join(name);
         if fs::read_to_string(&path).is_ok_and(|present| present == *text) {
             continue;
@@ -121,11 +124,11 @@ mod tests {
     #[test]
     fn schemas_are_written_once_and_damaged_files_are_replaced() {
         let dir = tempfile::tempdir().unwrap();
-        write_into(dir.path()).unwrap();
+        write_into(dir.path(), FILES).unwrap();
         let kv = dir.path().join("riak_kv.proto");
         let written = fs::metadata(&kv).unwrap().modified().unwrap();
         fs::write(dir.path().join("riak.proto"), "damaged").unwrap();
-        write_into(dir.path()).unwrap();
+        write_into(dir.path(), FILES).unwrap();
         assert_eq!(fs::metadata(&kv).unwrap().modified().unwrap(), written);
         assert_eq!(fs::read_to_string(dir.path().join("riak.proto")).unwrap(), FILES[0].1);
         assert_eq!(fs::read_dir(dir.path()).unwrap().count(), FILES.len());

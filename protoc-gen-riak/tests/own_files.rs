@@ -102,6 +102,19 @@ fn no_built_in_messages_are_added_to_the_users_files() {
         assert_same(&by_library(&services, &config).unwrap(), &code, "the library differs from the command");
     }
 
+    // The directory that `include-dir` prints is no way around that, wherever it stands.
+    let built_in = files.dir().join("cache/protoc-gen-riak").join(env!("CARGO_PKG_VERSION"));
+    fs::create_dir_all(&built_in).unwrap();
+    for name in RELEASE {
+        fs::write(built_in.join(name), built_in_text(name)).unwrap();
+    }
+    for include in [[files.dir(), &built_in], [&built_in, files.dir()]] {
+        for config in configs() {
+            let generated = config.generate(&[SERVICES], &include).unwrap();
+            assert!(generated.iter().all(|file| file.name != "riak_dt.rs"), "{include:?}");
+        }
+    }
+
     // The step of the changelog.
     fs::write(files.dir().join("riak_repl.proto"), built_in_text("riak_repl.proto")).unwrap();
     assert!(run(command, &services, &[]).0["riak_services.rs"].contains("pub struct RiakRepl<"));

@@ -465,7 +465,7 @@ impl Config {
     pub(crate) fn sources(&self, files: &[impl AsRef<Path>], includes: &[impl AsRef<Path>]) -> Sources<'_> {
         let include: Vec<PathBuf> = includes.iter().map(|dir| dir.as_ref().to_owned()).collect();
         Sources {
-            include: if include.is_empty() { vec![PathBuf::from(".")] } else { include },
+            include: source::release::include_dirs(if include.is_empty() { vec![PathBuf::from(".")] } else { include }),
             files: files.iter().map(|file| file.as_ref().to_owned()).collect(),
             overlays: self.settings.overlays.clone(),
             builtin: builtin::FILES,

@@ -24,7 +24,7 @@ mod overlay;
 mod parser;
 #[cfg(feature = "protoc")]
 pub(crate) mod protoc;
-mod release;
+pub(crate) mod release;
 pub(crate) mod riaks_overlay;
 mod text;
 mod types;

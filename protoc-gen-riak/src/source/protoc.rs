@@ -4,11 +4,10 @@
 //! the last include directory, because `protoc` only reads files.
 
 use std::path::{Path, PathBuf};
-use std::{fs, io};
 
 use super::graph::{Graph, UnitRole};
 use super::{Loaded, Sources, files, release, riaks_overlay};
-use crate::builtin::{SERVICES_FILE, is_message_file};
+use crate::builtin::{SERVICES_FILE, is_message_file, write_into};
 use crate::descriptor::feature_set::MessageEncoding;
 use crate::descriptor::field_descriptor_proto::Type;
 use crate::descriptor::{FieldDescriptorProto, FileDescriptorProto, extensions};
@@ -42,7 +41,8 @@ pub(crate) fn load(protoc: &Path, sources: &Sources<'_>) -> Result<Loaded, Diagn
 /// Passes all files and overlays to `protoc`.
 fn run(protoc: &Path, sources: &Sources<'_>) -> Result<Loaded, Diagnostics> {
     let plain = |message: String| Diagnostics::from(Diagnostic::new(files::display_path(protoc), 0, 0, message));
-    let builtin = write_builtin_texts(sources).map_err(|error| {
+    let builtin = tempfile::tempdir().and_then(|dir| write_into(dir.path(), sources.builtin).map(|()| dir));
+    let builtin = builtin.map_err(|error| {
         plain(format!("its built-in imports cannot be written to the directory for temporary files: {error}"))
     })?;
     let include = [&sources.include[..], &[builtin.path().to_owned()]].concat();
@@ -89,17 +89,6 @@ fn is_group_option(extension: &FieldDescriptorProto, file: &FileDescriptorProto)
     let encoding = extension.options().features().message_encoding.or(file.options().features().message_encoding);
     let is_delimited = extension.r#type() == Type::Message && encoding == Some(MessageEncoding::Delimited);
     extension.extendee() == ".google.protobuf.FieldOptions" && (extension.r#type() == Type::Group || is_delimited)
-}
-
-/// Writes the built-in texts to a temporary directory.
-fn write_builtin_texts(sources: &Sources<'_>) -> io::Result<tempfile::TempDir> {
-    let dir = tempfile::tempdir()?;
-    for (name, text) in sources.builtin {
-        let path = dir.path().join(name);
-        fs::create_dir_all(path.parent().unwrap_or(dir.path()))?;
-        fs::write(path, text)?;
-    }
-    Ok(dir)
 }
 
 /// Parses an error message of the form `file:line:column: message`. Returns `None` for a warning.

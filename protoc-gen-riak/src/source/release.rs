@@ -38,6 +38,13 @@ fn own_copies(include: &[PathBuf]) -> impl Iterator<Item = (&'static str, PathBu
     copies.filter(|(name, path)| !files::read(name, path).is_ok_and(|copy| is_built_in_text(name, copy.text())))
 }
 
+/// Returns the include directories. If one has an own copy, the directory of `protoc-gen-riak include-dir` is left out,
+/// because its files are the built-in ones.
+pub(crate) fn include_dirs(all: Vec<PathBuf>) -> Vec<PathBuf> {
+    let others: Vec<PathBuf> = all.iter().filter(|dir| !dir.ends_with(builtin::INCLUDE_DIR_SUFFIX)).cloned().collect();
+    if own_copies(&others).next().is_some() { others } else { all }
+}
+
 /// Returns those built-in texts of `sources` that may be imported.
 pub(super) fn importable<'a>(sources: &Sources<'a>) -> Vec<(&'a str, &'a str)> {
     let has_own_copy = own_copy(sources).is_some();

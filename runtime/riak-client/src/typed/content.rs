@@ -12,6 +12,32 @@
 //!
 //! [`content_replacing`] runs the steps 3 and 4. A write that keeps nothing of a stored object, such as `create`, leaves out the
 //! steps that it does not need.
+//!
+//! The functions here do no I/O. Each public method fetches the object if it needs to, and stores the result of its
+//! function:
+//!
+//! | public method | function |
+//! |--|--|
+//! | `create` | `encode_new` |
+//! | `save_blindly` | `encode_blind` |
+//! | `save` of an object with the vector clock of a read | `encode_after_read` |
+//! | `save` without a clock | `encode_over`, or `encode_new` if the type needs a clock |
+//! | `replace` | `encode_replacement` |
+//! | `update` and its variants | `update_round`, and `fallback` for `update_or_create` |
+//! | `resolve` | `resolve_round` |
+//! | `merge_siblings`, and a write whose put reports siblings | `encode_merge_of` |
+//!
+//! # Glossary
+//!
+//! - A *content* is one value with its indexes and metadata. *Siblings* are the contents that concurrent writes have left
+//!   under one key.
+//! - A *stamp* is the time of a member's last change. The *baseline* is the object before the program's change, with which
+//!   step 2 compares the changed object.
+//! - A *rank* is a metadata entry that says that an object began as a fallback, or with a `replace`. In a merge, it decides
+//!   between values without stamps.
+//! - A *round* is one attempt to read, change and store an object. A write can take several rounds.
+//! - `T::WALK_MEMBERS` is `Some` if a write has to compare members with a baseline, to stamp or to refuse their changes.
+//!   `T::RECORD_CHANGES` is the same, but is `None` if only `merge = max` needs the comparison.
 
 use std::collections::HashSet;
 
@@ -39,7 +65,10 @@ pub(super) struct Updated<T, R> {
 /// When the merge of siblings is stored.
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum Need {
+    /// In any case, as for `merge_siblings`.
     Always,
+    /// Only if the merge has an index term that no sibling has. Riak indexes only the siblings, so a query for that term
+    /// would miss the object.
     IfTermIsMissing,
 }
 
@@ -57,10 +86,12 @@ impl<T: RiakObject, C: Call> Typed<T, C> {
     /// Returns the content with which a `save` replaces the `contents` from which its object was read.
     pub(super) fn encode_after_read(&self, key: &Blob, object: &T, contents: &[RpbContent]) -> Result<RpbContent> {
         let stored = if T::WALK_MEMBERS.is_some() { self.read(key, contents, None)? } else { None };
+        // Without a baseline, there is nothing to stamp.
         let Some(StoredObject { object: mut baseline, siblings }) = stored else {
             return self.patch_and_verify(key, object, &self.read_siblings(key, contents), Source::Program);
         };
-        // The copy is rounded as the type writes it. Unless the baseline is too, the rounding would count as a change.
+        // The object is stamped as a copy, which is made by encoding and decoding, and that can round a value. So the
+        // baseline is encoded and decoded too, because the rounding would otherwise count as a change by the program.
         if !siblings.are_round_trips_exact() {
             baseline = self.read_back(key, &baseline, &self.serialize(&baseline, Purpose::Save)?, Purpose::Verify)?;
         }
@@ -68,7 +99,8 @@ impl<T: RiakObject, C: Call> Typed<T, C> {
         self.encode_change(key, &stamped.object, &siblings)
     }
 
-    /// Returns the content with which a `save` without a clock replaces what its read has found.
+    /// Returns the content with which a `save` without a clock replaces the siblings in `found`. If the type has a merge
+    /// function, `object` is merged with the stored object. Otherwise it overwrites that object.
     pub(super) fn encode_over(&self, key: &Blob, object: &T, found: &Fetched) -> Result<RpbContent> {
         let contents = found.contents();
         if let MergeRule::Function(merge) = T::MERGE
@@ -86,7 +118,8 @@ impl<T: RiakObject, C: Call> Typed<T, C> {
         if T::RECORD_CHANGES.is_none() {
             return self.verify(key, object, self.serialize(object, Purpose::Save)?, contents);
         }
-        // Without stamps, a concurrent write of any member would restore all others.
+        // A replacement needs stamps too. Otherwise the merge with a concurrent update of one member could restore the old
+        // values of all other members.
         let StampedObject { object, rank } =
             self.stamp(key, self.copy(key, object)?, Baseline::Overwritten(contents))?;
         let mut content = self.verify(key, &object, self.serialize(&object, Purpose::Save)?, contents)?;
@@ -101,11 +134,13 @@ impl<T: RiakObject, C: Call> Typed<T, C> {
         // Each round decodes its own copy, because `T` need not be `Clone`.
         let copy = self.decode_as_stored(key, &self.serialize(initial, Self::COPY)?)?;
         let mut fallback = self.mark_as_read(key, copy)?;
+        // Flags the members as initial values, which get a stamp only if the program changes them.
         self.walk(key, &mut fallback, None, Walk::MarkStart(Start::Initial))?;
         Ok(fallback)
     }
 
-    /// Applies `change` to the object in `found`, or else to the result of `initial`.
+    /// Runs one round of an update: applies `change` to the object in `found`, or else to the result of `initial`. Returns
+    /// the content to store, with the changed object and the result of `change`.
     pub(super) fn update_round<R, E: From<ObjectError>>(
         &self,
         key: &Blob,
@@ -114,6 +149,8 @@ impl<T: RiakObject, C: Call> Typed<T, C> {
         change: impl Fn(&mut T) -> Result<R, E>,
     ) -> Result<Changed<Updated<T, R>>, E> {
         let contents = found.contents();
+        // The baseline is decoded first, so that a field that defaults to the present time is not later in the baseline than
+        // in the object. `?` comes later, so that `count_outcome` also counts siblings that cannot be read.
         let stored_baseline = self.stored_baseline(key, contents);
         let stored = Self::count_outcome(contents, self.read(key, contents, found.vclock()))?;
         let baseline = match stored {
@@ -131,11 +168,13 @@ impl<T: RiakObject, C: Call> Typed<T, C> {
         if let Some(rank) = stamped.rank {
             content.usermeta.push(rank);
         }
+        // Clears the clock and the other fields that Riak sets, because they describe the value that is being replaced.
         stamped.object.forget_read();
         Ok(Changed { content: Some(content), result: Updated { object: stamped.object, result } })
     }
 
-    /// Applies `merge` to the siblings in `found`, if there are several.
+    /// Runs one round of a `resolve`: applies the program's `merge` to the siblings in `found`. With fewer than two values,
+    /// it returns no content to store.
     pub(super) fn resolve_round(
         &self,
         key: &Blob,
@@ -157,7 +196,8 @@ impl<T: RiakObject, C: Call> Typed<T, C> {
         Ok(Changed { content: Some(content), result: Some(merged) })
     }
 
-    /// Returns the merge of several siblings by the rule of the type, if it has to be stored.
+    /// Returns the content that replaces several siblings with their merge by the rule of the type; `None` if nothing has to
+    /// be stored.
     pub(super) fn encode_merge_of(
         &self,
         key: &Blob,
@@ -177,15 +217,18 @@ impl<T: RiakObject, C: Call> Typed<T, C> {
 
     /// Returns the content that replaces siblings with their merge.
     fn encode_merge(&self, key: &Blob, merged: StoredObject<'_, T>, baseline: Baseline<'_, T>) -> Result<RpbContent> {
-        // This stamps nothing. But it finds each nested struct where it was read, so that the struct keeps its undeclared fields.
+        // Nothing has changed, so this adds no stamp. It is called because it also notes that each nested struct is still
+        // where it was read. Only such a struct is patched field by field in step 4.
         let stamped = self.stamp(key, merged.object, baseline)?;
         self.patch_and_verify(key, &stamped.object, &merged.siblings, Source::Program)
     }
 
     /// Returns the content that replaces `siblings` with an object that the program has made from their merge.
     fn encode_change(&self, key: &Blob, object: &T, siblings: &StoredSiblings<'_>) -> Result<RpbContent> {
-        // A write is refused if it may have moved a part with undeclared data. A removal by the merge and an insertion by the
-        // program would look like such a move, and the merge could also hide one. So the two are applied one after the other.
+        // Step 4 refuses a write that removes a struct with undeclared data and adds another struct, because that may be a
+        // move. A removal by the merge and an insertion by the program would look like a move, and the merge could also hide
+        // a real move. So the siblings are first merged into one content, in memory, and the program's change is applied to
+        // that content. The recursion ends there, because it has a single sibling.
         let may_keep_data = self.undeclared_fields == UndeclaredFields::Keep && !siblings.are_round_trips_exact();
         if siblings.values.len() > 1 && may_keep_data {
             let baseline = self.stored_baseline(key, siblings.contents)?;

@@ -6,7 +6,19 @@
 //! | `Latest(None)` with a stamp, and `skip_serializing_if` | no stamp | a concurrent write could undo the change |
 //! | an indexed time with nanoseconds, which its format rounds | another index term | queries would miss the object |
 //!
-//! A type need not be `Clone`, so the writes that have to change a borrowed object also get their [copy](Typed::copy) here.
+//! A *stamp* is the time of a member's last change, which is stored with the member for merging.
+//!
+//! Some writes have to change an object that they only borrow, and its type need not be `Clone`. So they [copy](Typed::copy)
+//! the object by encoding and decoding it. That needs almost the same check, so it is in this file too.
+//!
+//! All encoding here goes through `serialize`, whose `Purpose` selects what the format does:
+//!
+//! | purpose | the format |
+//! |--|--|
+//! | `Save` | encodes the value, without a check |
+//! | `Trace` | only hashes the calls that the value makes to a serializer |
+//! | `Verify` | encodes the value, and fails if it would be read back as another value |
+//! | `Copy` | does the same, and also fails if a field is written but not read |
 
 use riak_runtime::Blob;
 
@@ -19,11 +31,14 @@ use super::{ObjectError, ObjectWriter, RiakObject, RiakTerm, Typed};
 use crate::riak_kv::RpbContent;
 
 impl<T: RiakObject, C> Typed<T, C> {
-    /// The check of a copy that is made by encoding and decoding: it must not lose a field.
+    /// The purpose for copying an object. The copy must not lose any field, except those that the type drops on purpose.
     pub(super) const COPY: Purpose<'static> = Purpose::Copy { dropped_fields: T::DROPPED_FIELDS };
 
-    /// Returns `content`, unless it would be read back with other values, stamps or index terms than `object` has. Also fails
-    /// if its terms or metadata have a line break that the `old` siblings lack.
+    /// Returns `content`, which is the encoding of `object`, unless it would be read back with other values, stamps or index
+    /// terms.
+    ///
+    /// Also fails if its terms or metadata have a new line break. `old` is the stored siblings that the write replaces, and
+    /// a line break that they have already is allowed.
     pub(super) fn verify(&self, key: &Blob, object: &T, content: RpbContent, old: &[RpbContent]) -> Result<RpbContent> {
         let read_back = self.read_back(key, object, &content, Purpose::Verify)?;
         let write_to: WriteTo<'_> = &|writer| read_back.write_to(writer);
@@ -38,14 +53,20 @@ impl<T: RiakObject, C> Typed<T, C> {
         self.read_back(key, object, &self.serialize(object, Purpose::Save)?, Self::COPY)
     }
 
-    /// Decodes the `content` of `object`. Fails if the result lacks stamps, or if the slower `check` finds it too different.
+    /// Decodes `content`, which is the encoding of `object`, and returns the result. Fails if the result has other values or
+    /// stamps than `object`.
+    ///
+    /// `check` is `Purpose::Verify` or `Self::COPY`. That check is slow, so it runs only if the hashes of the two objects
+    /// differ.
     pub(super) fn read_back(&self, key: &Blob, object: &T, content: &RpbContent, check: Purpose<'_>) -> Result<T> {
         let written_trace = self.trace(object)?;
         let mut read_back = self.decode_as_stored(key, content)?;
         // Some differences are harmless, such as a nonce. Only the format can tell, by comparing the values part by part.
         if self.trace(&read_back)? != written_trace {
+            // Called only for its error.
             self.serialize(object, check)?;
         }
+        // Compares the stamps of the two objects, member by member.
         self.walk(key, &mut read_back, Some(object), Walk::CheckReadBack)?;
         Ok(read_back)
     }

@@ -1,5 +1,9 @@
 //! How an entry comes into a [`MergeMap`](super::MergeMap), and what that makes it in a merge.
 //!
+//! Concurrent writes can put different structs under one key. A merge has to know whether each write has edited the stored
+//! struct, or has made a new struct. So the map notes how the program has put a value there, the `Arrival`, and the write
+//! derives an `EntryChange` from that.
+//!
 //! For a map of structs with `#[derive(Merge)]`:
 //!
 //! | the program calls | [`Arrival`] | [`EntryChange`] if the key is vacant | if the key is stored |
@@ -9,8 +13,12 @@
 //! | `insert(key, clone_of_the_entry)` | `Unmarked` | | `Edit` |
 //! | `get_mut(key)`, and then `set` | `InPlace` | | `Edit` |
 //!
-//! A write sees only the final entry. So the members of a new entry are marked as initial values when they enter the map. A
-//! member that the program changes after that loses its mark, and gets a stamp.
+//! A write sees only the final entry, and has to tell the values with which a new entry began from those that the program
+//! has set afterwards. So the members of a new entry are flagged as *initial* when they enter the map. A member that the
+//! program changes afterwards is no longer initial, and gets a *stamp*: the time of the write, by which it wins in a merge.
+//!
+//! The *merging members* of a struct are those of the types `Latest`, `MergeSet` and `MergeMap`. Each remembers the path at
+//! which it was read, which shows whether a struct is still the stored one.
 
 use std::collections::btree_map;
 
@@ -74,7 +82,8 @@ pub(super) enum Arrival {
     Insertion,
     /// With [`Entry`], or as a part of a new entry around the map.
     Fallback,
-    /// With a new map, as from `collect`, or as a struct that may have been put back where it was read.
+    /// As a part of a whole new map, as from `collect`, or by an `insert` of a struct that may have been read under this
+    /// key. The members are not flagged as initial yet, because only the write can tell whether the struct is new.
     Unmarked,
     /// In no way that the map has seen: the value was read, or has come through a mutable reference.
     InPlace,
@@ -85,14 +94,15 @@ pub(super) enum Arrival {
 pub(super) enum EntryChange {
     /// The value is compared with the stored one. If the key was vacant, only the members that were set get a stamp.
     Edit,
-    /// A struct under a new key, whose mark puts it before a concurrent fallback.
+    /// A struct under a new key. The map stores a marker for the key, so that this struct wins over a concurrent fallback.
     Creation,
     /// A struct in place of another one: a removal and an insertion.
     Replacement,
 }
 
 impl EntryChange {
-    /// Stamps the changes of an entry, and returns what it is. `old_value` is the value that its key had before the write.
+    /// Stamps the changes of an entry, and returns the kind of its change. `old_value` is the value that its key had before
+    /// the write.
     pub(super) fn record<V: MergeMember>(
         value: &mut V,
         old_value: Option<&V>,
@@ -104,32 +114,45 @@ impl EntryChange {
                           call `set` on a member to edit the entry, or `insert` to replace it";
             return Err(ValueFault::new(reason));
         };
+        // The struct has turned out to be new, but its members were not flagged as initial when it arrived.
         if change != Self::Edit && matches!(arrival, Arrival::Unmarked | Arrival::InPlace) {
             mark_start(value, Start::Initial);
         }
+        // Only an edit is compared with the old value, because a new struct inherits nothing from it.
         value.walk(old_value.filter(|_| change == Self::Edit), Walk::RecordChanges(recording))?;
         Ok(change)
     }
 
+    /// Returns the kind of change. `is_stored` is whether the key had a value before the write. The first arm that matches
+    /// wins.
+    ///
     /// Returns `None` if a new struct cannot be told from an edit, because either guess could undo a concurrent change.
     fn decide<V: MergeMember>(value: &V, is_stored: bool, arrival: Arrival, recording: Recording) -> Option<Self> {
         let is_replace = recording.kind == WriteKind::Replacement;
         match arrival {
+            // Only structs are created or replaced, and only without `merge = keep_plain`.
             _ if !V::IS_STRUCT || recording.keeps_plain => Some(Self::Edit),
             // `replace` also overwrites an entry that its read has missed.
             _ if !is_stored && is_replace => Some(Self::Replacement),
+            // `entry(key).or_insert(new)` for a vacant key.
             Arrival::Fallback if !is_stored => Some(Self::Edit),
+            // Any other struct under a vacant key. In all arms below, the key is stored.
             _ if !is_stored => Some(Self::Creation),
-            // Without merging members, nothing shows where a struct was read.
+            // The struct is the stored one if one of its members was read here. A struct without merging members cannot show
+            // where it was read, so it is assumed to be the stored one.
             _ if V::MERGING_MEMBERS == 0 || value.was_read_at(Some(recording.path)) => Some(Self::Edit),
-            // `*entry = other` looks like an assignment to each member. With a single member, that is an ordinary edit.
+            // All merging members were assigned through a mutable reference, by `*entry = other` or one by one. These two
+            // cannot be told apart. With a single member, this counts as an edit. With more, it is ambiguous, except in a
+            // `replace`.
             Arrival::InPlace if V::MERGING_MEMBERS == 1 => Some(Self::Edit),
             Arrival::InPlace if !is_replace => None,
+            // Another struct under a stored key, as after `insert(key, new)`.
             _ => Some(Self::Replacement),
         }
     }
 }
 
+/// Tells each merging member of `value` how the program has got it, for example as an initial value.
 pub(super) fn mark_start(value: &mut impl MergeMember, start: Start) {
     // This walk cannot fail.
     _ = value.walk(None, Walk::MarkStart(start));

@@ -9,6 +9,9 @@
 //! | `Seat { role: "admin".into(), ..seats[&1].clone() }` | no path, and `seats/1/holder` | the stored one |
 //! | `seats[&2].clone()` | `seats/2/role` and `seats/2/holder` | new |
 //! | `waiting[&1].clone()` | `waiting/1/role` and `waiting/1/holder` | new |
+//!
+//! A member's `Identity` is filled in two steps. After a read, `mark_start` notes the path of the member. During a write,
+//! `place_at` compares that path with the path at which the member is now.
 
 use std::hash::Hash;
 use std::num::NonZeroU64;
@@ -26,7 +29,7 @@ use crate::typed::thread_state::Placement;
 pub struct Path(NonZeroU64);
 
 impl Path {
-    /// Returns the path of a whole object.
+    /// Returns the path of a whole object. The lowest bit is always set, so that an `Option<Path>` needs no extra space.
     pub(in crate::typed) fn of(location: impl Hash) -> Self {
         Self(NonZeroU64::MIN | hash(location))
     }
@@ -38,10 +41,11 @@ impl Path {
         Self::of((self, name))
     }
 
-    /// Returns the path of a map's entry. It includes the last removal of the key, because an entry that was inserted after a
-    /// removal is another entry.
+    /// Returns the path of a map's entry. It includes the time of the key's last removal, because an entry that was inserted
+    /// after a removal is another entry.
     pub(super) fn entry(self, key: &impl Serialize, last_removal: Option<&Stamp>) -> Self {
-        // A key need not be `Hash`. If it cannot be serialized, the write fails later.
+        // `trace` hashes the key through `Serialize`, because a key need not be `Hash`. Its error is ignored, because the
+        // write fails later for such a key. A stamp that `is_none` stands for no removal.
         Self::of((self, trace(key, Notation::Json).ok(), last_removal.filter(|stamp| !stamp.is_none())))
     }
 }
@@ -49,31 +53,38 @@ impl Path {
 /// Where a merging member comes from, and where the last write has found it.
 #[derive(Clone, Copy)]
 pub(super) struct Identity {
-    /// `None` unless the member is from a stored object.
+    /// The path at which the member was read; `None` until `mark_start` has noted one, and if the program has made the
+    /// member.
     pub(super) read_at: Option<Path>,
-    /// Whether the member is a set that was decoded. The default of an absent field was not.
+    /// Whether the member is a `MergeSet` that was decoded, as opposed to the default of an absent field. That shows when
+    /// the program copies a set into an absent field. Always `false` for the other merging types.
     pub(super) is_decoded: bool,
-    /// `None` in a new entry, and before a write has seen the member.
+    /// Whether the last write has found the member where it was read, or in the place of another member. That decides
+    /// whether the struct around the member keeps its undeclared fields. `None` in a new entry, and before a write has seen
+    /// the member.
     pub(super) placement: Option<Placement>,
 }
 
 impl Identity {
     /// The identity of a member that the program has made.
     pub(super) const NEW: Self = Self { read_at: None, is_decoded: false, placement: None };
+    /// The identity of a `MergeSet` that was just decoded, and does not know its path yet.
     pub(super) const DECODED: Self = Self { is_decoded: true, ..Self::NEW };
 
-    /// With `None`, reports whether the member was read at any path.
+    /// Reports whether the member was read at `path`. With `None`, reports whether it was read at any path.
     #[inline]
     pub(super) fn was_read_at(self, path: Option<Path>) -> bool {
         self.read_at.is_some_and(|read_at| path.is_none_or(|path| path == read_at))
     }
 
-    /// Reports whether an update has copied or moved the member from another place to the one that it is recording.
+    /// Reports whether an update has copied or moved the member here from another path. `recording.path` is where the write
+    /// has found the member.
     #[inline]
     pub(super) fn is_copy(self, recording: Recording) -> bool {
         recording.kind == WriteKind::Update && self.read_at.is_some_and(|read_at| read_at != recording.path)
     }
 
+    /// Notes the path of a member that was read. Any other `start` changes nothing.
     #[inline]
     pub(super) fn mark_start(&mut self, start: Start) {
         if let Start::Read(path) = start {

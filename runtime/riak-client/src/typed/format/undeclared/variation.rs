@@ -6,18 +6,22 @@
 //! |--|--|--|--|
 //! | `{"pin":"9f03"}` | `{"pin":"c47b"}` | `{"pin":"51e0"}` | `pin` varies, so nothing is lost |
 //! | `{"state":"Paid"}` | `{"state":"Other"}` | `{"state":"Other"}` | `state` does not vary, so `"Paid"` would be lost |
+//!
+//! *Reencoded* means decoded as the Rust type, and encoded again. A *sample* is one such reencoding, reduced to a hash for
+//! each *place*, which is a path in the value. A place *varies* if two samples of the same bytes differ in it.
 
 use super::Codec;
 use crate::typed::format::item::{Item, Kind, Notation, Place, ROOT, hash, walk};
 use crate::typed::format::sampler::{MAX_SAMPLES, Sample, Sampler, add_to_sample};
 
-/// How many samples show a nonce. More than two, because a nonce of one byte can be the same twice.
+/// How many samples are taken at most to detect a nonce. Two are not enough, because a nonce of one byte can repeat.
 const NONCE_SAMPLES: usize = 4;
 
 /// Decodes and encodes one value repeatedly, but only as often as the questions about it need.
 pub(super) struct Variation<'v> {
     codec: Codec,
     notation: Notation,
+    /// The encoded value from which each sample is made.
     value: &'v [u8],
     sampler: Sampler,
     sample_count: usize,
@@ -28,17 +32,26 @@ impl<'v> Variation<'v> {
         Self { codec, notation, value, sampler: Sampler::default(), sample_count: 0 }
     }
 
-    /// Reports whether the type could have written both scalars at this place for the same value.
+    /// Reports whether variation explains why two scalars at `place` differ. That is so if the place varies. The scalars
+    /// themselves decide only how many samples are taken.
     pub(super) fn explains(&mut self, one: Item<'_>, other: Item<'_>, place: Place) -> bool {
-        // Scalars with the same bytes in another order may be a `HashSet` that is written as one string. A small set has few
-        // orders, so it needs more samples than a nonce.
+        // Equal sums mean that both scalars have the same bytes, in any order, as `"a,b"` and `"b,a"` do. They may be a
+        // `HashSet` that is written as one string. A small set often repeats its order, so it needs more samples than a
+        // nonce.
         let byte_sum = |scalar: Item<'_>| scalar.bytes.iter().map(hash).fold(0, u64::wrapping_add);
         let max_samples = if byte_sum(one) == byte_sum(other) { MAX_SAMPLES } else { NONCE_SAMPLES };
         self.varies(place, max_samples)
     }
 
-    /// Reports whether `actual` has the same data as one of the `expected` values. Each of its arrays must also have the order
-    /// that it has in one of them, unless that order varies.
+    /// Reports whether `actual` has the same data as one of the `expected` values. The order of an array counts, unless it
+    /// varies. Each place may have the order of another one of these values.
+    ///
+    /// ```text
+    /// actual   expected   Rust type   result
+    /// [2,1]    [1,2]      HashSet     true, because the order varies
+    /// [2,1]    [1,2]      Vec         false
+    /// [1,3]    [1,2]      HashSet     false, because the data differs
+    /// ```
     pub(super) fn is_any_of(&mut self, actual: Item<'_>, expected: &[Item<'_>]) -> bool {
         let with_same_data = expected.iter().filter(|expected| expected.unordered_hash == actual.unordered_hash);
         let expected: Vec<Sample> = with_same_data.copied().map(sample_of).collect();
@@ -47,7 +60,8 @@ impl<'v> Variation<'v> {
         !expected.is_empty() && sample_of(actual).into_iter().all(is_explained)
     }
 
-    /// Takes samples until the place turns out to vary, or until there are `max_samples`.
+    /// Reports whether `place` varies. Takes samples until it does, or until there are `max_samples`, including those of
+    /// earlier calls.
     fn varies(&mut self, place: Place, max_samples: usize) -> bool {
         while !self.sampler.varying_places.contains(&place) && self.sample_count < max_samples {
             let encoding = (self.codec.recode)(self.value).unwrap_or_default();

@@ -11,6 +11,10 @@
 //! | `"9f03"` | `"c47b"` | nothing, if the place [varies](super::variation), as a nonce does |
 //!
 //! This file compares two items. For containers, it calls [`maps`] and [`arrays`], which pair the children, and call back.
+//!
+//! An `Item` is an encoded scalar, array or map. Items with the same `unordered_hash` have the same data, apart from
+//! spelling and the order of arrays. A *place* is a hash of the path to an item. A *sibling* is one of the stored values
+//! that the write replaces, and each sibling is compared separately.
 
 mod arrays;
 mod maps;
@@ -28,7 +32,7 @@ pub(super) struct Loss<'v> {
     /// The stored bytes of the first lost field or value, for the error; `None` if nothing is lost.
     pub(super) first: Option<&'v [u8]>,
     /// Whether the type does more than leave out fields: it writes a substitute, adds a default other than null, false, zero
-    /// or empty, or changes the length of an array.
+    /// or empty, or changes the length of an array. This can be `true` although nothing is lost.
     pub(super) is_altered: bool,
 }
 
@@ -63,7 +67,9 @@ pub(super) struct Comparison<'v> {
     pub(super) substitutes: Vec<(u64, &'v [u8])>,
     /// The places of the outermost fields whose stored values are not compared, because the type drops or converts them.
     pub(super) replaced: Hashes,
+    /// Finds out whether the type declares a field.
     probes: Probes<'v>,
+    /// Finds out whether the type writes something else at a place each time.
     variation: Variation<'v>,
     /// The losses of large containers. Cached, because the next step needs each of them once for each enclosing map.
     cached_losses: ByHash<Loss<'v>>,
@@ -78,8 +84,9 @@ impl<'v> Comparison<'v> {
         let variation = Variation::new(codec, reencoded.notation, reencoded.bytes);
         let (substitutes, cached_losses) = Default::default();
         let mut this = Self { root, substitutes, replaced, probes, variation, cached_losses };
-        // Unlike `loss`, `map_loss` ignores the tags of CBOR before the outermost struct, which the next step keeps. It also
-        // finds no loss in a whole value that the type converts, even if that value is no struct.
+        // The outermost value is compared by `map_loss` in place of `loss`, for two reasons. `map_loss` ignores CBOR tags
+        // before the map, which is right because the next step keeps these tags. And it finds no loss in a value that is no
+        // map, which is right if the type converts the whole value. Forms with the same data take the fast path in `loss`.
         let is_struct =
             stored.kind == Kind::Map && reencoded.kind == Kind::Map || rules.conversion == Conversion::Struct;
         let by_field = is_struct && stored.unordered_hash != reencoded.unordered_hash;
@@ -90,6 +97,7 @@ impl<'v> Comparison<'v> {
 
     /// Compares a stored item with what the type has written for it, if anything.
     fn compare_part(&mut self, stored: Item<'v>, reencoded: Option<Item<'v>>, place: Place) -> StoredPart<'v> {
+        // An item that the type does not write is lost as a whole, unless it is null.
         let unwritten = Loss { first: (stored.kind != Kind::Null).then_some(stored.bytes), is_altered: false };
         let loss = reencoded.map_or(unwritten, |reencoded| self.loss(stored, reencoded, place));
         StoredPart { sibling: self.root.sibling, place, stored_key: None, stored, reencoded, loss }
@@ -99,15 +107,21 @@ impl<'v> Comparison<'v> {
     fn loss(&mut self, stored: Item<'v>, reencoded: Item<'v>, place: Place) -> Loss<'v> {
         let is_comparable = stored.kind == reencoded.kind && stored.tags() == reencoded.tags();
         match stored.kind {
+            // The same data.
             _ if stored.unordered_hash == reencoded.unordered_hash => Loss::default(),
+            // A null has no data to lose, but the type may read a default for it.
             Kind::Null => Loss { first: None, is_altered: !reencoded.is_blank() },
             Kind::Map | Kind::Array if is_comparable => self.container_loss(stored, reencoded, place),
+            // Another spelling, such as another letter case, or a time with `Z` for `+00:00`.
             Kind::Scalar if is_comparable && meaning(stored) == meaning(reencoded) => Loss::default(),
+            // A value that differs in each encoding, such as a ciphertext with a nonce.
             Kind::Scalar if is_comparable && self.variation.explains(stored, reencoded, place) => Loss::default(),
+            // Another value, another kind of item, or other CBOR tags.
             _ => self.record_substitutes(stored, reencoded),
         }
     }
 
+    /// Returns the loss of a map or an array, from the cache if possible.
     fn container_loss(&mut self, stored: Item<'v>, reencoded: Item<'v>, place: Place) -> Loss<'v> {
         // The addresses identify both items, because their buffers outlive the comparison.
         let cache_key = hash([stored.bytes.as_ptr(), reencoded.bytes.as_ptr()]);
@@ -123,7 +137,8 @@ impl<'v> Comparison<'v> {
         loss
     }
 
-    /// Records each scalar in `reencoded` as a substitute for `stored`, and returns that loss.
+    /// Records each scalar in `reencoded` as a substitute for `stored`, and returns `stored` as lost. The next step refuses
+    /// a write that may have copied a substitute to another place.
     fn record_substitutes(&mut self, stored: Item<'v>, reencoded: Item<'v>) -> Loss<'v> {
         walk(reencoded, ROOT, &mut |item, _| {
             if item.kind == Kind::Scalar {
@@ -142,6 +157,7 @@ fn replaced_fields<'v>(stored: Item<'v>, reencoded: Item<'v>, rules: Rules, prob
         Conversion::Members(names) => (false, names),
         Conversion::Struct => (true, &[][..]),
     };
+    // Collects the places from both forms, because a field can be in only one of them.
     let is_named = |key: Item<'_>| rules.dropped_fields.iter().chain(converted).any(|name| key.is_text(name));
     let written = reencoded.entries().filter(|field| converts_all || is_named(field.key));
     let mut places: Hashes = written.map(|field| field_place(ROOT, field.key)).collect();

@@ -9,6 +9,10 @@
 //! | result | `{"city":"Bonn"}` | `{"city":"Ulm","zip":1}` |
 //!
 //! Equal elements are matched in their order: in `[a, b, a]`, the second `a` gets the undeclared fields of the second stored `a`.
+//!
+//! `slot.parts` has the stored lists. There are several if *siblings*, which concurrent writes have left, differ in this
+//! list. A list or an element has two forms: `stored`, and `reencoded`, which is what the type writes after reading the
+//! stored form. It is *lossy* if the reencoded form lacks stored data.
 
 use super::{Patch, Patched, Presence, Problem, Refusal, Slot, StoredPart, first_lossy};
 use crate::typed::format::item::{ByHash, Hashes, Item, element_place};
@@ -30,11 +34,22 @@ struct ListChange {
 }
 
 impl ListChange {
-    /// Reports whether the program has removed any of a `group` of stored elements that are equal for the type. Fails if they have
-    /// undeclared data, and it is not certain which of them the new list has.
+    /// Reports whether the program has removed an element from a `group` with undeclared data. A group is all stored
+    /// elements with one `value_id`, sorted by sibling.
+    ///
+    /// Fails if it is uncertain which elements of the group the new list has. For an object with a single sibling:
+    ///
+    /// ```text
+    /// stored                                            new                                 result
+    /// [{"city":"Ulm","zip":1}]                          []                                  true
+    /// [{"city":"Ulm","zip":1}]                          [{"city":"Ulm"}]                    false
+    /// [{"city":"Ulm","zip":1}]                          [{"city":"Ulm"},{"city":"Ulm"}]     fails: is one a copy?
+    /// [{"city":"Ulm","zip":1},{"city":"Ulm","zip":2}]   [{"city":"Ulm"}]                    fails: which one is left?
+    /// ```
     fn removes_from<'v>(&self, group: &[StoredPart<'v>]) -> Result<bool, Refusal<'v>> {
         let Some(lossy) = first_lossy(group) else { return Ok(false) };
         let new_count = self.new_counts.get(&value_id(&lossy)).copied().unwrap_or(0);
+        // The greatest number of these elements in any one sibling.
         let old_count = group.chunk_by(|one, other| one.sibling == other.sibling).map(<[_]>::len).max().unwrap_or(0);
         let are_distinct = old_count > 1 && group.iter().any(|element| element.stored.hash != lossy.stored.hash);
         let are_untouched = new_count == old_count && self.has_one_source && self.keeps_order;
@@ -51,9 +66,13 @@ impl ListChange {
 }
 
 impl<'v> Patch<'_, 'v> {
+    /// Returns the patched list. After two special cases, it has three phases: collect the stored elements, build each new
+    /// element from its stored matches, and check the stored elements for removals and ambiguous matches.
+    ///
     /// `new` is an array, and so are the stored and the reencoded form of each part in `slot`.
     pub(super) fn build_list(&mut self, slot: Slot<'v>, new: Item<'v>) -> Patched<'v> {
-        // Appending needs no matching of elements, so it works however the type alters them.
+        // If the program has only appended, all stored elements are copied. That needs no matching, so it also works if the
+        // type alters elements.
         if let Some((stored, added)) = appended_to_altered(&slot.parts, new) {
             self.changes.written.extend(&added);
             return Ok(Some(new.with_children(stored.children().chain(added).map(|element| element.bytes)).into()));
@@ -63,14 +82,18 @@ impl<'v> Patch<'_, 'v> {
         if slot.parts.iter().any(|list| is_altered(list) && list.reencoded.map(len) != Some(len(list.stored))) {
             return self.build(self.decide_whole(&slot)?, slot);
         }
+        // Phase 1: collect the elements of all stored lists, each with its reencoded form and its loss.
         let mut stored = Vec::new();
         for list in &slot.parts {
             let reencoded = list.reencoded.unwrap_or(new);
             self.siblings[list.sibling].compare_arrays(list.stored, reencoded, slot.place, Some(&mut stored));
         }
-        // Within one sibling, the order of the addresses is the stored order.
+        // Sorted for the binary search in `nth_equal`. The elements of one sibling are slices of one buffer, so their memory
+        // addresses give their stored order.
         stored.sort_unstable_by_key(|element| (value_id(element), element.sibling, element.stored.bytes.as_ptr()));
 
+        // Phase 2: match the n-th new element of each value with the n-th stored element of that value, in each sibling.
+        // `addresses` collects the memory addresses of the matches, which ascend if the program has kept their order.
         let (mut children, mut new_counts, mut addresses) = (Vec::new(), ByHash::default(), Vec::new());
         for element in new.children() {
             let (id, count) = (element.unordered_hash, new_counts.entry(element.unordered_hash).or_insert(0));
@@ -81,6 +104,7 @@ impl<'v> Patch<'_, 'v> {
                 Some(matched) => addresses.push(matched.stored.bytes.as_ptr()),
                 None => self.changes.written.push(element),
             }
+            // Only an element with a lossy match needs stored bytes.
             children.push(match first_lossy(&parts) {
                 Some(_) => {
                     let child = Slot { place: element_place(slot.place), parts, new: Some(element), ..slot };
@@ -90,6 +114,7 @@ impl<'v> Patch<'_, 'v> {
             });
         }
 
+        // Phase 3: refuse ambiguous matches, and record removed elements, which the program may have moved to another place.
         let has_one_source = slot.parts.len() == 1 && slot.presence == Presence::InAllSiblings;
         let change = ListChange { new_counts, has_one_source, keeps_order: addresses.is_sorted() };
         let mut groups: Vec<_> = stored.chunk_by(|one, other| value_id(one) == value_id(other)).collect();
@@ -106,13 +131,15 @@ impl<'v> Patch<'_, 'v> {
     }
 }
 
-/// Returns the element of a sibling that has this value id, after `skipped` others with that id. `stored` is sorted by both.
+/// Returns the element of `sibling` that has the value `id`, after `skipped` others with that id. `stored` must be sorted by
+/// value id, and then by sibling.
 fn nth_equal<'v>(stored: &[StoredPart<'v>], id: u64, sibling: usize, skipped: usize) -> Option<StoredPart<'v>> {
     let first = stored.partition_point(|element| (value_id(element), element.sibling) < (id, sibling));
     stored.get(first + skipped).copied().filter(|element| value_id(element) == id && element.sibling == sibling)
 }
 
-/// Reports whether a list has undeclared data, and the type does more to the list than leave that data out.
+/// Reports whether a list is lossy, and the type does more than leave out fields: for example, it reads `["Paid"]` as
+/// `["Other"]`, or drops an element.
 fn is_altered(list: &StoredPart<'_>) -> bool {
     list.loss.first.is_some() && list.loss.is_altered
 }

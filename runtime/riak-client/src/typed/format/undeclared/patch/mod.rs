@@ -9,8 +9,21 @@
 //! | *new*: what it writes after the program's change | `37` | `{"city":"Ulm"}` | |
 //! | result | `37` | `{"city":"Ulm","zip":1}` | `"x"` |
 //!
-//! A [`Patch`] walks through the new value. At each place, it first [decides](decide) what to store, which changes nothing, and
-//! then builds the bytes for that [`Decision`]. At the end, [`moves`] checks the changes of all places together.
+//! Concurrent writes leave several stored values, the *siblings*. A *place* is a hash of the path to an item, such as
+//! `home.city`. A *part* is what one sibling has at one place. It is *lossy* if its reencoded form lacks stored data, as
+//! that of `home` does.
+//!
+//! A [`Patch`] walks through the new value. At each place, it first [decides](decide) what to store, which changes nothing,
+//! and then builds the bytes for that [`Decision`]. At the end, [`moves`] checks the changes of all places together.
+//!
+//! ```text
+//! apply
+//!   fill                        once for each place, from the outermost value inwards
+//!     decide                    decide.rs
+//!     build                     copies stored or new bytes, or goes one level deeper:
+//!       build_map, build_list   map.rs and list.rs, which call `fill` for the children
+//!   check_moves                 moves.rs
+//! ```
 
 mod decide;
 mod list;
@@ -43,7 +56,7 @@ pub(super) fn apply<'v>(
     Ok(bytes.unwrap_or_default().into_owned())
 }
 
-/// One place in the value, with all that competes for it.
+/// One place in the value, with the stored parts and the new item from which its result is made.
 struct Slot<'v> {
     place: Place,
     /// What the siblings have stored here. Empty if the program has added the item.
@@ -53,7 +66,8 @@ struct Slot<'v> {
     presence: Presence,
 }
 
-/// Which siblings have a part. If only some do, the type's merge may have dropped the part, without seeing its undeclared data.
+/// Whether all siblings have a part at a place. If only some do, the type's merge may have dropped the part without seeing
+/// its undeclared data. So a missing part then does not prove that the program has removed it.
 #[derive(Clone, Copy, PartialEq)]
 enum Presence {
     InAllSiblings,
@@ -75,15 +89,20 @@ struct Patch<'p, 'v> {
     has_undeclared_data: bool,
     /// Whether the program has put a new struct with `#[derive(Merge)]` in the place of a stored one, anywhere.
     has_new_struct: bool,
+    /// What the walk has removed and written so far, for `check_moves`.
     changes: Changes<'v>,
 }
 
 impl<'v> Patch<'_, 'v> {
+    /// Returns the bytes to store in `slot`. First discards the parts that are outdated or duplicates.
     fn fill(&mut self, mut slot: Slot<'v>) -> Patched<'v> {
-        // Only the `Latest` with the greatest stamp counts, even in an undeclared field. Any stamp is greater than `None`.
+        // A changed `Latest` is stored with a *stamp*, the time of its change: `{"$at":5,"$value":…}`. Only the parts with
+        // the greatest stamp count, even in an undeclared field. A part without a stamp has `None`, which is less than any
+        // stamp.
         let latest_stamp = slot.parts.iter().filter_map(|part| stamp_of(part.stored)).max();
         let outdated = slot.parts.extract_if(.., |part| stamp_of(part.stored) < latest_stamp);
-        // The program cannot have moved a part that its type does not read.
+        // An outdated part counts as removed, so that `check_moves` notices if the program has moved it. That is not needed
+        // for a part that the type does not read.
         outdated.filter(|part| part.reencoded.is_some()).for_each(|part| self.changes.record_removed(part));
         // Siblings that agree in a part count as one.
         let mut seen = Hashes::default();
@@ -104,6 +123,7 @@ impl<'v> Patch<'_, 'v> {
                 Ok(Some(new.bytes.into()))
             }
             Decision::InsideStamp(new) => {
+                // Unwraps the `$value` of each part that the type reads, patches that value, and wraps it in the new stamp.
                 for part in slot.parts.iter_mut().filter(|part| part.reencoded.is_some()) {
                     (part.stored, part.reencoded) = (without_stamp(part.stored), part.reencoded.map(without_stamp));
                 }

@@ -556,3 +556,79 @@ async fn after_a_rollback_the_newer_type_merges_the_siblings() {
     old.update(1, |it| it.title.push('!')).await.unwrap();
     assert_eq!(stored(&riak, 1).await["tags"], json!([1, 2]));
 }
+
+#[tokio::test]
+async fn a_round_trip_through_json_changes_no_entry_and_no_default() {
+    #[derive(Clone, Debug, Serialize, Deserialize, Merge)]
+    struct Seat {
+        role: Latest<String>,
+        holder: Latest<String>,
+    }
+    document!(Team {
+        #[riak(merge)] seats: MergeMap<u8, Seat>,
+        #[serde(default)] #[riak(merge)] motto: Latest<String>,
+    });
+    let seat = json!({"role": "guest", "holder": "ada"});
+    let round_trip = |team: &mut Team| {
+        let parsed = serde_json::from_value(serde_json::to_value(&*team).unwrap()).unwrap();
+        *team = Team { id: team.id, clock: team.clock.take(), ..parsed };
+    };
+    let edit = |team: &mut Team| {
+        team.seats.get_mut(&1).unwrap().role.set("admin".into());
+        team.seats.remove(&2);
+        team.motto.set("go".into());
+    };
+    for team in race::<Team>(&json!({"seats": {"1": seat, "2": seat}}), [round_trip, edit]).await {
+        assert_eq!((team.seats.len(), &**team.seats[&1].role, &**team.motto), (1, "admin", "go"));
+    }
+}
+
+document!(Tagged {
+    #[serde(default)] #[riak(merge)] tags: MergeSet<u8>,
+    #[serde(default)] #[riak(merge)] labels: MergeSet<u8>,
+});
+
+#[tokio::test]
+async fn a_filtered_copy_of_a_set_removes_nothing_that_its_target_never_had() {
+    let copy = |it: &mut Tagged| {
+        it.labels = it.tags.clone();
+        it.labels.remove(&2);
+    };
+    for merged in race::<Tagged>(&json!({"tags": [1, 2], "labels": [1]}), [copy, |it| _ = it.labels.insert(2)]).await {
+        assert_eq!(merged.labels, [1, 2].into());
+    }
+}
+
+#[tokio::test]
+async fn a_set_from_another_object_brings_no_removals() {
+    let riak = connect().await;
+    store(&riak, 1, &[json!({"tags": [1, {"$removed": [9, 5]}]})]).await;
+    store(&riak, 2, &[json!({})]).await;
+    let template = riak.typed::<Tagged>().get(1_u32).await.unwrap().unwrap();
+    riak.typed::<Tagged>().update(2_u32, |it| it.tags = template.tags.clone()).await.unwrap();
+    assert_eq!(stored(&riak, 2).await["tags"], json!([1]));
+}
+
+#[tokio::test]
+async fn a_value_that_is_normalized_while_it_is_read_keeps_its_stamp() {
+    fn lower<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Latest<String>, D::Error> {
+        let mut email = Latest::<String>::deserialize(deserializer)?;
+        email.make_ascii_lowercase();
+        Ok(email)
+    }
+    document!(User {
+        #[serde(deserialize_with = "lower")] #[riak(merge)] email: Latest<String>,
+    });
+    let changes: [Change<User>; 2] = [|user| user.email.set("old".into()), |user| user.email.set("edit".into())];
+    for user in race(&json!({"email": {"$at": 50, "$value": "old"}}), changes).await {
+        assert_eq!(user.email, "edit");
+    }
+}
+
+#[tokio::test]
+async fn stored_data_that_a_write_cannot_keep_is_no_bad_input() {
+    let riak = connect().await;
+    store(&riak, 1, &[json!({"newer": [1]}), json!({"newer": [2]})]).await;
+    let error = riak.typed::<Tagged>().update(1_u32, |it| _ = it.tags.insert(1)).await.unwrap_err();
+    assert!(!error.is_bad_input() && refusal::<()>(Err(error)).contains("newer"));
+}

@@ -85,6 +85,8 @@ pub(super) enum Arrival {
     /// As a part of a whole new map, as from `collect`, or by an `insert` of a struct that may have been read under this
     /// key. The members are not flagged as initial yet, because only the write can tell whether the struct is new.
     Unmarked,
+    /// As a part of a map that the program has deserialized, as when it patches the object's JSON. No member knows its path.
+    Parsed,
     /// In no way that the map has seen: the value was read, or has come through a mutable reference.
     InPlace,
 }
@@ -141,6 +143,8 @@ impl EntryChange {
             // The struct is the stored one if one of its members was read here. A struct without merging members cannot show
             // where it was read, so it is assumed to be the stored one.
             _ if V::MERGING_MEMBERS == 0 || value.was_read_at(Some(recording.path)) => Some(Self::Edit),
+            // The round trip has dropped the paths of all entries, also of those that the program has not touched.
+            Arrival::Parsed => Some(Self::Edit),
             // All merging members were assigned through a mutable reference, by `*entry = other` or one by one. These two
             // cannot be told apart. With a single member, this counts as an edit. With more, it is ambiguous, except in a
             // `replace`.

@@ -28,6 +28,9 @@ use crate::typed::thread_state::Placement;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Path(NonZeroU64);
 
+/// How many of the highest bits of a path depend only on its object.
+const OBJECT_BITS: u32 = 20;
+
 impl Path {
     /// Returns the path of a whole object. The lowest bit is always set, so that an `Option<Path>` needs no extra space.
     pub(in crate::typed) fn of(location: impl Hash) -> Self {
@@ -38,7 +41,7 @@ impl Path {
     #[must_use]
     #[inline]
     pub fn member(self, name: &str) -> Self {
-        Self::of((self, name))
+        self.child(name)
     }
 
     /// Returns the path of a map's entry. It includes the time of the key's last removal, because an entry that was inserted
@@ -46,7 +49,18 @@ impl Path {
     pub(super) fn entry(self, key: &impl Serialize, last_removal: Option<&Stamp>) -> Self {
         // `trace` hashes the key through `Serialize`, because a key need not be `Hash`. Its error is ignored, because the
         // write fails later for such a key. A stamp that `is_none` stands for no removal.
-        Self::of((self, trace(key, Notation::Json).ok(), last_removal.filter(|stamp| !stamp.is_none())))
+        self.child((trace(key, Notation::Json).ok(), last_removal.filter(|stamp| !stamp.is_none())))
+    }
+
+    #[inline]
+    fn child(self, step: impl Hash) -> Self {
+        Self(NonZeroU64::MIN | self.object_bits() | (hash((self, step)) >> OBJECT_BITS))
+    }
+
+    /// Returns the part of the hash that all paths in one object share.
+    #[inline]
+    fn object_bits(self) -> u64 {
+        self.0.get() & !(u64::MAX >> OBJECT_BITS)
     }
 }
 
@@ -56,8 +70,8 @@ pub(super) struct Identity {
     /// The path at which the member was read; `None` until `mark_start` has noted one, and if the program has made the
     /// member.
     pub(super) read_at: Option<Path>,
-    /// Whether the member is a `MergeSet` that was decoded, as opposed to the default of an absent field. That shows when
-    /// the program copies a set into an absent field. Always `false` for the other merging types.
+    /// Whether the member is a `MergeSet` or `MergeMap` that was decoded. That tells a stored set from the default of an
+    /// absent field, and a map that the program has deserialized from one that it has built. Always `false` for a `Latest`.
     pub(super) is_decoded: bool,
     /// Whether the last write has found the member where it was read, or in the place of another member. That decides
     /// whether the struct around the member keeps its undeclared fields. `None` in a new entry, and before a write has seen
@@ -68,7 +82,7 @@ pub(super) struct Identity {
 impl Identity {
     /// The identity of a member that the program has made.
     pub(super) const NEW: Self = Self { read_at: None, is_decoded: false, placement: None };
-    /// The identity of a `MergeSet` that was just decoded, and does not know its path yet.
+    /// The identity of a set or map that was just decoded, and does not know its path yet.
     pub(super) const DECODED: Self = Self { is_decoded: true, ..Self::NEW };
 
     /// Reports whether the member was read at `path`. With `None`, reports whether it was read at any path.
@@ -77,11 +91,12 @@ impl Identity {
         self.read_at.is_some_and(|read_at| path.is_none_or(|path| path == read_at))
     }
 
-    /// Reports whether an update has copied or moved the member here from another path. `recording.path` is where the write
+    /// Reports whether an update has copied or moved the member here from another path of the same object. `recording.path` is where the write
     /// has found the member.
     #[inline]
     pub(super) fn is_copy(self, recording: Recording) -> bool {
-        recording.kind == WriteKind::Update && self.read_at.is_some_and(|read_at| read_at != recording.path)
+        let is_other_place = |path: Path| path != recording.path && path.object_bits() == recording.path.object_bits();
+        recording.kind == WriteKind::Update && self.read_at.is_some_and(is_other_place)
     }
 
     /// Notes the path of a member that was read. Any other `start` changes nothing.

@@ -154,7 +154,9 @@ impl<T: PartialEq + Serialize> Latest<T> {
     fn change_from(&self, baseline: Option<&Self>, recording: Recording) -> Change {
         let is_same = || baseline.is_some_and(|baseline| self.is_same(baseline, recording.path));
         let if_different = |change| if is_same() { Change::None } else { change };
-        let is_stored = baseline.is_some_and(|baseline| baseline.origin == Origin::Decoded);
+        // A function in `deserialize_with` may have borrowed the stored value, which then still has its stamp.
+        let has_stamp = |baseline: &Self| recording.kind == WriteKind::Update && !baseline.changed_at.is_none();
+        let is_stored = baseline.is_some_and(|baseline| baseline.origin == Origin::Decoded || has_stamp(baseline));
         let is_copy = baseline.is_some() && self.identity.is_copy(recording);
         match self.origin.after_borrow(&self.value) {
             _ if recording.kind == WriteKind::Replacement => Change::Edit,
@@ -162,8 +164,8 @@ impl<T: PartialEq + Serialize> Latest<T> {
             // From here on, any baseline is a fallback or a default. A default can vary, so an untouched one is not compared.
             Origin::Initial(_) if baseline.is_none() || self.was_read_at(Some(recording.path)) => Change::None,
             Origin::Initial(_) | Origin::Decoded if is_copy => if_different(Change::Copy),
-            Origin::Initial(_) | Origin::Borrowed(_) => if_different(Change::Edit),
-            Origin::Decoded | Origin::Program => Change::Edit,
+            Origin::Initial(_) | Origin::Borrowed(_) | Origin::Decoded => if_different(Change::Edit),
+            Origin::Program => Change::Edit,
         }
     }
 

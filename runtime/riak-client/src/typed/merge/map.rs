@@ -14,7 +14,7 @@ use super::identity::{Identity, Path};
 use super::key::MapKey;
 use super::removals::{FORGOTTEN, REMOVED, Removals};
 use super::stamp::Stamp;
-use super::{MergeMember, Recording, Start, Walk};
+use super::{MergeMember, Recording, Start, Walk, WriteKind};
 use crate::typed::ValueFault;
 use crate::typed::thread_state::count_placement;
 
@@ -146,6 +146,7 @@ impl<K: Ord + Clone + Serialize, V: MergeMember> MergeMap<K, V> {
         drop(value_of);
         self.removals.record(&baseline.removals, removed, recording)?;
 
+        let is_parsed = recording.kind == WriteKind::Update && self.identity.is_decoded && !self.was_read_at(None);
         let (arrivals, mut old_value_of) = (mem::take(&mut self.arrivals), ascending_lookup(baseline));
         for (key, value) in &mut self.entries {
             let old_value = old_value_of(key);
@@ -153,6 +154,7 @@ impl<K: Ord + Clone + Serialize, V: MergeMember> MergeMap<K, V> {
                 Some(&arrival) => arrival,
                 None if old_value.is_none() && initial_keys.contains(key) => Arrival::Fallback,
                 None if self.identity.was_read_at(Some(recording.path)) => Arrival::InPlace,
+                None if is_parsed && old_value.is_some() => Arrival::Parsed,
                 None => Arrival::Unmarked,
             };
             let path = recording.path.entry(key, baseline.removals.removed_at.get(key));
@@ -281,7 +283,7 @@ impl<'de, K: Ord + Deserialize<'de>, V: Deserialize<'de>> Visitor<'de> for MapVi
                 _ => entries.push((decode(key)?, stored.next_value()?)),
             }
         }
-        Ok(MergeMap { removals, ..entries.into_iter().collect() })
+        Ok(MergeMap { removals, identity: Identity::DECODED, ..entries.into_iter().collect() })
     }
 
     fn visit_seq<A: SeqAccess<'de>>(self, mut stored: A) -> Result<Self::Value, A::Error> {

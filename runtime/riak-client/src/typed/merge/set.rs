@@ -11,7 +11,7 @@ use super::identity::{Identity, Path};
 use super::plain_form::{Form, Marked};
 use super::removals::{FORGOTTEN, REMOVED, Removals};
 use super::stamp::Stamp;
-use super::{MergeMember, Recording, Start, Walk};
+use super::{MergeMember, Recording, Start, Walk, WriteKind};
 use crate::typed::thread_state::count_placement;
 use crate::typed::{RiakTerm, Terms, ValueFault};
 
@@ -96,7 +96,10 @@ impl<T: Ord + Clone> MergeSet<T> {
     fn record_changes(&mut self, baseline: Option<&Self>, recording: Recording) -> Result<(), ValueFault> {
         self.identity.place_at(recording.path, baseline.is_some());
         let fills_absent_field = baseline.is_some_and(|it| !it.identity.is_decoded) && self.identity.is_copy(recording);
-        let (initial, empty) = (self.removals.initial_keys.take().unwrap_or_default(), Self::new());
+        // What the program has removed from a copy was never in the stored set that the copy overwrites.
+        let overwrites = recording.kind == WriteKind::Update && baseline.is_some() && !fills_absent_field;
+        let (initial, empty) =
+            (self.removals.initial_keys.take().filter(|_| !overwrites).unwrap_or_default(), Self::new());
         let baseline = baseline.unwrap_or(&empty);
         let removed = baseline.difference(self).chain(initial.difference(self)).cloned().collect();
         // A copy keeps the removals of its source, so that an earlier copy in a sibling restores nothing.

@@ -96,8 +96,8 @@ pub(super) fn check_stamps(are_read_back: bool) -> Result<(), ValueFault> {
 #[doc(hidden)]
 #[inline]
 pub fn within(member: &str, result: Result<(), ValueFault>) -> Result<(), ValueFault> {
-    result.map_err(|ValueFault { field, reason }| {
+    result.map_err(|ValueFault { field, reason, .. }| {
         let field = field.map_or_else(|| member.to_owned(), |inner| format!("{member}.{inner}"));
-        ValueFault { field: Some(field), reason }
+        ValueFault { field: Some(field), ..ValueFault::new(reason) }
     })
 }

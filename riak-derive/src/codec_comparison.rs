@@ -45,6 +45,10 @@ fn collect_codecs(items: &[syn::Item], codecs: &mut BTreeMap<String, String>) {
 /// Writes calls as the generator does. A derive borrows receivers and names traits, because of other traits in scope.
 fn with_short_calls(text: &str) -> String {
     let mut text = text.replace("(& mut input) .", "input .");
+    // These calls only make the compiler check the type of a field. They have no code.
+    while let Some((before, after)) = text.split_once("wire :: check_nested ::") {
+        text = [before, after.split_once(';').unwrap().1].concat();
+    }
     for suffix in [" as wire :: Reads < _ > >", " as wire :: Writes < _ > >"] {
         while let Some((before, after)) = text.split_once(suffix) {
             let (before, codec) = before.rsplit_once('<').unwrap();

@@ -221,7 +221,7 @@ impl ObjectWriter {
         match SiblingPlan::new(imported, &existing)? {
             SiblingPlan::Unchanged => Ok(ImportOutcome::Unchanged),
             SiblingPlan::Create { first, siblings } => {
-                if !siblings.is_empty() {
+                if !siblings.is_empty() || first.is_erasure_marker() {
                     self.check_siblings_are_kept(location).await?;
                 }
                 was_created.store(true, Ordering::Relaxed);

@@ -12,6 +12,7 @@ async fn only_the_key_of_an_erased_player_stays() {
         players.create(&Player { id, friends: friends.into() }).await.unwrap();
     }
     erase_player(&riak, ID).await.unwrap();
+    forget_former_friends(&riak, std::time::Duration::ZERO).await.unwrap();
 
     assert_eq!(players.all().keys().all().await.unwrap(), [1, 2, ID]);
     let friends = players.all().await.unwrap().into_iter().map(|player| player.friends.iter().copied().collect());

@@ -333,3 +333,32 @@ async fn objects_that_are_erased_on_one_side_of_a_partition_stay_hidden() {
         assert_only_markers(&riak, id).await;
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_node_that_has_missed_the_reuse_of_a_key_neither_hides_the_object_nor_skips_an_erase() {
+    for erases_again in [false, true] {
+        let network = Network::new();
+        let cluster = Node::builder().network(&network).nodes(4).start().await.unwrap();
+        let side = async |node: usize| Riak::connect(in_network(&network, [cluster[node].addr()], "")).await.unwrap();
+        let (patients, others) = (side(0).await.typed::<Patient>(), side(3).await.typed::<Patient>());
+        for id in 0..50 {
+            patients.erase(id).await.unwrap();
+            if !erases_again {
+                // A late value, which the refused update below tries to remove.
+                patients.save_blindly(&patient(id)).await.unwrap();
+            }
+        }
+        cluster.cut_off(&[3]);
+        for id in 0..50 {
+            patients.reuse_erased_key(&patient(id)).await.unwrap();
+            if erases_again {
+                others.erase(id).await.unwrap();
+            } else {
+                others.update(id, move_to_next_ward).await.unwrap_err();
+            }
+        }
+        cluster.heal();
+        sleep(Duration::from_secs(600)).await;
+        assert_eq!(patients.get_many(0..50).all().await.unwrap().len(), if erases_again { 0 } else { 50 });
+    }
+}

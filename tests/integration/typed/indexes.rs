@@ -106,7 +106,7 @@ async fn pages_follow_one_another_through_urls() {
     }
     assert!(has_changed > 9, "{has_changed}");
     let error = users.by_age(36).after(Some("abcd".into())).page(1).await.unwrap_err();
-    assert!(error.to_string().ends_with("begin without one"), "{error}");
+    assert!(error.to_string().contains("begin without one"), "{error}");
 }
 
 #[tokio::test]

@@ -203,7 +203,7 @@ impl From<CallError> for MapReduceError {
 const SIBLINGS_REASON: &str = "{badmatch,[{{dict,";
 
 const HAS_SIBLINGS: &str = "has siblings, which the built-in functions cannot read: replace them, for example with \
-                            `merge_siblings()`";
+                            `merge_siblings()`, or `erase` an erased object again";
 
 /// Reports whether Riak has failed to write a result as JSON, or the error about an object with siblings, which can have any
 /// bytes. Riak then returns a stack trace of its JSON library, and closes the connection.

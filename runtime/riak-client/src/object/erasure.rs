@@ -6,6 +6,7 @@
 //! marker is deleted either: Riak forgets the clock of a deleted key, so a replica's old copy of the marker would count as
 //! concurrent with a new object, and hide it.
 
+use riak_runtime::Quorum;
 use riak_runtime::client::{Call, CallError, Excerpt, NotSent};
 
 use super::fetched::is_deleted;
@@ -111,7 +112,7 @@ impl<C: Call> Objects<'_, C> {
                           contents with an update, and then delete it";
             return Err(NotSent::Refused { reason }.into());
         }
-        turn.write_marker(|siblings| !is_erased(siblings) || has_hidden_values(siblings), false).await
+        turn.write_marker(true, false).await
     }
 
     /// Stores a new object under the key of an [erased](Self::erase) one, in place of its marker. If the key does not
@@ -123,7 +124,8 @@ impl<C: Call> Objects<'_, C> {
     /// # Errors
     ///
     /// Fails as [`create`](Self::create) does, so also if the key has an object that is not erased. If a marker remains, as
-    /// after a concurrent `erase`, the new value is removed, and the cause is [`NotSent::Erased`].
+    /// after a concurrent `erase`, the new value is removed, and the cause is [`NotSent::Erased`]. Also fails without a
+    /// majority of the key's primary replicas.
     ///
     /// # Panics
     ///
@@ -145,7 +147,8 @@ impl<C: Call> Objects<'_, C> {
             if !found.contents().is_empty() && !found.is_erased() {
                 return Err(exists_error(location));
             }
-            if let Some(stored) = rounds.write(&RpbPutReq { content: content.clone(), ..put }).await? {
+            let put = RpbPutReq { content: content.clone(), pw: Some(Quorum::QUORUM), ..put };
+            if let Some(stored) = rounds.write(&put).await? {
                 break stored;
             }
         };
@@ -188,29 +191,33 @@ impl<C: Call> Turn<'_, C> {
     /// Ends a write whose value was stored beside a marker: removes that value, and returns the error of the write.
     pub(super) async fn undo_write_to_erased(self) -> CallError {
         let location = self.location;
-        Box::pin(self.write_marker(has_hidden_values, true)).await.err().unwrap_or_else(|| erased_error(location))
+        Box::pin(self.write_marker(false, true)).await.err().unwrap_or_else(|| erased_error(location))
     }
 
     /// Leaves only the marker of an erased object. Changes nothing if the object is not erased any more.
     pub(crate) async fn remove_hidden_values(self) -> Result<(), CallError> {
         // Boxed, to keep the futures of the writes small, which rarely find a marker.
-        Box::pin(self.write_marker(has_hidden_values, false)).await
+        Box::pin(self.write_marker(false, false)).await
     }
 
-    /// Replaces all siblings with a marker, for as long as `is_needed` is true of a read. `has_written` says whether the
-    /// operation has made a write before.
+    /// Replaces all siblings with a marker, until a read finds no hidden values. `has_written` says whether the operation
+    /// has made a write before. An `erase` always writes, because the marker that it reads may have been replaced on other nodes.
     ///
-    /// Each put has a condition, so that no new marker hides an object that has reused the key since the read.
-    async fn write_marker(self, is_needed: fn(&[RpbContent]) -> bool, mut has_written: bool) -> Result<(), CallError> {
+    /// Each put has a condition, so that no new marker hides an object that has reused the key since the read. A cleanup and
+    /// a reuse both need a majority of the primary replicas, so that they cannot succeed on two sides of a partition.
+    async fn write_marker(self, is_erase: bool, mut has_written: bool) -> Result<(), CallError> {
         let location = self.location;
         // `erase` has checked the bucket, and otherwise the bucket has a marker already.
         let mut rounds = Rounds::new(self, BucketCheck::LastWriteMayWin.into());
-        let mut writes = 0;
+        let (mut writes, pw) = (0, (!is_erase).then_some(Quorum::QUORUM));
         let error = loop {
+            let is_done = |found: &Fetched| {
+                !has_hidden_values(found.contents()) && (!is_erase || writes > 0 && found.is_erased())
+            };
             let put = match rounds.read().await {
-                Ok((found, _)) if !is_needed(found.contents()) => return Ok(()),
+                Ok((found, _)) if is_done(&found) => return Ok(()),
                 Ok(_) if writes == MAX_WRITES => break too_many_writers(),
-                Ok((_, put)) => RpbPutReq { content: erasure_marker(), ..put },
+                Ok((_, put)) => RpbPutReq { content: erasure_marker(), pw, ..put },
                 Err(error) => break error,
             };
             match rounds.write(&put).await {

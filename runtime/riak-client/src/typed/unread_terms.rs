@@ -103,7 +103,7 @@ impl UnreadTerms {
             TermsName::Index(name) => ("index", name),
             TermsName::Meta(name) => ("metadata", name),
         };
-        Err(ValueFault::new(format!(
+        Err(ValueFault::of_stored_data(format!(
             "not stored: if other programs store a member only in its {kind}, write `#[serde(skip)]` before it. The value \
              lacks the member, so the write would erase the {kind} `{}`. `dropping_undeclared_fields()` erases it, with all \
              undeclared data",

@@ -169,6 +169,10 @@ impl Call for Carrier {
         }
     }
 
+    fn max_owed(&self) -> Option<usize> {
+        if let Self::Connection(connection) = self { connection.max_owed() } else { None }
+    }
+
     fn wrapped_call(&self) -> Option<&(impl Call + ?Sized)> {
         None::<&Self>
     }

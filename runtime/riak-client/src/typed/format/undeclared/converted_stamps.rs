@@ -28,7 +28,7 @@ pub(super) fn check(comparison: &Comparison<'_>) -> Result<(), ValueFault> {
     });
     // The whole value is a merging type if it is the member with `#[riak(value)]`.
     let is_root_damaged = has_own_stamps(comparison.root.stored) && !has_own_stamps(reencoded);
-    let fault = || ValueFault { field: damaged.and_then(|field| field.key.text()), reason: reason.into() };
+    let fault = || ValueFault { field: damaged.and_then(|field| field.key.text()), ..ValueFault::new(reason) };
     if damaged.is_some() || is_root_damaged { Err(fault()) } else { Ok(()) }
 }
 

@@ -23,6 +23,9 @@ use crate::client::{Call, CallError, Outgoing, ServerErrorKind};
 /// cached type, the second lookup reports it, except over a single connection.
 static EXISTING_TYPES: RwLock<BTreeSet<Box<[u8]>>> = RwLock::new(BTreeSet::new());
 
+/// The maximum size of that cache. Clusters have fewer types, but a server may accept any name.
+const MAX_CACHED_TYPES: usize = 1_000;
+
 /// The timeout of the first lookup. After the same time without a response, a cached type is looked up again.
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(1);
 
@@ -50,8 +53,9 @@ pub(super) async fn fail_if_missing<T>(
         // Riak responds to a get immediately, whether or not the key exists.
         let get = encode_object_request(b"b", b"k", &[(get::HEAD, TRUE), (get::TYPE, Raw::Delimited(bucket_type))]);
         let found = call.unary(&Outgoing::own(GET, &get, Some(bucket_type)).until(request.deadline())).await;
-        if found.is_ok() {
-            EXISTING_TYPES.write().unwrap_or_else(PoisonError::into_inner).insert(bucket_type.into());
+        let mut existing = EXISTING_TYPES.write().unwrap_or_else(PoisonError::into_inner);
+        if found.is_ok() && existing.len() < MAX_CACHED_TYPES {
+            existing.insert(bucket_type.into());
         }
         // Riak's error does not name the type.
         found.err().filter(|error| error.is(ServerErrorKind::NoSuchBucketType)).map(|error| error.about(bucket_type))

@@ -161,6 +161,7 @@ fn riaks_numbers_are_fresh() {
     let path = concat!(env!("CARGO_MANIFEST_DIR"), "/src/client/riak/generated/mod.rs");
     if std::env::var_os("UPDATE_GENERATED").is_some() {
         std::fs::write(path, &text).unwrap();
+    } else {
+        assert!(include_str!("generated/mod.rs") == text, "{path} is stale: run this test with UPDATE_GENERATED=1");
     }
-    assert!(std::fs::read_to_string(path).unwrap() == text, "{path} is stale: run this test with UPDATE_GENERATED=1");
 }

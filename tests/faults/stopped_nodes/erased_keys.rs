@@ -40,8 +40,8 @@ async fn reused_keys_keep_their_objects_after_the_handoff() {
     cluster.start().await;
 
     assert_eq!(reuse_keys(&alone).await, 0);
-    let (refusals, cleaned) = tokio::join!(reuse_keys(&merged), cleaner.merge_siblings());
-    println!("beside {} cleanups, {refusals} attempts to reuse a key were refused", cleaned.unwrap());
+    let (refusals, cleanup_result) = tokio::join!(reuse_keys(&merged), cleaner.merge_siblings());
+    println!("beside {} cleanups, {refusals} attempts to reuse a key were refused", cleanup_result.unwrap());
     cluster.restore().await;
 
     for logs in [&alone, &merged] {

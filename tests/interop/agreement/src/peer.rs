@@ -8,9 +8,17 @@ use std::sync::LazyLock;
 use prost_reflect::prost::{DecodeError, Message as _};
 use prost_reflect::{Cardinality, DynamicMessage, FieldDescriptor, Kind, ReflectMessage as _, Value};
 pub use prost_reflect::{DescriptorPool, MessageDescriptor};
+use protobuf::descriptor::FileDescriptorSet;
+use protobuf::descriptor::field_descriptor_proto::Type;
 
 static POOL: LazyLock<DescriptorPool> = LazyLock::new(|| {
     let schemas = include_bytes!(concat!(env!("OUT_DIR"), "/schemas.bin"));
+    let mut set = <FileDescriptorSet as protobuf::Message>::parse_from_bytes(schemas).expect("protoc wrote it");
+    // The overlay widens this field with the kind `WIDE`, which means nothing to `protoc`.
+    let messages = set.file.iter_mut().flat_map(|file| &mut file.message_type);
+    let fields = messages.filter(|message| message.name() == "RpbKeysCount").flat_map(|message| &mut message.field);
+    fields.filter(|field| field.name() == "count").for_each(|field| field.set_type(Type::TYPE_UINT64));
+    let schemas = protobuf::Message::write_to_bytes(&set).expect("it was just decoded");
     DescriptorPool::decode(&schemas[..]).expect("protoc wrote it")
 });
 

@@ -29,7 +29,8 @@ pub(super) struct Batching {
     pause: Pause,
     /// The total number of requests that were taken from the pipeline.
     requests_taken: u64,
-    last_round_start: Instant,
+    /// [`READINESS_TIMEOUT`] after the start of the last round. Adding to a time is faster than subtracting two times.
+    stale_at: Instant,
     /// Whether the current round has begun [`READINESS_TIMEOUT`] or more after the previous one.
     may_be_stale: bool,
 }
@@ -56,7 +57,7 @@ pub(super) enum Decision {
 
 impl Batching {
     pub(super) fn new(now: Instant) -> Self {
-        Self { pause: Pause::NotBegun, requests_taken: 0, last_round_start: now, may_be_stale: false }
+        Self { pause: Pause::NotBegun, requests_taken: 0, stale_at: now + READINESS_TIMEOUT, may_be_stale: false }
     }
 
     /// Records that the runtime polls the driver, which ends a pause.
@@ -68,9 +69,9 @@ impl Batching {
 
     /// Records that the driver begins a *round* of reading and writing. One poll may have several rounds.
     pub(super) fn begin_round(&mut self, now: Instant) {
-        let time_since_round = now.saturating_duration_since(std::mem::replace(&mut self.last_round_start, now));
         // Disabled for loom, whose executions must not depend on the time.
-        self.may_be_stale = time_since_round >= READINESS_TIMEOUT && !cfg!(feature = "loom");
+        self.may_be_stale = now >= self.stale_at && !cfg!(feature = "loom");
+        self.stale_at = now + READINESS_TIMEOUT;
     }
 
     /// Reports whether any request that has been taken still waits for its response.

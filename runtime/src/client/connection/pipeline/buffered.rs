@@ -64,6 +64,7 @@ impl Pipeline {
     }
 
     /// Returns the operation of the paused stream, if there is one. A stream is always the only request in flight.
+    #[inline]
     pub(crate) fn paused_stream(&self) -> Option<&'static Operation> {
         let front = self.in_flight.front().filter(|front| front.is_exclusive)?;
         self.is_paused(front.ticket?).then_some(front.operation)

@@ -46,7 +46,9 @@ impl Wakers {
 
     /// Keeps a waker until it can be dropped outside of the lock.
     pub(super) fn discard(&mut self, waker: Option<Waker>) {
-        self.discarded.extend(waker.map(Discarded::Waker));
+        if let Some(waker) = waker {
+            self.discarded.push(Discarded::Waker(waker));
+        }
     }
 
     /// Keeps an admission until it can be released outside of the lock.

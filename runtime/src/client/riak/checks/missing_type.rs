@@ -29,8 +29,8 @@ const MAX_CACHED_TYPES: usize = 1_000;
 /// The timeout of the first lookup. After the same time without a response, a cached type is looked up again.
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// Waits for the response to a request with this `body`. Fails if the bucket type of a query, fold, stream or long call does not exist, or if a query or fold
-/// has an empty bucket type.
+/// Waits for the response to a request with this `body`. Fails if the bucket type of a query, fold, stream or long call does
+/// not exist, or if a query or fold has an empty bucket type.
 pub(super) async fn fail_if_missing<T>(
     call: &impl Call,
     request: &Outgoing<'_>,

@@ -13,12 +13,9 @@ const CONDITIONS: [u32; 2] = [put::IF_NOT_MODIFIED, put::IF_NONE_MATCH];
 
 /// Returns `true` only if the outline shows that [`corrected`] would neither refuse nor change the put.
 pub(super) fn is_certainly_correct(request: &Outgoing<'_>) -> bool {
-    request.outline().is_some_and(|outline| is_outline_correct(Fields(&outline)))
-}
-
-fn is_outline_correct(outline: Fields<'_>) -> bool {
+    let Some(outline) = request.outline() else { return false };
     let (mut has_key, mut has_condition) = (false, false);
-    for field in outline.iter() {
+    for field in Fields(&outline).iter() {
         match field {
             // An empty value may stand for a long one.
             (object::KEY | put::CONTENT, Raw::Delimited([])) => return false,
@@ -32,13 +29,15 @@ fn is_outline_correct(outline: Fields<'_>) -> bool {
     has_key || !has_condition
 }
 
-#[inline(always)]
 fn is_content_correct(content: Fields<'_>) -> bool {
-    content.iter().all(|field| match field {
-        (content::DELETED, Raw::Varint(0)) => false,
-        (content::USERMETA, Raw::Delimited(pair)) => Fields(pair).has(pair::VALUE),
-        _ => true,
-    })
+    for field in content.iter() {
+        match field {
+            (content::DELETED, Raw::Varint(0)) => return false,
+            (content::USERMETA, Raw::Delimited(pair)) if !Fields(pair).has(pair::VALUE) => return false,
+            _ => {}
+        }
+    }
+    true
 }
 
 /// Returns the put without conditions that are false, and with the [corrected content](corrected_content); `None` if it

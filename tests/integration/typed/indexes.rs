@@ -426,7 +426,7 @@ async fn a_page_that_leads_to_itself_is_an_error() {
     let all = || riak.typed::<User>().all();
     let next = all().page(1).await.unwrap().next;
     let error = all().after(next).page(1).await.unwrap_err();
-    assert!(error.to_string().contains("the same page again"), "{error}");
+    assert!(error.to_string().contains("the same page again") && !error.is_bad_input(), "{error}");
 }
 
 #[tokio::test]

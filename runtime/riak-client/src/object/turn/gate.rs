@@ -23,9 +23,8 @@ use tokio::time::Instant;
 use super::queue::{KeyQueue, QueueState, TurnNumber};
 use super::record::WriteRecord;
 
-/// The error of an attempt whose turn has ended. Not `NotSent::Outdated`, which a cluster would retry.
-const OVERTAKEN: NotSent =
-    NotSent::Refused { reason: "its future was not polled, so a later write of the key went first" };
+/// Why an attempt whose turn has ended is refused. The error is not `NotSent::Outdated`, which a cluster would retry.
+pub(crate) const OVERTAKEN: &str = "its future was not polled, so a later write of the key went first";
 
 /// How far a write has come.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -95,7 +94,7 @@ impl WriteGate for Gate {
 
     fn admit(&self, driver: DriverProbe) -> Result<(), NotSent> {
         self.queue.update(|queue| {
-            queue.admit_attempt(self.turn, driver).map_err(|_| OVERTAKEN)?;
+            queue.admit_attempt(self.turn, driver).map_err(|_| NotSent::Refused { reason: OVERTAKEN })?;
             let previous_stage = self.stage();
             self.live_attempts.fetch_add(1, Relaxed);
             self.is_possibly_copied.store(false, Relaxed);

@@ -44,8 +44,10 @@ use queue::{KeyQueue, Operation, Role, Suspension, TurnNumber};
 pub(crate) use table::KeyQueues;
 #[cfg(feature = "derive")]
 pub(crate) use {
+    gate::OVERTAKEN,
     group::{MemberWait, OpenGroup},
     record::{WriteOutcome, WriteRecord},
+    wait::OWN_KEY,
 };
 
 /// Locks a mutex, and ignores poisoning, because no code of the program runs under these locks.

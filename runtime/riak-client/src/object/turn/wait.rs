@@ -32,7 +32,7 @@ const MAX_STALL: Duration = Duration::from_secs(5);
 const MAX_IDLE_TIME: Duration = Duration::from_secs(4);
 
 /// The advice for a function that waits for its own key.
-pub(super) const OWN_KEY: &str = "a function that changes a key must not wait for another write of that key: make that \
+pub(crate) const OWN_KEY: &str = "a function that changes a key must not wait for another write of that key: make that \
                                   write after the update or edit has returned";
 
 /// The cause and the advice for an operation that has lost too many turns.

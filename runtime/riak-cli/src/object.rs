@@ -5,7 +5,7 @@
 
 use jiff::Timestamp;
 use riak_client::client::Call;
-use riak_client::object::{erasure_marker, is_erasure_marker};
+use riak_client::object::{erasure_marker, is_data_type, is_erasure_marker};
 use riak_client::riak::RpbPair;
 use riak_client::riak_kv::{RpbContent, RpbLink};
 use riak_client::{CallError, DataType, Fetched, Location, Riak};
@@ -16,15 +16,6 @@ use crate::data_type::DataTypeValue;
 use crate::index::stored_name;
 use crate::location::location;
 use crate::text::{LinkPart, Text};
-
-/// The content types that Riak gives to stored data types.
-const DATA_TYPE_CONTENT_TYPES: [&[u8]; 5] = [
-    b"application/riak_counter",
-    b"application/riak_set",
-    b"application/riak_map",
-    b"application/riak_gset",
-    b"application/riak_hll",
-];
 
 /// The error for an object that [`ExportedObject::is_mixed`].
 pub(crate) const MIXED: &str =
@@ -156,7 +147,7 @@ impl ExportedObject {
 impl Sibling {
     /// Reports whether this is a data type, which Riak stores as an object with its own content type.
     pub(crate) fn is_data_type(&self) -> bool {
-        self.content_type.as_ref().is_some_and(|Text(name)| DATA_TYPE_CONTENT_TYPES.contains(&name.as_slice()))
+        self.content_type.as_ref().is_some_and(|Text(name)| is_data_type(name))
     }
 
     /// Reports whether this is the marker that `erase` has left, which hides all other siblings.

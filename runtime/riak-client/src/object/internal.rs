@@ -16,7 +16,8 @@ const DATA_TYPE_CONTENT_TYPES: [&[u8]; 5] = [
 ];
 
 /// Reports whether Riak gives this content type to a stored data type.
-pub(crate) fn is_data_type(content_type: &[u8]) -> bool {
+#[must_use]
+pub fn is_data_type(content_type: &[u8]) -> bool {
     DATA_TYPE_CONTENT_TYPES.contains(&content_type)
 }
 

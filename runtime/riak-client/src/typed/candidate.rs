@@ -17,7 +17,7 @@ use riak_runtime::Blob;
 
 use super::index_range::IndexRange;
 use super::matches::Read;
-use super::object::{ObjectWriter, Purpose, stored_terms};
+use super::object::{ObjectWriter, Purpose, values_named};
 use super::{ObjectError, RiakObject, Typed, newest_value};
 use crate::index::IndexEntry;
 use crate::riak::RpbPair;
@@ -70,7 +70,7 @@ impl<'r> Candidate<'r> {
     }
 
     fn terms_of_all_siblings(&self) -> impl Iterator<Item = &Blob> {
-        self.siblings.iter().flat_map(|sibling| stored_terms(sibling, &self.range.index))
+        self.siblings.iter().flat_map(|sibling| values_named(&sibling.indexes, &self.range.index))
     }
 
     /// Compares the entry with `merged`, which is the result of merging the siblings.
@@ -123,7 +123,7 @@ impl<'r> Candidate<'r> {
     fn terms_of_merged<T: RiakObject, C>(&self, objects: &Typed<T, C>, merged: &T) -> Result<Vec<Blob>, ObjectError> {
         let Some(newest) = newest_value(self.siblings) else { return Ok(Vec::new()) };
         let pair = |term: &Blob| RpbPair { value: Some(term.clone()), ..RpbPair::new(self.range.index.clone()) };
-        let mut indexes: Vec<_> = stored_terms(newest, &self.range.index).map(pair).collect();
+        let mut indexes: Vec<_> = values_named(&newest.indexes, &self.range.index).map(pair).collect();
         if indexes.is_empty() {
             // That proves nothing, because the writer of the sibling may not know the index. So Riak's entries count.
             indexes = self.terms_of_entries().map(pair).collect();
@@ -132,6 +132,6 @@ impl<'r> Candidate<'r> {
         let mut content = RpbContent { indexes, ..RpbContent::default() };
         let mut writer = ObjectWriter { content: &mut content, purpose: Purpose::Terms };
         merged.write_to(&mut writer).map_err(|fault| objects.bucket.fault(self.key, None, fault))?;
-        Ok(stored_terms(&content, &self.range.index).cloned().collect())
+        Ok(values_named(&content.indexes, &self.range.index).cloned().collect())
     }
 }

@@ -10,8 +10,8 @@
 //! | 4. patch | `format::undeclared::patch` | the content | `{"age":{"$at":…,"$value":37},"note":"x"}` |
 //! | 5. verify | [`verify`](super::verify) | that content, or a refusal | the content is read back as `age: 37` |
 //!
-//! [`content_replacing`] runs the steps 3 and 4. A write that keeps nothing of a stored object, such as `create`, leaves out the
-//! steps that it does not need.
+//! [`Typed::patch`] runs the steps 3 and 4. A write that keeps nothing of a stored object, such as `create`,
+//! leaves out the steps that it does not need.
 //!
 //! The functions here do no I/O. Each public method fetches the object if it needs to, and stores the result of its
 //! function:
@@ -37,7 +37,7 @@
 //!   between values without stamps.
 //! - A *round* is one attempt to read, change and store an object. A write can take several rounds.
 //! - `T::WALK_MEMBERS` is `Some` if a write has to compare members with a baseline, to stamp or to refuse their changes.
-//!   `T::RECORD_CHANGES` is the same, but is `None` if only `merge = max` needs the comparison.
+//!   `T::RECORDS_CHANGES` is true if a merge other than `merge = max` needs that comparison.
 
 use std::collections::HashSet;
 
@@ -46,10 +46,9 @@ use riak_runtime::client::Call;
 
 use super::merge::{Start, Walk};
 use super::object::{Purpose, ReadClock, comparable_name};
-use super::read::{Result, StoredObject, StoredSiblings, newest_first};
-use super::replace::{Source, UndeclaredFields, content_replacing};
+use super::read::{Result, StoredObject, StoredSiblings};
 use super::stamping::{Baseline, StampedObject};
-use super::{MergeRule, ObjectError, RiakObject, RiakTerm, Typed, ValueFault, newest_value};
+use super::{MergeRule, ObjectError, RiakObject, RiakTerm, Typed, ValueFault, newest_first, newest_value};
 use crate::Fetched;
 use crate::object::Changed;
 use crate::riak::RpbPair;
@@ -75,7 +74,7 @@ pub(super) enum Need {
 impl<T: RiakObject, C: Call> Typed<T, C> {
     /// Returns the content of a `create`.
     pub(super) fn encode_new(&self, object: &T) -> Result<RpbContent> {
-        self.patch_and_verify(&object.key().to_term(), object, &StoredSiblings::default(), Source::Program)
+        self.patch_and_verify(&object.key().to_term(), object, &StoredSiblings::default())
     }
 
     /// Returns the content of a `save_blindly`.
@@ -88,7 +87,7 @@ impl<T: RiakObject, C: Call> Typed<T, C> {
         let stored = if T::WALK_MEMBERS.is_some() { self.read(key, contents, None)? } else { None };
         // Without a baseline, there is nothing to stamp.
         let Some(StoredObject { object: mut baseline, siblings }) = stored else {
-            return self.patch_and_verify(key, object, &self.read_siblings(key, contents), Source::Program);
+            return self.patch_and_verify(key, object, &self.read_siblings(key, contents));
         };
         // The object is stamped as a copy, which is made by encoding and decoding, and that can round a value. So the
         // baseline is encoded and decoded too, because the rounding would otherwise count as a change by the program.
@@ -104,18 +103,19 @@ impl<T: RiakObject, C: Call> Typed<T, C> {
     pub(super) fn encode_over(&self, key: &Blob, object: &T, found: &Fetched) -> Result<RpbContent> {
         let contents = found.contents();
         if let MergeRule::Function(merge) = T::MERGE
-            && let Some(stored) = Self::count_outcome(contents, self.read(key, contents, found.vclock()))?
+            && let Some(mut stored) = Self::count_outcome(contents, self.read(key, contents, found.vclock()))?
         {
             let mut merged = self.copy(key, object)?;
             merge(&mut merged, stored.object);
-            return self.patch_and_verify(key, &merged, &stored.siblings, Source::Merge);
+            stored.siblings.is_merged_into_object = true;
+            return self.patch_and_verify(key, &merged, &stored.siblings);
         }
-        self.patch_and_verify(key, object, &self.read_siblings(key, contents), Source::Program)
+        self.patch_and_verify(key, object, &self.read_siblings(key, contents))
     }
 
     /// Returns the content with which a `replace` overwrites `contents`.
     pub(super) fn encode_replacement(&self, key: &Blob, object: &T, contents: &[RpbContent]) -> Result<RpbContent> {
-        if T::RECORD_CHANGES.is_none() {
+        if !T::RECORDS_CHANGES {
             return self.verify(key, object, self.serialize(object, Purpose::Save)?, contents);
         }
         // A replacement needs stamps too. Otherwise the merge with a concurrent update of one member could restore the old
@@ -154,7 +154,7 @@ impl<T: RiakObject, C: Call> Typed<T, C> {
         let stored_baseline = self.stored_baseline(key, contents);
         let stored = Self::count_outcome(contents, self.read(key, contents, found.vclock()))?;
         let baseline = match stored {
-            None if T::RECORD_CHANGES.is_some() => Baseline::Fallback(initial()?),
+            None if T::RECORDS_CHANGES => Baseline::Fallback(initial()?),
             _ => stored_baseline?,
         };
         let (mut object, siblings) = match stored {
@@ -191,7 +191,8 @@ impl<T: RiakObject, C: Call> Typed<T, C> {
         SiblingOutcome::Merged.count(T::BUCKET);
         let mut merged = self.stamp(key, merge(objects), baseline?)?.object;
         self.check_same_key(key, &merged)?;
-        let content = self.patch_and_verify(key, &merged, &StoredSiblings { contents, values }, Source::Program)?;
+        let siblings = StoredSiblings { contents, values, is_merged_into_object: false };
+        let content = self.patch_and_verify(key, &merged, &siblings)?;
         merged.forget_read();
         Ok(Changed { content: Some(content), result: Some(merged) })
     }
@@ -220,7 +221,7 @@ impl<T: RiakObject, C: Call> Typed<T, C> {
         // Nothing has changed, so this adds no stamp. It is called because it also notes that each nested struct is still
         // where it was read. Only such a struct is patched field by field in step 4.
         let stamped = self.stamp(key, merged.object, baseline)?;
-        self.patch_and_verify(key, &stamped.object, &merged.siblings, Source::Program)
+        self.patch_and_verify(key, &stamped.object, &merged.siblings)
     }
 
     /// Returns the content that replaces `siblings` with an object that the program has made from their merge.
@@ -229,7 +230,7 @@ impl<T: RiakObject, C: Call> Typed<T, C> {
         // move. A removal by the merge and an insertion by the program would look like a move, and the merge could also hide
         // a real move. So the siblings are first merged into one content, in memory, and the program's change is applied to
         // that content. The recursion ends there, because it has a single sibling.
-        let may_keep_data = self.undeclared_fields == UndeclaredFields::Keep && !siblings.are_round_trips_exact();
+        let may_keep_data = !self.drops_undeclared_fields && !siblings.are_round_trips_exact();
         if siblings.values.len() > 1 && may_keep_data {
             let baseline = self.stored_baseline(key, siblings.contents)?;
             if let Some(merged) = self.read(key, siblings.contents, None)? {
@@ -237,18 +238,12 @@ impl<T: RiakObject, C: Call> Typed<T, C> {
                 return self.encode_change(key, object, &self.read_siblings(key, &[merged]));
             }
         }
-        self.patch_and_verify(key, object, siblings, Source::Program)
+        self.patch_and_verify(key, object, siblings)
     }
 
     /// Runs the steps 3 to 5.
-    fn patch_and_verify(
-        &self,
-        key: &Blob,
-        object: &T,
-        siblings: &StoredSiblings<'_>,
-        source: Source,
-    ) -> Result<RpbContent> {
-        let content = content_replacing(object, &siblings.values, self.undeclared_fields, source).map_err(|fault| {
+    fn patch_and_verify(&self, key: &Blob, object: &T, siblings: &StoredSiblings<'_>) -> Result<RpbContent> {
+        let content = self.patch(object, siblings).map_err(|fault| {
             let content_type = newest_value(siblings.contents).and_then(|newest| newest.content_type.as_ref());
             self.bucket.refusal(key, content_type, fault)
         })?;

@@ -14,16 +14,13 @@
 //! `HashSet` has the same order in the round trip and in the new value.
 
 use std::cell::OnceCell;
-use std::iter;
 
 use riak_runtime::Blob;
 
 use super::format::RoundTrip;
 use super::object::ReadClock;
-use super::replace::UndeclaredFields;
 use super::unread_terms::UnreadTerms;
-use super::{Conversion, MergeRule, ObjectError, ObjectReader, RiakObject, Typed};
-use super::{has_several_values, newest_value, older_values};
+use super::{Conversion, MergeRule, ObjectError, ObjectReader, RiakObject, Typed, has_several_values, newest_first};
 use crate::VClock;
 use crate::object::erasure::is_erased;
 use crate::riak_kv::{RpbContent, RpbGetResp};
@@ -45,6 +42,9 @@ pub(super) struct StoredSiblings<'c> {
     pub(super) contents: &'c [RpbContent],
     /// The values that count in a merge, from the newest to the oldest.
     pub(super) values: Vec<Sibling<'c>>,
+    /// Whether a `save` has merged the stored object into the program's. The new value is then a merge even if there is only
+    /// one sibling.
+    pub(super) is_merged_into_object: bool,
 }
 
 /// A stored value, and what its type makes of it.
@@ -70,7 +70,7 @@ impl StoredSiblings<'_> {
 
 impl<T: RiakObject, C> Typed<T, C> {
     /// Whether a conversion could drop the stamps that a merge needs. Only a round trip shows whether it does.
-    const CONVERTS_STAMPS: bool = T::RECORD_CHANGES.is_some() && !matches!(T::CONVERSION, Conversion::Members([]));
+    const CONVERTS_STAMPS: bool = T::RECORDS_CHANGES && !matches!(T::CONVERSION, Conversion::Members([]));
 
     /// Returns the object in the response to a get; `None` if there is none, or if it is deleted or erased.
     pub(super) fn object_in(&self, key: &Blob, response: &RpbGetResp) -> Result<Option<T>> {
@@ -89,15 +89,15 @@ impl<T: RiakObject, C> Typed<T, C> {
     ) -> Result<Option<StoredObject<'c, T>>> {
         let mut values = Vec::new();
         let Some(merged) = self.merge(key, contents, vclock, Some(&mut values))? else { return Ok(None) };
-        let (object, siblings) = (self.mark_as_read(key, merged)?, StoredSiblings { contents, values });
-        Ok(Some(StoredObject { object, siblings }))
+        let siblings = StoredSiblings { contents, values, is_merged_into_object: false };
+        Ok(Some(StoredObject { object: self.mark_as_read(key, merged)?, siblings }))
     }
 
     /// Returns the siblings for a write that does not need their object, and also replaces values that are not of its type.
     pub(super) fn read_siblings<'c>(&self, key: &Blob, contents: &'c [RpbContent]) -> StoredSiblings<'c> {
         let mut values = Vec::new();
         newest_first(contents).for_each(|content| _ = self.decode(key, content, None, Some(&mut values)));
-        StoredSiblings { contents, values }
+        StoredSiblings { contents, values, is_merged_into_object: false }
     }
 
     /// Decodes the values in `contents`, and merges them by the rule of the type. Adds each to `siblings`, if a write needs them.
@@ -108,7 +108,8 @@ impl<T: RiakObject, C> Typed<T, C> {
         vclock: Option<&VClock>,
         mut siblings: Option<&mut Vec<Sibling<'c>>>,
     ) -> Result<Option<T>> {
-        let Some(newest) = newest_value(contents).filter(|_| !is_erased(contents)) else { return Ok(None) };
+        let mut values = newest_first(contents);
+        let Some(newest) = values.next().filter(|_| !is_erased(contents)) else { return Ok(None) };
         // Equal values count, too, because two concurrent increments are equal.
         if matches!(T::MERGE, MergeRule::None) && has_several_values(contents) {
             return Err(ObjectError::Siblings(self.bucket.location_of(key.clone())));
@@ -116,7 +117,7 @@ impl<T: RiakObject, C> Typed<T, C> {
         let clock = ReadClock::new(vclock, contents);
         let mut merged = self.decode(key, newest, clock.as_ref(), siblings.as_deref_mut())?;
         if let MergeRule::Function(merge) = T::MERGE {
-            for content in older_values(contents, newest) {
+            for content in values {
                 merge(&mut merged, self.decode(key, content, clock.as_ref(), siblings.as_deref_mut())?);
             }
         }
@@ -147,22 +148,18 @@ impl<T: RiakObject, C> Typed<T, C> {
         clock: Option<&ReadClock<'_>>,
         siblings: Option<&mut Vec<Sibling<'c>>>,
     ) -> Result<T> {
-        let sibling = Sibling { content, notes: SiblingNotes::default() };
-        let needs_notes = self.undeclared_fields == UndeclaredFields::Keep || Self::CONVERTS_STAMPS;
-        let notes = (siblings.is_some() && needs_notes).then_some(&sibling.notes);
+        let own_notes = SiblingNotes::default();
+        let needs_notes = !self.drops_undeclared_fields || Self::CONVERTS_STAMPS;
+        let notes = (siblings.is_some() && needs_notes).then_some(&own_notes);
         let (bucket_type, bucket) = (self.bucket.r#type.as_ref(), &self.bucket.name);
         let mut decoded = T::read_from(&ObjectReader { bucket_type, bucket, key, content, clock, notes });
-        if let Some(round_trip) = sibling.notes.round_trip.get().filter(|_| Self::CONVERTS_STAMPS) {
+        if let Some(round_trip) = own_notes.round_trip.get().filter(|_| Self::CONVERTS_STAMPS) {
             decoded = round_trip.check_stamps_converted(T::CONVERSION).and(decoded);
         }
         if let Some(siblings) = siblings {
-            siblings.push(sibling);
+            let notes = if self.drops_undeclared_fields { SiblingNotes::default() } else { own_notes };
+            siblings.push(Sibling { content, notes });
         }
         decoded.map_err(|fault| self.bucket.fault(key, content.content_type.as_ref(), fault))
     }
-}
-
-/// Returns the siblings that are not tombstones, from the newest to the oldest.
-pub(super) fn newest_first(contents: &[RpbContent]) -> impl Iterator<Item = &RpbContent> {
-    newest_value(contents).into_iter().flat_map(|newest| iter::once(newest).chain(older_values(contents, newest)))
 }

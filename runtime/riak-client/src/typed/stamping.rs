@@ -68,7 +68,7 @@ impl<T: RiakObject, C> Typed<T, C> {
 
     /// Lets each merging member of an object remember where it was read.
     pub(super) fn mark_as_read(&self, key: &Blob, mut object: T) -> Result<T> {
-        if T::RECORD_CHANGES.is_some() {
+        if T::RECORDS_CHANGES {
             self.walk(key, &mut object, None, Walk::MarkStart(Start::Read(self.path_of(key))))?;
         }
         Ok(object)

@@ -15,9 +15,8 @@ use riak_runtime::client::Excerpt;
 
 use super::ValueFault;
 use super::format::item::{Item, Kind, Notation};
-use super::object::is_same_name;
+use super::object::values_named;
 use super::term::{RiakTerm, Terms};
-use crate::riak::RpbPair;
 use crate::riak_kv::RpbContent;
 
 /// The stored terms of one member, which the decoded member lacks.
@@ -39,11 +38,10 @@ enum TermsName {
 
 impl TermsName {
     fn terms_in<'c>(&self, content: &'c RpbContent) -> impl Iterator<Item = &'c Blob> {
-        let (pairs, name): (&[RpbPair], _) = match self {
-            Self::Index(name) => (&content.indexes, name),
-            Self::Meta(name) => (&content.usermeta, name),
-        };
-        pairs.iter().filter(|pair| is_same_name(&pair.key, name)).filter_map(|pair| pair.value.as_ref())
+        match self {
+            Self::Index(name) => values_named(&content.indexes, name),
+            Self::Meta(name) => values_named(&content.usermeta, name),
+        }
     }
 }
 

@@ -37,13 +37,6 @@ impl Path {
         Self(NonZeroU64::MIN | hash(location))
     }
 
-    /// Returns the path of a struct's member.
-    #[must_use]
-    #[inline]
-    pub fn member(self, name: &str) -> Self {
-        self.child(name)
-    }
-
     /// Returns the path of a map's entry. It includes the time of the key's last removal, because an entry that was inserted
     /// after a removal is another entry.
     pub(super) fn entry(self, key: &impl Serialize, last_removal: Option<&Stamp>) -> Self {
@@ -52,8 +45,10 @@ impl Path {
         self.child((trace(key, Notation::Json).ok(), last_removal.filter(|stamp| !stamp.is_none())))
     }
 
+    /// Returns the path one `step` further. For a member of a struct, the step is its name.
+    #[must_use]
     #[inline]
-    fn child(self, step: impl Hash) -> Self {
+    pub fn child(self, step: impl Hash) -> Self {
         Self(NonZeroU64::MIN | self.object_bits() | (hash((self, step)) >> OBJECT_BITS))
     }
 

@@ -32,7 +32,7 @@ impl Walk {
     #[must_use]
     #[inline]
     pub fn of_member(self, name: &str) -> Self {
-        self.of_child(|path| path.member(name))
+        self.of_child(|path| path.child(name))
     }
 
     /// Returns the walk for a member or an entry. `child_path` derives its path from that of the parent.

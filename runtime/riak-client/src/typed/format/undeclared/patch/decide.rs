@@ -96,7 +96,7 @@ impl<'v> Patch<'_, 'v> {
             // all. The program may not have seen the stored data, so it may not even remove the part.
             _ if part.loss.is_altered || part.reencoded.is_none() => Problem::CHANGED,
             // Stored `{"city":"Ulm","zip":1}`, new `null`: `zip` is removed together with its address.
-            new if self.is_removed(part, new) => return Ok(Decision::Write { overwritten: Some(part) }),
+            _ if self.is_removed(part, slot) => return Ok(Decision::Write { overwritten: Some(part) }),
             // The program has assigned a new struct with `#[derive(Merge)]`.
             _ if is_new_struct => Problem::NEW_STRUCT,
             // Stored `{"city":"Ulm","zip":1}`, new `{"city":"Bonn"}`.
@@ -105,15 +105,14 @@ impl<'v> Patch<'_, 'v> {
         Err(Refusal(problem, part.loss))
     }
 
-    /// Reports whether the program has removed the container in `part`. `new` is what the program writes in its place.
-    fn is_removed(&self, part: StoredPart<'v>, new: Option<Item<'v>>) -> bool {
+    /// Reports whether the program has removed the container in `part`, which is one of the parts in `slot`.
+    fn is_removed(&self, part: StoredPart<'v>, slot: &Slot<'v>) -> bool {
         let root = self.siblings[part.sibling].root.stored;
         let find_shapes = || Shapes::of(root.notation, || (self.codec.recode)(root.bytes));
         let stored_shape = || self.stored_shapes[part.sibling].get_or_init(find_shapes).at(part.place);
-        match new {
+        match slot.new {
             Some(new) => new.kind == Kind::Null,
-            // `build_map` clears the key of each entry of a map. Such an entry is absent only if it was removed.
-            None if part.stored_key.is_none() => true,
+            None if slot.is_entry => true,
             // `skip_serializing_if` has left out the field. That is a removal for an `Option` or a collection, but a struct
             // still exists.
             None => matches!(stored_shape(), Shape::Optional | Shape::List | Shape::Map),

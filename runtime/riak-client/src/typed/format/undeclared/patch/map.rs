@@ -57,7 +57,7 @@ impl<'v> Patch<'_, 'v> {
         let mut children = Vec::new();
         for place in order {
             let start = stored.partition_point(|part| part.place < place);
-            let mut parts: Vec<_> = stored[start..].iter().copied().take_while(|part| part.place == place).collect();
+            let parts: Vec<_> = stored[start..].iter().copied().take_while(|part| part.place == place).collect();
             let new_field = new_by_place.get(&place);
             // The stored key is preferred, so that a field that is stored under an alias keeps that name.
             let key = parts.first().and_then(|part| part.stored_key).or(new_field.map(|field| field.key.bytes));
@@ -74,14 +74,11 @@ impl<'v> Patch<'_, 'v> {
                     if let Some(added) = added {
                         self.changes.written.push(added.key);
                     }
-                    // Clearing the key marks a part as an entry of a map, for `is_removed`. An entry that the new map lacks
-                    // was removed, whereas a field that the new struct lacks may only have been skipped by
-                    // `skip_serializing_if`.
-                    parts.iter_mut().filter(|_| !is_struct).for_each(|entry| entry.stored_key = None);
                     // If a sibling lacks this field, the type's merge has chosen whether the new value has it.
                     let presence =
                         if parts.len() == slot.parts.len() { slot.presence } else { Presence::InSomeSiblings };
-                    self.fill(Slot { place, parts, new: new_field.map(|field| field.value), presence })?
+                    let new = new_field.map(|field| field.value);
+                    self.fill(Slot { place, parts, new, presence, is_entry: !is_struct })?
                 }
             };
             // Without a value, the field is left out.

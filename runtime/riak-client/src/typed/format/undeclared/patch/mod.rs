@@ -51,7 +51,8 @@ pub(super) fn apply<'v>(
     let (has_undeclared_data, has_new_struct) = (first_lossy(&parts).is_some(), shapes.has_new_struct());
     let (stored_shapes, changes) = (parts.iter().map(|_| OnceCell::new()).collect(), Changes::default());
     let mut patch = Patch { codec, siblings, shapes, stored_shapes, has_undeclared_data, has_new_struct, changes };
-    let bytes = patch.fill(Slot { place: ROOT, parts, new: Some(new), presence: Presence::InAllSiblings })?;
+    let root = Slot { place: ROOT, parts, new: Some(new), presence: Presence::InAllSiblings, is_entry: false };
+    let bytes = patch.fill(root)?;
     patch.changes.check_moves(patch.siblings)?;
     Ok(bytes.unwrap_or_default().into_owned())
 }
@@ -64,6 +65,9 @@ struct Slot<'v> {
     /// What the program writes here; `None` if it has removed the item, or if its type does not declare it.
     new: Option<Item<'v>>,
     presence: Presence,
+    /// Whether this is an entry of a map. An entry that the new map lacks was removed, whereas a field that the new struct
+    /// lacks may only have been skipped by `skip_serializing_if`.
+    is_entry: bool,
 }
 
 /// Whether all siblings have a part at a place. If only some do, the type's merge may have dropped the part without seeing

@@ -17,7 +17,7 @@ use tokio::time::{Instant, timeout_at};
 
 use crate::conditions::Conditions;
 use crate::data::{Mark, WriteRequest, delete_request, index_request, location, store_original};
-use crate::method::{Effect, Keys};
+use crate::method::{Effect, Keys, Method};
 use crate::scenario::{ClusterSetup, Job, Scenario};
 use crate::world::{World, simulate};
 
@@ -120,6 +120,10 @@ impl PlainCaller<'_> {
     }
 
     async fn handle_key(&self, key: usize) -> Option<()> {
+        // These methods get a clock from bytes, which does not show whether the object is erased.
+        if matches!(self.job.method, Method::ObjectsStore | Method::ObjectsDelete) {
+            self.read(key).await?;
+        }
         match self.job.method.effect() {
             Effect::List => Some(()),
             Effect::ListAndRead if !self.job.before.exists() => Some(()),

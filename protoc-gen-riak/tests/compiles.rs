@@ -188,7 +188,7 @@ fn passes_clippy_in_a_crate_that_forbids_its_default_lints() {
     scratch.write_generated("src/riak_vectors", &by_command(&riak_schemas(), &vectors));
     let library = "#![forbid(clippy::all, unknown_lints)]\n#![warn(clippy::nursery, clippy::pedantic)]\n\
                    pub mod boxed;\npub mod riak;\npub mod riak_vectors;\npub mod vectors;\n\
-                   pub mod shop {\n    include!(\"shop/mod.rs\");\n}\npub use shop::shop::shop::Planned;\n";
+                   pub mod shop {\n    include!(\"shop/mod.rs\");\n}\npub use shop::shop::shop::Shops;\n";
     scratch.write("src/lib.rs", library);
     scratch.clippy().unwrap_or_else(|error| panic!("{error}"));
 }

@@ -8,6 +8,10 @@ use riak_runtime::Frame;
 use serde_json::Value;
 
 /// One line of a transcript.
+#[cfg_attr(
+    not(any(feature = "tls", feature = "tls-ring")),
+    expect(dead_code, reason = "only `secured` reads all fields")
+)]
 pub(crate) struct Exchange {
     pub(crate) name: String,
     pub(crate) send: Vec<Frame>,

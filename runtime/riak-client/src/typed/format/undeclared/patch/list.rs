@@ -25,8 +25,8 @@ fn value_id(element: &StoredPart<'_>) -> u64 {
 
 /// How a new list relates to the stored lists.
 struct ListChange {
-    /// How often the new list has each [`value_id`].
-    new_counts: ByHash<usize>,
+    /// For each [`value_id`], the hashes of the new elements that have it. These hashes include the order of nested arrays.
+    new_hashes: ByHash<Vec<u64>>,
     /// Whether the list comes from a single stored list, and not from a merge of different ones.
     has_one_source: bool,
     /// Whether the stored elements that the new list has are still in their stored order.
@@ -48,11 +48,13 @@ impl ListChange {
     /// ```
     fn removes_from<'v>(&self, group: &[StoredPart<'v>]) -> Result<bool, Refusal<'v>> {
         let Some(lossy) = first_lossy(group) else { return Ok(false) };
-        let new_count = self.new_counts.get(&value_id(&lossy)).copied().unwrap_or(0);
+        let new_hashes = self.new_hashes.get(&value_id(&lossy)).map_or_default(Vec::as_slice);
+        let old_hashes = group.iter().filter_map(|element| element.reencoded.as_ref()).map(|read| &read.hash);
+        let new_count = new_hashes.len();
         // The greatest number of these elements in any one sibling.
         let old_count = group.chunk_by(|one, other| one.sibling == other.sibling).map(<[_]>::len).max().unwrap_or(0);
         let are_distinct = old_count > 1 && group.iter().any(|element| element.stored.hash != lossy.stored.hash);
-        let are_untouched = new_count == old_count && self.has_one_source && self.keeps_order;
+        let are_untouched = self.has_one_source && self.keeps_order && old_hashes.eq(new_hashes);
         match new_count {
             // An additional equal element may be a copy, which would lack the undeclared fields, or a new element.
             _ if new_count > old_count => Err(Refusal(Problem::EQUAL_ELEMENTS, lossy.loss)),
@@ -94,12 +96,12 @@ impl<'v> Patch<'_, 'v> {
 
         // Phase 2: match the n-th new element of each value with the n-th stored element of that value, in each sibling.
         // `addresses` collects the memory addresses of the matches, which ascend if the program has kept their order.
-        let (mut children, mut new_counts, mut addresses) = (Vec::new(), ByHash::default(), Vec::new());
+        let (mut children, mut new_hashes, mut addresses) = (Vec::new(), ByHash::<Vec<u64>>::default(), Vec::new());
         for element in new.children() {
-            let (id, count) = (element.unordered_hash, new_counts.entry(element.unordered_hash).or_insert(0));
+            let (id, earlier) = (element.unordered_hash, new_hashes.entry(element.unordered_hash).or_default());
             let parts: Vec<_> =
-                slot.parts.iter().filter_map(|list| nth_equal(&stored, id, list.sibling, *count)).collect();
-            *count += 1;
+                slot.parts.iter().filter_map(|list| nth_equal(&stored, id, list.sibling, earlier.len())).collect();
+            earlier.push(element.hash);
             match parts.first() {
                 Some(matched) => addresses.push(matched.stored.bytes.as_ptr()),
                 None => self.changes.written.push(element),
@@ -116,7 +118,7 @@ impl<'v> Patch<'_, 'v> {
 
         // Phase 3: refuse ambiguous matches, and record removed elements, which the program may have moved to another place.
         let has_one_source = slot.parts.len() == 1 && slot.presence == Presence::InAllSiblings;
-        let change = ListChange { new_counts, has_one_source, keeps_order: addresses.is_sorted() };
+        let change = ListChange { new_hashes, has_one_source, keeps_order: addresses.is_sorted() };
         let mut groups: Vec<_> = stored.chunk_by(|one, other| value_id(one) == value_id(other)).collect();
         // In the stored order, so that an error names the first element.
         groups.sort_unstable_by_key(|group| (group[0].sibling, group[0].stored.bytes.as_ptr()));

@@ -190,3 +190,22 @@ fn a_default_map_that_the_program_reorders_is_written() {
     let written = update_bytes::<Json, _>(&[r#"{"note":1}"#.into()], reverse).unwrap();
     assert_eq!(written.as_slice(), br#"{"note":1,"columns":{"date":2,"name":1}}"#);
 }
+
+#[derive(Serialize, Deserialize)]
+struct Route {
+    stops: Vec<u8>,
+}
+
+/// Elements are matched without the order of their arrays, so all three routes count as equal.
+#[test]
+fn a_move_among_elements_that_differ_only_in_an_inner_order_is_refused() {
+    let stored = json!([{"stops": [1, 2]}, {"stops": [2, 1], "driver": "ada"}, {"stops": [2, 1]}]);
+    assert_refused(update(&stored, |routes: &mut Vec<Route>| routes.rotate_left(1)), "[1].driver");
+}
+
+#[test]
+fn equal_elements_do_not_prevent_a_change_of_the_order_in_another_element() {
+    let with = |stops| json!([{"stops": stops}, {"stops": [2, 1], "driver": "ada"}, {"stops": [2, 1]}]);
+    let reverse_first = |routes: &mut Vec<Route>| routes[0].stops.reverse();
+    assert_eq!(update(&with([3, 4]), reverse_first), Ok(with([4, 3])));
+}

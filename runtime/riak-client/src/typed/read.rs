@@ -157,6 +157,7 @@ impl<T: RiakObject, C> Typed<T, C> {
             decoded = round_trip.check_stamps_converted(T::CONVERSION).and(decoded);
         }
         if let Some(siblings) = siblings {
+            // The step *patch* keeps whatever the notes show as undeclared, so a write that drops such data passes none.
             let notes = if self.drops_undeclared_fields { SiblingNotes::default() } else { own_notes };
             siblings.push(Sibling { content, notes });
         }

@@ -86,8 +86,8 @@ impl Identity {
         self.read_at.is_some_and(|read_at| path.is_none_or(|path| path == read_at))
     }
 
-    /// Reports whether an update has copied or moved the member here from another path of the same object. `recording.path` is where the write
-    /// has found the member.
+    /// Reports whether an update has copied or moved the member here from another path of the same object. `recording.path`
+    /// is where the write has found the member.
     #[inline]
     pub(super) fn is_copy(self, recording: Recording) -> bool {
         let is_other_place = |path: Path| path != recording.path && path.object_bits() == recording.path.object_bits();

@@ -42,8 +42,8 @@ impl Protocol {
         self.probe.get().copied()
     }
 
-    /// Reports whether the ping or the probe has `served_by`, which the program can also set before the switch. Checking each call is not enough, because a program's own
-    /// requests to Riak may lack `served_by`.
+    /// Reports whether the ping or the probe has `served_by`, which the program can also set before the switch. Checking each
+    /// call is not enough, because a program's own requests to Riak may lack `served_by`.
     pub(crate) fn is_for_riak(&self) -> bool {
         let operations = [self.ping(), self.probe().map(|probe| probe.operation)];
         operations.into_iter().flatten().any(|operation| operation.served_by.is_some())

@@ -25,7 +25,7 @@ fn value_id(element: &StoredPart<'_>) -> u64 {
 
 /// How a new list relates to the stored lists.
 struct ListChange {
-    /// For each [`value_id`], the hashes of the new elements that have it. These hashes include the order of nested arrays.
+    /// The hashes of the new elements, grouped by [`value_id`]. Unlike that id, a hash depends on the order of nested arrays.
     new_hashes: ByHash<Vec<u64>>,
     /// Whether the list comes from a single stored list, and not from a merge of different ones.
     has_one_source: bool,
